@@ -15,14 +15,9 @@ static bool list_has(const struct tcp_pcb *pcb, uint16_t port)
     return pcb != NULL;
 }
 
-static bool tcp_is_bound(uint16_t port)
-{
-    return list_has(tcp_listen_pcbs.pcbs, port) || list_has(tcp_bound_pcbs, port);
-}
-
 static bool tcp_is_free(uint16_t port)
 {
-    return tcp_index_port_count(port) == 0 && !tcp_is_bound(port);
+    return tcp_index_port_count(port) == 0;
 }
 
 static bool udp_is_free(uint16_t port)
@@ -54,7 +49,7 @@ static uint16_t reuse_time_wait(void)
         if (port >= tunable_get(TUNABLE_LOCAL_PORT_FIRST) &&
             port <= tunable_get(TUNABLE_LOCAL_PORT_LAST) && pcb != tcp_input_pcb &&
             (reuse == REUSE_ALL || ip_addr_isloopback(&pcb->remote_ip)) &&
-            tcp_index_port_count(port) == 1 && !tcp_is_bound(port)) {
+            tcp_index_port_count(port) == 1) {
             tcp_abort(pcb);
             return port;
         }
@@ -71,4 +66,18 @@ uint16_t ephemeral_tcp_port(uint16_t *last)
 uint16_t ephemeral_udp_port(uint16_t *last)
 {
     return search(last, udp_is_free);
+}
+
+uint16_t ephemeral_shared_port(const struct tcp_pcb *pcb)
+{
+    const unsigned first = tunable_get(TUNABLE_LOCAL_PORT_FIRST);
+    const unsigned count = tunable_get(TUNABLE_LOCAL_PORT_LAST) + 1 - first;
+    const unsigned start = lwip_random() % count;
+    for (unsigned i = 0; i < count; i++) {
+        const uint16_t port = (uint16_t)(first + (start + i) % count);
+        if (tcp_index_find(NULL, &pcb->local_ip, port, &pcb->remote_ip, pcb->remote_port) == NULL &&
+            !list_has(tcp_listen_pcbs.pcbs, port))
+            return port;
+    }
+    return 0;
 }

@@ -1,4 +1,4 @@
-/* Chooses local ports from ip_local_port_range, for lwIP. Each is one that no socket of its
+/* Chooses local ports from ip_local_port_range. A free port is one that no socket of its
  * protocol has, in any namespace. */
 #ifndef OBJECTS_NETWORK_EPHEMERAL_H
 #define OBJECTS_NETWORK_EPHEMERAL_H
@@ -9,5 +9,10 @@
  * connections in TIME-WAIT, as tcp_tw_reuse permits. */
 uint16_t ephemeral_tcp_port(uint16_t *last);
 uint16_t ephemeral_udp_port(uint16_t *last);
+
+/* For a connection that has its addresses but found no free port: one that only sockets with other
+ * peers have. So one program's sockets do not keep others from connecting. 0: there is none. */
+struct tcp_pcb;
+uint16_t ephemeral_shared_port(const struct tcp_pcb *pcb);
 
 #endif

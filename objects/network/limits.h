@@ -24,6 +24,7 @@
 #define NETWORK_HEAP_RESERVE_BYTES \
     (NETWORK_MEMORY_KEPT_BYTES + NETWORK_MEMORY_OF_ROOT_BYTES + NETWORK_SHORT_BYTES)
 
-_Static_assert(TCP_SOCKETS_MAX + NETWORK_CONNECTIONS_MAX <= 65535, "a port counts them in 16 bits");
+_Static_assert(TCP_SOCKETS_MAX + NETWORK_CONNECTIONS_MAX + NETWORK_LISTENERS_MAX <= 65535,
+               "a port counts them in 16 bits");
 
 #endif

@@ -26,6 +26,7 @@
 #define LWIP_HOOK_MEMP_FREE(pool, element) pools_free(pool, element)
 
 #define LWIP_HOOK_TCP_NEW_PORT(last) ephemeral_tcp_port(last)
+#define LWIP_HOOK_TCP_SHARED_PORT(pcb) ephemeral_shared_port(pcb)
 #define LWIP_HOOK_UDP_NEW_PORT(last) ephemeral_udp_port(last)
 #define LWIP_LOOPBACK_NETWORK
 

@@ -37,9 +37,9 @@ static bool interfaces_overlap(u8_t one, u8_t other)
 
 bool ports_tcp_is_taken(const struct tcp_pcb *own, const ip_addr_t *address, u16_t port)
 {
-    /* The first two lists have the listening and the bound ones. */
-    const unsigned lists = tcp_index_port_count(port) == 0 ? 2 : NUM_TCP_PCB_LISTS;
-    for (unsigned list = 0; list < lists; list++) {
+    if (tcp_index_port_count(port) == 0)
+        return false;
+    for (unsigned list = 0; list < NUM_TCP_PCB_LISTS; list++) {
         for (const struct tcp_pcb *other = *tcp_pcb_lists[list]; other != NULL;
              other = other->next) {
             if (other == own || other->local_port != port || other->state == SYN_RCVD ||

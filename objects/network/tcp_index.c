@@ -63,7 +63,6 @@ static void enter(struct tcp_pcb **link)
     *entry_of(pcb) = (struct tcp_index_entry){
         .list_link = link, .hash_next = index->buckets[bucket], .bucket = bucket};
     index->buckets[bucket] = pcb;
-    index->port_counts[pcb->local_port]++;
     tcp_set_flags(pcb, TF_INDEXED);
     tcp_index_move(pcb, pcb->state == TIME_WAIT ? TCP_QUEUE_TIME_WAIT : TCP_QUEUE_CHANGED);
 }
@@ -89,6 +88,10 @@ void tcp_index_start(void)
     if (STATE(tcp_index).multiplier != 0)
         return;
     STATE(tcp_index).multiplier = (uint64_t)lwip_random() << 32 | lwip_random() | 1;
+    for (unsigned list = 0; list < NUM_TCP_PCB_LISTS; list++) {
+        for (const struct tcp_pcb *pcb = *tcp_pcb_lists[list]; pcb != NULL; pcb = pcb->next)
+            STATE(tcp_index).port_counts[pcb->local_port]++;
+    }
     for (struct tcp_pcb **link = &tcp_active_pcbs; *link != NULL; link = &(*link)->next)
         enter(link);
     for (struct tcp_pcb **link = &tcp_tw_pcbs; *link != NULL; link = &(*link)->next)
@@ -99,6 +102,7 @@ void tcp_index_add(struct tcp_pcb **list, struct tcp_pcb *pcb)
 {
     pcb->next = *list;
     *list = pcb;
+    STATE(tcp_index).port_counts[pcb->local_port]++;
     if (!is_indexed(list))
         return;
     enter(list);
@@ -111,8 +115,10 @@ void tcp_index_remove(struct tcp_pcb **list, struct tcp_pcb *pcb)
     if (!is_indexed(list)) {
         while (*list != NULL && *list != pcb)
             list = &(*list)->next;
-        if (*list != NULL)
+        if (*list != NULL) {
             *list = pcb->next;
+            STATE(tcp_index).port_counts[pcb->local_port]--;
+        }
     } else if ((pcb->flags & TF_INDEXED) != 0) { /* a close within tcp_input removes it twice */
         leave(pcb);
     }

@@ -5,7 +5,7 @@
  *    TCP_QUEUE_CHANGED. ticks_plan empties that queue into the others.
  * 3. lwIP's timers visit only TCP_QUEUE_CHANGED.
  *
- * All functions but tcp_index_start and tcp_index_touch_all are O(1), and none allocates. */
+ * Finding, adding, moving and removing a connection are O(1). Nothing allocates. */
 #ifndef OBJECTS_NETWORK_TCP_INDEX_H
 #define OBJECTS_NETWORK_TCP_INDEX_H
 
@@ -39,7 +39,7 @@ struct tcp_index_entry {
 /* At first boot and after a live update: indexes the connections of an earlier release. */
 void tcp_index_start(void);
 
-/* lwIP's TCP_REG and TCP_RMV, for any of its lists. */
+/* For any of lwIP's lists. Our own code must use these, and not TCP_REG or TCP_RMV. */
 void tcp_index_add(struct tcp_pcb **list, struct tcp_pcb *pcb);
 void tcp_index_remove(struct tcp_pcb **list, struct tcp_pcb *pcb);
 
@@ -52,7 +52,7 @@ struct tcp_pcb *tcp_index_find(const struct tcp_pcb *previous, const struct ip_a
 struct tcp_pcb *tcp_index_input(uint16_t local_port, uint16_t remote_port, bool time_wait);
 /* The other end of a connection within the world. NULL: there is none. */
 struct tcp_pcb *tcp_index_peer(const struct tcp_pcb *pcb);
-/* How many connections have this local port, in all namespaces. */
+/* How many pcbs have this local port, in all states and namespaces. */
 unsigned tcp_index_port_count(uint16_t port);
 
 /* Does nothing unless the pcb is in tcp_active_pcbs. */

@@ -43,6 +43,7 @@ class NetSysctl(NetworkTest):
         self.assertEqual(self.do("{a.getsockname()[1] for a, _ in pairs}"), {2000, 2001, 2002})
         self.do("for a, b in pairs: a.close(); b.close()")
         self.assertEqual(self.do("a, b = pair()"), "EADDRNOTAVAIL")
+        self.assertEqual(self.do("exchange(*pair('127.0.0.2'))"), b"!")
         self.sysctl("ipv4", tcp_tw_reuse=1)
         self.assertIsNone(self.do("a, b = pair()"))
         self.sysctl("ipv4", tcp_max_tw_buckets=0)

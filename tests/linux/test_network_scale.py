@@ -69,6 +69,13 @@ class Buffers(NetworkTest):
         self.do("del stuck")
         self.assertEqual(self.do("a, b = pair()\nfill(a)"), sent[0])
 
+    def test_an_ordinary_user_with_all_ports_does_not_keep_root_from_connecting(self):
+        self.sysctl("ipv4", ip_local_port_range="2000 2999")
+        self.do("os.seteuid(1000); held = []")
+        bind = "while True: held.append(socket()); held[-1].bind(('', 0))"
+        self.assertEqual(self.do(bind), "EADDRINUSE")
+        self.assertEqual(self.do("os.seteuid(0)\nexchange(*pair())"), b"!")
+
     def test_remote_clients_of_a_stuck_server_block_nobody(self):
         self.do("server.listen(1000)")
         sequences = {port: self.connect(port).sequence + 1 for port in range(40000, 40400)}

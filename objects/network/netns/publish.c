@@ -9,6 +9,7 @@
 #include "objects/network/netns/udp_nat.h"
 #include "objects/network/network.h"
 #include "objects/network/ports.h"
+#include "objects/network/tcp_index.h"
 
 struct published_port {
     struct tcp_pcb *tcp; /* owned, like the next; one of the two is NULL */
@@ -42,7 +43,7 @@ static enum network_status reserve_tcp(const ip_addr_t *address, u16_t port, str
         return NETWORK_FULL;
     pcb->local_ip = *address;
     pcb->local_port = port;
-    TCP_REG(&tcp_bound_pcbs, pcb);
+    tcp_index_add(&tcp_bound_pcbs, pcb);
     *made = pcb;
     return NETWORK_OK;
 }

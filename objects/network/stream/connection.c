@@ -7,6 +7,7 @@
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/network.h"
 #include "objects/network/stream/inside.h"
+#include "objects/network/tcp_index.h"
 #include "objects/network/tunables.h"
 #include "objects/network/window.h"
 
@@ -313,7 +314,8 @@ enum network_status stream_connect_from(struct stream *stream, const struct endp
     if (netns == NETNS_FIRST && ip_addr_isloopback(&address))
         connection->netif_idx = NETIF_NO_INDEX; /* see ports_interface */
     u8_t options = connection->so_options;
-    if (stream->shares_port) /* only then lwIP looks for another one with the same two ends */
+    /* Only with this option lwIP looks for another one with the same two ends. */
+    if (tcp_index_port_count(connection->local_port) > 1)
         ip_set_option(connection, SOF_REUSEADDR);
     err_t error;
     if (netns != NETNS_FIRST && netns_of_target(netns, remote) == NETNS_OUTSIDE)

@@ -6,6 +6,7 @@
 #include "objects/network/network.h"
 #include "objects/network/ports.h"
 #include "objects/network/stream/inside.h"
+#include "objects/network/tcp_index.h"
 #include "objects/network/window.h"
 
 static err_t on_accepted(void *argument, struct tcp_pcb *connection, err_t error);
@@ -86,7 +87,7 @@ static err_t bind_connection(const struct stream *stream, const ip_addr_t *addre
         return ERR_USE;
     ip_addr_copy(connection->local_ip, *address); /* tcp_bind might refuse it */
     connection->local_port = port;
-    TCP_REG(&tcp_bound_pcbs, connection);
+    tcp_index_add(&tcp_bound_pcbs, connection);
     return ERR_OK;
 }
 

@@ -4,6 +4,7 @@
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/netns/bridge.h"
 #include "objects/network/stream/inside.h"
+#include "objects/network/tcp_index.h"
 
 void stream_set_netns(struct stream *stream, unsigned netns)
 {
@@ -46,7 +47,7 @@ err_t stream_connect_outside(struct stream *stream, const ip_addr_t *address, u1
     struct tcp_pcb *pcb = stream->connection;
     const u16_t bound_port = pcb->local_port;
     if (bound_port != 0)
-        TCP_RMV(&tcp_bound_pcbs, pcb);
+        tcp_index_remove(&tcp_bound_pcbs, pcb);
     pcb->local_port = 0;
     pcb->netif_idx = NETIF_NO_INDEX;
     ip_addr_set_zero_ip4(&pcb->local_ip);
@@ -58,6 +59,6 @@ err_t stream_connect_outside(struct stream *stream, const ip_addr_t *address, u1
     pcb->local_port = bound_port;
     pcb->netif_idx = (u8_t)stream_netns(stream);
     if (bound_port != 0)
-        TCP_REG(&tcp_bound_pcbs, pcb);
+        tcp_index_add(&tcp_bound_pcbs, pcb);
     return error;
 }

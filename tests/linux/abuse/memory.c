@@ -86,6 +86,7 @@ static void full_connections(void)
     static char piece[65536];
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t bytes = sizeof address;
+    abuse_raise_limit(RLIMIT_NOFILE);
     int listener = socket(AF_INET, SOCK_STREAM, 0);
     REQUIRE(bind(listener, (struct sockaddr *)&address, bytes) == 0 && listen(listener, 4096) == 0);
     REQUIRE(getsockname(listener, (struct sockaddr *)&address, &bytes) == 0);
