@@ -353,12 +353,13 @@ static int compare_numbers(const void *one, const void *other)
 static void sort_listing(struct listing *listing, size_t name_bytes_max)
 {
     struct dentry *entries = listing->entries;
+    const char *previous = "";
     size_t kept = 0;
     qsort(entries, listing->count, sizeof *entries, compare_names);
     for (size_t at = 0; at < listing->count; at++) {
         char *name = entries[at].name;
-        if (name != NULL && strlen(name) <= name_bytes_max &&
-            (kept == 0 || strcmp(name, entries[kept - 1].name) != 0)) {
+        if (name != NULL && strlen(name) <= name_bytes_max && strcmp(name, previous) != 0) {
+            previous = name;
             entries[kept++] = entries[at];
         } else {
             free(name);

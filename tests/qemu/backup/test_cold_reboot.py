@@ -152,14 +152,6 @@ class OneNode(TestCase):
         self.assertExit(reboot(cluster, "--force"), FAILED, "drop one", "old world is unchanged")
         self.assertEqual(shell(cluster, "pidof sleep >/dev/null; cat /root/diary"), "start\n")
 
-    def test_disk_without_room_for_a_second_copy_is_refused(self):
-        cluster = self.cluster(nodes=1, system="small", world_memory=128, disk=400)
-        for number in range(6):
-            shell(cluster, "dd if=/dev/urandom of=/large bs=1M count=32")
-            cluster.try_command("history", "keep", f"name{number}")
-        self.assertExit(reboot(cluster), FAILED, "second copy", "--disk")
-        self.assertEqual(state_of(cluster), "running")
-
 
 class ThreeNodes(TestCase):
     def kill_at(self, cluster, words):

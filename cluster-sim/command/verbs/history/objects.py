@@ -70,8 +70,8 @@ def variables_of(names: dict[str, Any]) -> list[tuple[str, Any]]:
 
 def read_records(copies: Any) -> Iterator[str]:
     """Takes the latest values that other interpreters have written. Yields notes on the rest."""
-    for entry in list(filter(nodes.is_mark, nodes.of_users())):
-        folders.change(folders.follow_stray, entry.path)
+    for path in [entry.path for entry in nodes.of_users() if nodes.is_mark(entry)]:
+        folders.change(folders.follow_stray, path)
     for directory in list(folders.known_below(tree.root)):
         for name in {*copies.names_without_marks(directory), *directory._objects}:
             key = copies.key_of(directory, name)
