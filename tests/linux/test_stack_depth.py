@@ -21,6 +21,8 @@ RECURSIONS = 24  # REGIONS_HEIGHT_MAX; epolls and page tables need 5
 # Their callees never return to them, or lead back only once.
 CUT = ("world_defect", "__stack_chk_fail", "world_check_failed", "process_continue", "disconnect",
        "resume_after_exit")
+# Their pointer is a frame_visitor, and compaction.c has the only one.
+FRAME_WALKERS, FRAME_VISITOR = ("visit_table", "visit_below"), "visit"
 
 
 class Function:
@@ -68,7 +70,10 @@ class Image:
         function = self.functions[address]
         chains = [self.deepest(callee, pointer_calls) for callee in function.callees - {address}
                   if not self.functions[callee].name.startswith(CUT)]
-        if function.calls_pointer and pointer_calls > 0:
+        if function.name in FRAME_WALKERS:
+            chains.append(max(self.deepest(target, pointer_calls) for target in self.targets
+                              if self.functions[target].name == FRAME_VISITOR))
+        elif function.calls_pointer and pointer_calls > 0:
             chains += [self.deepest(target, pointer_calls - 1) for target in self.targets]
         below, names = max(chains, default=(0, ()))
         times = RECURSIONS if address in function.callees else 1

@@ -133,6 +133,8 @@ class Damage(PagingCase):
         large_files.keep(cluster, "damaged")
         cluster.command("get", "/cold", f"{self.place}/cold", "--at", "damaged")
         self.assertEqual(os.path.getsize(f"{self.place}/cold"), self.MIB << 20)
+        self.assertExit(cluster.try_command("get", "/cold", "--at", "damaged", "--to", "/copy"),
+                        OK, "node 1 has it damaged")
         incarnation = cluster.node(1)["incarnation"]
         self.assertIn("node 1: scrubbed; blocks repaired: 1, lost: 0", cluster.command("scrub"))
         wait_until(lambda: f"node 1 repaired page {page} " in cluster.command("events"), "an event")
