@@ -141,6 +141,7 @@ static void *take_from_malloc(size_t bytes)
     struct piece *piece = malloc(HEAD_BYTES + bytes);
     if (piece == NULL)
         return NULL;
+    piece->before = NULL;
     piece->bytes = bytes;
     STATE(malloc_bytes) += HEAD_BYTES + bytes;
     return (uint8_t *)piece + HEAD_BYTES;

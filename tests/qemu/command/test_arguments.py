@@ -107,7 +107,7 @@ ARGUMENTS = {
     "forward remove": MAPPING,
     "forward": MAPPING,
     "move": {**NODE, "--force": "processor unless_it_is_forced"},
-    "ntp": {"ADDRESS": "DIR somewhere => somewhere"},
+    "ntp": {"ADDRESS": "DIR somewhere => somewhere", "--step": "upgrade_clock steps_it_back"},
     "upgrade": {"--to": "DIR --to missing => missing"},
     "resize": dict.fromkeys(["--size", "--memory", "--world-memory", "--disk"],
                             "resize what_cannot_be"),

@@ -103,6 +103,11 @@ class Terminal:
         return os.waitstatus_to_exitcode(os.waitpid(self.pid, 0)[1])
 
 
+def steady(status):
+    """Without the free space, which other programs change."""
+    return {**status, "nodes": [{**node, "host_free_bytes": 0} for node in status["nodes"]]}
+
+
 class TestStart(fakes.FakeTestCase):
     def test_start_returns_when_the_terminal_answers(self):
         cluster = self.fake_cluster()
@@ -288,7 +293,7 @@ class TestStart(fakes.FakeTestCase):
         self.assertFalse({node["pid"] for node in copy.status()["nodes"]} & {node["pid"] for node in before["nodes"]})
         self.destroy_fakes(copy)
         self.assertExit(copy.try_command("destroy"), OK)
-        self.assertEqual(cluster.status(), before)
+        self.assertEqual(steady(cluster.status()), steady(before))
         self.connect(cluster.attach_address()).wait_for(">>> ")
 
     def test_a_renamed_folder_keeps_its_processes(self):
@@ -296,7 +301,7 @@ class TestStart(fakes.FakeTestCase):
         before = cluster.status()
         os.rename(cluster.directory, cluster.directory + "-renamed")
         cluster.directory += "-renamed"
-        self.assertEqual(cluster.status(), before)
+        self.assertEqual(steady(cluster.status()), steady(before))
         cluster.stop()
         self.assertEqual([node["pid"] for node in before["nodes"] if alive(node["pid"])], [])
 

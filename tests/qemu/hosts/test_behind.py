@@ -34,7 +34,8 @@ class Behind(Hosts):
         self.ask(BUSY)
         wait_until(lambda: self.is_named(number), f"node {number} is said to be behind")
         self.limit("del", slow, "root")
-        self.wait_state("ok")
+        # Its link has flapped, and that is reported until a minute has been calm.
+        wait_until(lambda: self.status()["state"] == "ok", "the cluster is ok", lab.DEADLINE_S + 60)
 
     def is_named(self, number):
         """Now and then it hears no majority either, and that is said instead."""
