@@ -141,7 +141,7 @@ static void *take_from_malloc(size_t bytes)
     struct piece *piece = malloc(HEAD_BYTES + bytes);
     if (piece == NULL)
         return NULL;
-    piece->before = NULL;
+    piece->before = piece; /* as no piece of the static heap has */
     piece->bytes = bytes;
     STATE(malloc_bytes) += HEAD_BYTES + bytes;
     return (uint8_t *)piece + HEAD_BYTES;
@@ -183,7 +183,7 @@ size_t heap_static_left(void)
 void heap_give_back(void *memory)
 {
     struct piece *piece = (struct piece *)(void *)((uint8_t *)memory - HEAD_BYTES);
-    if ((uintptr_t)piece - (uintptr_t)heap >= sizeof heap) {
+    if (piece->before == piece) {
         STATE(malloc_bytes) -= HEAD_BYTES + piece->bytes;
         free(piece);
         return;
