@@ -57,11 +57,27 @@ static enum outcome change(const struct cluster *cluster, const char *line)
 
 /* --- Checks --- */
 
+static bool is_linked_voter(unsigned node)
+{
+    return status.nodes[node].state == NODE_UP &&
+           (node == status.leader || status.nodes[status.leader].peers[node].link);
+}
+
+/* Has a node just started? */
+static bool awaits_node(const struct cluster *cluster)
+{
+    bool awaits = false;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        awaits |= status.nodes[node].answered && !is_linked_voter(node);
+    }
+    return awaits;
+}
+
 /* A world is created only while all nodes are there, and of the code of whichever leads. */
 static enum outcome check_nodes(const struct cluster *cluster)
 {
     const uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_LEADER_MS;
-    while (status.host == 0 && !status_lacks_features(cluster, &status) &&
+    while ((status.host == 0 || awaits_node(cluster)) && !status_lacks_features(cluster, &status) &&
            clock_ms() < deadline_ms) {
         sleep_ms(LOOK_MS);
         status_collect(cluster, &status);
@@ -74,8 +90,7 @@ static enum outcome check_nodes(const struct cluster *cluster)
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         const struct node_status *about = &status.nodes[node];
         unsigned major = 0, minor = 0;
-        if (about->state != NODE_UP || !about->answered || about->need == NEED_PROCESSOR ||
-            (node != status.leader && !status.nodes[status.leader].peers[node].link)) {
+        if (!is_linked_voter(node) || !about->answered || about->need == NEED_PROCESSOR) {
             return outcome_fail(OUTCOME_FAILED,
                                 WHAT " refused: it needs all nodes, and node %u is not ready: %s; "
                                      "what to do: %s status %s",
