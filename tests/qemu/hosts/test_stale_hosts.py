@@ -98,11 +98,13 @@ class OlderCopy(test_hosts.Hosts):
 
         before, release = self.on_host(), self.status()["nodes"][0]["release"]
         other = os.path.join(self.place, "other.elf")
+        later = "9" + release[1:]  # of the same length
         with open(other, "wb") as file:
-            file.write(before["node1/kernel.elf"].replace(f"{release}\0".encode(), b"9.9.9\0"))
+            file.write(before["node1/kernel.elf"].replace(f"{release}\0".encode(),
+                                                          f"{later}\0".encode()))
         self.assertExit(self.eidolon("upgrade", self.directory, "--to", other), OK)
         self.assertExit(self.eidolon("deploy", copy), FAILED, "out of date", "another kernel")
-        self.assertExit(self.eidolon("upgrade", copy), FAILED, "runs release 9.9.9")
+        self.assertExit(self.eidolon("upgrade", copy), FAILED, f"runs release {later}")
         self.assertExit(self.run_bundle(copy), FAILED, "out of date", "another kernel")
         self.assertNotEqual(self.on_host(), before)
         self.assertExit(self.run_bundle(copy, "--force"), FAILED, "runs on this host already")
