@@ -1,4 +1,4 @@
-"""The examples of docs/python.md, typed as they stand."""
+"""The examples of docs/python.md and docs/objects.md, typed as they stand."""
 import doctest
 import os
 import unittest
@@ -8,8 +8,10 @@ from world import TOP, World
 
 class ManualTest(unittest.TestCase):
     def test_examples_print_what_the_manual_says(self):
-        with open(os.path.join(TOP, "docs", "python.md")) as page:
-            examples = doctest.DocTestParser().get_examples(page.read())
+        examples = []
+        for name in "python.md", "objects.md":
+            with open(os.path.join(TOP, "docs", name)) as page:
+                examples += doctest.DocTestParser().get_examples(page.read())
         self.assertGreater(len(examples), 15)
         world = World()
         self.addCleanup(world.stop)
