@@ -1,4 +1,4 @@
-"""A fatal signal in the world's Python costs only its program (objects/programs/cpython/crashes.h).
+"""A fatal signal in the world's Python costs only its program (objects/python/crashes.h).
 
 tests/qemu/system/test_python_loss.py has the crashes that end the interpreter."""
 

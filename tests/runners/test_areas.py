@@ -83,7 +83,7 @@ class OurTable(unittest.TestCase):
                 self.assertLessEqual(set(needed.split()), areas.affected_by(path))
 
     def test_a_file_with_few_users_selects_no_other_areas(self):
-        for path, selected in (("objects/web/page/bar.css", "clients screen"),
+        for path, selected in (("objects/desktop/page/bar.css", "clients screen"),
                                ("include/screen.h", "hosts root screen"),
                                ("tests/qemu/support/screens.py", "screen"),
                                ("Makefile", "hardware releases exhaustive")):

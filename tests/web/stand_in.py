@@ -19,7 +19,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 
 
 class File:
-    """A text or bytes as folders keep them (objects/programs/cpython/modules/_kept.py)."""
+    """A text or bytes as folders keep them (objects/root/_kept.py)."""
 
     def __init__(self, value):
         self.text = isinstance(value, str)
@@ -211,7 +211,7 @@ class Output:
 
 
 class Browser:
-    """The seam of objects/programs/cpython/modules/desktop. `deliver(client, text)` sends a
+    """The seam of objects/desktop. `deliver(client, text)` sends a
     frame."""
 
     def __init__(self, world, deliver):
@@ -363,9 +363,9 @@ class World:
         sys.modules["_kept"] = kept
         for name in [name for name in sys.modules if name.startswith("world_modules")]:
             del sys.modules[name]  # of an earlier world
-        # As a package of its own: the folder beside it has modules called like Python's.
+        # Below a package of its own, because the name `control` belongs to steering.py.
         package = types.ModuleType("world_modules")
-        package.__path__ = [os.path.join(TOP, "objects", "programs", "cpython", "modules")]
+        package.__path__ = [os.path.join(TOP, "objects")]
         sys.stdout = Output(self, sys.stdout)
         sys.modules["world_modules"] = package
         steering.install()

@@ -43,7 +43,7 @@ def world_calls():
 
 
 def install():
-    """With the names that a world adds to Python (objects/programs/cpython/world/former.py)."""
+    """With the names that a world adds to Python (objects/python/sessions/former.py)."""
     sys.modules["_control"] = world_calls()
     time.sleep_us = lambda us: time.sleep(us / 1000000)
     sys.print_exception = lambda error, file=None: traceback.print_exception(error, file=file)

@@ -7,7 +7,7 @@ import unittest
 from chromium import Browser, find_browser
 from stand_in import TOP
 
-PAGE = os.path.join(TOP, "objects", "web", "page")
+PAGE = os.path.join(TOP, "objects", "desktop", "page")
 
 
 @unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")

@@ -33,7 +33,7 @@ bool python_is_there(void);
 bool python_has_rival(void);
 
 /* The interpreter starts now, and waits before it takes a job
- * (objects/programs/cpython/ahead.h). */
+ * (objects/python/ahead.h). */
 void python_start_ahead(void);
 bool python_is_ahead(void);
 /* Has it neither come so far nor ended? */

@@ -1,4 +1,4 @@
-/* What the world's interpreter (objects/programs/cpython) asks of the personality:
+/* What the world's interpreter (objects/python) asks of the personality:
  *
  *     prctl(PYTHON_CONTROL, request, number, buffer, bytes)
  *

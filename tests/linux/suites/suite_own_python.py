@@ -1,4 +1,4 @@
-"""CPython's own tests again, by the world's own interpreter (objects/programs/cpython).
+"""CPython's own tests again, by the world's own interpreter (objects/python).
 
 On Linux they run by Debian's python3: so what our interpreter or its packing breaks is not excused
 by failing there, too."""

@@ -1,5 +1,5 @@
 /* The small system, born once: its Python has started, and waits
- * (objects/programs/cpython/ahead.h). Any number of clusters begin from that world. It knows none
+ * (objects/python/ahead.h). Any number of clusters begin from that world. It knows none
  * of them: each writes its settings into the image, and at its first start the world draws anew all
  * that was random in it. */
 #ifndef EIDOLON_COMMAND_READY_H

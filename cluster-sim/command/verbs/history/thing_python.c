@@ -1,4 +1,4 @@
-/* A thing of a world with CPython, from then to now. objects/programs/cpython/world/past.py does
+/* A thing of a world with CPython, from then to now. objects/root/past.py does
  * the work in both, and has the lines that it prints. They pass through a file without a name. */
 #include <errno.h>
 #include <stdio.h>

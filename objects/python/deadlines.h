@@ -3,8 +3,8 @@
  *
  * Time in which the world stood does not count: a call whose time is over when the world has gone on
  * on a node meanwhile gets all of it anew. A call without a time has no timer. */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_DEADLINES_H
-#define OBJECTS_PROGRAMS_CPYTHON_DEADLINES_H
+#ifndef OBJECTS_PYTHON_DEADLINES_H
+#define OBJECTS_PYTHON_DEADLINES_H
 
 #include <Python.h>
 

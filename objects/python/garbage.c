@@ -1,12 +1,12 @@
 #define Py_BUILD_CORE
-#include "objects/programs/cpython/garbage.h"
+#include "objects/python/garbage.h"
 
 #include <internal/pycore_interp.h>
 #include <stdbool.h>
 
-#include "objects/programs/cpython/ask.h"
-#include "objects/programs/cpython/limits.h"
-#include "objects/programs/cpython/lock.h"
+#include "objects/python/ask.h"
+#include "objects/python/limits.h"
+#include "objects/python/lock.h"
 
 #define STATE (&PyInterpreterState_Main()->gc)
 #define IN_SLICE ((uintptr_t)_PyGC_PREV_MASK_COLLECTING) /* while it is put together */

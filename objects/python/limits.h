@@ -1,6 +1,6 @@
 /* Bounds of the interpreter, with their reasons. */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_LIMITS_H
-#define OBJECTS_PROGRAMS_CPYTHON_LIMITS_H
+#ifndef OBJECTS_PYTHON_LIMITS_H
+#define OBJECTS_PYTHON_LIMITS_H
 
 #define LOCK_TURN_NS \
     1000000               /* for which a thread that computes waits before it asks for the lock */

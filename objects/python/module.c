@@ -1,18 +1,18 @@
 #define PY_SSIZE_T_CLEAN
-#include "objects/programs/cpython/module.h"
+#include "objects/python/module.h"
 
 #include <stdbool.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
 
-#include "objects/programs/cpython/ahead.h"
-#include "objects/programs/cpython/ask.h"
-#include "objects/programs/cpython/contexts.h"
-#include "objects/programs/cpython/crashes.h"
-#include "objects/programs/cpython/deadlines.h"
-#include "objects/programs/cpython/garbage.h"
-#include "objects/programs/cpython/interrupts.h"
-#include "objects/programs/cpython/lock.h"
+#include "objects/python/ahead.h"
+#include "objects/python/ask.h"
+#include "objects/python/contexts.h"
+#include "objects/python/crashes.h"
+#include "objects/python/deadlines.h"
+#include "objects/python/garbage.h"
+#include "objects/python/interrupts.h"
+#include "objects/python/lock.h"
 
 #define GATHERED_BYTES_MAX 1024 /* of a line */
 

@@ -13,8 +13,8 @@
  * - A thread of rank 1 waits only for the holder's next step, whatever other processes compute: it
  *   lets the personality run the holder first.
  * - Rank 2 passes rank 3 only so often in a row. */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_LOCK_H
-#define OBJECTS_PROGRAMS_CPYTHON_LOCK_H
+#ifndef OBJECTS_PYTHON_LOCK_H
+#define OBJECTS_PYTHON_LOCK_H
 
 #include <Python.h>
 #include <stdbool.h>

@@ -1,5 +1,5 @@
 #define Py_BUILD_CORE
-#include "objects/programs/cpython/crashes.h"
+#include "objects/python/crashes.h"
 
 #include <internal/pycore_frame.h>
 #include <internal/pycore_interp.h>
@@ -11,12 +11,12 @@
 #include <sys/syscall.h>
 #include <ucontext.h>
 
-#include "objects/programs/cpython/deadlines.h"
-#include "objects/programs/cpython/garbage.h"
-#include "objects/programs/cpython/interrupts.h"
-#include "objects/programs/cpython/limits.h"
-#include "objects/programs/cpython/lock.h"
-#include "objects/programs/cpython/module.h"
+#include "objects/python/deadlines.h"
+#include "objects/python/garbage.h"
+#include "objects/python/interrupts.h"
+#include "objects/python/limits.h"
+#include "objects/python/lock.h"
+#include "objects/python/module.h"
 
 #define PAGE_DOWN(address) ((address) & ~(uintptr_t)4095)
 

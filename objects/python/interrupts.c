@@ -1,12 +1,12 @@
-#include "objects/programs/cpython/interrupts.h"
+#include "objects/python/interrupts.h"
 
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#include "objects/programs/cpython/ask.h"
-#include "objects/programs/cpython/limits.h"
+#include "objects/python/ask.h"
+#include "objects/python/limits.h"
 
 #define SIGNAL_SENT PYTHON_SIGNAL_WAKE /* also by `send`, with the number as its value */
 #define AGAIN_NS 10000000              /* between two signals for a mark that was not seen */

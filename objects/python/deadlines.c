@@ -1,11 +1,11 @@
-#include "objects/programs/cpython/deadlines.h"
+#include "objects/python/deadlines.h"
 
 #include <signal.h>
 #include <stdbool.h>
 #include <time.h>
 
-#include "objects/programs/cpython/ask.h"
-#include "objects/programs/cpython/interrupts.h"
+#include "objects/python/ask.h"
+#include "objects/python/interrupts.h"
 
 #define SIGNAL_DUE 60
 #define NS_PER_MS 1000000ll

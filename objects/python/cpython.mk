@@ -12,17 +12,17 @@ cpython_run := $(cpython_root)/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2 \
 cpython_config := python$(cpython_version)/config-$(cpython_version)-x86_64-linux-gnu
 cpython_library := $(cpython_root)/usr/lib/$(cpython_config)/libpython$(cpython_version).a
 cpython_place := /usr/lib/eidolon/python
-cpython_sources := $(sort $(wildcard objects/programs/cpython/*.c))
+cpython_sources := $(sort $(wildcard objects/python/*.c))
 cpython_flags := -std=gnu17 $(own_warnings) -I. -DNDEBUG --sysroot=$(cpython_root) \
 	$(addprefix -isystem $(cpython_root)/usr/include/,python$(cpython_version) x86_64-linux-gnu) \
 	-isystem $(linux_include)$(plain_defaults)
 cpython_wraps := _PyThreadState_Swap PyEval_RestoreThread PyErr_CheckSignals \
 	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after pthread_create
-cpython_modules := $(shell find objects/programs/cpython -name '*.py')
+cpython_modules := $(wildcard $(patsubst %,objects/%/*.py,root python/* control desktop))
 
-$(build)/cpython/python3: $(cpython_sources) $(wildcard objects/programs/cpython/*.h) objects/world/python/requests.h \
-		objects/programs/cpython/cpython.mk $(cpython_stamp) $(linux_include)/stamp
-	$(call say,CC,'objects/programs/cpython')
+$(build)/cpython/python3: $(cpython_sources) $(wildcard objects/python/*.h) objects/world/python/requests.h \
+		objects/python/cpython.mk $(cpython_stamp) $(linux_include)/stamp
+	$(call say,CC,'objects/python')
 	@mkdir -p $(@D)
 	$(quiet)$(CC) $(cpython_flags) -O2 -fno-lto -fno-pie -no-pie -s $(cpython_sources) \
 		$(addprefix -B,$(cpython_library_path)) $(addprefix -L,$(cpython_library_path)) \
@@ -30,13 +30,13 @@ $(build)/cpython/python3: $(cpython_sources) $(wildcard objects/programs/cpython
 		-Wl,--export-dynamic $(addprefix -Wl$(comma)--wrap=,$(cpython_wraps)) -Wl,--disable-new-dtags \
 		-Wl,-rpath,$(cpython_place)/lib -Wl,--dynamic-linker,$(cpython_place)/lib/ld-linux-x86-64.so.2 -o $@
 
-$(build)/cpython/library.zip: objects/programs/cpython/pack $(cpython_stamp)
+$(build)/cpython/library.zip: objects/python/pack $(cpython_stamp)
 	$(call say,MAKE,'$@')
 	@mkdir -p $(@D)
 	$(quiet)$(cpython_run) $< library $@
 
 python_archive := $(build)/python.tar
-$(python_archive): objects/programs/cpython/pack $(build)/cpython/python3 $(build)/cpython/library.zip $(cpython_modules) $(page)
+$(python_archive): objects/python/pack $(build)/cpython/python3 $(build)/cpython/library.zip $(cpython_modules) $(page)
 	$(call say,MAKE,'$@')
 	$(quiet)$(cpython_run) $< all $@ $(addprefix $(build)/cpython/,python3 library.zip) $(dir $(page))
 

@@ -11,8 +11,8 @@
  *     session that computes.
  *
  * Nothing is done while nothing is allocated. Bounds: limits.h. */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_GARBAGE_H
-#define OBJECTS_PROGRAMS_CPYTHON_GARBAGE_H
+#ifndef OBJECTS_PYTHON_GARBAGE_H
+#define OBJECTS_PYTHON_GARBAGE_H
 
 #include <Python.h>
 #include <stdbool.h>

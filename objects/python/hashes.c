@@ -1,5 +1,5 @@
 #define Py_BUILD_CORE
-#include "objects/programs/cpython/hashes.h"
+#include "objects/python/hashes.h"
 
 #include <Python.h>
 
@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 
-#include "objects/programs/cpython/limits.h"
+#include "objects/python/limits.h"
 
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations" /* the hash of bytes */
 

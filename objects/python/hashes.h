@@ -2,8 +2,8 @@
  *
  * Texts and bytes remember their hashes, and dicts and sets are ordered by them. So all of these are
  * found, hashed anew and ordered anew, where they stand. The interpreter has one thread meanwhile. */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_HASHES_H
-#define OBJECTS_PROGRAMS_CPYTHON_HASHES_H
+#ifndef OBJECTS_PYTHON_HASHES_H
+#define OBJECTS_PYTHON_HASHES_H
 
 #include <stdbool.h>
 

@@ -1,6 +1,6 @@
 /* The way to the personality (objects/world/python/requests.h). */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_ASK_H
-#define OBJECTS_PROGRAMS_CPYTHON_ASK_H
+#ifndef OBJECTS_PYTHON_ASK_H
+#define OBJECTS_PYTHON_ASK_H
 
 #include <stddef.h>
 #include <sys/syscall.h>

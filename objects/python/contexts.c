@@ -1,5 +1,5 @@
 #define Py_BUILD_CORE
-#include "objects/programs/cpython/contexts.h"
+#include "objects/python/contexts.h"
 
 #include <internal/pycore_interp.h>
 

@@ -1,12 +1,12 @@
-#include "objects/programs/cpython/ahead.h"
+#include "objects/python/ahead.h"
 
 #include <link.h>
 #include <stdbool.h>
 #include <sys/auxv.h>
 #include <sys/random.h>
 
-#include "objects/programs/cpython/ask.h"
-#include "objects/programs/cpython/hashes.h"
+#include "objects/python/ask.h"
+#include "objects/python/hashes.h"
 
 #define MANGLE_BITS 17 /* glibc keeps a pointer as (pointer ^ guard), rotated left by so many */
 

@@ -2,7 +2,7 @@
  * guards the queue. No call of the system is made under it: there its holder could lose the processor,
  * and a scan would wait for that one's next turn. */
 #define Py_BUILD_CORE
-#include "objects/programs/cpython/lock.h"
+#include "objects/python/lock.h"
 
 #include <internal/pycore_interp.h>
 #include <internal/pycore_runtime.h>
@@ -11,8 +11,8 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-#include "objects/programs/cpython/ask.h"
-#include "objects/programs/cpython/limits.h"
+#include "objects/python/ask.h"
+#include "objects/python/limits.h"
 
 #define LOCK (&_PyRuntime.ceval.gil)
 

@@ -6,8 +6,8 @@
  * that never chose has the first one, which holds what was there when the slots were named.
  *
  * All calls need the lock. An exchange allocates nothing and runs no code. */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_CONTEXTS_H
-#define OBJECTS_PROGRAMS_CPYTHON_CONTEXTS_H
+#ifndef OBJECTS_PYTHON_CONTEXTS_H
+#define OBJECTS_PYTHON_CONTEXTS_H
 
 #include <Python.h>
 

@@ -12,11 +12,11 @@
 #include <stdbool.h>
 #include <sys/prctl.h>
 
-#include "objects/programs/cpython/ahead.h"
-#include "objects/programs/cpython/contexts.h"
-#include "objects/programs/cpython/interrupts.h"
-#include "objects/programs/cpython/lock.h"
-#include "objects/programs/cpython/module.h"
+#include "objects/python/ahead.h"
+#include "objects/python/contexts.h"
+#include "objects/python/interrupts.h"
+#include "objects/python/lock.h"
+#include "objects/python/module.h"
 #include "objects/world/python/requests.h"
 
 #define HEAP_STEP_BYTES (64 << 10)  /* by which malloc grows: little, when memory is short */

@@ -7,8 +7,8 @@
  *   number_of(path)              of a folder's node; 0: it is none
  *
  * Its constants are the requests, the facts (FACT_...) and the kinds of jobs (JOB_...). */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_MODULE_H
-#define OBJECTS_PROGRAMS_CPYTHON_MODULE_H
+#ifndef OBJECTS_PYTHON_MODULE_H
+#define OBJECTS_PYTHON_MODULE_H
 
 #include <Python.h>
 

@@ -9,8 +9,8 @@
  * - A mark that comes just before a wait ends that wait, too: it is signalled again until it is seen.
  * - C code that goes through a `range`, as `sum` does, looks for marks and gives the lock away.
  * - A thread that is to end raises at every step until it is not exposed any more. */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_INTERRUPTS_H
-#define OBJECTS_PROGRAMS_CPYTHON_INTERRUPTS_H
+#ifndef OBJECTS_PYTHON_INTERRUPTS_H
+#define OBJECTS_PYTHON_INTERRUPTS_H
 
 #include <Python.h>
 

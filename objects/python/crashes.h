@@ -8,8 +8,8 @@
  * the lock of malloc is held; or the recovery itself fails. The Linux layer then keeps a restore
  * point (objects/world/python/loss.h). A stack overflow in such a place gets some more stack first,
  * so that it recurs in a harmless one. */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_CRASHES_H
-#define OBJECTS_PROGRAMS_CPYTHON_CRASHES_H
+#ifndef OBJECTS_PYTHON_CRASHES_H
+#define OBJECTS_PYTHON_CRASHES_H
 
 #include <Python.h>
 

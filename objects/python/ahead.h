@@ -1,8 +1,8 @@
 /* An interpreter that starts ahead of its world: many clusters begin from one image in which it waits
  * (cluster-sim/command/rootfs/boot/ready.h). In each it draws anew all that it has drawn at its
  * start: the seed of hashes, and the C library's guards of stacks and pointers. */
-#ifndef OBJECTS_PROGRAMS_CPYTHON_AHEAD_H
-#define OBJECTS_PROGRAMS_CPYTHON_AHEAD_H
+#ifndef OBJECTS_PYTHON_AHEAD_H
+#define OBJECTS_PYTHON_AHEAD_H
 
 #include <Python.h>
 
