@@ -1,5 +1,5 @@
 """What a browser may ask. A request is {id, op, ...}; its answer {id, value} or {id, error}, with a
-sentence for the user. objects/web/README.md lists them all."""
+sentence for the user. objects/desktop/README.md lists them all."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-/* A fatal signal costs only the thread that caused it; world/crashes.py then ends its program.
+/* A fatal signal costs only the thread that caused it; sessions/crashes.py then ends its program.
  *
  * The thread leaves its C stack, takes the GIL, and calls Python to report and to clean up. What
  * the abandoned C code owned stays allocated.
