@@ -34,6 +34,11 @@ def table():
     return [Release(tuple(map(int, version.split("."))), commit) for version, commit in rows]
 
 
+def commits():
+    """By version, as text."""
+    return {".".join(map(str, version)): commit for version, commit in table()}
+
+
 def is_in_history(commit):
     return (ROOT / ".git").exists() and subprocess.run(
         ["git", "-C", ROOT, "cat-file", "-e", commit + "^{commit}"],
@@ -91,11 +96,10 @@ def built(commit, name=PACKAGE):
 
 
 def main(versions):
-    commits = {".".join(map(str, version)): commit for version, commit in table()}
-    if not versions or not set(versions) <= set(commits):
-        sys.exit(f"{__doc__}\nVersions: {' '.join(commits)}")
+    if not versions or not set(versions) <= set(commits()):
+        sys.exit(f"{__doc__}\nVersions: {' '.join(commits())}")
     for version in versions:
-        print(built(commits[version]))
+        print(built(commits()[version]))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,5 @@
 """How late scans begin, beside other programs of the world and beside a Linux process that does the
-same; and how long none begins when the host dies or the world moves. With EARLIER=COMMAND the
-scans of an earlier release are the reference."""
+same; and how long none begins when the host dies or the world moves."""
 
 import contextlib
 import json
@@ -9,7 +8,6 @@ import sys
 import time
 
 import lab
-from beginning import COMMANDS, FORMULA, using
 from deaths import LEARN_S
 from instruments import percentile, started_cluster
 from lab import wait_until
@@ -130,14 +128,11 @@ def told(who, marks, period_ms):
     return f"{who} {p50}, p99 {p99}, missed {missed(marks, period_ms)}"
 
 
-def add_lateness(results, name, ms, ours, earlier=None):
-    world, process = ours[ms]
+def add_lateness(results, name, ms, world, process):
     late = lateness(world)
     notes = [f"missed {missed(world, ms)}", told("a Linux process meanwhile", process, ms)]
-    notes += [told("the earlier release", earlier[ms][0], ms)] if earlier else []
     results.add(f"a scan of {ms} ms begins late, {name}", len(late), percentile(late, 50),
-                percentile(late, 99), formula=FORMULA, note="; ".join(notes),
-                reference=percentile(lateness(earlier[ms][0]), 50) if earlier else None)
+                percentile(late, 99), note="; ".join(notes))
 
 
 def measure_gap(results, cluster, name, harm, mend, times):
@@ -163,15 +158,11 @@ def measure_gap(results, cluster, name, harm, mend, times):
 
 
 def measure_scans(results, quick):
-    watched = {name: [] for name in NEIGHBOURS}
-    for command in COMMANDS:
-        with using(command), started_cluster(3) as cluster:
-            cluster.execute(WORLD, session="plant")
-            for name, source in NEIGHBOURS.items():
-                watched[name].append(watch_scans(cluster, source, 2 if quick else 5))
-    for name, of_commands in watched.items():
-        for ms in PERIODS_MS:
-            add_lateness(results, name, ms, *of_commands)
+    with started_cluster(3) as cluster:
+        cluster.execute(WORLD, session="plant")
+        for name, source in NEIGHBOURS.items():
+            for ms, marks in watch_scans(cluster, source, 2 if quick else 5).items():
+                add_lateness(results, name, ms, *marks)
 
 
 def measure_gaps(results, quick):

@@ -1,4 +1,4 @@
-"""95 % confidence intervals of the ratios that `against` and `paired` measure."""
+"""95 % confidence intervals of the ratios that `paired` measures."""
 
 import math
 import statistics

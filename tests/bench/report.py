@@ -1,4 +1,4 @@
-"""Rows of results: the table on the terminal, results.json, and the comparison with a baseline of ratios."""
+"""Rows of results: the table on the terminal, and results.json."""
 import json
 import os
 
@@ -76,35 +76,3 @@ def print_row(row):
     print(f"{what:<52} {row['samples']:>6} {show(row, row['p50']):>9} {show(row, row['p99']):>9} {show(row, row['reference']):>10} "
           f"{show_ratio(row['ratio50'], row['aim50']):>15} {show_ratio(row['ratio99'], row['aim99']):>15}  {verdict(row):<7} {row['formula']}"
           f"{'  ' + row['note'] if row['note'] else ''}".rstrip(), flush=True)
-
-
-def ratios(results):
-    """What a baseline keeps: no absolute time."""
-    return {row["name"]: {key: round(row[key], 3) for key in ("ratio50", "ratio99") if row[key] is not None}
-            for row in results["rows"] if row["ratio50"] is not None}
-
-
-def why_no_baseline(meta):
-    """Sentences that say why results are none to compare with later; none if they are good enough."""
-    reasons = []
-    if meta["quick"]:
-        reasons.append("These are results of QUICK=1: their samples are too small.")
-    if meta["failed"]:
-        reasons.append(f"Not measured, as something failed: {', '.join(meta['failed'])}.")
-    if meta["left_out"]:
-        reasons.append(f"Not asked for, or not come to: {', '.join(meta['left_out'])}.")
-    return reasons
-
-
-def compare(results, baseline):
-    """Lines that say how each ratio stands to the baseline's."""
-    now = ratios(results)
-    lines = [f"{'what':<52} {'':<8} {'baseline':>9} {'now':>9} {'change':>8}"]
-    for name in [*baseline, *(name for name in now if name not in baseline)]:
-        for key in ("ratio50", "ratio99"):
-            before, after = baseline.get(name, {}).get(key), now.get(name, {}).get(key)
-            if before is None and after is None:
-                continue
-            change = "new" if before is None else "missing" if after is None else f"{(after / before - 1) * 100:+.0f} %" if before else "-"
-            lines.append(f"{name:<52} {key:<8} {before if before is not None else '-':>9} {after if after is not None else '-':>9} {change:>8}")
-    return lines

@@ -16,6 +16,7 @@ import lab
 import programs
 import redis_world
 from beginning import begin, connect
+from control import WORLD, lateness
 from fairness import DIRTIER
 from isolation import run_requests
 from language import PROGRAMS
@@ -102,6 +103,15 @@ def transfers(cluster):
         yield times
 
 
+def scans(cluster):
+    """How late the scans of a 20 ms control task begin."""
+    while True:
+        cluster.execute(WORLD, session="plant")
+        cluster.execute("marks[20].clear(); time.sleep(1); scan_20.stop(); scan_100.stop()",
+                        session="plant")
+        yield {"lateness": statistics.median(lateness(cluster.evaluate("marks[20]", "plant")))}
+
+
 def redis(cluster):
     address = redis_world.start(cluster)
     while True:
@@ -139,7 +149,7 @@ def starts(end, cluster):
 
 def creations(_):
     while True:
-        *_, (all_steps, _) = begin(lab.EIDOLON)
+        *_, (all_steps, _) = begin()
         yield {"first answer": all_steps}
 
 
@@ -183,6 +193,7 @@ WORKLOADS = {
     "restart": functools.partial(starts, lab.Cluster.stop),
     "power-failure": functools.partial(starts, lab.Cluster.kill_all),
     "create": creations,
+    "scans": scans,
     "redis": redis,  # last, since its timers would disturb the others
 }
 FOR_ONE_NODE = ("echo", "keys", "syscalls", "exec", "python", "throughput", "transfers", "redis")
