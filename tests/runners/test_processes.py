@@ -1,4 +1,4 @@
-"""tests/processes.py reports a process that exits, long before the deadline."""
+"""tests/support/processes.py reports a process that exits, long before the deadline."""
 
 import subprocess
 import unittest

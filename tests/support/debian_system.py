@@ -3,7 +3,7 @@
 It is this machine's release, from this machine's sources of packages, made by mmdebstrap. That
 takes a minute, so each is kept in the user's cache folder, for all clones.
 
-    python3 tests/debian_system.py PACKAGE...      prints where its tar is"""
+    python3 tests/support/debian_system.py PACKAGE...      prints where its tar is"""
 
 import fcntl
 import fnmatch
@@ -15,7 +15,7 @@ import sys
 import tarfile
 import tempfile
 
-TOP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 CACHE = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"),
                      "eidolon", "systems")
 # Nobody reads them, and a world keeps all files in its memory.

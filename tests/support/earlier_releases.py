@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Files of the releases that tests/releases lists.
 
-    tests/earlier_releases.py VERSION...     prints the path of each one's Debian package
+    tests/support/earlier_releases.py VERSION...     prints the path of each one's Debian package
 
 A file comes from ../shared/compat/COMMIT/ if it is there. Otherwise it is built from the git
 history, once for all clones, and kept in ~/.cache/eidolon/releases/COMMIT/.
@@ -17,7 +17,7 @@ import sys
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 STORED = ROOT.parent / "shared" / "compat"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache",
                      "eidolon", "releases")

@@ -10,7 +10,7 @@ import tempfile
 
 from processes import Process, wait_for
 
-ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.environ.get("BUILD", os.path.join(ROOT, "build"))
 DEADLINE_S = float(os.environ.get("WORLD_TEST_DEADLINE_S", "300"))
 PORTS = range(20000, 32000)  # Linux gives none of them to a client by itself
