@@ -295,7 +295,7 @@ test-kvm: $(products) $(processor_checks) $(build)/tests/linux-alone/strays
 # What takes minutes and more of its kind than `test` has.
 write_prefixes := $(build)/asan/tests/unit/test_write_prefixes
 every_sector_nodes := $(build)/asan/tests/unit/test_every_sector_nodes
-long_test = PYTHONPATH=$(subst $(space),:,tests $(wildcard tests/qemu/*/)) python3 -B -m unittest
+long_test = PYTHONPATH=$$(python3 tests/support/search_path.py) python3 -B -m unittest
 test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 	@EIDOLON_TEST_IMAGES=$(or $(IMAGES),100000) $(write_prefixes)
 	@EIDOLON_TEST_SECTORS=1 $(every_sector_nodes)

@@ -1,19 +1,15 @@
 """The desktop: how soon its page is ready, and a death as it is seen on one of its terminals."""
 
 import contextlib
-import os
 import socket
-import sys
 import threading
 import time
 
+from chromium import Browser, Page
 from deaths import LEARN_S
 from instruments import percentile, started_cluster
 from lab import wait_until
 from ways import Plain, Web
-
-sys.path.insert(1, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "web"))
-from chromium import Browser, Page  # noqa: E402
 
 # Ready: what there is in the world can be seen.
 READY = """new MutationObserver(() => {

@@ -11,9 +11,10 @@ import sys
 import time
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path[:0] = [os.path.join(TESTS, "qemu", folder) for folder in ("support", "hosts")] + [TESTS]
+sys.path.append(os.path.join(TESTS, "support"))
 sys.dont_write_bytecode = True
 
+import search_path
 from lab import EIDOLON, wait_until
 from scenario import WatchedCluster
 

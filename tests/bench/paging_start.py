@@ -7,8 +7,8 @@ import statistics
 import sys
 import time
 
-TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path[:0] = [os.path.join(TESTS, "qemu", "support")]
+sys.path.append(os.path.join(sys.path[0], "../support"))
+import search_path  # noqa: E402, F401
 import faults  # noqa: E402
 import lab  # noqa: E402
 import large_files  # noqa: E402

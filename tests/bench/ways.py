@@ -1,18 +1,14 @@
 """What a way in costs: a key and its echo, by the plain port, ssh and the desktop; a command."""
 
-import os
 import subprocess
-import sys
 import tempfile
 import time
 from urllib.parse import urlsplit
 
+import browser_clients
+import ssh_clients
 from instruments import percentile, started_cluster
 from lab import Connection
-
-sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import browser_clients  # noqa: E402
-import ssh_clients  # noqa: E402
 
 KEYS_OF_A_LINE = 40
 

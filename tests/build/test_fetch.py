@@ -6,10 +6,8 @@ import sys
 import unittest
 from pathlib import Path
 
+from fetch import lock
 from mock_mirror import ROOT, SUITE, Key, MirrorTest, deb, tar_xz
-
-sys.path.append(str(ROOT / "third-party"))
-from fetch import lock  # noqa: E402
 
 PINNED, NEWER = "lib_1.9+ds.orig.tar.xz", "lib_1.10.orig.tar.xz"
 PATCH = "--- a/code\n+++ b/code\n@@ -1 +1 @@\n-theirs\n+ours\n"

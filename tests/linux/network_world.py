@@ -1,15 +1,11 @@
 """A world with a server at port 8000, and a neighbour whose segments the test makes itself."""
 
-import os
-import sys
 import unittest
 
 import system_files
 from puppet import PuppetWorld
-from world import DEADLINE_S, TOP
-
-sys.path.append(os.path.join(TOP, "tests", "qemu", "support"))
-from wire import Tap, segment_of, tcp_frame  # noqa: E402
+from wire import Tap, segment_of, tcp_frame
+from world import DEADLINE_S
 
 WORLD, PEER = "10.0.2.15", "10.0.2.77"
 CLOSED_PORT = 9

@@ -4,15 +4,12 @@ It is the world of a one-node cluster. It starts without any file, as under worl
 finds the same system in both places and only the kernel below it differs."""
 
 import os
-import sys
 import tempfile
 
+import lab
 import world
 from linux_world import LinuxWorld
 from system_files import archive
-
-sys.path.append(os.path.join(world.TOP, "tests", "qemu", "support"))
-import lab  # noqa: E402
 
 
 class NodeWorld:

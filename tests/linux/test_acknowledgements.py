@@ -83,7 +83,3 @@ class Acknowledgements(unittest.TestCase):
         self.world.rest()
         self.world.command("forward 250")
         self.assertEqual(self.sent()[-1], b"c")
-
-
-if __name__ == "__main__":
-    unittest.main()

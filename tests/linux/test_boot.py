@@ -4,7 +4,6 @@ A script stands in for systemd here; tests/qemu/system/test_systemd.py has the r
 
 import re
 import struct
-import unittest
 
 import world
 from container_images import member
@@ -178,7 +177,3 @@ class ChangeOver(Booted):
                              (b"#!/bin/sh\n[ $1 = cron ] ||\nexit 101\n", "policy-rc.d")):
             self.begin(member("usr/bin/policy-rc.d", script))
             self.assertEqual(self.sh("cd /usr/sbin; ls policy*"), name)
-
-
-if __name__ == "__main__":
-    unittest.main()

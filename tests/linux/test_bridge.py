@@ -2,18 +2,14 @@
 
 programs/net_namespaces.c compares those that have not joined with Linux."""
 
-import os
 import shutil
 import struct
-import sys
 import unittest
 
 import system_files
 from puppet import PuppetWorld
-from world import DEADLINE_S, TOP
-
-sys.path.append(os.path.join(TOP, "tests", "qemu", "support"))
-from wire import Tap, checksum, ip_frame, segment_of, tcp_frame, udp_frame  # noqa: E402
+from wire import Tap, checksum, ip_frame, segment_of, tcp_frame, udp_frame
+from world import DEADLINE_S
 
 WORLD, PEER = "10.0.2.15", "10.0.2.77"
 GATEWAY, A, B = "10.77.1.1", "10.77.1.2", "10.77.1.3"

@@ -79,7 +79,3 @@ waiter.register(old)""")
         self.assertEqual(world.do("time.clock_settime(time.CLOCK_REALTIME, 1)"), "EPERM")
         self.assertEqual(world.do("time.clock_settime(time.CLOCK_REALTIME, -1)"), "EINVAL")
         self.assertEqual(world.do("time.clock_settime(time.CLOCK_MONOTONIC, 1)"), "EINVAL")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,15 +1,11 @@
 """How long connect() waits for a peer that does not answer, by the world's own clock (tcp(7))."""
 
 import math
-import os
-import sys
 import unittest
 
 from puppet import PuppetWorld
-from world import DEADLINE_S, TOP
-
-sys.path.append(os.path.join(TOP, "tests", "qemu", "support"))
-from wire import Tap, segment_of, tcp_frame  # noqa: E402
+from wire import Tap, segment_of, tcp_frame
+from world import DEADLINE_S
 
 WORLD, PEER = "10.0.2.15", "10.0.2.77"
 SLACK_S = 0.3  # for what the world computes between two jumps of its clock
@@ -133,7 +129,3 @@ class ConnectTimeout(unittest.TestCase):
         self.assertEqual(self.next_segment().payload, b"x")
         self.forward_to(self.elapsed_s() + 1.5)
         self.assertEqual(self.next_segment().payload, b"x")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -139,7 +139,3 @@ class Sockets(unittest.TestCase):
             self.world.command("release")
             self.world.command("resume")
             client.expect(f"{number}\n")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -4,18 +4,16 @@ packages. None of them asserts a time or uses the network. suites/ runs all of t
 import io
 import os
 import subprocess
-import sys
 import tempfile
 import unittest
 
 from missing import Missing
+from places import InWorld
+from suite_cpython import Suite
 from system_files import PYTHON, archive, programs
 from world import BUILD, DEADLINE_S
 
 SUITES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "suites")
-sys.path.append(SUITES)
-from places import InWorld  # noqa: E402
-from suite_cpython import Suite  # noqa: E402
 
 FETCH = os.path.join(SUITES, "..", "..", "..", "third-party", "fetch.sh")
 LIBRARY = "/usr/lib/python3.11"

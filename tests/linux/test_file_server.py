@@ -6,7 +6,6 @@ import shlex
 import struct
 import subprocess
 import tempfile
-import unittest
 
 import world
 from ssh_world import SshTest
@@ -162,7 +161,3 @@ class Requests(SshTest):
             self.assertEqual((kind, number, code != 0), (101, 9, True))
             answers, said = answers + 1, said[4 + size:]
         self.assertEqual((answers, run.status), (len(requests), 1))
-
-
-if __name__ == "__main__":
-    unittest.main()

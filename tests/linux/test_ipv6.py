@@ -8,16 +8,13 @@ import random
 import shutil
 import socket
 import struct
-import sys
 import unittest
 
 import system_files
+import wire6
 from puppet import PuppetWorld
-from world import DEADLINE_S, TOP, wait_until
-
-sys.path.append(os.path.join(TOP, "tests", "qemu", "support"))
-import wire6  # noqa: E402
-from wire6 import ICMP, PIECE, TCP, UDP, Connection6, Neighbour6, address_of  # noqa: E402
+from wire6 import ICMP, PIECE, TCP, UDP, Connection6, Neighbour6, address_of
+from world import DEADLINE_S, wait_until
 
 PREFIX, ROUTER, FAR = "fd00:2::", "fe80::2", "2001:db8:ffff::1"
 OTHER_PREFIX = "2001:db8:7::"
@@ -196,7 +193,3 @@ class Told(Case):
         self.assertEqual(self.do("u = socket(AF_INET, SOCK_DGRAM); u.connect(('10.0.2.77', 9))\n"
                                  "u.send(b'a'), u.send(b'b'), u.getsockname()[0]"),
                          (1, 1, "10.0.2.15"))
-
-
-if __name__ == "__main__":
-    unittest.main()

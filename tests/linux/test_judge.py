@@ -1,17 +1,13 @@
 """What counts as a failure of others' tests (suites/judge.py, missing.py)."""
 
-import os
-import sys
 import tempfile
 import unittest
 
+from judge import verdicts
 from missing import Missing
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "suites"))
-from judge import verdicts  # noqa: E402
-from suite import Result  # noqa: E402
-from suite_selftests import results_of  # noqa: E402
-from suite_stress import result_of  # noqa: E402
+from suite import Result
+from suite_selftests import results_of
+from suite_stress import result_of
 
 
 def results(tests):

@@ -4,15 +4,12 @@ world_run passes all frames; tests/qemu/network/test_multicast.py has the node's
 
 import os
 import struct
-import sys
 import unittest
 
+import wire6
 from puppet import PuppetWorld
-from world import DEADLINE_S, TOP
-
-sys.path.append(os.path.join(TOP, "tests", "qemu", "support"))
-import wire6  # noqa: E402
-from wire import BROADCAST, checksum, ip_frame, segment_of, tcp_frame, udp_frame  # noqa: E402
+from wire import BROADCAST, checksum, ip_frame, segment_of, tcp_frame, udp_frame
+from world import DEADLINE_S
 
 WORLD, PEER, SUBNET, GROUP = "10.0.2.15", "10.0.2.77", "10.0.2.255", "224.0.0.251"
 ICMP, TCP = 1, 6

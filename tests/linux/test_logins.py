@@ -2,7 +2,6 @@
 
 import os
 import subprocess
-import unittest
 
 import ssh_clients
 import world
@@ -243,7 +242,3 @@ class Keys(SshTest):
         self.assertEqual(self.enter("ann", "sftp", before=["-s"]).stdout, b"only, .\n")
         self.assertIn(b"PTY allocation request failed", self.enter("ann", before=["-tt"]).stderr)
         self.assertIn(b"prohibited", self.ssh("-W", "localhost:22", "ann@w", key=self.other).stderr)
-
-
-if __name__ == "__main__":
-    unittest.main()

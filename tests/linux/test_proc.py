@@ -135,7 +135,3 @@ class Syslog(unittest.TestCase):
         self.assertRegex(world.run("/dmesg"),
                          r"^(<5>\[ *[\d.]+\] /dmesg called vserver .*\n"
                          r"<6>\[ *[\d.]+\] dmesg\[\d+\]: segfault at 10 .*\n)\1\1refused\n$")
-
-
-if __name__ == "__main__":
-    unittest.main()

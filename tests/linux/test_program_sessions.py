@@ -114,7 +114,3 @@ class Sessions(unittest.TestCase):
         self.assertIn("a session's name", begin_session(self.world, "a/b", "cat"))
         end_session(self.world, "s7")
         self.assertEqual(begin_session(self.world, "more", "cat"), "begun")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -5,7 +5,6 @@ import io
 import json
 import os
 import tarfile
-import unittest
 
 import world
 from browser_clients import BINARY, TEXT, Browser
@@ -196,7 +195,3 @@ class Port(PythonTest):
         self.assertIn("a program of the world has the desktop's port", own.exec(link)[0])
         own.value(f"server.close(); {link}")
         self.assertEqual(Browser(own.forwards[DESKTOP_PORT]).get("/")[0], 200)
-
-
-if __name__ == "__main__":
-    unittest.main()

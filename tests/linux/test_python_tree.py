@@ -2,7 +2,6 @@
 
 import os
 import random
-import unittest
 
 from with_python import PythonTest
 
@@ -245,7 +244,3 @@ class Ends(PythonTest):
         self.raises("has ended", "__import__('ctypes').CDLL(None)._exit(3)")
         self.prints("open('/d/n', 'w').write('new'); print(root.d.items())",
                     "[('n', 'new'), ('t', b'text')]")
-
-
-if __name__ == "__main__":
-    unittest.main()

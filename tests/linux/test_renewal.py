@@ -155,7 +155,3 @@ class NextForm(Renewing, unittest.TestCase):
         self.assert_program_goes_on()
         self.assertEqual(self.renew(MOVED), "p 1\nx 0\n")
         self.assert_program_goes_on()
-
-
-if __name__ == "__main__":
-    unittest.main()

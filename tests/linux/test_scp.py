@@ -2,7 +2,6 @@
 
 import os
 import tempfile
-import unittest
 from pathlib import Path
 
 from ssh_world import SshTest
@@ -76,7 +75,3 @@ class FileServer(SshTest):
         self.assertEqual((result.returncode, result.stderr.count(b"Permission denied")), (0, 4))
         self.assertEqual(self.as_root("stat -c %a /srv/ann/a"), "600\n")
         self.assertIn(b"takes only", sftp("-P write", b"").stderr)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,7 +1,5 @@
 """Files of environment variables (objects/programs/systemctl/variables.h, text_form.h)."""
 
-import unittest
-
 from container_images import member
 from test_service_users import Starting
 from test_services import unit
@@ -75,7 +73,3 @@ class Files(Starting):
             output, errors, status = self.run_sh('echo "<$A>"')
             self.assertEqual((output, status), ("<>\n", 0))
             self.assertRegex(errors, f"/etc/eidolon/environment is ignored: .*{reason}")
-
-
-if __name__ == "__main__":
-    unittest.main()

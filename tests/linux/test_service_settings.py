@@ -1,7 +1,5 @@
 """Settings of units act as in systemd, or are reported (objects/programs/systemctl)."""
 
-import unittest
-
 from container_images import link, member
 from test_service_users import ID, NOBODY, Starting
 from test_services import LOG_BYTES, UNITS, unit
@@ -168,7 +166,3 @@ class Syslog(Starting):
         logs = self.sh("stat -c '%u %a %s' /var/log/services/*").split("\n")
         self.assertEqual([log.split()[:2] for log in logs], [["0", "640"]] * 2)
         self.assertLessEqual(max(int(log.split()[2]) for log in logs), LOG_BYTES)
-
-
-if __name__ == "__main__":
-    unittest.main()

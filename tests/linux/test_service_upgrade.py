@@ -3,7 +3,6 @@
 import os
 import struct
 import subprocess
-import unittest
 
 import earlier_releases
 import world
@@ -104,7 +103,3 @@ class Upgrade(Renewing, System):
         self.assertIn("no room", self.renew(SAME))
         self.assertEqual(self.sh("ls /usr/lib/eidolon; systemctl is-system-running"),
                          "systemctl\nrunning")
-
-
-if __name__ == "__main__":
-    unittest.main()

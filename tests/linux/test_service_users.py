@@ -1,7 +1,5 @@
 """No service runs as root by accident (objects/programs/systemctl/user.h, unit.h)."""
 
-import unittest
-
 from container_images import link, member
 from test_services import UNITS, System, unit
 
@@ -175,7 +173,3 @@ class StaticUsers(Starting):
         for name, (_, reason) in cases.items():
             self.assert_refused(name, reason)
         self.assertRegex(self.run_sh("systemctl start typo")[1], "line 4: ignored.*\n.*line 5: ig")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -240,7 +240,3 @@ class Names(System):
         for own, now in ((b"TZif\nUTC0\n", "TZif offered"), (b"TZif\nCET-1\n", "TZif\nCET-1")):
             self.begin(member("etc/localtime", own), zone=b"TZif offered", zone_name=b"Far/Away")
             self.assertEqual(self.sh("cat /etc/localtime"), now)
-
-
-if __name__ == "__main__":
-    unittest.main()

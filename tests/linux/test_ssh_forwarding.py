@@ -4,7 +4,6 @@ import os
 import socket
 import subprocess
 import tempfile
-import unittest
 from concurrent import futures
 
 import ssh_clients
@@ -140,7 +139,3 @@ class Forwarding(test_renewal.Renewing, SshTest):
             self.allow_ann(options)
             self.assertEqual(self.ssh("-A", "ann@w", "ssh-add -l", key=self.other).returncode,
                              status, options)
-
-
-if __name__ == "__main__":
-    unittest.main()

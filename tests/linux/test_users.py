@@ -32,7 +32,3 @@ class Users(unittest.TestCase):
             output, errors, status = Run(self.world, "id", more=[f"u{name}"]).end()
             self.assertEqual((output, status), ("", 126))
             self.assertIn("no such user", errors)
-
-
-if __name__ == "__main__":
-    unittest.main()

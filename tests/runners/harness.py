@@ -50,9 +50,9 @@ def discover(kind, *folders):
 
 def load(kind, folder, names):
     """The tests with these names, as unittest takes them; without names, as `discover`."""
+    sys.path.insert(0, folder)
     if not names:
         return discover(kind, folder)
-    sys.path.insert(0, folder)
     return list(flatten(unittest.TestLoader().loadTestsFromNames(names)))
 
 
@@ -199,9 +199,3 @@ def report(printed, group_results, verbose):
         if verbose or result.outcome == FAILED:
             print(f"{result.outcome:7} {result.name} ({result.seconds:.1f} s)")
     sys.stdout.flush()
-
-
-def run_modules(kind, folder, names, jobs):
-    """For a runner that needs no more: each module is a group."""
-    groups = grouped(load(kind, folder, names), lambda test: type(test).__module__)
-    return run(kind, [(groups, jobs)], verbose=bool(names))

@@ -30,13 +30,12 @@ class ScratchClone:
         # The run that these tests are part of must not reach into the copy.
         self.environment = {name: value for name, value in os.environ.items()
                             if name != "CI" and not name.startswith(("EIDOLON_", "GIT_"))}
-        shutil.copytree(os.path.join(TESTS, "runners"), self.path("tests/runners"),
-                        ignore=shutil.ignore_patterns("test_*", "__pycache__"))
+        for name in ("runners", "support", "lint"):
+            shutil.copytree(os.path.join(TESTS, name), self.path(f"tests/{name}"),
+                            ignore=shutil.ignore_patterns("test_*", "__pycache__"))
         for runner in ("qemu", "unit"):
             os.makedirs(self.path(f"tests/{runner}"))
             shutil.copy(os.path.join(TESTS, runner, "run"), self.path(f"tests/{runner}"))
-        shutil.copytree(os.path.join(TESTS, "lint"), self.path("tests/lint"),
-                        ignore=shutil.ignore_patterns("__pycache__"))
         self.write("tests/areas", AREAS)
         self.write("tests/last-full-run", "analyzer unknown\n")
         self.write(".gitignore", "build/\n__pycache__/\n")

@@ -49,7 +49,7 @@ class Changed(unittest.TestCase):
         self.clone.write("tests/qemu/support/middle.py", "import bottom\n")
         commit = self.clone.commit()
         self.record(disks=commit, network=commit)
-        self.clone.write("tests/bottom.py", "new\n")
+        self.clone.write("tests/support/bottom.py", "new\n")
         self.assertEqual("core disks", self.changed())
 
     def test_a_committed_move_selects_the_areas_of_both_paths(self):
@@ -78,6 +78,9 @@ class OurTable(unittest.TestCase):
                              ("objects/network/stream/stream.c", "exhaustive"),
                              ("tests/qemu/support/compat.py", "releases backup hardware"),
                              ("tests/qemu/hosts/test_hosts.py", "hosts releases"),
+                             ("tests/support/waiting.py", "failover hosts root screen"),
+                             ("tests/support/search_path.py", "failover hosts root screen"),
+                             ("objects/root/tree.py", "backup clients releases system"),
                              ("tests/releases", "releases")):
             with self.subTest(path):
                 self.assertLessEqual(set(needed.split()), areas.affected_by(path))

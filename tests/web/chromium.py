@@ -7,13 +7,12 @@ import os
 import shutil
 import signal
 import socket
-import sys
 import tempfile
 import time
 import urllib.request
 
-sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-from processes import Process, failure, wait_for  # noqa: E402
+from processes import Process, failure, wait_for
+from waiting import wait_until
 
 # Ends a test that hangs; a busy machine may take long.
 DEADLINE_S = float(os.environ.get("WEB_TEST_DEADLINE_S", "60"))
@@ -108,14 +107,7 @@ class Browser:
 
 
 def wait(holds, what):
-    deadline = time.monotonic() + DEADLINE_S
-    while True:
-        value = holds()
-        if value:
-            return value
-        if time.monotonic() > deadline:
-            raise AssertionError(f"waited in vain for: {what}")
-        time.sleep(0.02)
+    return wait_until(holds, what, DEADLINE_S, pause_s=0.02)
 
 
 class Page:

@@ -1,15 +1,10 @@
 """The page in a headless Chromium, served by a real world with a system and CPython."""
 
-import os
-import sys
 import unittest
 
+import with_python
 from chromium import Browser, Page, find_browser, wait
 from test_page import SAYS, TEXT
-
-TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path += [TESTS, os.path.join(TESTS, "linux"), os.path.join(TESTS, "world")]
-import with_python  # noqa: E402
 
 
 @unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")
@@ -77,7 +72,3 @@ class SystemPageTest(with_python.PythonTest):
         self.page.double_click(".window.system .thing", "/etc")
         self.page.double_click(".window.folder .thing", "passwd")
         self.page.wait(TEXT + "?.startsWith('root:x:0')")
-
-
-if __name__ == "__main__":
-    unittest.main()

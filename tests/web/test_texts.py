@@ -1,7 +1,6 @@
 """Texts in the page's editor: long ones, several writers, answers that never come."""
 
 import json
-import unittest
 
 from stand_in import File
 from test_page import TEXT, PageTest, setUpModule, tearDownModule  # noqa: F401
@@ -96,7 +95,3 @@ class TextsTest(PageTest):
                 new DragEvent('drop', {dataTransfer: data, bubbles: true, cancelable: true}));""")
         page.find(".notice", "book.txt has 9.0 MB, and this world has room for 5.0 MB more.")
         self.assertNotIn("book.txt", self.root)
-
-
-if __name__ == "__main__":
-    unittest.main()

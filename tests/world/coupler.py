@@ -9,12 +9,10 @@ until 1 is written to register 300, which is how it begins, too. Bits 400 to 409
 
 import asyncio
 import logging
-import sys
 import threading
 
-sys.path.append("/usr/lib/python3/dist-packages")  # Debian's, whichever Python runs this
-from pymodbus.datastore import ModbusServerContext  # noqa: E402
-from pymodbus.server.async_io import ModbusTcpServer  # noqa: E402
+from pymodbus.datastore import ModbusServerContext
+from pymodbus.server.async_io import ModbusTcpServer
 
 logging.getLogger("pymodbus").setLevel(logging.CRITICAL + 1)  # refusals are what is tested
 

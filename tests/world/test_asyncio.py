@@ -3,7 +3,6 @@
 import socket
 import subprocess
 import sys
-import unittest
 
 from world import DEADLINE_S, WorldTest, parse_exec, wait_until
 
@@ -374,7 +373,3 @@ writer.close()"""
         good = self.world.connect(8001, b"1\n")
         self.assertEqual(good.read_to_end(), b"ok")
         bad.close()
-
-
-if __name__ == "__main__":
-    unittest.main()

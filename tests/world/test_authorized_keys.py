@@ -2,13 +2,10 @@
 
 import os
 import subprocess
-import sys
 import tempfile
 
+import ssh_clients
 from world import DEADLINE_S, World, WorldTest
-
-sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import ssh_clients  # noqa: E402
 
 PROGRAMS_MAX = 18
 

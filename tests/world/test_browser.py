@@ -2,15 +2,11 @@
 
 import gzip
 import json
-import os
-import sys
 import unittest
 
+import browser_clients
+from browser_clients import BINARY, PING, PONG, TEXT, Browser
 from world import World, WorldTest
-
-sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import browser_clients  # noqa: E402
-from browser_clients import BINARY, PING, PONG, TEXT, Browser  # noqa: E402
 
 PORT = 7080
 STRANGER, REFUSED, TOO_LONG = 4401, 1013, 1009
@@ -154,8 +150,3 @@ class Messages(BrowserTest):
         self.world.exec("root.lamp = 5")
         self.world.pass_time(self.world.is_idle, "the world has no deadline")
         socket.expect(b'["lamp", ["number", "5"')
-
-
-if __name__ == "__main__":
-    browser_clients.DEADLINE_S = 60
-    unittest.main()

@@ -1,7 +1,5 @@
 """A web page can send its reader's browser to any port of this machine: none of it is run."""
 
-import unittest
-
 from world import WorldTest
 
 BODY = "\r\nroot.taken = True\r\n"
@@ -28,7 +26,3 @@ class BrowserTest(WorldTest):
             pass  # it is closed already
         self.world.rest()
         self.assert_untaken()
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -5,12 +5,10 @@ import os
 import re
 import struct
 import subprocess
-import sys
+
+from pymodbus.client import ModbusTcpClient
 
 from world import DEADLINE_S, TOP, WorldTest, wait_until
-
-sys.path.append("/usr/lib/python3/dist-packages")  # Debian's, whichever Python runs this
-from pymodbus.client import ModbusTcpClient  # noqa: E402
 
 TANK = """
 import control

@@ -1,12 +1,7 @@
 """The module `control` and an MQTT broker: mosquitto, with its own clients."""
 
-import os
-import sys
-
+from mqtt_broker import Broker
 from world import World, WorldTest, wait_until
-
-sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-from mqtt_broker import Broker  # noqa: E402
 
 SITE = """
 import control

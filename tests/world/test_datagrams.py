@@ -4,13 +4,10 @@ import os
 import random
 import socket
 import struct
-import sys
 import time
 
-from world import DEADLINE_S, TOP, WorldTest
-
-sys.path.insert(0, os.path.join(TOP, "tests", "qemu", "support"))
-from wire import Tap, checksum, tcp_frame  # noqa: E402
+from wire import Tap, checksum, tcp_frame
+from world import DEADLINE_S, WorldTest
 
 WORLD_ADDRESS, NEIGHBOUR_ADDRESS, PORT = "10.0.2.15", "10.0.2.77", 8001
 UDP, ICMP = 17, 1

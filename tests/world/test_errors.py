@@ -104,7 +104,3 @@ class ErrorsTest(unittest.TestCase):
             ),
             repr("grüße".encode("latin-1")),
         )
-
-
-if __name__ == "__main__":
-    unittest.main()

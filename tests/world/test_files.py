@@ -1,7 +1,6 @@
 """Files: what a client puts and gets, and the objects that programs see meanwhile."""
 
 import os
-import unittest
 
 from world import WorldTest, wait_until
 
@@ -259,7 +258,3 @@ class OpenTest(WorldTest):
             pages[name] = self.world.stats()["pages_written"]
         self.assertLess(pages["f"], pages["g"] + 50, "the file has more than 700 pages")
         self.prints("print(root.log.endswith('xend'), len(root.log))", "True 3000003")
-
-
-if __name__ == "__main__":
-    unittest.main()

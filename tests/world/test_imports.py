@@ -1,7 +1,6 @@
 """Programs of several files: how modules are found, and what a program sees of itself."""
 
 import os
-import unittest
 
 from test_files import Files
 from world import TOP, WorldTest
@@ -177,7 +176,3 @@ class ProgramsTest(ProgramOfFiles):
             [f"tick {number}" for number in range(1, 6)],
         )
         self.assertEqual(output.count("since 2026-12-21"), 1)
-
-
-if __name__ == "__main__":
-    unittest.main()

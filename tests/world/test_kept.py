@@ -2,7 +2,6 @@
 
 import os
 import random
-import unittest
 
 from world import WorldTest
 
@@ -67,7 +66,3 @@ class KeptTest(WorldTest):
         for places in ("4, 0", "2, 2", "-1, 0"):
             self.assertIn("ValueError", self.world.exec(f"t.replace({places}, 'x')")[0])
         self.assertEqual(self.world.value("t.value()"), "'abc'")
-
-
-if __name__ == "__main__":
-    unittest.main()

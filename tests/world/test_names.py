@@ -1,15 +1,11 @@
 """Names of hosts: a neighbour is the resolver, and knows or ignores what it is asked."""
 
-import os
 import socket
 import struct
-import sys
 import threading
 
-from world import TOP, WorldTest
-
-sys.path.insert(0, os.path.join(TOP, "tests", "qemu", "support"))
-from wire import Tap, udp_frame  # noqa: E402
+from wire import Tap, udp_frame
+from world import WorldTest
 
 RESOLVER = "10.0.2.53"
 FAILS = "far.example"  # the resolver cannot reach who knows it

@@ -3,13 +3,10 @@ where there is none that quantum computers do not break."""
 
 import os
 import subprocess
-import sys
 import tempfile
 
+import ssh_clients
 from world import BUILD, DEADLINE_S, TOP, World, WorldTest
-
-sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import ssh_clients  # noqa: E402
 
 PACKAGE = "openssh-client"
 LINES = 20000  # more than the client reads at once

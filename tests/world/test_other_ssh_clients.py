@@ -2,15 +2,13 @@
 
 import os
 import subprocess
-import sys
 import unittest
 
+import paramiko
+
+import ssh_clients
 import test_ssh
 from world import DEADLINE_S
-
-sys.path.append("/usr/lib/python3/dist-packages")  # Debian's, whichever Python runs this
-import paramiko  # noqa: E402
-import ssh_clients  # noqa: E402
 
 TEXT = b"".join(b"%d abcdefghij\n" % number for number in range(20000))
 

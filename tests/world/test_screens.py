@@ -146,7 +146,3 @@ class ScreenTest(unittest.TestCase):
         client.expect(text.encode() + b"\n>>> $")
         late = self.attach("wide")
         late.expect(b"\r\n" + text.encode() + b"\r\n>>> $")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -146,7 +146,3 @@ class SftpTest(unittest.TestCase):
         self.sftp("put -a " + self.path("log") + " log")
         self.assertEqual(self.world.value("root.log"), "'line 1\\nline 2\\n'")
         self.assertIn("%Capacity", self.sftp("df"))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -4,16 +4,12 @@ import os
 import select
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
-import unittest
 
+import ssh_clients
+from processes import read_line, wait_for
 from world import DEADLINE_S, World, WorldTest, wait_until
-
-sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import ssh_clients  # noqa: E402
-from processes import read_line, wait_for  # noqa: E402
 
 CONNECTIONS_MAX = 48
 STRANGERS_MAX = 10
@@ -295,7 +291,3 @@ class SshTest(WorldTest):
         wait_until(lambda: self.world.stats()["frames_in"] >= frames + 6, "it has asked some times")
         terminal.send("6 * 7\r")
         terminal.expect("42\r\n>>> ")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -6,7 +6,6 @@ import os
 import pty
 import signal
 import subprocess
-import unittest
 
 import compat
 import programs
@@ -205,7 +204,3 @@ class Backup(TestCase):
         found = json.loads(new.execute(compat.CHECK))
         self.assertEqual(found, {"numbers": True, "text": True, "nested": True, "thread runs": True,
                                  "balance": 42})
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,14 +1,10 @@
 """A coupler in the field, whose watchdog measures the time since the last commit (GATE)."""
 
-import os
-import sys
 import time
 
-from lab import ROOT, wait_until
+from coupler import SAFE, Coupler
+from lab import wait_until
 from scenario import Scenario
-
-sys.path.append(os.path.join(ROOT, "tests", "world"))
-from coupler import SAFE, Coupler  # noqa: E402
 
 WATCHDOG_MS = 5000  # longer than a takeover on a busy machine
 

@@ -2,17 +2,12 @@
 
 import hashlib
 import json
-import os
-import sys
 import unittest
 from urllib.parse import urlsplit
 
 import browser_clients
-from lab import ROOT
+from chromium import Browser, Page, find_browser, wait
 from scenario import Scenario
-
-sys.path.append(os.path.join(ROOT, "tests", "web"))
-from chromium import Browser, Page, find_browser, wait  # noqa: E402
 
 TEXT = "document.querySelector('.CodeMirror')?.CodeMirror.getValue()"
 SAYS = """[...document.querySelectorAll('.xterm-rows')]

@@ -87,7 +87,3 @@ class TimeServerTest(unittest.TestCase):
             server.refusal = None
             cluster.command("ntp", server.address)
             self.wait_source(cluster, "server")
-
-
-if __name__ == "__main__":
-    unittest.main()

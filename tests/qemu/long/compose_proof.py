@@ -8,16 +8,13 @@ import re
 import shutil
 import socket
 import subprocess
-import sys
 import time
 from pathlib import Path
 from unittest import mock
 
+import chromium
 import faults
 from lab import ROOT, Cluster, TestCase
-
-sys.path.append(os.path.join(ROOT, "tests", "web"))
-import chromium  # noqa: E402
 
 FAULTS = int(os.environ.get("EIDOLON_FAULTS", "10"))
 EXAMPLES = Path(ROOT, "docs", "examples")

@@ -2,18 +2,14 @@
 one on hosts, and where it fails."""
 
 import os
-import sys
 
 import compat
-import lab
+import old_world
 import test_renewal
 import test_renewal_hosts
 from compat import StoredCluster
 from lab import FAILED, OK, USAGE
 from test_renewal_system import CHECK, SMALL
-
-sys.path += [os.path.join(lab.ROOT, "tests", folder) for folder in ("linux", "world")]
-import old_world  # noqa: E402
 
 
 class Stored(test_renewal.Renewal):

@@ -1,4 +1,4 @@
-"""Clusters, kernels and commands of earlier releases. tests/support/earlier_releases.py has their files."""
+"""Clusters, kernels and commands of earlier releases. earlier_releases.py has their files."""
 import atexit
 import os
 import subprocess

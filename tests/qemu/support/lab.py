@@ -13,6 +13,8 @@ import tempfile
 import time
 import unittest
 
+from waiting import DeadlineError, wait_until
+
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 EIDOLON = os.environ.get("EIDOLON", os.path.join(ROOT, "build", "eidolon"))
 QEMU = os.path.join(ROOT, "build", "qemu-system-x86_64")
@@ -25,22 +27,6 @@ OK, FAILED, USAGE, DEGRADED, NO_QUORUM, TIMED_OUT, NOT_FOUND = range(7)
 
 DEADLINE_S = 60
 START_S = 120
-
-
-class DeadlineError(AssertionError):
-    pass
-
-
-def wait_until(condition, what, deadline_s=DEADLINE_S, pause_s=0.05):
-    """Call `condition` until it returns something true, and return that."""
-    end = time.monotonic() + deadline_s
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > end:
-            raise DeadlineError(f"not in {deadline_s} s: {what}")
-        time.sleep(pause_s)
 
 
 def eidolon(*arguments, stdin=None, timeout_s=180, environment=None, folder=None, program=EIDOLON):

@@ -3,14 +3,11 @@
 import os
 import shlex
 import subprocess
-import sys
 import time
 
+from chromium import Page
 from lab import ROOT, wait_until
 from scenario import WatchedCluster
-
-sys.path.append(os.path.join(ROOT, "tests", "web"))
-from chromium import Page  # noqa: E402
 
 DEADLINE_S = 900
 PROGRAM_S = 300  # for a graphical program on emulated nodes, beside other tests

@@ -3,15 +3,11 @@
 tests/linux/test_calls.py runs them under world_run, which only stands in for the kernel."""
 
 import os
-import sys
 import unittest
 
+import compared
 import system_files
-from lab import ROOT
-
-sys.path += [os.path.join(ROOT, "tests", "linux"), os.path.join(ROOT, "tests", "world")]
-import compared  # noqa: E402
-from node_world import NodeWorld  # noqa: E402
+from node_world import NodeWorld
 
 # Together they take an emulated node twice as long as all the others: only with ON=node.
 SLOW = ("many", "unix_sockets")
