@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 _HEAD_START_S = 0.002  # of a program: its first scan may need what it defines behind the task
 
-_SHARED = ("control: this plant has no process of its own, as %s. So long calls of C code in other "
+_SHARED = ("control: this loop has no process of its own, as %s. So long calls of C code in other "
            "sessions hold up its scans. In a new session it may get one.\n")
 
 _folders: Any = None  # that module of sessions: to import it each time would be much of a cycle
@@ -72,7 +72,7 @@ def thread_number() -> int:
 def start_thread(function: Callable[..., object], arguments: tuple[Any, ...]) -> int:
     """Returns its number."""
     if not hasattr(builtins, "Directory"):
-        raise RuntimeError("control steers from a session, not from a process of its own: run the "
+        raise RuntimeError("control must run in a session, not in a process of its own: run the "
                            "program without --alone")
     _tell_if_shared()
     numbers = []

@@ -51,13 +51,13 @@ class Client:
     def read(self, function: int, address: int, count: int) -> "tuple[int, ...]":
         told = self._ask(struct.pack(">BHH", function, address, count))
         if len(told) != 2 + 2 * count or told[1] != 2 * count:
-            raise self._lie("the device answers with another number of registers")
+            raise self._lie("the device returned the wrong number of registers")
         return struct.unpack(">%dH" % count, told[2:])
 
     def read_bits(self, function: int, address: int, count: int) -> "list[bool]":
         told = self._ask(struct.pack(">BHH", function, address, count))
         if len(told) != 2 + (count + 7) // 8 or told[1] != len(told) - 2:
-            raise self._lie("the device answers with another number of bits")
+            raise self._lie("the device returned the wrong number of bits")
         return [bool(told[2 + at // 8] >> at % 8 & 1) for at in range(count)]
 
     def write(self, address: int, words: "list[int]") -> None:
@@ -84,7 +84,7 @@ class Client:
         self._connection.sendall(head + request)
         transaction, protocol, length, _ = struct.unpack(">HHHB", self._receive(7))
         if (transaction, protocol) != (self._transaction, 0) or not 3 <= length <= 254:
-            raise self._lie("what the device answers is not Modbus TCP, or not to this request")
+            raise self._lie("the device's reply is not Modbus TCP, or not for this request")
         told = self._receive(length - 1)
         if told[0] == request[0] | 128:
             self.lies = True
@@ -102,6 +102,6 @@ class Client:
         while len(data) < count:
             more = patiently(self._connection.recv, count - len(data))
             if not more:
-                raise OSError("the device has ended the connection")
+                raise OSError("the device closed the connection")
             data += more
         return data

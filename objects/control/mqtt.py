@@ -36,7 +36,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-_UNHEARD = "not heard since an outage"
+_UNHEARD = "not received since an outage"
 
 _brokers: "dict[Any, Broker]" = {}
 
@@ -86,7 +86,7 @@ class Broker:
         `low` to `high`, True and False, or texts. Called again it gives the same value, with the
         bounds now named."""
         if not isinstance(first, (bool, int, float, str)):
-            raise TypeError("a value is a number, True or False, or a text, not %r" % (first,))
+            raise TypeError("a value is a number, True or False, or a string, not %r" % (first,))
         return self._read(topic, Value, (first, low, high))
 
     def commands(self, topic: str, numbered: bool = True) -> TopicCommands:
@@ -156,7 +156,7 @@ class Broker:
         with self._lock:
             for topic in self._topics.values():
                 for command in topic.undo():
-                    self._drop(topic.topic, "scans raised that took it: %r" % command[:40])
+                    self._drop(topic.topic, "the scans that read it raised: %r" % command[:40])
 
     def leave_out_standstill(self) -> None:
         """The time in which the world stood is not the broker's."""
@@ -201,7 +201,7 @@ class Broker:
     def grant(self, refused: "list[bytes]") -> None:
         """The broker has answered whether it will tell some topics."""
         if refused:
-            self.error = "the broker refuses to tell " + refused[0].decode()
+            self.error = "the broker refuses a subscription to " + refused[0].decode()
         self._is_told = self.error in (None, _UNHEARD)
 
     def arrive(self, topic: bytes, message: Any, first: int) -> None:
@@ -235,7 +235,7 @@ def mqtt(
     is. Called again for the same broker and client it gives the same object, with the settings now
     named."""
     if not isinstance(client, str) or len(client.encode()) > TOPIC_BYTES_MAX:
-        raise ValueError("a client's name is a text of at most %d bytes" % TOPIC_BYTES_MAX)
+        raise ValueError("a client's name is a string of at most %d bytes" % TOPIC_BYTES_MAX)
     if password is not None and user is None:
         raise ValueError("a password needs a user, too")
     if not 3 <= keep_alive <= 65535:

@@ -152,7 +152,7 @@ class Connection:
     def _receive(self) -> None:
         data = self._socket.recv(BROKER_RECEIVE_BYTES_MAX)
         if not data:
-            raise OSError("the broker has ended the connection")
+            raise OSError("the broker closed the connection")
         self._reader.feed(data)
         while True:
             packet = self._reader.take()

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 def topic_bytes(topic: Any) -> bytes:
     """Of a topic's full name, which no broker refuses."""
     if not isinstance(topic, str):
-        raise TypeError("a topic is a text, such as 'tank/level', not %r" % (topic,))
+        raise TypeError("a topic is a string, such as 'tank/level', not %r" % (topic,))
     name = topic.encode()
     if not 1 <= len(name) <= TOPIC_BYTES_MAX:
         raise ValueError("a topic has 1 to %d bytes, not %d" % (TOPIC_BYTES_MAX, len(name)))

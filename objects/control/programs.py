@@ -88,9 +88,9 @@ def _end_what_lacks(new: _Program) -> None:
             _tell(lacks, "has ended: the program has no %s any more")
         elif new.shares_tasks(before):  # a part of it, as a repair: the tasks stay with the whole
             new.tasks = [task for task in new.tasks if task not in before.tasks]
-            _tell(lacks, "goes on, though this program has none: %s.stop() ends it")
+            _tell(lacks, "still runs, but is not in this program: %s.stop() ends it")
         elif place is not None:
-            _tell(lacks, "goes on. This program writes " + place + ", too: %s.stop() ends it")
+            _tell(lacks, "still runs. This program writes " + place + ", too: %s.stop() ends it")
 
 
 def program(file: Any, text: Any) -> None:

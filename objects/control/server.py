@@ -28,7 +28,7 @@ _servers: "dict[int, _Server]" = {}
 def _number(address: str) -> int:
     parts = [int(part) if part.isdigit() else 256 for part in address.split(".")]
     if len(parts) != 4 or max(parts) > 255:
-        raise ValueError("%r is no address such as 10.1.2.3 or 10.1.2.0/24" % address)
+        raise ValueError("%r is not an address such as 10.1.2.3 or 10.1.2.0/24" % address)
     return parts[0] << 24 | parts[1] << 16 | parts[2] << 8 | parts[3]
 
 
@@ -42,7 +42,7 @@ def _networks(addresses: Any) -> Any:
     for address in addresses:
         name, _, length = address.partition("/")
         if length and not (length.isdigit() and int(length) <= 32):
-            raise ValueError("%r has no network length from 0 to 32" % address)
+            raise ValueError("%r needs a prefix length from 0 to 32" % address)
         rest = 32 - int(length or 32)
         networks.append((_number(name) >> rest, rest))
     return networks
@@ -63,7 +63,7 @@ class _Client:
     def receive(self) -> None:
         data = self.connection.recv(RECEIVE_BYTES_MAX)
         if not data:
-            raise OSError("the client has ended the connection")
+            raise OSError("the client closed the connection")
         self.received += data
         self.heard_s = time.monotonic()
 

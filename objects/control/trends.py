@@ -64,7 +64,7 @@ def trend(name: str, seconds: float = 10, rows: int = 1000) -> Trend:
     """A trend, which a scan calls with the value: `rows` stretches of so many `seconds`. Called
     again with the same name and settings it gives the same trend, with others an empty one."""
     if not 0.001 <= seconds <= 86400:
-        raise ValueError("a trend's stretches are 0.001 to 86400 seconds")
+        raise ValueError("a trend's intervals are 0.001 to 86400 seconds")
     if not 1 <= rows <= TREND_ROWS_MAX:
         raise ValueError("a trend has 1 to %d rows" % TREND_ROWS_MAX)
     known = _trends.get(name)

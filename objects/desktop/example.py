@@ -91,11 +91,11 @@ def make(things: Things, name: Any = None) -> list:
     if name == "tank":
         if TANK_PROGRAM not in things.root:
             steps = [(things.root, TANK_PROGRAM, TANK)]
-            things.change("making of the example", steps)
+            things.change("creation of the example", steps)
         return [TANK_PROGRAM]
     if FOLDER not in things.root:
         folder = things.folder()
         folder["turns a minute"], folder["angle"], folder["light"] = 6, 0.0, 0
         folder[PROGRAM] = SOURCE
-        things.change("making of the example", [(things.root, FOLDER, folder)])
+        things.change("creation of the example", [(things.root, FOLDER, folder)])
     return [FOLDER, PROGRAM]

@@ -43,7 +43,7 @@ def set_window(things: Things, name: Any, value: Any) -> str:
         table.pop(name, None)
         return name
     if not isinstance(value, dict) or len(json.dumps(value)) > WINDOW_BYTES_MAX:
-        raise Refused("That is no window.")
+        raise Refused("Invalid window.")
     if name is None:
         if len(table) >= WINDOWS_MAX:
             raise Refused("There are %d windows. Close one first." % WINDOWS_MAX)
@@ -61,7 +61,7 @@ def set_places(things: Things, moved: Any) -> None:
     """{name: [column, row], or None: wherever there is room}"""
     table = _table(things, "places")
     if not isinstance(moved, dict):
-        raise Refused("Those are no places.")
+        raise Refused("Invalid icon positions.")
     for name, at in moved.items():
         if at is None:
             table.pop(name, None)

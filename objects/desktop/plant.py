@@ -89,4 +89,4 @@ def act(browser: Any, request: dict) -> None:
                 return getattr(panel, do)(*where)
         except (ValueError, TypeError, IndexError) as error:
             raise Refused("%s." % error)
-    raise Refused("There are no such tasks any more.")
+    raise Refused("These tasks no longer exist.")

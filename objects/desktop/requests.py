@@ -200,7 +200,7 @@ class Desktop:
             number = request.get("id")
             operation = getattr(self, "op_" + str(request.get("op")), None)
             if operation is None:
-                raise Refused("This world does not know how to do that: it is older than the page.")
+                raise Refused("This world does not support that: it is older than the page.")
             value = operation(client, request)
             if value is not _LATER:
                 self._answer(client, number, value=value)
@@ -260,13 +260,13 @@ class Desktop:
         path = check_path(request.get("path"))
         watched = self.watching.watched.get(json.dumps(path))
         if watched is None:
-            raise Refused("A text is watched while it is edited.")
+            raise Refused("A text must be watched before it is edited.")
         self.watching.refresh(watched)
         if watched.rev != request.get("rev"):
             return {"changed": True, "rev": watched.rev}
         holder, old = self.things.find(path[:-1]), self.things.find(path)
         if not is_text(old):
-            raise Refused("That is no text any more.")
+            raise Refused("That is no longer a text.")
         text = file_of(old)
         edit = [request.get("at"), request.get("remove"), request.get("text")]
         texts.edit(text, *edit)
@@ -280,14 +280,14 @@ class Desktop:
     def op_set(self, client: int, request: dict) -> None:
         path, value = check_path(request.get("path")), request.get("value")
         if not path:
-            raise Refused("That is no path.")
+            raise Refused("Invalid path.")
         holder, old = self.things.find(path[:-1]), self.things.find(path)
         if isinstance(old, float) and type(value) is int:
             value = float(value)
         if isinstance(old, tuple) or self.things.is_folder(old):
             raise Refused("That cannot be changed as a whole.")
         if self.things.is_folder(holder):
-            self.things.change("changing of %s" % path[-1], [(holder, path[-1], value)])
+            self.things.change("change of %s" % path[-1], [(holder, path[-1], value)])
         else:
             self.things.store(holder, path[-1], value)
         self._changed(path)
@@ -299,12 +299,12 @@ class Desktop:
         if not callable(function):
             raise Refused("That cannot be called.")
         if not isinstance(arguments, list) or len(arguments) > ARGUMENTS_MAX:
-            raise Refused("Those are no arguments.")
+            raise Refused("Invalid arguments.")
         return self._call_beside(client, request, function, arguments)
 
     def _call_beside(self, client: int, request: dict, function: Any, arguments: list) -> Any:
         if self.calls >= CALLS_MAX:
-            raise Refused("%d calls run still. Wait for one of them to end." % self.calls)
+            raise Refused("%d calls are still running. Wait for one to end." % self.calls)
         self.calls += 1
         _thread.start_new_thread(self._call, (client, request.get("id"), function, arguments))
         return _LATER
@@ -338,9 +338,9 @@ class Desktop:
         elif kind in _EMPTY:
             value = type(_EMPTY[kind])()
         else:
-            raise Refused("That kind of thing cannot be made here.")
+            raise Refused("That kind of object cannot be created here.")
         name = self.things.free_name(into, check_name(request.get("name")))
-        self.things.change("making of %s" % name, [(into, name, value)])
+        self.things.change("creation of %s" % name, [(into, name, value)])
         self._changed(request["path"] + [name])
         return name
 
@@ -382,7 +382,7 @@ class Desktop:
         if whole is None:
             return None
         name = self.things.free_name(into, name)
-        self.things.change("bringing of %s" % name, [(into, name, whole)])
+        self.things.change("upload of %s" % name, [(into, name, whole)])
         self._changed(request["path"] + [name])
         return name
 
@@ -450,7 +450,7 @@ class Desktop:
         """For so long this browser waited when the world went on elsewhere: the longest counts."""
         at, waited = request.get("at"), request.get("ms")
         if not isinstance(waited, int) or not 0 <= waited <= WAITED_MS_MAX:
-            raise Refused("That is no time.")
+            raise Refused("Invalid time.")
         for event in self.events:
             if event["at"] == at:
                 event["waited"] = max(event["waited"], waited)

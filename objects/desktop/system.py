@@ -19,7 +19,7 @@ def is_there(browser: Any) -> bool:
 
 def check(browser: Any) -> None:
     if not is_there(browser):
-        raise Refused("This world has no system: it runs only Python.")
+        raise Refused("This world has no root file system: it runs only Python.")
 
 
 def folders(browser: Any, things: Things) -> list:
@@ -62,7 +62,7 @@ def begin_shell(browser: Any) -> str:
     try:
         return browser.shell(name)
     except OSError as error:
-        raise Refused("No shell could be begun: %s." % error.args[-1])
+        raise Refused("Cannot start a shell: %s." % error.args[-1])
 
 
 def end_process(browser: Any, number: Any, by_force: bool) -> None:

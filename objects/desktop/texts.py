@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 def _number(value: Any, most: int) -> int:
     if not isinstance(value, int) or not 0 <= value <= most:
-        raise Refused("That place is not in the text.")
+        raise Refused("The offset is outside the text.")
     return value
 
 
@@ -41,7 +41,7 @@ def _as_json(value: Any) -> Any:
     except Exception:
         text = repr(value)
     if len(text) > PIECE_BYTES_MAX:
-        raise Refused("That is too large to be taken out as a file.")
+        raise Refused("That is too large to download.")
     return file(text)
 
 
@@ -51,7 +51,7 @@ def read(value: Any, start: Any, most: Any) -> dict:
     size = len(content)
     start = _number(start, size)
     if not isinstance(most, int) or most < 1:
-        raise Refused("That is no piece of a text.")
+        raise Refused("Invalid text range.")
     if not content.is_text():
         data = content.read(start, min(most, DATA_BYTES_MAX))
         encoded = b2a_base64(data).decode().strip()
@@ -83,9 +83,9 @@ def edit(content: Any, at: Any, remove: Any, text: Any) -> None:
     """Put `text` in place of `remove` bytes from `at` on."""
     end = _number(at, len(content)) + _number(remove, len(content))
     if end > len(content) or begins_amid_letter(content, at) or begins_amid_letter(content, end):
-        raise Refused("That place is not in the text.")
+        raise Refused("The offset is outside the text.")
     if not isinstance(text, str):
-        raise Refused("Texts are made of text.")
+        raise Refused("The inserted text must be a string.")
     content.replace(at, remove, text)
 
 
@@ -114,9 +114,9 @@ def _megabytes(size: int) -> str:
 def check_room(name: str, size: Any) -> None:
     """Refuse a file that the world cannot hold before anything of it has come."""
     if not isinstance(size, int) or size < 0:
-        raise Refused("That is no piece of a file.")
+        raise Refused("Invalid upload chunk.")
     if size > UPLOAD_BYTES_MAX:
-        raise Refused("Files of 16 MB at most come this way. `eidolon put` takes larger ones.")
+        raise Refused("Uploads are limited to 16 MB. Use `eidolon put` for larger files.")
     free = _free()
     if size > free:
         gc.collect()
@@ -124,7 +124,7 @@ def check_room(name: str, size: Any) -> None:
     if size > free:
         told = (name, _megabytes(size), _megabytes(max(free, 0)))
         raise Refused(
-            "%s has %s, and this world has room for %s more. Nothing was taken. Delete something "
+            "%s has %s, and this world has room for %s more. Nothing was stored. Delete something "
             "large, or make a cluster with a larger --world-memory." % told
         )
 
@@ -143,7 +143,7 @@ class Uploads:
     def add(self, number: Any, encoded: Any, last: bool) -> Any:
         """The whole content with its last piece, else None."""
         if not isinstance(number, int) or not isinstance(encoded, str):
-            raise Refused("That is no piece of a file.")
+            raise Refused("Invalid upload chunk.")
         if number not in self.files:
             self.files[number] = file(b"")
         content = self.files[number]
@@ -154,7 +154,7 @@ class Uploads:
             raise
         if sum(len(other) for other in self.files.values()) > UPLOAD_BYTES_MAX:
             del self.files[number]
-            raise Refused("Files of 16 MB at most come this way. `eidolon put` takes larger ones.")
+            raise Refused("Uploads are limited to 16 MB. Use `eidolon put` for larger files.")
         if not last:
             return None
         del self.files[number]

@@ -23,10 +23,10 @@ class Refused(Exception):
 
 def check_path(path: Any) -> list:
     if not isinstance(path, list) or len(path) > DEPTH_MAX:
-        raise Refused("That is no path.")
+        raise Refused("Invalid path.")
     for key in path:
         if not isinstance(key, (str, int)):
-            raise Refused("That is no path.")
+            raise Refused("Invalid path.")
     return path
 
 
@@ -38,7 +38,7 @@ def check_name(name: Any) -> str:
     if len(name) > NAME_MAX:
         raise Refused("That name is too long: %d characters at most." % NAME_MAX)
     if "/" in name or "\n" in name or "\0" in name:
-        raise Refused("A name has no slash and no line end.")
+        raise Refused("A name cannot contain a slash or a newline.")
     return name
 
 
@@ -67,13 +67,13 @@ class Things:
         for key in check_path(path):
             value = self.look(value, key)
             if value is GONE:
-                raise Refused("%s is not there any more." % key)
+                raise Refused("%s no longer exists." % key)
         return value
 
     def find_folder(self, path: Any) -> Any:
         folder = self.find(path)
         if not self.is_folder(folder):
-            raise Refused("That is no folder.")
+            raise Refused("That is not a folder.")
         return folder
 
     def items(self, folder: Any) -> Any:
@@ -99,7 +99,7 @@ class Things:
         `moved`: the old path and the new one, where a thing only went elsewhere."""
         for holder, name, _ in steps:
             if holder is self.root and name[:1] == "/" and name not in holder.keys():
-                raise Refused("%s is a folder of the system, and stays where it is." % name)
+                raise Refused("%s is a system folder, and cannot be moved or deleted." % name)
         record = []
         for holder, name, value in steps:
             before = self.look(holder, name)
@@ -146,11 +146,11 @@ class Things:
         if source is target and name == path[-1]:
             return name
         if name in target:
-            raise Refused("There is something called %s already." % name)
+            raise Refused("%s already exists." % name)
         if self.is_folder(value) and into[: len(path)] == path:
-            raise Refused("A folder cannot go into itself.")
+            raise Refused("A folder cannot be moved into itself.")
         steps = [(source, path[-1], GONE), (target, name, value)]
-        what = "renaming" if source is target else "moving"
+        what = "renaming" if source is target else "move"
         self.change("%s of %s" % (what, path[-1]), steps, (path, into + [name]))
         return name
 
@@ -181,10 +181,10 @@ class Things:
     def delete(self, paths: Any) -> None:
         """Several at once, as one step."""
         if not isinstance(paths, list) or not paths:
-            raise Refused("Nothing was chosen.")
+            raise Refused("Nothing is selected.")
         steps = []
         for path in paths:
             self.find(path)
             steps.append((self.find_folder(path[:-1]), path[-1], GONE))
-        first = paths[0][-1] if len(paths) == 1 else "%d things" % len(paths)
-        self.change("deleting of %s" % first, steps)
+        first = paths[0][-1] if len(paths) == 1 else "%d items" % len(paths)
+        self.change("deletion of %s" % first, steps)

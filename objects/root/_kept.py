@@ -48,7 +48,7 @@ def splice(place: str, at: int, remove: int, data: bytes) -> None:
     """Nothing is changed if there is no room. Only a change of its length moves what is behind."""
     number = nodes.open_regular(place, os.O_RDWR)
     if number < 0:
-        raise ValueError("that is no file")
+        raise ValueError("not a file")
     with open(number, "r+b", buffering=0):
         size, more = os.fstat(number).st_size, len(data) - remove
         try:
@@ -148,7 +148,7 @@ class file(tree.Kept):
 
     def read(self, at: int, most: int) -> bytes:
         if at < 0 or most < 0:
-            raise ValueError("a place in a file is not negative")
+            raise ValueError("a file offset must not be negative")
         if not self._number:
             return bytes(self._data[at:at + most])
         number = nodes.open_regular(self._place())
@@ -178,7 +178,7 @@ class file(tree.Kept):
     def replace(self, at: int, remove: int, data: str | bytes) -> None:
         """`data` in place of `remove` bytes."""
         if at < 0 or remove < 0 or at + remove > len(self):
-            raise ValueError("the file has no such place")
+            raise ValueError("the offset is outside the file")
         data = data.encode() if isinstance(data, str) else data
         was_text = self.is_text()
         stays_text = was_text and nodes.text_of(data) is not None and not is_amid_letter(
@@ -251,7 +251,7 @@ def tell_of(directory: tree.Directory, is_looked_into: bool) -> None:
 
 def held(folder: tree.Directory, name: str) -> Any:
     if not isinstance(folder, tree.Directory):
-        raise TypeError("that is no Directory")
+        raise TypeError("not a Directory")
     tell_of(folder, True)
     value = tree.look(folder, name, False)
     if type(value) is tree.Directory:

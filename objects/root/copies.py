@@ -166,7 +166,7 @@ def receive(copy: Copy, value: Any, has_changed: bool, claim: Claim | None = Non
     except MemoryError:
         raise
     except Exception as error:
-        kind, new = REMOTE, remote.stand_in(owner, copy.key, f"what gives {error!r} here")
+        kind, new = REMOTE, remote.stand_in(owner, copy.key, f"an object raising {error!r} here")
     if kind == VALUE and is_same:
         base = values.unpack(copy.base) if has_changed and copy.base else value
         new = merging.merged(value, base, new, set())
@@ -458,7 +458,7 @@ def send_last() -> None:
 def do_for_other(key: Any, doing: str, packed: bytes) -> object:
     thing = known[key].value() if key in known else remote.lent.get(key, NOTHING)
     if thing is NOTHING or thing is UNREAD or is_remote(thing):
-        raise ReferenceError("that object is not there any more: look it up in `root` again")
+        raise ReferenceError("that object no longer exists: look it up in `root` again")
     return remote.answer(thing, doing, packed)
 
 

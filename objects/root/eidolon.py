@@ -40,7 +40,7 @@ def _status() -> tuple[int, ...]:
 def _sessions_part(name: str) -> Any:
     """Of the interpreter that all sessions share."""
     if not hasattr(_sys.modules["builtins"], "Directory"):
-        raise RuntimeError("this program has a process of its own, and is no part of a session")
+        raise RuntimeError("this program has a process of its own, and is not in a session")
     return getattr(__import__("_sessions." + name), name)
 
 
@@ -78,7 +78,7 @@ def commit() -> None:
 
 def move(number: int) -> None:
     """Returns when the world runs on that node."""
-    reasons = {_errno.EAGAIN: "that node cannot take the world now",
+    reasons = {_errno.EAGAIN: "that node cannot become the leader now",
                _errno.ENOENT: "that node is down",
                _errno.ETIMEDOUT: "the world was not moved; it runs where it was"}
     resumed = _fact(_world.FACT_RESUMED)
@@ -212,7 +212,7 @@ def schedule() -> None:
 def tell(exception: BaseException) -> None:
     """Print an exception with its traceback, and keep it for `eidolon session`."""
     if not isinstance(exception, BaseException):
-        raise TypeError("an exception is told, nothing else")
+        raise TypeError("the argument must be an exception")
     _sessions_part("programs").tell(exception)
 
 

@@ -148,7 +148,7 @@ class Packer(values.Packer):
     def of_instance(self, thing: Any) -> Any:
         kind = type(thing)
         if issubclass(kind, remote.Remote):
-            raise TypeError("it cannot leave a plant's Python, or come there")
+            raise TypeError("it cannot be copied from or to a control process")
         if issubclass(kind, threading.Thread):
             raise TypeError(f"a {kind.__name__} belongs to its process")
         if issubclass(kind, BaseException) and isinstance(kind.__init__, types.FunctionType) and (

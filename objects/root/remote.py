@@ -112,10 +112,10 @@ class Panel:
             return channel.ask(self.number, "panel", function, arguments, seconds=seconds)
         except TimeoutError:
             self.seconds = PANEL_STUCK_S
-            raise ValueError("the plant does not answer now; it may do that later") from None
+            raise ValueError("the control process does not answer; it may act later") from None
         except channel.Gone:
             self.last.update(look=[], runs=False)
-            raise ValueError("the plant has ended") from None
+            raise ValueError("the control process has ended") from None
 
     def told(self, function: str, *arguments: object) -> Any:
         try:

@@ -111,7 +111,7 @@ class Files(DesktopTest):
         self.assertEqual(self.shell("cat /etc/motd"), "hello all")
         for answer in (self.client.answer("delete", paths=[["/etc"]]),
                        self.client.answer("move", path=["/etc"], to=[], name="other")):
-            self.assertIn("stays where it is", answer["error"])
+            self.assertIn("is a system folder", answer["error"])
 
 
 class Programs(Renewing, DesktopTest):

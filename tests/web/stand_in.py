@@ -40,7 +40,7 @@ class File:
 
     def replace(self, at, remove, data):
         if at + remove > len(self.data):
-            raise ValueError("the file has no such place")
+            raise ValueError("the offset is outside the file")
         self.data[at:at + remove] = data.encode() if isinstance(data, str) else data
         self.count += 1
 

@@ -62,7 +62,7 @@ class Protocol(DeskTest):
             "only be forced": {"do": "write", "table": "outputs", "value": 1},
             "end at 999": {"do": "force", "at": 1000, "value": 1},
             "-32768 to 65535": {"do": "write", "value": 70000},
-            "no such tasks": {"do": "force", "session": "q", "value": 1},
+            "tasks no longer exist": {"do": "force", "session": "q", "value": 1},
             "no lists": {"do": "force", "table": "lists", "value": 1},
         }.items():
             self.assertIn(error, self.act(**request)["error"])

@@ -49,7 +49,7 @@ class Window(test_page.PageTest):
     def test_each_value_can_be_reached_and_no_notice_covers_one(self):
         page = self.page(height=500)
         page.click(".bar .new")
-        page.click(".menu button", "a tank")
+        page.click(".menu button", "Example: tank")
         page.find(".notice", "registers 0")
         page.find(".value", "outputs 0")
         self.server.do("kill")
@@ -70,13 +70,13 @@ class Window(test_page.PageTest):
         page.double_click(".thing", "p.py")
         page.click(".window .run", "Run")
         page.click(".window.editor .title")
-        page.find(".window.editor .now", "Runs")
+        page.find(".window.editor .now", "Running")
         page.find(".window.editor .run", "Run again")
         page.find(".thing .running")
         page.click(".window.editor .run", "Stop")
         page.wait("!document.querySelector('.editor .now, .thing .running').checkVisibility()")
         page.click(".window.editor .run", "Run")
-        page.find(".window.editor .now", "Runs")
+        page.find(".window.editor .now", "Running")
 
     def test_alarm_is_acknowledged_and_stays_text(self):
         self.root["p.py"] = STEERS

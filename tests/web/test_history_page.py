@@ -41,14 +41,14 @@ class HistoryTest(PageTest):
         page.click(".thing")
         page.js("document.querySelector('.thing').dispatchEvent("
                 "new MouseEvent('contextmenu', {bubbles: true}))")
-        page.click(".menu button", "As it was earlier")
+        page.click(".menu button", "Earlier versions")
         page.find(".history .command", "eidolon get")
         line = page.js("return document.querySelector('.history .command code').textContent")
         self.assertEqual(shlex.split(line)[3:], [name, "--at", "8", "--to", name + "-8"])
 
     def test_moment_kept_in_a_terminal_is_there_when_the_user_returns(self):
         page = self.open_history()
-        page.find(".history .empty", "No moment yet")
+        page.find(".history .empty", "No restore point yet")
         self.world.moments = MOMENTS
         page.js("dispatchEvent(new Event('focus'))")
         page.find(".moment", "release-2")
@@ -64,4 +64,4 @@ class HistoryTest(PageTest):
         self.world.restored = MOMENTS[0]["time"]
         self.server.loop.call_soon_threadsafe(self.world.go_on, 1, None)
         page.wait("!window.before")
-        page.find(".story", "The world went back.")
+        page.find(".story", "The world was rewound.")

@@ -50,12 +50,12 @@ class PageTest(unittest.TestCase):
 class ThingsTest(PageTest):
     def test_first_note_is_in_the_world_as_it_is_typed(self):
         page = self.page()
-        page.find(".lead", "nothing to save: all is kept as you type")
+        page.find(".lead", "nothing to save: everything persists as you type")
         page.click(".first", "note")
         page.find(".CodeMirror")
         page.type("milk, eggs")
         self.until(lambda: self.root.get("note.txt") == "milk, eggs", "the note")
-        page.find(".state", "Kept")
+        page.find(".state", "Saved")
         self.assertEqual(page.js("return " + TEXT), "milk, eggs")
 
     def test_words_typed_before_the_text_has_come_are_kept(self):
@@ -126,16 +126,16 @@ class ThingsTest(PageTest):
 
     def test_new_window_lies_beside_all_or_leaves_titles_in_sight(self):
         page = self.page()
-        for name in ("a tank", "The cluster"):
+        for name in ("Example: tank", "Cluster"):
             page.click(".bar .new")
             page.click(".menu button", name)
-        page.find(".window.top .title", "The cluster")
+        page.find(".window.top .title", "Cluster")
         boxes = page.js("""return [...document.querySelectorAll('.window, .thing')].map((e) => {
             const b = e.getBoundingClientRect(); return [b.left, b.top, b.right, b.bottom]; });""")
         covered = [(a, b) for a in boxes for b in boxes if a is not b
                    and a[0] < b[2] and b[0] < a[2] and a[1] < b[3] and b[1] < a[3]]
         self.assertEqual(covered, [])
-        for name in ("Python prompt", "Keys", "What went wrong"):
+        for name in ("Python prompt", "Keyboard shortcuts", "Errors"):
             page.click(".bar .new")
             page.click(".menu button", name)
             page.find(".window.top")
@@ -178,7 +178,7 @@ class ThingsTest(PageTest):
         with tempfile.TemporaryDirectory() as folder:
             page.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=folder)
             page.double_click(".thing", "a.bin")
-            page.click(".window .button", "Save")
+            page.click(".window .button", "Download")
             saved = os.path.join(folder, "a.bin")
             self.until(lambda: os.path.exists(saved), "the file on this computer")
             with open(saved, "rb") as file:
@@ -221,7 +221,7 @@ class ThingsTest(PageTest):
         self.until(lambda: self.root.coin == 82, "two more than what was typed")
         enter("7x")
         page.click(".surface")
-        page.find(".notice", "\u201c7x\u201d is no number. It is still 82.")
+        page.find(".notice", "\u201c7x\u201d is not a number. It is still 82.")
         enter("90")
         page.type("Escape")
         page.wait("document.querySelector('.number').value === '82'")
@@ -237,7 +237,7 @@ class SurvivalTest(PageTest):
         page.find(".thing", "a")
         self.server.do("kill")
         page.find(".story", "Node 1 died.")
-        page.find(".story", "Node 2 went on after 0.14 s.")
+        page.find(".story", "Node 2 took over after 0.14 s.")
         page.find(".chip", "Node 2, 1 of 3 down")
         self.assertEqual(self.server.next_client, 1)
 
@@ -301,7 +301,7 @@ class SurvivalTest(PageTest):
         page.find(".window.top .title", "bad.py")
         page.click(".window.top .run", "Run")
         page.click(".bar .new")
-        page.click(".menu button", "went wrong")
+        page.click(".menu button", "Errors")
         page.find(".failure", "ZeroDivisionError")
 
     def test_browser_without_a_cookie_is_told_how_to_get_in(self):

@@ -92,7 +92,7 @@ class TextTest(DeskTest):
         self.root.note = "\u00e4"
         rev = self.client.watch(["note"])[0]["rev"]
         edit = {"path": ["note"], "rev": rev, "at": 1, "remove": 1, "text": ""}
-        self.assertIn("place", self.client.error("edit", **edit))
+        self.assertIn("offset", self.client.error("edit", **edit))
         self.assertEqual(self.root.note, "\u00e4")
 
     def test_large_text_is_read_in_pieces(self):

@@ -42,7 +42,7 @@ class SystemPageTest(with_python.PythonTest):
         self.page.click(".first", "lighthouse")
         self.page.find(".window.plot canvas")
         wait(lambda: self.value("root.lighthouse.angle > 0") == "True", "the program")
-        self.choose("Programs that run")
+        self.choose("Running programs")
         self.page.find("tr.is-prompt", "lighthouse.py")
         self.page.js("[...document.querySelectorAll('tr.is-prompt')].find((row) => "
                      "row.textContent.includes('lighthouse')).querySelector('.button:last-child')"
@@ -61,7 +61,7 @@ class SystemPageTest(with_python.PythonTest):
         self.page.wait(SAYS, "# ")
         self.page.type("sleep 1000")
         self.page.type("Enter")
-        self.choose("Programs that run")
+        self.choose("Running programs")
         self.page.find("tr.is-shell", "sleep 1000")
         self.page.click("tr.is-program:last-child .button", "End")
         self.page.wait(SAYS, "Terminated")

@@ -58,7 +58,7 @@ class TextsTest(PageTest):
         self.until(lambda: lost, "the answer")
         expected = "begin mine and others. "
         page.wait(TEXT + " === arguments[0]", expected)
-        page.find(".state", "Kept")
+        page.find(".state", "Saved")
         self.assertEqual(self.root.note, expected)
 
     def test_long_paste_arrives_whole_here_and_there(self):
@@ -83,7 +83,7 @@ class TextsTest(PageTest):
         page.type("more")
         page.find(".state", "The world is full.")
         page.click(".window.editor header .button[aria-label=Close]")
-        page.find(".notice .button", "Save to this computer")
+        page.find(".notice .button", "Download")
         page.find(".notice", "The world is full.")
 
     def test_file_that_the_world_cannot_hold_is_refused_before_it_comes(self):

@@ -258,7 +258,7 @@ half.wait()
         self.assertEqual(client.read_holding_registers(0, 1).registers, [0])
         self.run_source("control.modbus_server(502, clients=['10.9.8.7'])")
         self.world.connect(502).wait_end()
-        self.raises("is no address such as", "control.modbus_server(502, clients=['plc'])")
+        self.raises("is not an address such as", "control.modbus_server(502, clients=['plc'])")
 
     def test_command_that_is_sent_again_is_taken_once(self):
         self.run_source(

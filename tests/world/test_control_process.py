@@ -100,7 +100,7 @@ os.environ['SITE'] = 'north'
             ("file", "log = open('/log', 'w')", "had the name log before"),
             ("thread", "import _thread, time; _thread.start_new_thread(time.sleep, (1e6,))", "ran"),
             ("object", "import queue; root.orders = queue.Queue()", "orders in `root`"),
-            ("unmade", "class U:\n def __reduce__(self): return int, ('x',)\nu = U()", "made anew"),
+            ("unmade", "class U:\n def __reduce__(self): return int, ('x',)\nu = U()", "recreated"),
         ):
             with self.subTest(name):
                 self.run_source("mark = 1\n" + before, name)

@@ -44,7 +44,7 @@ class ProgramTest(ControlTest):
         self.run_source(COPIES)
         self.cycle()
         said = self.run_source("@control.task(60000)\ndef night(t): tank.outputs[0] = 0")
-        self.assertIn("task scan goes on. This program writes port 502 outputs[0], too", said)
+        self.assertIn("task scan still runs. This program writes port 502 outputs[0], too", said)
         self.assertEqual(self.states(), {"scan": "runs", "night": "runs"})
 
     def test_task_that_is_deleted_ends_with_its_safe_values(self):

@@ -30,7 +30,7 @@ export async function make(folder, kind) {
 export async function remove(paths) {
   if (!paths.length) return;
   const done = await attempt(ask('delete', { paths }).then(() => true));
-  if (done) undoable(paths.length === 1 ? `Deleted ${nameOf(paths[0])}.` : `Deleted ${paths.length} things.`);
+  if (done) undoable(paths.length === 1 ? `Deleted ${nameOf(paths[0])}.` : `Deleted ${paths.length} items.`);
 }
 
 export function rename(path, name) {
@@ -44,7 +44,7 @@ export async function move(paths, to) {
     if (JSON.stringify(path.slice(0, -1)) === JSON.stringify(to)) continue;
     if (await attempt(ask('move', { path, to }))) moved++;
   }
-  if (moved) undoable(`Moved ${moved === 1 ? nameOf(paths[0]) : moved + ' things'} to ${to.length ? nameOf(to) : 'the desktop'}.`);
+  if (moved) undoable(`Moved ${moved === 1 ? nameOf(paths[0]) : moved + ' items'} to ${to.length ? nameOf(to) : 'the desktop'}.`);
 }
 
 export async function copy(paths, to) {
@@ -55,12 +55,12 @@ export async function copy(paths, to) {
 export async function bring(files, folder) {
   for (const file of files) {
     if (file.size > UPLOAD_BYTES_MAX) {
-      notice(`${file.name} is larger than 16 MB. \`eidolon put\` takes it.`, { wrong: true });
+      notice(`${file.name} is larger than 16 MB. Use \`eidolon put\`.`, { wrong: true });
       continue;
     }
     const bytes = new Uint8Array(await file.arrayBuffer());
     const name = await attempt(upload(bytes, { path: folder, name: file.name.replace(/[/\n\0]/g, ' ').slice(0, 120) }));
-    if (name) undoable(`${name} is in the world now.`);
+    if (name) undoable(`Uploaded ${name}.`);
   }
 }
 
@@ -102,5 +102,5 @@ export async function startExample() {
   if (isNarrow()) return;
   await openWindow('plot', { path: [...folder, 'light'] });
   const speed = [...folder, 'turns a minute'];
-  notice('It turns. Change how fast, and the plot follows.', { action: ['Open “turns a minute”', () => openThing(speed, 'number')] });
+  notice('The lighthouse is turning. Change its speed, and the plot follows.', { action: ['Open “turns a minute”', () => openThing(speed, 'number')] });
 }

@@ -9,7 +9,7 @@ import { programs } from './sessions.js';
 import { systemMenu } from './system.js';
 import { iconOf, onWindows, openWindow, show, showDesktop, topWindow, windowMenu } from './windows.js';
 
-const THEMES = ['', 'light', 'dark'], THEME_NAMES = ['as this computer', 'light', 'dark'];
+const THEMES = ['', 'light', 'dark'], THEME_NAMES = ['system', 'light', 'dark'];
 
 function setTheme(theme) {
   document.documentElement.dataset.theme = theme;
@@ -27,7 +27,7 @@ export function beginTheme() {
 function themeMenu() {
   const now = THEMES.indexOf(document.documentElement.dataset.theme);
   const next = (now + 1) % THEMES.length;
-  return [`Colours: ${THEME_NAMES[now]}`, 'theme', () => setTheme(THEMES[next])];
+  return [`Theme: ${THEME_NAMES[now]}`, 'theme', () => setTheme(THEMES[next])];
 }
 
 /* All that run in the world, whoever began them; and a new one. */
@@ -37,7 +37,7 @@ function sessionMenu(x, y) {
   while (names.includes(`prompt-${number}`)) number++;
   showMenu(x, y, [
     ...names.map((name) => [name, programs.sessions.get(name)[0] ? 'run' : 'terminal', () => actions.openTerminal(name)]),
-    null, ['One more prompt', 'add', () => actions.openTerminal(`prompt-${number}`)],
+    null, ['New prompt', 'add', () => actions.openTerminal(`prompt-${number}`)],
   ]);
 }
 
@@ -47,27 +47,27 @@ function mainMenu(event, surface) {
     ['New note', 'note', () => surface.make('text')],
     ['New program', 'program', () => surface.make('program')],
     ['New folder', 'folder', () => surface.make('folder')],
-    ['Bring files of this computer', 'bring', () => actions.chooseFiles([])],
+    ['Upload files', 'bring', () => actions.chooseFiles([])],
     null,
     ['Python prompt', 'terminal', () => actions.openTerminal()],
     ...systemMenu(),
     ['Sessions', 'terminal', () => sessionMenu(box.left, box.top - 6)],
-    ['The cluster', 'cluster', () => openWindow('cluster')],
+    ['Cluster', 'cluster', () => openWindow('cluster')],
     ['History', 'history', () => openWindow('history')],
     ['Control', 'control', () => openWindow('control')],
-    ['What went wrong', 'wrong', () => openWindow('failures')],
+    ['Errors', 'wrong', () => openWindow('failures')],
     null,
     ['First steps', 'steps', () => openWindow('welcome')],
-    ['An example: the lighthouse', 'run', actions.startExample],
-    ['Another: a tank that is steered', 'run', startTank],
-    ['Keys', 'keys', () => openWindow('keys')],
+    ['Example: lighthouse', 'run', actions.startExample],
+    ['Example: tank level control', 'run', startTank],
+    ['Keyboard shortcuts', 'keys', () => openWindow('keys')],
     themeMenu(),
   ]);
 }
 
 export function bar(surface, corner) {
   const tabs = h('div.tabs', { role: 'tablist', ariaLabel: 'Windows' });
-  const home = button('', 'desktop', showDesktop, { className: 'button home', ariaLabel: 'Desktop', title: 'Windows aside, and back  (Alt+D)' });
+  const home = button('', 'desktop', showDesktop, { className: 'button home', ariaLabel: 'Desktop', title: 'Show or hide the desktop  (Alt+D)' });
   const all = button('', 'more', () => {
     const box = all.getBoundingClientRect();
     windowMenu(box.left, box.top - 6);
@@ -90,6 +90,6 @@ export function bar(surface, corner) {
     showAll();
   });
   return h('nav.bar', {},
-    button('New', 'add', (event) => mainMenu(event, surface), { className: 'button new', ariaHasPopup: 'menu', title: 'New, and all else  (Alt+N)' }),
+    button('New', 'add', (event) => mainMenu(event, surface), { className: 'button new', ariaHasPopup: 'menu', title: 'Main menu  (Alt+N)' }),
     home, undoButton(), tabs, all, notices, corner);
 }

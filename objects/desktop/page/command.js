@@ -24,6 +24,6 @@ export const command = (verb, ...more) => [call[0], verb, call[1], ...more].join
 /* A command to be typed where the link came from. */
 export function commandLine(text) {
   const copy = () => navigator.clipboard.writeText(text).then(() => notice('Copied. Paste it into the terminal that gave you the link.'),
-    () => notice('This browser does not let the page copy. Choose the text instead.', { wrong: true }));
+    () => notice('This browser does not let the page copy. Select the text instead.', { wrong: true }));
   return h('div.command', {}, h('code', {}, text), button('Copy', null, copy));
 }

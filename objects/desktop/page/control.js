@@ -13,8 +13,8 @@ import { attempt, notice } from './notice.js';
 import { watch } from './store.js';
 import { openWindow } from './windows.js';
 
-const STATES = { runs: 'runs', former: 'runs as before its last change', safe: 'safe values', stopped: 'stopped' };
-const ALARMS = { active: 'holds', acknowledged: 'holds, seen', latched: 'is over' };
+const STATES = { runs: 'running', former: 'running its previous version', safe: 'safe values', stopped: 'stopped' };
+const ALARMS = { active: 'active', acknowledged: 'active, acknowledged', latched: 'cleared' };
 const TABLES = ['coils', 'signals', 'registers', 'inputs', 'outputs'], BITS = ['coils', 'signals'];
 const LISTED = ['session', 'task', 'error', 'image', 'value'];
 const SPARK = { points: 60, step_ms: 1000, width: 90, height: 20 };
@@ -57,7 +57,7 @@ function bitOf(text) {
  * are asked for, too, of `tables`. */
 function valueForm(place, tables, value, writable, end) {
   const select = tables && h('select', { ariaLabel: 'Table' }, ...tables.map((name) => h('option', {}, name)));
-  const at = tables && h('input.place', { type: 'number', min: 0, value: 0, ariaLabel: 'Place' });
+  const at = tables && h('input.place', { type: 'number', min: 0, value: 0, ariaLabel: 'Address' });
   const input = h('input.to', { value: textOf(value), ariaLabel: 'Value', spellcheck: false });
   const send = async (way) => {
     const where = tables ? { ...place, table: select.value, at: Number(at.value) } : place;
@@ -71,8 +71,8 @@ function valueForm(place, tables, value, writable, end) {
     if (await act(where.session, { ...where, do: way, value: to })) end();
   };
   const form = h('form.change', { onsubmit: (event) => { event.preventDefault(); send(writable ? 'write' : 'force'); } }, select, at, input,
-    writable ? h('button.button', { type: 'submit', title: 'As a client of the plant does  (Enter)' }, 'Write') : null,
-    h('button.button.forces', { type: writable ? 'button' : 'submit', title: 'It stays so, whatever is written', onclick: writable ? () => send('force') : undefined }, 'Force'),
+    writable ? h('button.button', { type: 'submit', title: 'Write it as a Modbus client would  (Enter)' }, 'Write') : null,
+    h('button.button.forces', { type: writable ? 'button' : 'submit', title: 'Hold this value, overriding all writes', onclick: writable ? () => send('force') : undefined }, 'Force'),
     button('', 'close', end, { ariaLabel: 'Close' }));
   form.onkeydown = (event) => { if (event.key === 'Escape') end(); };
   queueMicrotask(() => (tables ? at : input).select());
@@ -82,7 +82,7 @@ function valueForm(place, tables, value, writable, end) {
 /* What each kind of row is made of: {element, show(thing)}. */
 const rows = {
   session() {
-    const name = h('b'), stop = button('Stop', 'stop', () => act(name.textContent, { do: 'stop' }), { title: 'Its tasks end, with their safe values' });
+    const name = h('b'), stop = button('Stop', 'stop', () => act(name.textContent, { do: 'stop' }), { title: 'Stop its tasks and apply their safe values' });
     return { element: h('div.session', {}, name, stop), show: ([session, , runs]) => { name.textContent = session; stop.hidden = !runs; } };
   },
 
@@ -92,7 +92,7 @@ const rows = {
     return { element, show([, , task, word, ms, runs, missed, failed, overdue]) {
       name.textContent = task;
       element.dataset.state = overdue ? 'overdue' : word;
-      state.textContent = overdue ? `hangs for ${overdue} s` : STATES[word] ?? word;
+      state.textContent = overdue ? `hung for ${overdue} s` : STATES[word] ?? word;
       counts.textContent = `every ${ms < 1000 ? `${ms} ms` : `${ms / 1000} s`}, ${runs} runs, ${missed} missed${failed ? `, ${failed} failed` : ''}`;
     } };
   },
@@ -232,7 +232,7 @@ export async function startTank() {
 class Control {
   constructor(window, body) {
     this.forced = h('p.told', { role: 'status', hidden: true });
-    this.empty = h('div.empty', { hidden: true }, h('p', {}, 'Nothing is steered here yet.'),
+    this.empty = h('div.empty', { hidden: true }, h('p', {}, 'No control task is running.'),
       h('p.faint', {}, 'Programs that use the module control are shown with their tasks, values and alarms.'),
       button('Start the tank', 'run', startTank, { title: 'An example to change' }));
     this.lists = { alarm: new List('alarms'), trend: new List('trends'), rest: new List('plant') };

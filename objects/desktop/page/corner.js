@@ -35,19 +35,19 @@ export const pauseOf = (event) => event.ms ?? (event.waited || null);
 /* What a change of the node was, in two sentences. */
 export function eventText(event, nodes) {
   const pause = pauseOf(event), after = pause === null ? '' : ` after ${secondsText(pause)}`;
-  if (event.back) return ['The world went back.', `All is as it was on ${dayText(event.back)}.`];
-  if (event.asked) return [`The world moved to node ${event.to}.`, `It went on there${after}.`];
-  if (event.from === event.to) return ['The cluster was started again.', 'All is as it was.'];
+  if (event.back) return ['The world was rewound.', `Its state is that of ${dayText(event.back)}.`];
+  if (event.asked) return [`The world moved to node ${event.to}.`, `It resumed there${after}.`];
+  if (event.from === event.to) return ['The cluster was restarted.', 'The world resumed.'];
   const old = nodes.find((node) => node.node === event.from);
-  const what = old && !old.up ? `Node ${event.from} died.` : `Node ${event.from} was not heard any more.`;
-  return [what, `Node ${event.to} went on${after}.`];
+  const what = old && !old.up ? `Node ${event.from} died.` : `Node ${event.from} stopped responding.`;
+  return [what, `Node ${event.to} took over${after}.`];
 }
 
 const TROUBLE = {
-  new: ['Reaching the world', ''],
-  slow: ['Waiting for the world', 'It may be on its way to another node. What you do now is not lost.'],
-  away: ['Out of reach', 'This page comes back by itself. In the world everything goes on.'],
-  full: ['Too many browsers', 'This page comes in as soon as another one is closed.'],
+  new: ['Connecting', ''],
+  slow: ['Waiting for the world', 'A failover may be in progress. Your input is not lost.'],
+  away: ['Disconnected', 'This page reconnects automatically. Programs do not depend on it.'],
+  full: ['Too many browsers', 'This page connects as soon as another one is closed.'],
 };
 
 /* This page asked for something when the node changed: then it knows how long that took. */
@@ -57,7 +57,7 @@ function tellWaiting(event) {
 
 export function corner() {
   const label = h('span.where'), face = h('span.face');
-  const chip = h('button.chip', { type: 'button', onclick: () => { story.hidden = true; openWindow('cluster'); }, title: 'The cluster' }, face, label);
+  const chip = h('button.chip', { type: 'button', onclick: () => { story.hidden = true; openWindow('cluster'); }, title: 'Cluster' }, face, label);
   const story = h('div.story', { role: 'status', hidden: true });
   const element = h('div.corner', {}, story, chip);
   let nodes = [], last = 0, told = 0, timer = 0;
@@ -75,7 +75,7 @@ export function corner() {
     element.dataset.state = trouble ? state : down.length ? 'degraded' : 'well';
     label.replaceChildren(trouble ? trouble[0] : host ? `Node ${host.node}` : 'The world',
       h('span.wide', {}, !trouble && down.length ? `, ${down.length} of ${nodes.length} down` : ''));
-    chip.title = trouble ? trouble[1] : 'The cluster';
+    chip.title = trouble ? trouble[1] : 'Cluster';
   };
 
   watch('@cluster', (thing, message) => {

@@ -15,7 +15,7 @@ class Editor {
     this.mirror = window.CodeMirror(body, {
       mode, lineNumbers: mode === 'python', lineWrapping: mode !== 'python', indentUnit: 4, viewportMargin: 10, matchBrackets: true,
       autoCloseBrackets: false, tabSize: 4, lineSeparator: '\n', inputStyle: 'contenteditable', spellcheck: mode !== 'python',
-      placeholder: mode === 'python' ? 'print("hello")' : 'Write. It is kept as you type.',
+      placeholder: mode === 'python' ? 'print("hello")' : 'Text is saved as you type.',
       extraKeys: {
         'Ctrl-/': 'toggleComment', 'Cmd-/': 'toggleComment', Esc: (m) => m.getInputField().blur(),
         Tab: (m) => (m.somethingSelected() ? m.execCommand('indentMore') : m.execCommand('insertSoftTab')), 'Shift-Tab': 'indentLess',
@@ -56,7 +56,7 @@ class Editor {
 }
 
 const STATES = {
-  kept: 'Kept', typing: 'Keeping\u2026', waiting: 'Kept here until the world is back', gone: 'This text was moved or deleted',
+  kept: 'Saved', typing: 'Saving\u2026', waiting: 'Not saved yet: waiting for the world', gone: 'This text was moved or deleted',
 };
 
 class EditorWindow {
@@ -66,7 +66,7 @@ class EditorWindow {
     this.isProgram = String(this.path.at(-1)).endsWith('.py');
     this.place = h('div.editor');
     this.state = h('span.state', { role: 'status' }, 'Reading\u2026');
-    this.runs = h('span.state.now', { role: 'status' }, 'Runs');
+    this.runs = h('span.state.now', { role: 'status' }, 'Running');
     const start = (label) => button(label, 'run', () => this.run(), { className: 'button run', title: `${label}  (Ctrl+Enter)` });
     this.start = start('Run');
     this.again = start('Run again');
@@ -129,8 +129,8 @@ class EditorWindow {
     await this.text?.close();
     if (!this.text?.differs()) return;
     const name = String(this.path.at(-1)), all = this.editor.mirror.getValue();
-    notice(`The last words in ${name} did not get into the world. ${this.state.textContent}`,
-      { action: ['Save to this computer', () => actions.saveAs(name, all)], wrong: true, stays: true });
+    notice(`The last changes to ${name} were not saved. ${this.state.textContent}`,
+      { action: ['Download', () => actions.saveAs(name, all)], wrong: true, stays: true });
   }
 }
 

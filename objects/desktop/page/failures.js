@@ -7,7 +7,7 @@ import { watch } from './store.js';
 export const failures = {
   size: [560, 360],
   icon: 'wrong',
-  title: () => 'What went wrong',
+  title: () => 'Errors',
   open(window, body) {
     const close = watch('@failures', (thing) => {
       const all = [...thing.items.values()].reverse();
@@ -15,8 +15,8 @@ export const failures = {
         const lines = text.trim().split('\n');
         return h('details.failure', {}, h('summary', {}, h('time', {}, clockText(at)), h('b', {}, lines.at(-1)), h('small', {}, session)),
           h('pre', {}, text.trim()), h('button.button', { type: 'button', onclick: () => openTerminal(session) }, `Open session ${session}`));
-      }), all.length ? '' : h('div.empty', {}, h('p', {}, 'Nothing.'),
-        h('p.faint', {}, 'When a program or a thread ends by an error, it is told here, also if nobody watched.')));
+      }), all.length ? '' : h('div.empty', {}, h('p', {}, 'No errors.'),
+        h('p.faint', {}, 'Uncaught exceptions of all programs and threads are listed here.')));
     });
     return { close };
   },

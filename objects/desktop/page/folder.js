@@ -10,7 +10,7 @@ export const folder = {
   open(window, body) {
     const empty = h('div.empty', { hidden: true });
     const showEmpty = (isGone) => empty.replaceChildren(...(isGone ? [h('p', {}, 'This folder was moved or deleted.')]
-      : [h('p', {}, 'Nothing in it yet.'), h('p.faint', {}, 'Drag things here, or drop files of this computer.')]));
+      : [h('p', {}, 'This folder is empty.'), h('p.faint', {}, 'Drag items here, or drop files to upload them.')]));
     const icons = new Icons(window.value.path, { empty, showEmpty });
     icons.element.append(empty);
     body.append(icons.element);

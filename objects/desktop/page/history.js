@@ -31,9 +31,9 @@ function row(moment, isChosen, choose) {
 }
 
 function nothing(moments) {
-  if (!moments) return h('div.empty', {}, h('p', {}, 'These nodes keep no moments yet:'), commandLine(command('upgrade')));
-  return h('div.empty', {}, h('p', {}, 'No moment yet.'),
-    h('p.faint', {}, 'While the world changes, one keeps itself each ten minutes.'));
+  if (!moments) return h('div.empty', {}, h('p', {}, 'These nodes need an upgrade to keep restore points:'), commandLine(command('upgrade')));
+  return h('div.empty', {}, h('p', {}, 'No restore point yet.'),
+    h('p.faint', {}, 'While the world changes, one is taken every ten minutes.'));
 }
 
 export const past = {
@@ -43,13 +43,13 @@ export const past = {
   open(window, body) {
     let moments = [], chosen = null, top = new Map();
     const list = h('div.moments'), all = h('div'), one = h('div');
-    const thing = h('input', { value: window.value.path?.join('/') ?? '', placeholder: 'its name, as notes.txt or site/index.html',
-      ariaLabel: 'The thing to bring back', spellcheck: 'false', oninput: () => showWays() });
+    const thing = h('input', { value: window.value.path?.join('/') ?? '', placeholder: 'a name, such as notes.txt or site/index.html',
+      ariaLabel: 'The file or object to restore', spellcheck: 'false', oninput: () => showWays() });
     const back = h('div', { hidden: true },
-      h('h3', {}, 'One thing of then; the present stays'), thing, one,
-      h('h3', {}, 'The whole world as it was then; that can be undone'), all);
-    body.append(list, h('div.ways', {}, back, h('h3', {}, 'Keep the present'), commandLine(command('history keep', 'NAME')),
-      h('p', {}, 'For your terminal: only the owner of the cluster can do these, and no program in the world.')));
+      h('h3', {}, 'Restore one file or object'), thing, one,
+      h('h3', {}, 'Rewind the whole world (can be undone)'), all);
+    body.append(list, h('div.ways', {}, back, h('h3', {}, 'Create a restore point'), commandLine(command('history keep', 'NAME')),
+      h('p', {}, 'Run these in your terminal. Only the owner of the cluster can; programs in the world cannot.')));
 
     function showWays() {
       const path = thing.value.trim().replace(/^\/+|\/+$/g, '');

@@ -70,7 +70,7 @@ export class Icons {
       if (element.item !== item || element.running !== running) {
         element.item = item;
         element.running = running;
-        const what = describe(item) + (running ? ', runs now' : '');
+        const what = describe(item) + (running ? ', running' : '');
         element.title = `${name}\n${what}`;
         element.setAttribute('aria-label', `${name}, ${what}`);
         if (!element.querySelector('input')) element.replaceChildren(plate(item, running), h('div.name', {}, name));
@@ -374,7 +374,7 @@ export class Icons {
       ['New folder', 'folder', () => this.make('folder')],
       ['New number', null, () => this.make('number')],
       null, ...paste,
-      ['Bring files of this computer', 'bring', () => actions.chooseFiles(this.path)],
+      ['Upload files', 'bring', () => actions.chooseFiles(this.path)],
       ['Python prompt', 'terminal', () => actions.openTerminal()],
     ];
   }
@@ -386,12 +386,12 @@ export class Icons {
     if (one && programs.steers(session)) items.push(['Run again', 'run', () => actions.run(path, false)]);
     if (one && session !== null) items.push(['Stop', 'stop', () => actions.stop(session)]);
     if (one && kind === 'number') items.push(['Plot', 'plot', () => openWindow('plot', { path })]);
-    if (one && kind !== 'number') items.push(['Look inside', 'look', () => openWindow('inspector', { path })]);
+    if (one && kind !== 'number') items.push(['Inspect', 'look', () => openWindow('inspector', { path })]);
     items.push(null);
     if (one) items.push(['Rename', null, () => this.rename(name), 'F2']);
     items.push(['Copy', null, () => { clipboard.paths = this.paths; }, 'Ctrl+C']);
-    if (one && kind !== 'folder') items.push(['Save to this computer', 'save', () => actions.takeOut(path, kind)]);
-    if (one) items.push(['As it was earlier', 'history', () => openWindow('history', { path })]);
+    if (one && kind !== 'folder') items.push(['Download', 'save', () => actions.takeOut(path, kind)]);
+    if (one) items.push(['Earlier versions', 'history', () => openWindow('history', { path })]);
     items.push(['Delete', null, () => this.remove(), 'Del']);
     return items;
   }

@@ -16,7 +16,7 @@ export function valueOf(kind, text) {
   if (kind === 'text' || kind === 'program') return text;
   const trimmed = text.trim(), value = Number(trimmed.replace(',', '.'));
   if (kind === 'number') {
-    if (trimmed === '' || !Number.isFinite(value)) throw new Error(`\u201c${trimmed}\u201d is no number.`);
+    if (trimmed === '' || !Number.isFinite(value)) throw new Error(`\u201c${trimmed}\u201d is not a number.`);
     return value;
   }
   try {
@@ -104,7 +104,7 @@ class Inspector {
 
   headOf([kind, line, size, type]) {
     const { path } = this, item = [kind, line, size, type];
-    if (kind === 'gone') return [h('p.empty', {}, 'This thing was moved or deleted.')];
+    if (kind === 'gone') return [h('p.empty', {}, 'This object was moved or deleted.')];
     if (kind === 'number') {
       const input = field(path, item, 'number');
       return [h('div.amount', {}, button('\u2212', null, () => input.nudge(-1), { ariaLabel: 'Less' }), input, button('+', null, () => input.nudge(1), { ariaLabel: 'More' })),
@@ -115,7 +115,7 @@ class Inspector {
     if (kind === 'object' && line) parts.push(h('div.line', {}, line));
     if (kind === 'code') parts.push(this.caller(path));
     if (kind === 'text' || kind === 'program') parts.push(button('Open', 'note', () => actions.openThing(path, kind)));
-    if (kind === 'bytes') parts.push(button('Save to this computer', 'save', () => actions.takeOut(path, kind)));
+    if (kind === 'bytes') parts.push(button('Download', 'save', () => actions.takeOut(path, kind)));
     return parts;
   }
 
@@ -153,7 +153,7 @@ class Inspector {
 
   /* Arguments as JSON or plain words, between commas. */
   caller(path) {
-    const input = h('input.arguments', { placeholder: 'arguments', spellcheck: false, ariaLabel: 'Arguments, between commas' });
+    const input = h('input.arguments', { placeholder: 'arguments', spellcheck: false, ariaLabel: 'Arguments, separated by commas' });
     const answer = h('output');
     const call = async () => {
       let values;

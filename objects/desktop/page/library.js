@@ -8,7 +8,7 @@ export function library(path) {
       const script = document.createElement('script');
       script.src = path;
       script.onload = resolve;
-      script.onerror = () => { loads.delete(path); reject(new Error('The page could not fetch a part of itself. Reload it.')); };
+      script.onerror = () => { loads.delete(path); reject(new Error('A part of the page failed to load. Reload it.')); };
       document.head.append(script);
     }));
   }

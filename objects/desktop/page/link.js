@@ -62,7 +62,7 @@ export function ask(op, fields = {}) {
     }
     const id = next++, text = JSON.stringify({ id, op, ...fields });
     if (text.length > FRAME_BYTES_MAX / 3 && encoder.encode(text).length > FRAME_BYTES_MAX) {
-      reject(new Refusal('That is too long for one step.'));
+      reject(new Refusal('The request is too large.'));
       return;
     }
     // What takes long by its nature, such as a method that waits, says nothing about the world.
@@ -96,7 +96,7 @@ function ended(event) {
     timer = setTimeout(connect, RETRY_MS[Math.min(tries++, RETRY_MS.length - 1)]);
   }
   for (const request of unanswered)
-    request.reject(lost('The connection ended before the answer came. Look whether it was done.'));
+    request.reject(lost('The connection closed before the reply. Check whether the action took effect.'));
 }
 
 export function connect() {

@@ -32,7 +32,7 @@ for (const [name, kind] of Object.entries({ ...kinds, processes, system, screen 
 }
 
 const empty = h('div.empty', { hidden: true }, h('p', {}, 'Nothing is here yet.'),
-  h('p.faint', {}, '\u201cNew\u201d, below, makes things. Or drop a file of this computer here.'));
+  h('p.faint', {}, 'Click \u201cNew\u201d below, or drop a file here to upload it.'));
 
 const PLACES_PIECE = 100; // fit into a frame
 let places = new Map(), surface = null;
@@ -67,8 +67,8 @@ Promise.all([known('@windows'), known([])]).then(([open, things]) => {
 
 /* What a browser is shown that may not enter, or not any more. */
 const door = h('div.door', { hidden: true }, h('div', {}, h('h1', {}, 'This page needs a new link.'),
-  h('p', {}, 'A link opens one browser, once. On the machine that made the cluster, ask for another one:'),
-  h('pre', {}, command('desktop')), h('p.faint', {}, 'Your windows and all that runs are as you left them.')));
+  h('p', {}, 'A link works only once. Get another on the machine that created the cluster:'),
+  h('pre', {}, command('desktop')), h('p.faint', {}, 'Your windows and programs are as you left them.')));
 document.body.append(door);
 on('state', () => {
   document.body.dataset.state = state;

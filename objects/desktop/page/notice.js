@@ -33,7 +33,7 @@ export async function attempt(promise) {
 
 export async function undo() {
   const what = await attempt(ask('undo'));
-  if (what) notice(`Took back the ${what}.`);
+  if (what) notice(`Undid the ${what}.`);
 }
 
 /* A button that is there while there is something to take back. */
@@ -42,7 +42,7 @@ export function undoButton() {
   watch('@undo', (thing) => {
     const what = thing.items.get('what');
     element.hidden = !what;
-    element.title = `Take back the ${what}  (Ctrl+Z)`;
+    element.title = `Undo the ${what}  (Ctrl+Z)`;
   });
   return element;
 }

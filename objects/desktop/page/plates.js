@@ -7,7 +7,7 @@ const count = (size, one, many) => (size === 1 ? '1 ' + one : size + ' ' + many)
 /* What a thing is, in words: for titles and screen readers. */
 export function describe([kind, line, size, type]) {
   switch (kind) {
-    case 'folder': return size ? 'folder, ' + count(size, 'thing', 'things') : 'empty folder';
+    case 'folder': return size ? 'folder, ' + count(size, 'item', 'items') : 'empty folder';
     case 'text': return 'text, ' + bytesText(size);
     case 'program': return 'program, ' + bytesText(size);
     case 'bytes': return 'bytes, ' + bytesText(size);

@@ -19,14 +19,14 @@ export const systemMenu = () => (world.system ? [
   // The Python of an earlier release names no users; '' is the default one.
   ...(world.screens ?? ['']).map((user) => (
     [screen.title({ user }), 'desktop', () => openWindow('screen', { user })])),
-  ['Programs that run', 'run', () => openWindow('processes')],
-  ['The system\u2019s folders', 'folder', () => openWindow('system')],
+  ['Running programs', 'run', () => openWindow('processes')],
+  ['System folders', 'folder', () => openWindow('system')],
 ] : []);
 
 export const system = {
   size: [540, 370],
   icon: 'folder',
-  title: () => 'The system\u2019s folders',
+  title: () => 'System folders',
   open(window, body) {
     const icons = new Icons([], { topic: '@system' });
     body.append(icons.element);
@@ -48,7 +48,7 @@ class Row {
       const force = end.textContent === 'Kill';
       if (!isSession) end.replaceChildren('Kill'); // for one that does not heed it
       await attempt(ask('end', isSession ? { session: key } : { process: key, force }));
-    }, { title: isSession ? 'Ends the session, whatever it runs' : 'Asks it to end; once more: ends it' });
+    }, { title: isSession ? 'Ends the session, whatever it runs' : 'Sends SIGTERM; a second click sends SIGKILL' });
     // These two are what shows all this: they stay.
     this.own = kind === 'python' ? 'The world\u2019s Python' : kind === 'prompt' && key === 'desktop' ? 'This desktop' : null;
     this.key = key;
@@ -71,7 +71,7 @@ const part = (title) => h('tbody', {}, h('tr', {}, h('th.who', {}, title), h('th
 export const processes = {
   size: [640, 440],
   icon: 'run',
-  title: () => 'Programs that run',
+  title: () => 'Running programs',
   open(window, body) {
     const rows = new Map(), sessions = part('Sessions'), others = part('Programs');
     body.append(h('table', {}, sessions, others));

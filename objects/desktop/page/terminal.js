@@ -87,7 +87,7 @@ class SessionTerminal {
       this.socket = null;
       if (this.closed) return;
       this.body.classList.add('cut');
-      if (event.code === 1000) this.terminal.write('\r\n\x1b[2mThis session has ended. Enter begins a new one.\x1b[0m\r\n');
+      if (event.code === 1000) this.terminal.write('\r\n\x1b[2mThis session has ended. Press Enter to start a new one.\x1b[0m\r\n');
       if (event.code === 1000) this.again();
       else this.timer = setTimeout(() => { if (state === 'open') this.connect(); }, RETRY_MS);
     };

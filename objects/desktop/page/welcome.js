@@ -33,9 +33,9 @@ export const welcome = {
       if (programs.sessionOf([...HOUSE, 'lighthouse.py']) === null) await startExample();
       openThing([...HOUSE, SPEED], 'number');
     });
-    const kill = new Step('cluster', 'Pull a plug', '', null, plug);
-    const prompt = new Step('terminal', 'Open a Python prompt', 'Each thing on this desktop is an object there.', () => openTerminal());
-    body.append(h('p.lead', {}, 'There is nothing to save: all is kept as you type, even when a machine dies.'),
+    const kill = new Step('cluster', 'Kill a node', '', null, plug);
+    const prompt = new Step('terminal', 'Open a Python prompt', 'Each icon on this desktop is an object there.', () => openTerminal());
+    body.append(h('p.lead', {}, 'There is nothing to save: everything persists as you type, even when a machine dies.'),
       ...[note, start, speed, kill, prompt].map((step) => step.element));
     const showRun = () => { start.done = programs.sessionOf([...HOUSE, 'lighthouse.py']) !== null; };
     showRun();
@@ -47,9 +47,9 @@ export const welcome = {
         const nodes = nodesOf(thing), host = nodes.find((node) => node.host)?.node, down = nodes.find((node) => !node.up)?.node;
         kill.done = (thing.items.get('events') ?? []).some((event) => !event.asked && event.from !== event.to);
         // A second one down would leave no majority.
-        kill.text.textContent = nodes.length < 2 ? 'This world has one node: it goes on when that one is started again.'
-          : down ? `Node ${down} is down, and all goes on. Start it again before you end another one:`
-            : `Node ${host} of ${nodes.length} runs all this. End it, in your terminal, and go on here:`;
+        kill.text.textContent = nodes.length < 2 ? 'This world has one node: it resumes when that node restarts.'
+          : down ? `Node ${down} is down, and the world still runs. Restart it before you kill another one:`
+            : `Node ${host} of ${nodes.length} is the leader. Kill it from your terminal, then continue here:`;
         plug.replaceChildren(nodes.length < 2 ? '' : commandLine(down ? command('node start', down) : command('node kill', host)));
       }),
     ];

@@ -135,8 +135,8 @@ class Window {
     this.body = h('div.body');
     this.bar = h('header', { onpointerdown: (e) => this.move(e), ondblclick: (e) => { if (!e.target.closest('button')) this.change({ large: !this.value.large }); } },
       this.label, this.tools,
-      button('', 'small', () => this.change({ small: true }), { className: 'button small', title: 'Put into the bar', ariaLabel: 'Put into the bar' }),
-      button('', 'large', () => this.change({ large: !this.value.large }), { className: 'button large', title: 'Large', ariaLabel: 'Large' }),
+      button('', 'small', () => this.change({ small: true }), { className: 'button small', title: 'Minimize', ariaLabel: 'Minimize' }),
+      button('', 'large', () => this.change({ large: !this.value.large }), { className: 'button large', title: 'Maximize', ariaLabel: 'Maximize' }),
       button('', 'close', () => this.end(), { className: 'button', title: 'Close  (Alt+W)', ariaLabel: 'Close' }));
     this.element = h('section.window.' + value.kind, { ariaLabel: this.title, onpointerdown: () => this.pressed() }, this.bar, this.body,
       ...['n', 'e', 's', 'w', 'ne', 'se', 'sw', 'nw'].map((side) => h('div.grip.' + side, { onpointerdown: (e) => this.resize(e, side) })));

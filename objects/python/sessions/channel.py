@@ -75,7 +75,7 @@ def ask(number: int, *request: Any, seconds: float | None = None) -> Any:
     except (ConnectionError, FileNotFoundError):
         answer = b""
     if not answer:
-        raise Gone(f"{name_of(number)} has ended, and with it what could not go by value")
+        raise Gone(f"{name_of(number)} has ended, and with it the objects that it held")
     has_raised, result = values.unpack(answer)
     if has_raised:
         raise result

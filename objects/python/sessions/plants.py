@@ -49,7 +49,7 @@ def check(words: set[bytes]) -> None:
         raise Stays("its session had replaced sys.stdout, or another stream")
     for copy in copies.share_all():
         if b"root" in words and os.fsencode(copy.name) in words and not copies.send_whole(copy):
-            raise Stays(f"{copy.name} in `root` cannot go by value")
+            raise Stays(f"{copy.name} in `root` cannot be copied")
 
 
 def blame(own: session.Session, error: Exception) -> str:
@@ -57,8 +57,8 @@ def blame(own: session.Session, error: Exception) -> str:
         try:
             values.pack(value if name != "__builtins__" else None)
         except Exception:
-            return f"its session had the name {name} before, which cannot go by value"
-    return f"its session cannot go by value: {error}"
+            return f"its session had the name {name} before, which cannot be copied"
+    return f"its session cannot be copied: {error}"
 
 
 def write_luggage(own: session.Session, path: str, source: bytes, code: CodeType) -> None:
@@ -73,7 +73,7 @@ def write_luggage(own: session.Session, path: str, source: bytes, code: CodeType
         """What is in `root` stays one with that."""
         copy = shared.get(id(thing))
         if copy is not None and not copies.send_whole(copy):
-            raise Stays(f"{copy.name} in `root` cannot go by value")
+            raise Stays(f"{copy.name} in `root` cannot be copied")
         return copy and (copy.directory._path, copy.name)
 
     luggage = {
@@ -159,7 +159,7 @@ def arrive() -> session.Session:
         unpack(own, path)
     except Exception as error:
         with open(path + ".why", "w") as file:
-            file.write(f"its session's names cannot be made anew: {error!r}")
+            file.write(f"its session's variables cannot be recreated: {error!r}")
         leave()
     _world.enter(imports.first_context)
     return own

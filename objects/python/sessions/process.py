@@ -49,7 +49,7 @@ def set_handler(number: int, handler: Any) -> Any:
     if number in (_signal.SIGKILL, _signal.SIGSTOP):
         raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
     if not callable(handler) and handler not in (_signal.SIG_DFL, _signal.SIG_IGN):
-        raise TypeError("a handler is signal.SIG_IGN, signal.SIG_DFL or something to call")
+        raise TypeError("a handler is signal.SIG_IGN, signal.SIG_DFL or a callable")
     session.current().handlers[number] = handler
     return before
 
@@ -218,7 +218,7 @@ def leave(status: int) -> None:
 
 def refusal(name: str) -> Callable[..., None]:
     def refuse(*arguments: object, **keywords: object) -> None:
-        raise PermissionError(errno.EPERM, f"os.{name} would concern all sessions: give the "
+        raise PermissionError(errno.EPERM, f"os.{name} would affect all sessions: give the "
                               "program a process of its own, by `eidolon run --alone`")
     return refuse
 

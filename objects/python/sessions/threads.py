@@ -51,7 +51,7 @@ def shown(function: object) -> str:
     try:
         return str(_world.exposed(repr, function))
     except BaseException:
-        return "what could not be shown"
+        return "an object that could not be shown"
 
 
 def run(job: session.Job, function: Callable[..., object], arguments: tuple[Any, ...],

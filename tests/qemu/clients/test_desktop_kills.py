@@ -172,8 +172,8 @@ class DesktopKills(Scenario):
         page.wait(TEXT + " === ''")
         paste = "document.querySelector('.CodeMirror').CodeMirror.replaceSelection(arguments[0])"
         host = self.kill_amid(page, lambda: page.js(paste, LONG_TEXT), PIECES)
-        self.assertNotEqual(page.js("return document.querySelector('.state').textContent"), "Kept")
-        kept = "document.querySelector('.state').textContent === 'Kept'"
+        self.assertNotEqual(page.js("return document.querySelector('.state').textContent"), "Saved")
+        kept = "document.querySelector('.state').textContent === 'Saved'"
         for sent in range(MESSAGES_MAX):  # the deadline is for each piece, not for their sum
             if page.wait(f"{kept} ? 'all' : sent > {sent}") == "all":
                 break
@@ -186,7 +186,7 @@ class DesktopKills(Scenario):
             page.type("Control+s")
 
         self.kill_amid(page, finish)
-        page.find(".state", "Kept")
+        page.find(".state", "Saved")
         self.assert_value("root.note.encode()", (LONG_TEXT + "the end").encode())
         self.assert_unbroken(page)
 
