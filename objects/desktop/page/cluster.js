@@ -2,7 +2,7 @@
 
 import { button, clockText, h, secondsText } from './dom.js';
 import { command, commandLine } from './command.js';
-import { eventText, mark, nodesOf, pauseOf } from './corner.js';
+import { eventText, mark, nodesOf, pauseOf } from './status.js';
 import { ask } from './link.js';
 import { attempt } from './notice.js';
 import { watch } from './store.js';

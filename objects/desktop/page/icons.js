@@ -6,7 +6,7 @@ import { h, isNarrow, isTouch } from './dom.js';
 import { drag } from './drag.js';
 import { showMenu } from './menu.js';
 import { undo } from './notice.js';
-import { describe, plate } from './plates.js';
+import { describe, plate } from './thumbnails.js';
 import { programs } from './sessions.js';
 import { watch } from './store.js';
 import { openWindow } from './windows.js';

@@ -4,7 +4,7 @@ import * as actions from './actions.js';
 import { button, h } from './dom.js';
 import { ask } from './link.js';
 import { attempt, notice } from './notice.js';
-import { describe } from './plates.js';
+import { describe } from './thumbnails.js';
 import { watch } from './store.js';
 import { openWindow } from './windows.js';
 

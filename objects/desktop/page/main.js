@@ -4,7 +4,7 @@ import { bar, beginTheme } from './bar.js';
 import { cluster } from './cluster.js';
 import { beginCommand, command } from './command.js';
 import { control } from './control.js';
-import { corner } from './corner.js';
+import { corner } from './status.js';
 import { h } from './dom.js';
 import { editor } from './editor.js';
 import { failures } from './failures.js';

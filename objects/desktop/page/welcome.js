@@ -3,7 +3,7 @@
 
 import { make, openTerminal, openThing, startExample } from './actions.js';
 import { command, commandLine } from './command.js';
-import { nodesOf } from './corner.js';
+import { nodesOf } from './status.js';
 import { h, icon } from './dom.js';
 import { programs } from './sessions.js';
 import { watch } from './store.js';

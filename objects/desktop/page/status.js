@@ -1,6 +1,6 @@
-/* The corner that says how the world is: which node it runs on, and what happened when one died.
+/* The status area of the bar: the leader, the connection, and notifications of failovers.
  *
- * The mark is the cluster itself: a dot for each node, the one that runs the world is full. */
+ * Its symbol has a dot for each node; the leader's is filled. */
 
 import { button, dayText, h, secondsText, shape } from './dom.js';
 import { ask, lateness, on, state } from './link.js';

@@ -1,4 +1,4 @@
-/* A thing as a plate: not a picture of its kind, but a glance at what it holds now. */
+/* Thumbnails: an icon shows a preview of its object, not a symbol for its type. */
 
 import { bytesText, h, icon } from './dom.js';
 
