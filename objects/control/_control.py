@@ -36,7 +36,7 @@ def call(function: Callable[[Any], object], argument: object, limit_ms: int | No
     return copies.call_scan(_world.call_within, function, argument, limit_ms, due_ms)
 
 
-def _tell_if_shared() -> None:
+def _warn_if_shared() -> None:
     from _sessions import session
 
     own = session.current().session
@@ -74,7 +74,7 @@ def start_thread(function: Callable[..., object], arguments: tuple[Any, ...]) ->
     if not hasattr(builtins, "Directory"):
         raise RuntimeError("control must run in a session, not in a process of its own: run the "
                            "program without --alone")
-    _tell_if_shared()
+    _warn_if_shared()
     numbers = []
     has_begun = _thread.allocate_lock()
     has_begun.acquire()

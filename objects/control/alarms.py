@@ -10,7 +10,7 @@ from __future__ import annotations
 import time
 
 from .limits import ALARMS_MAX
-from .notices import count, tell_counts
+from .notices import count, report_counts
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -46,7 +46,7 @@ class Alarm:
 
     def acknowledge(self) -> None:
         self._seen = True
-        tell_counts()
+        report_counts()
 
 
 def alarm(name: str, latches: bool = True) -> Alarm:
@@ -83,7 +83,7 @@ def acknowledge() -> None:
     """Acknowledges all alarms."""
     for known in list(_alarms.values()):
         known._seen = True
-    tell_counts()
+    report_counts()
 
 
 def _count_unseen() -> int:

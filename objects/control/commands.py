@@ -12,7 +12,7 @@ So are those that have waited through an outage: nobody may want them any more.
 
 from __future__ import annotations
 
-from .dropped import tell_dropped
+from .dropped import report_dropped
 from .limits import COMMANDS_MAX
 from .outage import outages
 
@@ -83,7 +83,7 @@ class Commands:
                 self._expired = []
         self._ready_outages = self._outages
         for command in expired:
-            tell_dropped(self.name, command)
+            report_dropped(self.name, command)
         if self._returned:
             self._returned -= len(self._taken)
         self._ready += self._arrived
@@ -100,5 +100,5 @@ class Commands:
             return []
         self._returned -= len(taken)
         for command in taken:
-            tell_dropped(self.name, command)
+            report_dropped(self.name, command)
         return taken

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 _dropped: "dict[str, Any]" = {}  # (the alarm, the command) by its place
 
 
-def tell_dropped(place: str, command: Any) -> None:
+def report_dropped(place: str, command: Any) -> None:
     before = _dropped.get(place, (None,))[0]
     text = ("%s: %s" % (place, command))[:DROPPED_LETTERS_MAX]
     alarm = Alarm("dropped command of " + text)

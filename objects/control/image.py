@@ -14,7 +14,7 @@ import _thread
 
 from .commands import Commands
 from .limits import TABLE_ENTRIES
-from .notices import count, tell_counts
+from .notices import count, report_counts
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -88,14 +88,14 @@ class Table:
         self.used.setdefault(at, None)
         self.forced = dict(self.forced)  # a scan may begin meanwhile
         self.forced[at] = value
-        tell_counts()
+        report_counts()
 
     def unforce(self, at: Any = None) -> None:
         """From the next scan on, the entry is what was last written. None: so are all."""
         if at is not None and at not in self.forced:
             raise ValueError("%s[%s] is not forced" % (self.name, at))
         self.forced = {} if at is None else {i: self.forced[i] for i in self.forced if i != at}
-        tell_counts()
+        report_counts()
 
     def seen(self, at: int) -> Any:
         return self._forced.get(at, self._clients[at])

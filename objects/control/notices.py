@@ -29,7 +29,7 @@ def count(word: str, counter: Any) -> None:
     _counts.append([word, counter, counter()])
 
 
-def tell_counts() -> None:
+def report_counts() -> None:
     for at, entry in enumerate(_counts):
         number = entry[1]()
         if number != entry[2]:
@@ -55,6 +55,6 @@ class Notice:
             until_ms = 0 if ended else due_ms + 2 * HANGS_MS
             _tell(self._key, until_ms, "task %s %s" % (state, self._name))
             self._state, self._until_ms = state, until_ms
-            tell_counts()
+            report_counts()
         except MemoryError:
             pass  # the next cycle may find room

@@ -29,7 +29,7 @@ def is_text(value: Any) -> bool:
     return type(value) is str or (type(value) is file and value.is_text())
 
 
-def begins_amid_letter(text: Any, at: int) -> bool:
+def splits_character(text: Any, at: int) -> bool:
     """Is the place, in bytes, one within a letter?"""
     return any(byte & 0xC0 == 0x80 for byte in text.read(at, 1))
 

@@ -11,7 +11,7 @@ from binascii import a2b_base64, b2a_base64
 
 import eidolon
 
-from .files import begins_amid_letter, file, file_of, letters
+from .files import splits_character, file, file_of, letters
 from .limits import (
     DATA_BYTES_MAX,
     EDITORS_MAX,
@@ -82,7 +82,7 @@ class Reading:
 def edit(content: Any, at: Any, remove: Any, text: Any) -> None:
     """Put `text` in place of `remove` bytes from `at` on."""
     end = _number(at, len(content)) + _number(remove, len(content))
-    if end > len(content) or begins_amid_letter(content, at) or begins_amid_letter(content, end):
+    if end > len(content) or splits_character(content, at) or splits_character(content, end):
         raise Refused("The offset is outside the text.")
     if not isinstance(text, str):
         raise Refused("The inserted text must be a string.")

@@ -33,7 +33,7 @@ verdicts: dict[int, tuple[tuple[int, int], bool]] = {}  # of nodes: their change
 notice: Callable[[str, bool], None] | None = None
 
 
-def is_amid_letter(piece: bytes) -> bool:
+def is_inside_character(piece: bytes) -> bool:
     return any(byte & 0xC0 == 0x80 for byte in piece)
 
 
@@ -181,7 +181,7 @@ class file(tree.Kept):
             raise ValueError("the offset is outside the file")
         data = data.encode() if isinstance(data, str) else data
         was_text = self.is_text()
-        stays_text = was_text and nodes.text_of(data) is not None and not is_amid_letter(
+        stays_text = was_text and nodes.text_of(data) is not None and not is_inside_character(
             self.read(at, 1) + self.read(at + remove, 1))
         if self._number:
             folders.change(splice, self._place(), at, remove, data)

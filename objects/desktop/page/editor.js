@@ -76,18 +76,18 @@ class EditorWindow {
     body.addEventListener('keydown', (event) => this.keyed(event));
     this.unwatch = programs.on(() => this.showRun());
     this.showRun();
-    library('/codemirror.js').then(() => this.begin(), (error) => this.tell('refused', error.message));
+    library('/codemirror.js').then(() => this.begin(), (error) => this.showState('refused', error.message));
   }
 
   begin() {
     if (this.closed) return;
     this.editor = new Editor(this.place, this.isProgram ? 'python' : null);
-    this.text = new SharedText(this.path, this.editor, (state, part) => this.tell(state, part));
+    this.text = new SharedText(this.path, this.editor, (state, part) => this.showState(state, part));
     this.editor.listen((change) => this.text.typed(change));
     if (this.wanted) this.editor.mirror.focus();
   }
 
-  tell(state, part) {
+  showState(state, part) {
     const percent = typeof part === 'number' && part < 1 ? ` ${Math.round(part * 100)} %` : '';
     this.state.textContent = state === 'loading' ? `Reading\u2026${percent}` : state === 'refused' ? part : STATES[state] + (state === 'typing' ? percent : '');
     this.state.classList.toggle('wrong', state === 'refused' || state === 'gone' || state === 'waiting');
@@ -97,7 +97,7 @@ class EditorWindow {
     this.session = programs.sessionOf(this.path);
     this.start.hidden = this.session !== null;
     this.runs.hidden = this.stop.hidden = this.session === null;
-    this.again.hidden = !programs.steers(this.session);
+    this.again.hidden = !programs.hasControlTasks(this.session);
   }
 
   async run() {

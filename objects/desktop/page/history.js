@@ -44,14 +44,14 @@ export const past = {
     let moments = [], chosen = null, top = new Map();
     const list = h('div.moments'), all = h('div'), one = h('div');
     const thing = h('input', { value: window.value.path?.join('/') ?? '', placeholder: 'a name, such as notes.txt or site/index.html',
-      ariaLabel: 'The file or object to restore', spellcheck: 'false', oninput: () => showWays() });
+      ariaLabel: 'The file or object to restore', spellcheck: 'false', oninput: () => showCommands() });
     const back = h('div', { hidden: true },
       h('h3', {}, 'Restore one file or object'), thing, one,
       h('h3', {}, 'Rewind the whole world (can be undone)'), all);
     body.append(list, h('div.ways', {}, back, h('h3', {}, 'Create a restore point'), commandLine(command('history keep', 'NAME')),
       h('p', {}, 'Run these in your terminal. Only the owner of the cluster can; programs in the world cannot.')));
 
-    function showWays() {
+    function showCommands() {
       const path = thing.value.trim().replace(/^\/+|\/+$/g, '');
       back.hidden = chosen === null;
       all.replaceChildren(commandLine(command('rewind', chosen)));
@@ -67,7 +67,7 @@ export const past = {
       if (!moments?.some((moment) => moment.number === chosen)) chosen = moments?.at(-1)?.number ?? null;
       list.replaceChildren(...(chosen === null ? [nothing(moments)]
         : [...moments].reverse().map((moment) => row(moment, moment.number === chosen, choose(moment)))));
-      showWays();
+      showCommands();
     }
 
     /* Nothing polls: who has kept one in a terminal comes back to this page. */
@@ -81,7 +81,7 @@ export const past = {
     look();
     const ends = [on('open', look), () => removeEventListener('focus', look), watch([], (root) => {
       top = root.items;
-      showWays();
+      showCommands();
     })];
     return { close: () => ends.forEach((end) => end()) };
   },

@@ -6,7 +6,7 @@ import { h, isNarrow, isTouch } from './dom.js';
 import { drag } from './drag.js';
 import { showMenu } from './menu.js';
 import { undo } from './notice.js';
-import { describe, plate } from './thumbnails.js';
+import { describe, thumbnail } from './thumbnails.js';
 import { programs } from './sessions.js';
 import { watch } from './store.js';
 import { openWindow } from './windows.js';
@@ -73,7 +73,7 @@ export class Icons {
         const what = describe(item) + (running ? ', running' : '');
         element.title = `${name}\n${what}`;
         element.setAttribute('aria-label', `${name}, ${what}`);
-        if (!element.querySelector('input')) element.replaceChildren(plate(item, running), h('div.name', {}, name));
+        if (!element.querySelector('input')) element.replaceChildren(thumbnail(item, running), h('div.name', {}, name));
       }
     }
     this.showEmpty(this.head?.[0] === 'gone');
@@ -262,7 +262,7 @@ export class Icons {
     };
     drag(event, {
       start: () => {
-        ghost.append(...names.slice(0, 3).map((name) => plate(this.items.get(name))));
+        ghost.append(...names.slice(0, 3).map((name) => thumbnail(this.items.get(name))));
         if (names.length > 1) ghost.append(h('b', {}, String(names.length)));
         document.body.append(ghost);
         names.forEach((name) => this.elements.get(name)?.classList.add('dragged'));
@@ -383,7 +383,7 @@ export class Icons {
     const path = [...this.path, name], kind = this.items.get(name)[0], session = programs.sessionOf(path);
     const one = this.chosen.size === 1, items = [['Open', null, () => this.open(name), 'Enter']];
     if (one && kind === 'program' && session === null) items.push(['Run', 'run', () => actions.run(path)]);
-    if (one && programs.steers(session)) items.push(['Run again', 'run', () => actions.run(path, false)]);
+    if (one && programs.hasControlTasks(session)) items.push(['Run again', 'run', () => actions.run(path, false)]);
     if (one && session !== null) items.push(['Stop', 'stop', () => actions.stop(session)]);
     if (one && kind === 'number') items.push(['Plot', 'plot', () => openWindow('plot', { path })]);
     if (one && kind !== 'number') items.push(['Inspect', 'look', () => openWindow('inspector', { path })]);

@@ -35,14 +35,14 @@ export function on(event, listener) {
   return () => { listeners[event] = listeners[event].filter((other) => other !== listener); };
 }
 
-function tell(event, value) {
+function emit(event, value) {
   for (const listener of listeners[event]) listener(value);
 }
 
 function turn(to) {
   if (state !== to) {
     state = to;
-    tell('state', to);
+    emit('state', to);
   }
 }
 
@@ -107,12 +107,12 @@ export function connect() {
     // 'open' only now: a server that does not want us says so after this.
     ask('hello').then((facts) => { tries = 0; Object.assign(world, facts); }, () => {});
     turn('open');
-    tell('open');
+    emit('open');
   };
   socket.onmessage = (event) => {
     const message = JSON.parse(event.data);
     if ('id' in message) answered(message);
-    else tell('push', message);
+    else emit('push', message);
   };
   socket.onclose = ended;
 }

@@ -17,7 +17,7 @@ export const programs = {
     return null;
   },
   /* Can the program there be run again while it runs? New tasks take the places of the old ones. */
-  steers(session) {
+  hasControlTasks(session) {
     return !!items.get(session)?.[2];
   },
   get sessions() {

@@ -51,7 +51,7 @@ const TROUBLE = {
 };
 
 /* This page asked for something when the node changed: then it knows how long that took. */
-function tellWaiting(event) {
+function reportWait(event) {
   if (Date.now() - lateness.at < ANSWER_MS + 1000) ask('waited', { at: event.at, ms: Math.round(lateness.ms) }).catch(() => {});
 }
 
@@ -62,7 +62,7 @@ export function corner() {
   const element = h('div.corner', {}, story, chip);
   let nodes = [], last = 0, told = 0, timer = 0;
 
-  const tell = (title, text) => {
+  const announce = (title, text) => {
     story.replaceChildren(h('div', {}, h('b', {}, title), text),
       button('', 'close', () => { story.hidden = true; }, { ariaLabel: 'Close' }));
     story.hidden = false;
@@ -90,9 +90,9 @@ export function corner() {
     if (isNews || (event && event.at === told && !story.hidden)) {
       told = event.at;
       const [what, then] = eventText(event, nodes);
-      tell(what, event.back ? then : `${then} Nothing was lost.`);
+      announce(what, event.back ? then : `${then} Nothing was lost.`);
     }
-    if (isNews) setTimeout(() => tellWaiting(event), ANSWER_MS);
+    if (isNews) setTimeout(() => reportWait(event), ANSWER_MS);
     last = event ? event.at : message.all ? 1 : last;
   });
   on('state', showState);

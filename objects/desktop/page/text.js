@@ -69,17 +69,17 @@ function beginning(text) {
 }
 
 export class SharedText {
-  /* `editor`: {read(from, to), size(), write(text), change({at, remove, text})}. `tell(state, part)`:
+  /* `editor`: {read(from, to), size(), write(text), change({at, remove, text})}. `onState(state, part)`:
    * 'loading', 'kept', 'typing', 'waiting', 'refused', 'gone'. */
-  constructor(path, editor, tell) {
-    Object.assign(this, { path, editor, tell, base: null, rev: -1, unsent: new Unsent(), sending: null, step: 0, reading: false, heard: [], timer: 0 });
+  constructor(path, editor, onState) {
+    Object.assign(this, { path, editor, onState, base: null, rev: -1, unsent: new Unsent(), sending: null, step: 0, reading: false, heard: [], timer: 0 });
     this.name = Math.random().toString(36).slice(2);
     this.unwatch = watch(path, (thing, message) => this.pushed(thing, message));
     this.unlisten = on('open', () => { this.rev = -1; });
   }
 
   async pushed({ head, rev }, { edit, was }) {
-    if (head[0] !== 'text' && head[0] !== 'program') this.tell('gone');
+    if (head[0] !== 'text' && head[0] !== 'program') this.onState('gone');
     else if (this.reading) this.heard.push({ rev, edit, was });
     else if (!this.follow({ rev, edit, was })) await this.reload();
   }
@@ -101,7 +101,7 @@ export class SharedText {
     try {
       let first;
       const text = await download(this.path, (piece) => {
-        this.tell('loading', piece.next / (piece.size || 1));
+        this.onState('loading', piece.next / (piece.size || 1));
         first ??= piece;
       }, { editor: this.name });
       if (this.base === null) this.begin(text, first.rev);
@@ -112,9 +112,9 @@ export class SharedText {
       }
       this.sending = null;
       followed = this.heard.every((change) => this.follow(change));
-      this.tell(this.unsent.parts.length ? 'typing' : 'kept');
+      this.onState(this.unsent.parts.length ? 'typing' : 'kept');
     } catch (refusal) {
-      if (!refusal.lost) this.tell('gone');
+      if (!refusal.lost) this.onState('gone');
     } finally {
       this.reading = false;
     }
@@ -173,7 +173,7 @@ export class SharedText {
   async send() {
     try {
       for (let change = this.next(); change; change = this.next()) {
-        this.tell('typing');
+        this.onState('typing');
         this.sending = { change, step: ++this.step };
         const answer = await ask('edit', { path: this.path, rev: this.rev, editor: this.name, step: this.step, ...toBytes(this.base, change) });
         this.sending = null;
@@ -186,11 +186,11 @@ export class SharedText {
           return;
         }
       }
-      this.tell('kept');
+      this.onState('kept');
     } catch (refusal) {
       if (refusal.lost) this.rev = -1; // until it is read anew
       else this.plan(AGAIN_MS);
-      this.tell(refusal.lost ? 'waiting' : 'refused', refusal.message);
+      this.onState(refusal.lost ? 'waiting' : 'refused', refusal.message);
     }
   }
 

@@ -55,6 +55,6 @@ function face([kind, line, size, type], running) {
   }
 }
 
-export function plate(item, running = false) {
+export function thumbnail(item, running = false) {
   return h(`div.plate.is-${item[0]}${running ? '.running' : ''}`, { ariaHidden: 'true' }, face(item, running));
 }

@@ -27,7 +27,7 @@ export function onWindows(listener) {
 }
 
 const changed = () => { for (const listener of listeners) listener([...windows.values()]); };
-const tell = (window, value) => attempt(ask('window', { window, value }));
+const saveWindow = (window, value) => attempt(ask('window', { window, value }));
 const highest = () => Math.max(0, ...[...windows.values()].map((w) => w.value.z || 0));
 const number = (value, otherwise) => (Number.isFinite(value) ? value : otherwise);
 
@@ -154,7 +154,7 @@ class Window {
   change(value) {
     Object.assign(this.value, value);
     layout();
-    return tell(this.name, value);
+    return saveWindow(this.name, value);
   }
 
   end() {

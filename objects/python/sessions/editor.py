@@ -100,7 +100,7 @@ class Line:
         self.draw_rest()
         self.move(first + len(text))
 
-    def draw_anew(self, before: str) -> None:
+    def redraw(self, before: str) -> None:
         place, self.at = self.at, 0
         show(before + self.prompt.replace("\n", "\r\n"))
         self.cursor = self.end = self.position_of(0)
@@ -157,7 +157,7 @@ class Editor(Line):
             place = self.at
             self.leave()
             self.at = place
-            self.draw_anew("  ".join(name.rpartition(".")[2] for name in found) + "\r\n")
+            self.redraw("  ".join(name.rpartition(".")[2] for name in found) + "\r\n")
 
     def key_of(self, byte: bytes) -> str:
         """Empty while it is not whole."""
@@ -214,7 +214,7 @@ ACTIONS: dict[str, Callable[[Editor], object]] = {
     "\x15": lambda line: line.replace(0, line.at),
     "\x17 \x1b\x7f": lambda line: line.replace(line.word_before(), line.at),
     "\x1bd": lambda line: line.replace(line.at, line.word_behind()),
-    "\x0c": lambda line: line.draw_anew("\x1b[H\x1b[2J"),
+    "\x0c": lambda line: line.redraw("\x1b[H\x1b[2J"),
 }
 KEYS = {key: action for keys, action in ACTIONS.items() for key in keys.split(" ")}
 

@@ -168,7 +168,7 @@ def join_others() -> None:
         _world.contain_crashes(recover)
 
 
-def seed_anew() -> None:
+def reseed() -> None:
     """The world lives a second time: it must not draw what it drew in the first."""
     for modules in (imports.shared, *(one.context[0] for one in list(sessions.values()))):
         generator = getattr(modules.get("random"), "_inst", None)
@@ -203,7 +203,7 @@ def take_jobs() -> None:
             elif kind == _world.JOB_FORGET:
                 forget(of_session)
             elif kind == _world.JOB_HISTORY:
-                seed_anew()
+                reseed()
             else:
                 begin(kind, number, of_session, source_bytes, is_own)
         except (OSError, MemoryError):

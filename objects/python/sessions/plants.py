@@ -30,7 +30,7 @@ class Stays(Exception):
     """With the reason."""
 
 
-def luggage_of(number: int) -> str:
+def session_state_of(number: int) -> str:
     return f"{nodes.SHARED}session-{number}"
 
 
@@ -61,7 +61,7 @@ def blame(own: session.Session, error: Exception) -> str:
     return f"its session cannot be copied: {error}"
 
 
-def write_luggage(own: session.Session, path: str, source: bytes, code: CodeType) -> None:
+def write_session_state(own: session.Session, path: str, source: bytes, code: CodeType) -> None:
     if own.last_result is not None and not values.can_pack(own.last_result):
         if own.names.get("_") is own.last_result:
             del own.names["_"]
@@ -94,10 +94,10 @@ def write_luggage(own: session.Session, path: str, source: bytes, code: CodeType
 
 def hand_over(own: session.Session, source: bytes, code: CodeType, words: set[bytes]) -> None:
     """Other jobs of the session wait meanwhile."""
-    path = luggage_of(session.fact(_world.FACT_SESSION))
+    path = session_state_of(session.fact(_world.FACT_SESSION))
     try:
         check(words)
-        write_luggage(own, path, source, code)
+        write_session_state(own, path, source, code)
         _world.exposed(_world.wait, _world.PLANT)
     except BaseException as error:
         _world.ask(_world.STAY)
@@ -151,7 +151,7 @@ def unpack(own: session.Session, path: str) -> None:
 
 def arrive() -> session.Session:
     """Or the process ends."""
-    path = luggage_of(session.PLANT)
+    path = session_state_of(session.PLANT)
     own = session.Session()
     channel.answers["panel"] = lambda *asked: answer_for_panel(own, *asked)
     _world.enter(own.context)

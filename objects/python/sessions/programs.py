@@ -138,7 +138,7 @@ def prepare() -> None:
     imports.forget_missing_folders()
 
 
-def tell_control(file: str | None, source: bytes | None) -> None:
+def notify_control(file: str | None, source: bytes | None) -> None:
     """The module `control` wants to know which program has made its tasks."""
     told = getattr(sys.modules.get("control"), "_program", None)
     if told is not None:
@@ -160,7 +160,7 @@ def run_code(code: CodeType, shows: bool, source: bytes) -> None:
     value = eval(code, session.current().session.names)
     if shows and value is not None:
         print(repr(value))
-    tell_control(None, source)
+    notify_control(None, source)
 
 
 def run_source(source: bytes) -> int:
@@ -186,9 +186,9 @@ def run_file(path: str, arguments: tuple[Any, ...]) -> None:
     names = session.current().session.names
     names.update(__file__=path, __doc__=None)
     say_runs(" ".join([name, *map(str, arguments)]))
-    tell_control(None, None)
+    notify_control(None, None)
     exec(code, names)
-    tell_control(path, None)
+    notify_control(path, None)
 
 
 def run_exit_functions() -> None:

@@ -75,7 +75,7 @@ def start(function: Callable[..., object], arguments: tuple[Any, ...],
     return start_plain(run, (job, function, arguments, keywords or {}))
 
 
-def tell_exception(told: Any) -> None:
+def report_exception(told: Any) -> None:
     if not isinstance(told.exc_value, SystemExit):
         name = _thread.get_ident() if told.thread is None else told.thread.name
         _world.sheltered(programs.tell, told.exc_value, f"Exception in thread {name}:\n")
@@ -96,6 +96,6 @@ def enumerate_own() -> list[threading.Thread]:
 
 def install() -> None:
     vars(_thread).update(start_new_thread=start, start_new=start)
-    vars(threading).update(_start_new_thread=start, excepthook=tell_exception,
+    vars(threading).update(_start_new_thread=start, excepthook=report_exception,
                            main_thread=main_thread, enumerate=enumerate_own,
                            active_count=lambda: len(enumerate_own()))
