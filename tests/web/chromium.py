@@ -8,7 +8,6 @@ import shutil
 import signal
 import socket
 import tempfile
-import time
 import urllib.request
 
 from processes import Process, failure, wait_for

@@ -3,7 +3,7 @@
 
     tests/web/server.py [PORT]        then open the address that it prints
 
-Serves objects/desktop/page as it stands, so a reload shows what you changed, with the very logic that
+Serves objects/desktop/page as it stands, so a reload shows what you changed, with the logic that
 the world runs (objects/desktop) on a `root` of plain objects
 (stand_in.py).
 

@@ -2,9 +2,7 @@
 
 import gzip
 import json
-import unittest
 
-import browser_clients
 from browser_clients import BINARY, PING, PONG, TEXT, Browser
 from world import World, WorldTest
 

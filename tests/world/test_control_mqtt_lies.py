@@ -132,7 +132,8 @@ class LiesTest(WorldTest):
         body = peer.expect(SUBSCRIBE)
         answers = b"\1\x80" if body.endswith(b"other\1") else b"\x80\1"
         peer.send(b"\x90\4" + body[:2] + answers)
-        self.wait_value("site.quality, site.error", "('bad', 'the broker refuses a subscription to other')")
+        self.wait_value("site.quality, site.error",
+                        "('bad', 'the broker refuses a subscription to other')")
         peer.send(publish(b"tank/set", b"5"))
         self.wait_value("level.value", "5")
 
