@@ -42,8 +42,9 @@ class Session:
         main = type(sys)("__main__")
         self.names: dict[str, Any] = vars(main)
         self.names.update(__builtins__=builtins, root=vars(builtins)["root"])
-        own = {**streams.make(), "modules": {**imports.first_modules, "__main__": main},
-               "argv": [""], "path": ["", "/lib", *imports.base_path()], "_module_locks": {}}
+        own: dict[str, Any] = {
+            **streams.make(), "modules": {**imports.first_modules, "__main__": main},
+            "argv": [""], "path": ["", "/lib", *imports.base_path()], "_module_locks": {}}
         values = (own.get(key, names[key]) for names, key in SLOTS)
         self.context = [value.copy() if isinstance(value, (list, dict)) else value
                         for value in values]
