@@ -79,7 +79,6 @@ class OurTable(unittest.TestCase):
                              ("tests/qemu/support/compat.py", "releases backup hardware"),
                              ("tests/qemu/hosts/test_hosts.py", "hosts releases"),
                              ("tests/support/waiting.py", "failover hosts root screen"),
-                             ("tests/support/search_path.py", "failover hosts root screen"),
                              ("objects/root/tree.py", "backup clients releases system"),
                              ("tests/releases", "releases")):
             with self.subTest(path):
