@@ -75,7 +75,7 @@ class ProgramTest(ControlTest):
     def test_part_of_a_program_ends_nothing_and_says_what_goes_on(self):
         self.run_source(COPIES + SCREEN)
         said = self.run_source(SCREEN.replace("root.level", "root.height"))
-        self.assertIn("task scan goes on", said)
+        self.assertIn("task scan still runs", said)
         self.assertEqual(self.states(), {"scan": "runs", "screen": "runs"})
         self.run_source(COPIES)
         self.assertEqual(self.states(), {"scan": "runs", "screen": "stopped"})
