@@ -173,8 +173,6 @@ enum {
     /* A machine that is to be switched off waits so long for another node to take the world: two moves. Firmware switches it off at once when its button is
      * held. */
     NODE_LEAVE_DEADLINE_MS = 16000,
-    /* After a try to give the world away, as this node's disk is unwell, the next one waits so long. */
-    NODE_DISK_ESCAPE_RETRY_MS = 1000,
     /* Where this node's disk is unwell, a move waits so long for the last commits, then goes on without them. */
     NODE_MOVE_HURRY_MS = 300,
     /* What a move's target may lack of the log when the world is stopped for it: few enough for one message. */

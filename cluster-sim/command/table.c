@@ -182,8 +182,7 @@ static enum outcome move(struct cluster *cluster, const struct arguments *argume
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    return arguments_has(arguments, "--force") ? move_world_by_force(cluster, node)
-                                               : move_world(cluster, node);
+    return move_world_to_stay(cluster, node, arguments_has(arguments, "--force"));
 }
 
 static enum outcome upgrade(struct cluster *cluster, const struct arguments *arguments)

@@ -56,7 +56,11 @@ static void try_far_leader(struct sim *sim)
     script_expect_moves(sim, 0, 25000, "a short delay moves nothing");
     script_expect_moves(sim, 1, 30000, "the world leaves a far leader once");
     script_move_to(far, 1000);
-    script_expect_moves(sim, 0, 90000, "the owner's choice holds");
+    script_expect_moves(sim, 1, 90000,
+                        "the world leaves a far leader that the owner did not choose");
+    script_move_to(far, 1000);
+    script_request(far, "stay");
+    script_expect_moves(sim, 0, 180000, "the owner's choice holds");
     script_expect_status(far, "kind leader-far");
     for (unsigned number = 1; number <= sim->node_count; number++) {
         sim->nodes[number].site.cable_ns = FAR_CABLE_MS * SIM_MS;

@@ -79,12 +79,17 @@ void script_expect_no_status(struct sim_node *node, const char *text)
                    "a condition is absent without its cause");
 }
 
+void script_request(struct sim_node *node, const char *request)
+{
+    script_require(node->sim, answers(node, request, "ok"), "a request is accepted");
+}
+
 void script_move_to(struct sim_node *node, uint64_t ms)
 {
     struct sim *sim = node->sim;
     char request[16];
     (void)snprintf(request, sizeof request, "move %u", node->number);
-    script_require(sim, answers(script_leader(sim), request, "ok"), "a move is accepted");
+    script_request(script_leader(sim), request);
     script_pass_ms(sim, ms);
     script_require(sim, script_leader(sim) == node, "a move reaches its target");
 }

@@ -20,7 +20,9 @@ void script_expect_moves(struct sim *sim, uint64_t moves, uint64_t ms, const cha
 void script_expect_status(struct sim_node *node, const char *text);
 void script_expect_no_status(struct sim_node *node, const char *text);
 
-/* As the owner does. `ms` later that node must lead. */
+/* A line for the management port, which must succeed. */
+void script_request(struct sim_node *node, const char *request);
+/* A planned move. `ms` later that node must lead. */
 void script_move_to(struct sim_node *node, uint64_t ms);
 void script_cut_all_power(struct sim *sim);
 

@@ -88,22 +88,6 @@ enum status node_disk_message(struct node *node, unsigned peer, const struct pee
     return STATUS_OK;
 }
 
-static void give_world_away(struct node *node)
-{
-    uint64_t now = node_now_ns(node);
-    if (!world_hosting(node->world) || now < node->disk_escape_ns) {
-        return;
-    }
-    unsigned target = node_best_target(node);
-    bool is_worse =
-        node->disk_health == DISK_HEALTH_SLOW && node_placement_loses_gateway(node, target);
-    if (target == 0 || is_worse || node_move_request(node, target) != 0) {
-        return; /* nobody is better off, or a move is under way */
-    }
-    node->disk_escape_ns = now + NODE_DISK_ESCAPE_RETRY_MS * MS_NS;
-    node_log(node, LOG_WARNING, "the world goes to node %u, whose disk is well", target);
-}
-
 /* A node that reads its image and its log keeps its disk busy, and others do not: no comparison is
  * fair then. */
 static bool has_started(const struct node *node)
@@ -130,7 +114,7 @@ static void judge(struct node *node)
         node->disk_told_ns = 0;
     }
     if (health != DISK_HEALTH_OK) {
-        give_world_away(node);
+        node_placement_review(node);
     }
 }
 

@@ -68,7 +68,6 @@ void node_events_resumed(struct node *node)
     if (!silence) { /* that one tells more of the move, but it may have ended with its machine */
         node_event(node, LOG_INFO, EVENT_MOVE, "node %u runs the world, which node %u handed over",
                    self, from);
-        node_placement_handed_over(node);
         return;
     }
     uint64_t waited_ns = before.heard_ns != 0 ? node_now_ns(node) - before.heard_ns : 0;

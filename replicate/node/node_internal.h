@@ -185,7 +185,7 @@ struct node {
     struct disk_watch disk_watch;
     enum disk_health disk_health;
     struct node_disk_report disk_reports[MACHINE_PEERS_MAX + 1];
-    uint64_t disk_told_ns, disk_escape_ns; /* when it was told last; when the world may be given away again */
+    uint64_t disk_told_ns; /* when it was told last */
 
     struct node_arp arp;
     struct node_links links;

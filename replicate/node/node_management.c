@@ -660,6 +660,9 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
         command_move(node, &answer, text + 5);
     } else if ((strncmp(text, "moments", 7) == 0 || strncmp(text, "rewind ", 7) == 0) && part) {
         keeper_command(node, &answer, text);
+    } else if (strcmp(text, "stay") == 0 && part) {
+        node_placement_choose(node);
+        node_say(&answer, "ok");
     } else if (strcmp(text, "leave") == 0) {
         command_leave(node, &answer);
     } else if (strcmp(text, "accept-features") == 0 && part) {

@@ -7,6 +7,7 @@
 
 enum {
     LOOK_MS = 500,
+    RETRY_MS = 1000, /* between two attempts to hand the world over */
     /* A node is far if it needs twice the round trip of another, and this much more. */
     FAR_MARGIN_MS = 8,
     FAR_MS = 30000,
@@ -88,26 +89,53 @@ unsigned node_best_target(const struct node *node)
     return best;
 }
 
-bool node_placement_loses_gateway(const struct node *node, unsigned peer)
+/* Has this node an answer from the gateway, and `peer` none? */
+static bool loses_gateway(const struct node *node, unsigned peer)
 {
     return node->arp.gateway_state == GATEWAY_OK && peer_lacks_gateway(node, peer);
 }
 
 /* --- Handing over --- */
 
-void node_placement_handed_over(struct node *node)
+void node_placement_choose(struct node *node)
 {
     node->placement.is_chosen = is_far(node, node_links_majority_ns(node));
 }
 
-static void hand_over(struct node *node, unsigned target, const char *why)
+/* Why the world should move to `target`. NULL: it should stay. */
+static const char *advantage_of(const struct node *node, unsigned target)
+{
+    const struct node_placement *placement = &node->placement;
+    if (node->disk_health != DISK_HEALTH_OK) {
+        const bool is_worse = node->disk_health == DISK_HEALTH_SLOW && loses_gateway(node, target);
+        return is_worse ? NULL : "has a healthy disk";
+    }
+    if (node->arp.gateway_state == GATEWAY_LOST &&
+        peer_gateway_answers(node, target) >= (uint32_t)ARP_MISSES << placement->relapses) {
+        return "reaches the gateway";
+    }
+    const bool stays_far = placement->far_ns >= FAR_MS * MS_NS << placement->relapses;
+    return stays_far && !placement->is_chosen ? "is much nearer to a majority" : NULL;
+}
+
+void node_placement_review(struct node *node)
 {
     struct node_placement *placement = &node->placement;
-    if (node_move_request(node, target) == 0) {
-        node_event(node, LOG_WARNING, EVENT_MOVE, "node %u hands the world to node %u, which %s",
-                   (unsigned)node->boot->node_number, target, why);
+    const uint64_t now_ns = node_now_ns(node);
+    if (!world_hosting(node->world) || now_ns < placement->retry_ns) {
+        return;
+    }
+    const unsigned target = node_best_target(node);
+    const char *advantage = target != 0 ? advantage_of(node, target) : NULL;
+    if (advantage == NULL || node_move_request(node, target) != 0) {
+        return;
+    }
+    node_event(node, LOG_WARNING, EVENT_MOVE, "node %u hands the world to node %u, which %s",
+               (unsigned)node->boot->node_number, target, advantage);
+    placement->retry_ns = now_ns + RETRY_MS * MS_NS;
+    if (node->disk_health == DISK_HEALTH_OK) {
         placement->relapses += placement->relapses < RELAPSES_MAX;
-        placement->relapsed_ns = node_now_ns(node);
+        placement->relapsed_ns = now_ns;
     }
 }
 
@@ -132,18 +160,11 @@ static void look_as_leader(struct node *node, uint64_t quiet_ns)
     const unsigned target = node_best_target(node);
     const uint64_t own_ns = node_links_majority_ns(node);
     const bool has_nearer = target != 0 && is_much_nearer(peer_majority_ns(node, target), own_ns) &&
-                            !node_placement_loses_gateway(node, target) &&
-                            !node_links_flaps(node, target);
+                            !loses_gateway(node, target) && !node_links_flaps(node, target);
     placement->far_ns = has_nearer ? placement->far_ns + quiet_ns : 0;
     placement->is_chosen &= own_ns == 0 || own_ns > FAR_MARGIN_MS * MS_NS;
     report_distance(node, target);
-    if (target != 0 && node->arp.gateway_state == GATEWAY_LOST &&
-        peer_gateway_answers(node, target) >= (uint32_t)ARP_MISSES << placement->relapses) {
-        hand_over(node, target, "reaches the gateway");
-    } else if (!placement->is_chosen && placement->far_ns >= FAR_MS * MS_NS
-                                                                 << placement->relapses) {
-        hand_over(node, target, "is much nearer to a majority");
-    }
+    node_placement_review(node);
 }
 
 static void look(struct node *node, uint64_t now_ns)

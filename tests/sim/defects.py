@@ -190,14 +190,14 @@ DEFECTS = [
     # -- nodes that half die --
     own("hold_up_counts_as_silence", "consensus/group_step.c", "    if (group->config.boot->node_count == 1) {\n        return UINT64_MAX;", "    if (true) {\n        return UINT64_MAX;",
         "half-dead"),
-    own("world_stays_with_a_dead_disk", "replicate/node/node_disk_health.c", "    if (health != DISK_HEALTH_OK) {\n        give_world_away(node);", "    if (false) {\n        give_world_away(node);",
-        "half-dead"),
+    own("world_stays_with_a_dead_disk", "replicate/node/node_placement.c",
+        '"has a healthy disk"', "NULL", "half-dead"),
     own("elections_without_backoff", "consensus/group_election.c", "timeout_ms *= 2;",
         "timeout_ms += 0;", "slow"),
     own("address_taken_without_a_probe", "replicate/node/node.c",
         " && node_arp_is_claimed(node)", "", "placement"),
     own("world_stays_without_gateway", "replicate/node/node_placement.c",
-        '        hand_over(node, target, "reaches the gateway");\n', "", "placement"),
+        '"reaches the gateway"', "NULL", "placement"),
     # -- time --
     own("outage_not_in_the_clock", "replicate/world/world_clock.c",
         "later(world_clock_at(clock, now_ns), world_ns + (now_ns - came_ns))",

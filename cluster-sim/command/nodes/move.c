@@ -138,7 +138,7 @@ enum outcome move_world(const struct cluster *cluster, unsigned node)
     }
 }
 
-enum outcome move_world_by_force(const struct cluster *cluster, unsigned node)
+static enum outcome move_world_by_force(const struct cluster *cluster, unsigned node)
 {
     status_collect(cluster, &status);
     if (status.nodes[node].missing_features[0] == 0) {
@@ -155,4 +155,21 @@ enum outcome move_world_by_force(const struct cluster *cluster, unsigned node)
              "restart all programs: %s world reboot %s",
              node, status.nodes[node].missing_features, command_name(), cluster->shown);
     return move_world(cluster, node);
+}
+
+enum outcome move_world_to_stay(const struct cluster *cluster, unsigned node, bool force)
+{
+    const enum outcome outcome =
+        force ? move_world_by_force(cluster, node) : move_world(cluster, node);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    const enum status result =
+        background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d stay", node,
+                           COMMAND_MANAGEMENT_DEADLINE_MS);
+    if (result != STATUS_OK && result != STATUS_INVALID) { /* older releases stay unasked */
+        progress("warning: the world may leave node %u again: %s; repeat the command", node,
+                 call.sentence);
+    }
+    return OUTCOME_OK;
 }
