@@ -44,18 +44,20 @@ static void check_store(struct node *node)
     }
 }
 
+/* Only the events. The command derives the condition from the count, which release 0.9 has too. */
 static void check_blocks(struct node *node)
 {
+    const struct condition_type *type = &condition_types[CONDITION_BLOCKS_LOST];
     const unsigned self = node->boot->node_number;
     struct store_damage_facts damage;
     store_damage_facts(node->store, &damage);
-    if (damage.lost > 0) {
-        node_condition_raise(node, CONDITION_BLOCKS_LOST, "node %u has blocks without a good copy",
-                             self);
-    } else {
-        node_condition_clear(node, CONDITION_BLOCKS_LOST, "node %u has no lost blocks any more",
-                             self);
+    if (damage.lost > 0 && !node->health.has_lost_blocks) {
+        node_event(node, LOG_ERROR, type->event, "node %u has blocks without a good copy; %s", self,
+                   type->advice);
+    } else if (damage.lost == 0 && node->health.has_lost_blocks) {
+        node_event(node, LOG_INFO, type->event, "node %u has no lost blocks any more", self);
     }
+    node->health.has_lost_blocks = damage.lost > 0;
 }
 
 static void check_size(struct node *node)

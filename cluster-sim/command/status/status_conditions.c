@@ -71,7 +71,6 @@ static void derive(struct cluster_status *status, unsigned number)
         const enum condition_kind kind = host_space_describe(&node->space, number, text);
         add(node, kind, "%s", text);
     }
-    node->conditions[CONDITION_BLOCKS_LOST].text[0] = 0; /* the node's own lags behind its count */
     if (node->store.damaged > 0) {
         add(node, CONDITION_BLOCKS_LOST,
             "node %u found damaged blocks that it could not repair: %" PRIu64, number,
