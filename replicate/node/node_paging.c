@@ -58,12 +58,14 @@ static void take_list(struct node *node, const void *pages, uint32_t count)
     }
 }
 
-/* The list of a world that fits is not kept up to date, so a start must not rely on it. */
-static void store_list(struct node *node)
+/* False: the world fits. Its list is not kept up to date, so a start must not rely on it. */
+static bool store_list(struct node *node)
 {
-    if (!image_fits(world_image(node->world))) {
-        store_set_warm(node->store, node->paging.warm, node->paging.warm_count);
+    if (image_fits(world_image(node->world))) {
+        return false;
     }
+    store_set_warm(node->store, node->paging.warm, node->paging.warm_count);
+    return true;
 }
 
 enum status node_paging_message(struct node *node, unsigned peer,
@@ -76,7 +78,7 @@ enum status node_paging_message(struct node *node, unsigned peer,
     }
     if (peer == node_leader(node)) {
         take_list(node, message->body, (uint32_t)(message->body_bytes / sizeof(uint32_t)));
-        store_list(node);
+        (void)store_list(node);
         memset(paging->told_sums, 0, sizeof paging->told_sums);
     } else if (message->body_bytes == 0) {
         paging->is_asked = true;
@@ -116,9 +118,8 @@ static void tell_warm(struct node *node)
     image_sweep(image);
     paging->warm_next = paging->warm_count = image_list_warm(image, paging->warm, WARM_PAGES_MAX);
     const uint64_t sum = list_sum(paging);
-    if (paging->told_sums[0] != sum) {
+    if (paging->told_sums[0] != sum && store_list(node)) {
         paging->told_sums[0] = sum;
-        store_list(node);
     }
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
         if (paging->told_sums[peer] != sum && send_list(node, peer, paging->warm_count)) {
