@@ -19,12 +19,6 @@ enum {
 
 static const char *const case_names[SIM_FAILOVER_CASES] = {"calm", "successive", "joined"};
 
-static bool world_runs(struct sim *sim)
-{
-    const struct sim_node *leader = sim_host(sim);
-    return leader != NULL && leader->was_host;
-}
-
 bool sim_all_are_voters(struct sim *sim)
 {
     for (unsigned i = 1; i <= sim->node_count; i++) {
@@ -38,20 +32,7 @@ bool sim_all_are_voters(struct sim *sim)
             return false;
         }
     }
-    return world_runs(sim);
-}
-
-/* Returns the milliseconds that passed. */
-static unsigned wait_until(struct sim *sim, bool (*condition)(struct sim *))
-{
-    unsigned ms = 0;
-    for (; sim->failed == 0 && !condition(sim); ms++) {
-        if (ms == WAIT_MS_MAX) {
-            sim_fail(sim, SIM_EXIT_LIVENESS, "LIVENESS no recovery within %u ms", ms);
-        }
-        script_pass_ms(sim, 1);
-    }
-    return ms;
+    return script_world_runs(sim);
 }
 
 static void insert_sorted(struct sim_pauses *pauses, unsigned ms)
@@ -68,18 +49,19 @@ static void measure(struct sim *sim, enum sim_failover_case which)
     if (which == SIM_FAILOVER_JOINED) {
         script_pass_ms(sim, REBOOT_MS + TIMERS_SETTLE_MS); /* one newcomer at a time */
     }
-    wait_until(sim, sim_all_are_voters);
+    script_await(sim, sim_all_are_voters, WAIT_MS_MAX, "all nodes become voters");
     if (which == SIM_FAILOVER_JOINED && sim->failed == 0) {
         sim_replace_disk(&sim->nodes[sim_host(sim)->number % sim->node_count + 1]);
-        wait_until(sim, sim_all_are_voters);
+        script_await(sim, sim_all_are_voters, WAIT_MS_MAX, "all nodes become voters");
     }
     script_pass_ms(sim, (which == SIM_FAILOVER_CALM ? CALM_MS : 0) + sim_below(sim, SOON_MS));
-    wait_until(sim, world_runs);
+    script_await(sim, script_world_runs, WAIT_MS_MAX, "the world runs");
     if (sim->failed != 0) {
         return;
     }
     sim_crash(sim_host(sim), REBOOT_MS * SIM_MS);
-    insert_sorted(&sim->pauses[which], wait_until(sim, world_runs));
+    insert_sorted(&sim->pauses[which],
+                  script_await(sim, script_world_runs, WAIT_MS_MAX, "the world runs"));
     if (sim->failed == 0) {
         sim_stall_cold(sim_host(sim));
     }

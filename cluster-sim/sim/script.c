@@ -33,12 +33,15 @@ bool script_world_runs(struct sim *sim)
     return sim_host(sim) != NULL && sim_host(sim)->holds_address;
 }
 
-void script_await(struct sim *sim, bool (*condition)(struct sim *), uint64_t ms, const char *what)
+unsigned script_await(struct sim *sim, bool (*condition)(struct sim *), uint64_t ms,
+                      const char *what)
 {
-    for (; ms > 0 && sim->failed == 0 && !condition(sim); ms--) {
+    unsigned passed_ms = 0;
+    for (; passed_ms < ms && sim->failed == 0 && !condition(sim); passed_ms++) {
         script_pass_ms(sim, 1);
     }
-    script_require(sim, ms > 0, what);
+    script_require(sim, passed_ms < ms, what);
+    return passed_ms;
 }
 
 void script_await_health(struct sim *sim)

@@ -12,7 +12,9 @@ bool script_world_runs(struct sim *sim);
 
 void script_pass_ms(struct sim *sim, uint64_t ms);
 void script_require(struct sim *sim, bool holds, const char *what);
-void script_await(struct sim *sim, bool (*condition)(struct sim *), uint64_t ms, const char *what);
+/* Returns the milliseconds that passed. */
+unsigned script_await(struct sim *sim, bool (*condition)(struct sim *), uint64_t ms,
+                      const char *what);
 void script_await_health(struct sim *sim);
 /* In that time so many terms begin, and then the world runs. */
 void script_expect_moves(struct sim *sim, uint64_t moves, uint64_t ms, const char *what);
