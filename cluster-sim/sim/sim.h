@@ -265,7 +265,7 @@ struct sim {
     void (*prepare)(struct sim *sim); /* chooses `world_bytes` and `paging`; NULL: the world fits */
     struct sim_paging paging;
     struct sim_lan lan;
-    uint64_t index_base;             /* log entries before the run */
+    uint64_t index_base;             /* log entries and epochs before the run */
     uint64_t uptime_ns;              /* of all machines when it begins; 0: by the seed */
     uint64_t fault_interval_ms;      /* mean */
     unsigned pause_ms;               /* between bursts of a client, at most */
