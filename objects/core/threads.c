@@ -301,6 +301,11 @@ static uint32_t new_number(void)
     return last_number;
 }
 
+uint32_t threads_last_number(void)
+{
+    return last_number;
+}
+
 struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void *argument, struct session *session)
 {
     enum thread_kind place = kind == THREAD_EXEC && kind_count[kind] >= kind_max[kind] ? THREAD_PROGRAM : kind;

@@ -90,6 +90,8 @@ size_t threads_stack_bytes(void);
 
 /* A new runnable thread that calls entry(argument), or NULL when its kind's bound is reached. */
 struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void *argument, struct session *session);
+/* The number of the thread that was created last. */
+uint32_t threads_last_number(void);
 
 /* How many more of the kind there may be now. */
 unsigned threads_left(enum thread_kind kind);

@@ -25,7 +25,7 @@ struct revival {
     int process; /* 0: none is watched */
     int status;  /* with which it was to end */
     bool has_handler;
-    uint32_t last_thread; /* the highest number among the threads of then */
+    uint32_t last_thread; /* threads_last_number() at the crash */
     uint32_t looks;
     int suspect; /* its task that was preempted at the last look; 0: none */
     uint64_t due_ns;
@@ -77,10 +77,7 @@ bool revival_begin(struct process *process)
     if (is_copy() && budget_program_room() * PAGE_BYTES < PYTHON_REVIVAL_ROOM_BYTES)
         return false;
     *REVIVAL = (struct revival){.process = process->id, .status = process->status};
-    for (const struct task *task = process->first; task != NULL; task = task->next) {
-        if (task->thread->number > REVIVAL->last_thread)
-            REVIVAL->last_thread = task->thread->number;
-    }
+    REVIVAL->last_thread = threads_last_number();
     process->ending = process->ends_at_once = false;
     process->status = 0;
     if (is_copy())
@@ -218,10 +215,11 @@ static bool was_preempted(const struct task *task)
 
 static void look(struct process *process, bool is_impatient)
 {
+    const uint32_t newest = threads_last_number(); /* numbers wrap, so compare ages */
     bool any_computes = false;
     struct task *suspect = NULL;
     for (struct task *task = process->first; task != NULL; task = task->next) {
-        const bool is_of_then = task->thread->number <= REVIVAL->last_thread;
+        const bool is_of_then = newest - task->thread->number >= newest - REVIVAL->last_thread;
         any_computes = any_computes || computes(task);
         if (is_of_then && task->seat.session != NULL && was_preempted(task))
             suspect = task;
