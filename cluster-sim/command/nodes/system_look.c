@@ -11,7 +11,7 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
 
-enum { ANSWER_BYTES = 4096, AGAIN_MS = 100 };
+enum { ANSWER_BYTES = 8192, AGAIN_MS = 100 };
 
 static void take_services_line(struct system_look *look, const char *line)
 {
@@ -42,6 +42,8 @@ void system_look_take_line(struct system_look *look, const char *line)
                                         : PYTHON_RIVALLED;
     } else if (strncmp(line, "z ", 2) == 0) {
         look->random = line[2] == '0' ? RANDOM_GOOD : RANDOM_WAS_BROKEN;
+    } else if (strcmp(line, "s 1") == 0) {
+        look->offers_tables = true;
     } else if (strcmp(line, "a 1") == 0) {
         look->python_starts = true;
     } else if (strncmp(line, "o ", 2) == 0) {
@@ -60,18 +62,27 @@ void system_look_take_line(struct system_look *look, const char *line)
     }
 }
 
-static void look_once(unsigned port, unsigned within_ms, struct system_look *out)
+static void take_table_line(struct system_look *look, const char *line)
 {
-    static const char question[] = "system 0\n";
+    struct system_table table;
+    if (look->table_count < SYSTEM_TABLES_MAX &&
+        sscanf(line, "%31[a-z0-9_] %" SCNu64 " %" SCNu64, table.name, &table.used, &table.limit) ==
+            3) {
+        look->tables[look->table_count++] = table;
+    }
+}
+
+static void ask(unsigned port, unsigned within_ms, const char *question,
+                void (*take_line)(struct system_look *, const char *), struct system_look *out)
+{
     char answer[ANSWER_BYTES] = "";
     size_t bytes = 0;
     uint64_t deadline_ms = clock_ms() + within_ms;
-    *out = (struct system_look){.state = SYSTEM_UNKNOWN};
     int world = port == 0 ? -1 : local_connect((uint16_t)port);
     if (world < 0) {
         return;
     }
-    ssize_t got = write(world, question, sizeof question - 1);
+    ssize_t got = write(world, question, strlen(question));
     while (got > 0 && bytes < sizeof answer && descriptor_wait(world, POLLIN, deadline_ms)) {
         got = read(world, answer + bytes, sizeof answer - bytes);
         bytes += got > 0 ? (size_t)got : 0;
@@ -80,7 +91,20 @@ static void look_once(unsigned port, unsigned within_ms, struct system_look *out
     char *line = answer, *end;
     for (; (end = memchr(line, '\n', (size_t)(answer + bytes - line))) != NULL; line = end + 1) {
         *end = 0;
-        system_look_take_line(out, line);
+        take_line(out, line);
+    }
+}
+
+static void look_once(unsigned port, unsigned within_ms, struct system_look *out)
+{
+    *out = (struct system_look){.state = SYSTEM_UNKNOWN};
+    ask(port, within_ms, "system 0\n", system_look_take_line, out);
+}
+
+void system_look_add_tables(unsigned port, unsigned within_ms, struct system_look *look)
+{
+    if (look->offers_tables) { /* older code would take the request for a terminal's input */
+        ask(port, within_ms, "system slabinfo\n", take_table_line, look);
     }
 }
 

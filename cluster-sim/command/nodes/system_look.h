@@ -16,6 +16,7 @@ enum system_python { PYTHON_UNTOLD, PYTHON_MISSING, PYTHON_THERE, PYTHON_RIVALLE
 enum system_random { RANDOM_BROKEN, RANDOM_WAS_BROKEN, RANDOM_GOOD };
 enum { SYSTEM_PROGRAMS_MAX = 16, SYSTEM_PROGRAM_NAME_BYTES = 16, SYSTEM_PORTS_BYTES = 256 };
 enum { SYSTEM_FAILED_MAX = 16, SYSTEM_UNIT_BYTES = 128, SYSTEM_WORD_BYTES = 16 };
+enum { SYSTEM_TABLES_MAX = 64, SYSTEM_TABLE_NAME_BYTES = 32 };
 
 struct system_look {
     enum system_state state; /* UNKNOWN: the world did not answer in time */
@@ -39,10 +40,19 @@ struct system_look {
         uint64_t bytes;
         char name[SYSTEM_PROGRAM_NAME_BYTES];
     } programs[SYSTEM_PROGRAMS_MAX];
+    bool offers_tables; /* since release 0.11 */
+    unsigned table_count;
+    struct system_table {
+        char name[SYSTEM_TABLE_NAME_BYTES];
+        uint64_t used, limit;
+    } tables[SYSTEM_TABLES_MAX];
 };
 
 /* Ask the world behind this port of 127.0.0.1; 0: there is none. */
 void system_look(unsigned port, unsigned within_ms, struct system_look *out);
+
+/* Add the rows of /proc/slabinfo to a result of system_look, if the world offers them. */
+void system_look_add_tables(unsigned port, unsigned within_ms, struct system_look *look);
 
 /* Does it answer at all? */
 bool system_answers(unsigned port, unsigned within_ms);

@@ -235,6 +235,20 @@ static void print_storage(const struct cluster_status *status)
     }
 }
 
+static void print_tables(const struct system_look *look, bool limits)
+{
+    const char *name = limits ? "eidolon_world_table_limit" : "eidolon_world_table_used";
+    metric(name, "gauge",
+           limits ? "The limit of a row of the world's /proc/slabinfo."
+                  : "The use of a row of the world's /proc/slabinfo.");
+    for (unsigned at = 0; at < look->table_count; at++) {
+        const struct system_table *table = &look->tables[at];
+        begin(name, 0);
+        printf("\",table=\"%s\"} %llu\n", table->name,
+               (unsigned long long)(limits ? table->limit : table->used));
+    }
+}
+
 void status_print_prometheus(const struct cluster *cluster, const struct cluster_status *status)
 {
     const struct node_past *host = &status->nodes[status->host].past;
@@ -252,4 +266,6 @@ void status_print_prometheus(const struct cluster *cluster, const struct cluster
     print_past(status);
     print_storage(status);
     print_room(status);
+    print_tables(&status->system, false);
+    print_tables(&status->system, true);
 }

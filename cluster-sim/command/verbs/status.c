@@ -37,6 +37,7 @@ enum outcome command_status(const struct cluster *cluster, const char *form)
     if (json) {
         status_print_json(cluster, &status);
     } else if (form != NULL && strcmp(form, "prometheus") == 0) {
+        system_look_add_tables(status.attach_port, COMMAND_STATUS_DEADLINE_MS, &status.system);
         status_print_prometheus(cluster, &status);
         return OUTCOME_OK; /* a collector discards the output of a command that fails */
     } else {

@@ -2,6 +2,7 @@
  *
  *   system BYTES   the system itself, a root file system, for a world that has none. With 0 BYTES it is
  *                  only asked whether there is one
+ *   system slabinfo  the text of /proc/slabinfo. `s 1` in the answer to `system 0` offers it
  *   files BYTES    more files, in place of those of the same name
  *   tar            the system, up to the end of what comes: for tests. The answer is a sentence
  *
@@ -27,6 +28,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/misc/random.h"
+#include "objects/linux/procfs/proc.h"
 #include "objects/session/port.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/limits.h"
@@ -167,6 +169,13 @@ static bool matches(struct words words)
     return read_bytes(words, &bytes);
 }
 
+static bool matches_system(struct words words)
+{
+    struct word word;
+    return matches(words) ||
+           (words_take(&words, &word) && word_is(word, "slabinfo") && words_end(&words));
+}
+
 static bool matches_alone(struct words words)
 {
     return words_end(&words);
@@ -198,10 +207,23 @@ static void tell_memory_and_boot(struct connection *connection)
     text_free(&text);
 }
 
+static void send_slabinfo(struct connection *connection)
+{
+    struct text text = {0};
+    if (proc_fill_slabinfo(&text, NULL) == 0 && !text.failed)
+        (void)connection_write_whole(connection, text.at, text.bytes);
+    text_free(&text);
+    connection_close(connection);
+    connection_send(connection);
+}
+
 static void begin_system(struct connection *connection, struct words words)
 {
     uint64_t bytes;
-    (void)read_bytes(words, &bytes);
+    if (!read_bytes(words, &bytes)) {
+        send_slabinfo(connection);
+        return;
+    }
     say_line(connection, "p 1\nh %llu\n", state == THERE);
     if (bytes == 0)
         say_line(connection, "z %llu\n", random_warning_is_due());
@@ -212,7 +234,7 @@ static void begin_system(struct connection *connection, struct words words)
     }
     if (bytes == 0) {
         tell_memory_and_boot(connection);
-        say_line(connection, "g %llu\n", screen_starts_at_boot());
+        say_line(connection, "s 1\ng %llu\n", screen_starts_at_boot());
         say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
         if (arrival_cold_point() != 0)
             say_line(connection, "k %llu\n", arrival_cold_point());
@@ -251,7 +273,7 @@ extern const struct port_service port_system, port_more_files, port_tar;
 KEPT(031)
 const struct port_service port_system = {.word = "system",
                                          .for_programs = true,
-                                         .matches = matches,
+                                         .matches = matches_system,
                                          .begin = begin_system,
                                          .arrived = arrived,
                                          .writable = writable,
