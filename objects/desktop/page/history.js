@@ -9,7 +9,8 @@ import { ask, on } from './link.js';
 import { watch } from './store.js';
 
 const LABELS = {
-  upgrade: 'before an upgrade', rewind: 'before a rewind', crash: 'before Python ended',
+  upgrade: 'before an upgrade, reset or cold reboot', rewind: 'before a rewind',
+  crash: 'before Python ended',
 };
 
 /* As one word of a shell. What a terminal would obey when it is pasted is left out. */

@@ -158,7 +158,7 @@ const char *past_moment_label(const struct past_moment *moment)
     case MOMENT_BEFORE_CRASH:
         return "before Python ended";
     case MOMENT_BEFORE_UPGRADE:
-        return "before an upgrade";
+        return "before an upgrade, reset or cold reboot";
     default:
         return moment->name;
     }
