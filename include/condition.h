@@ -14,6 +14,7 @@ enum { CONDITION_TEXT_BYTES = 160 }; /* what is wrong; the advice follows it in 
 
 /* How the world's notice (struct abi_notice) begins that names services in a crash loop. */
 #define CONDITION_CRASH_LOOP_NOTICE "- crash-loop "
+#define CONDITION_WORLD_FULL_NOTICE "- full"
 
 enum condition_kind {
     CONDITION_WORLD_HANGS,

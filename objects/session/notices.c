@@ -76,7 +76,8 @@ void notice_put_of_world(enum world_notice key, const char *text)
     if (place == PLACES)
         place = find(NULL, 0);
     if (place == PLACES) {
-        place = owners[0].session != NULL ? 0 : 1;
+        for (place = 0; owners[place].session == NULL;)
+            place++;
         write_notice(MORE, 0, "- more");
     }
     owners[place] = (struct owner){NULL, key};

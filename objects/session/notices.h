@@ -23,12 +23,13 @@ struct session;
 void notice_put(const struct session *session, unsigned key, uint64_t until_ns, const char *text,
                 size_t bytes);
 
-enum world_notice { NOTICE_OBJECTS = 1, NOTICE_CRASH_LOOPS };
+enum world_notice { NOTICE_OBJECTS = 1, NOTICE_CRASH_LOOPS, NOTICE_FULL };
 
 /* A notice of the world itself, which takes a session's place if it has to:
  *
  *   - objects lost_ms N point N   when Python ended, since 1970; the restore point before, or 0
  *   - crash-loop NAME...          services that keep restarting
+ *   - full                        little space is left for files
  *
  * An empty text takes it back. */
 void notice_put_of_world(enum world_notice key, const char *text);

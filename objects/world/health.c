@@ -2,11 +2,18 @@
 
 #include <string.h>
 
+#include "include/condition.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
 #include "objects/linux/entry/isolation.h"
+#include "objects/linux/memory/frames.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/throttle.h"
+#include "objects/session/notices.h"
+
+#define NEARLY_FULL (1u << 31) /* in shortages_told, beside the bits of enum shortage */
+#define NEARLY_FULL_PERCENT 10
+#define NO_LONGER_FULL_PERCENT 15
 
 STATE_VARIABLE(uint32_t, shortages_told);
 
@@ -54,7 +61,12 @@ static void write_throttled(void)
 void health_poll(void)
 {
     write_throttled();
-    const uint32_t shortages = shortages_now();
+    const bool was_full = (STATE(shortages_told) & NEARLY_FULL) != 0;
+    const bool is_full =
+        !frames_have_room_percent(was_full ? NO_LONGER_FULL_PERCENT : NEARLY_FULL_PERCENT);
+    if (is_full != was_full)
+        notice_put_of_world(NOTICE_FULL, is_full ? CONDITION_WORLD_FULL_NOTICE : "");
+    const uint32_t shortages = shortages_now() | (is_full ? NEARLY_FULL : 0);
     if (shortages == STATE(shortages_told) && notices()->isolation == isolation_state())
         return;
     STATE(shortages_told) = shortages;

@@ -15,13 +15,6 @@ enum {
     PAGES_PER_MIB = (1 << 20) / ABI_PAGE_BYTES,
 };
 
-static bool is_nearly_full(const struct node *node, enum condition_kind kind, uint64_t used,
-                           uint64_t all)
-{
-    return 100 * used >
-           all * (node_condition_is_raised(node, kind) ? NO_LONGER_FULL_PERCENT : FULL_PERCENT);
-}
-
 /* Scheduled restore points fill any disk, and give way by themselves: they count as free. */
 static void check_store(struct node *node)
 {
@@ -33,7 +26,8 @@ static void check_store(struct node *node)
             kept += store_moment_slots(node->store, list->moments[row].number);
         }
     }
-    if (is_nearly_full(node, CONDITION_STORE_FULL, kept, room)) {
+    const bool was_full = node_condition_is_raised(node, CONDITION_STORE_FULL);
+    if (100ull * kept > (uint64_t)room * (was_full ? NO_LONGER_FULL_PERCENT : FULL_PERCENT)) {
         node_condition_raise(node, CONDITION_STORE_FULL,
                              "the store of node %u is nearly full: named and undo restore points "
                              "take %u MiB, and the world leaves them %u",
@@ -60,16 +54,22 @@ static void check_blocks(struct node *node)
     node->health.has_lost_blocks = damage.lost > 0;
 }
 
-static void check_size(struct node *node)
+/* The text of the first notice that begins with `prefix`, not terminated. NULL: there is none. */
+static const char *find_notice(const struct abi_notices *notices, const char *prefix)
 {
-    struct world_facts world;
-    world_facts(node->world, &world);
-    const unsigned used = world.present_pages,
-                   all = (unsigned)(world.memory_bytes / ABI_PAGE_BYTES);
-    if (is_nearly_full(node, CONDITION_WORLD_FULL, used, all)) {
-        node_condition_raise(node, CONDITION_WORLD_FULL,
-                             "the world is nearly full: %u of %u MiB are used",
-                             used / PAGES_PER_MIB, all / PAGES_PER_MIB);
+    for (unsigned i = 0; i < ABI_NOTICES_MAX; i++) {
+        if (memcmp(notices->notices[i].text, prefix, strlen(prefix)) == 0) {
+            return notices->notices[i].text;
+        }
+    }
+    return NULL;
+}
+
+/* Only the world knows: its reserves and its files of zeros take no page of the node. */
+static void check_size(struct node *node, const struct abi_notices *notices)
+{
+    if (find_notice(notices, CONDITION_WORLD_FULL_NOTICE) != NULL) {
+        node_condition_raise(node, CONDITION_WORLD_FULL, "the world is nearly full");
     } else {
         node_condition_clear(node, CONDITION_WORLD_FULL, "the world has space again");
     }
@@ -79,15 +79,9 @@ static void check_size(struct node *node)
 static void read_crash_loops(const struct abi_notices *notices, char names[ABI_NOTICE_TEXT_BYTES])
 {
     const size_t skip = strlen(CONDITION_CRASH_LOOP_NOTICE);
-    for (unsigned i = 0; i < ABI_NOTICES_MAX; i++) {
-        const char *text = notices->notices[i].text;
-        if (memcmp(text, CONDITION_CRASH_LOOP_NOTICE, skip) != 0) {
-            continue;
-        }
-        for (size_t at = skip; at < ABI_NOTICE_TEXT_BYTES && text[at] != '\0'; at++) {
-            names[at - skip] = (char)(text[at] >= ' ' && text[at] <= '~' ? text[at] : '?');
-        }
-        return;
+    const char *text = find_notice(notices, CONDITION_CRASH_LOOP_NOTICE);
+    for (size_t at = skip; text != NULL && at < ABI_NOTICE_TEXT_BYTES && text[at] != '\0'; at++) {
+        names[at - skip] = (char)(text[at] >= ' ' && text[at] <= '~' ? text[at] : '?');
     }
 }
 
@@ -129,7 +123,7 @@ void node_health_tick(struct node *node)
         node_condition_forget(node, CONDITION_CRASH_LOOP);
         return;
     }
-    check_size(node);
+    check_size(node, notices);
     if (now_ns >= health->services_due_ns && check_services(node, notices)) {
         health->services_due_ns = now_ns + SERVICES_PAUSE_S * SECOND_NS;
     }

@@ -138,6 +138,12 @@ static bool has_room_for_files(uint64_t count)
     return count + share_of_all(FRAMES_KEPT_SHARE) + reserve_free() <= free_count;
 }
 
+bool frames_have_room_percent(unsigned percent)
+{
+    const uint64_t reserved = share_of_all(FRAMES_KEPT_SHARE) + frame_count - reserve_first();
+    return reserved + (frame_count + further_count) * percent / 100 <= free_count;
+}
+
 bool frames_are_exhausted(void)
 {
     return !has_room_for_files(share_of_all(FRAMES_RELIEF_SHARE));

@@ -73,5 +73,7 @@ uint64_t frames_free(void);
 uint64_t frames_used(void);
 /* Whether ordinary users' files can have no more frames, or only a few. */
 bool frames_are_exhausted(void);
+/* Whether files can still grow by that share of all frames. O(1). */
+bool frames_have_room_percent(unsigned percent);
 
 #endif

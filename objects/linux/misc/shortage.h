@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* One value for each table with a limit of its own, at most 32. The state has a bit for each, so
+/* One value for each table with a limit of its own, at most 31. The state has a bit for each, so
  * add new ones at the end. */
 enum shortage {
     SHORTAGE_HEAP,
