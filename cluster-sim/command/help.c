@@ -4,11 +4,34 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/help_text.h"
 #include "cluster-sim/command/table.h"
-#include "include/check.h"
 
 enum { WIDTH = 80, USAGE_INDENT = 15, LIST_INDENT = 27, NAME_BYTES = 64 };
+
+const char help_overview[] =
+    "usage: eidolon COMMAND DIR [ARGUMENT...]        DIR is the cluster's directory\n"
+    "Clusters\n"
+    "  create, start, stop, destroy  create, boot, power off or delete a cluster\n"
+    "  upgrade, resize, ntp          rolling upgrade; change sizes; set a time server\n"
+    "  deploy, image                 install nodes on hosts; write a bootable ISO\n"
+    "Programs and files in the world, the replicated Linux machine\n"
+    "  up, down, ps                  run the application of a Compose file\n"
+    "  shell, ssh, put, get          open a shell or run a command; copy files\n"
+    "  run, exec, attach, session    run a local file or Python code; manage sessions\n"
+    "  forward, desktop, screen      port forwards; web interface; graphical session\n"
+    "Monitoring\n"
+    "  status, events, log           show health, past events or a log\n"
+    "  monitor-key                   create a read-only key for a monitor\n"
+    "Backup and recovery\n"
+    "  history, rewind, object       restore points; roll back; restore objects\n"
+    "  backup, restore               write an encrypted backup; restore or clone it\n"
+    "  scrub, recover, world         verify disks; survive their loss; reset a world\n"
+    "Nodes and failover\n"
+    "  node, move                    stop, start, kill or install a node; switch over\n"
+    "  fault, capture, port          cut links; capture or inject Ethernet frames\n"
+    "  demo                          demonstrate failover on a temporary cluster\n"
+    "Options, defaults and an example: eidolon help COMMAND\n"
+    "Everything, with exit codes: eidolon help --all     Release: eidolon --version\n";
 
 /* --- Layout --- */
 
@@ -38,69 +61,68 @@ static int print_wrapped(int column, int indent, const char *text)
     return column;
 }
 
-static void print_item(const struct help_item *item)
+static void print_item(const char *name, const char *value, const char *text, const char *fallback)
 {
-    char fallback[WIDTH];
-    int column = printf("  %s", item->name);
+    char note[WIDTH];
+    int column = printf("  %s", name);
+    column += value == NULL ? 0 : printf(" %s", value);
     if (column + 2 > LIST_INDENT) {
         putchar('\n');
         column = 0;
     }
     printf("%*s", LIST_INDENT - column, "");
-    column = print_wrapped(LIST_INDENT, LIST_INDENT, item->text);
-    if (item->fallback != NULL) {
-        (void)snprintf(fallback, sizeof fallback, "(default: %s)", item->fallback);
-        (void)print_wrapped(column, LIST_INDENT, fallback);
+    column = print_wrapped(LIST_INDENT, LIST_INDENT, text);
+    if (fallback != NULL) {
+        (void)snprintf(note, sizeof note, "(default: %s)", fallback);
+        (void)print_wrapped(column, LIST_INDENT, note);
     }
     putchar('\n');
 }
 
-static void print_list(const char *heading, const struct help_item *items)
-{
-    printf("\n%s:\n", heading);
-    for (const struct help_item *item = items; item->name != NULL; item++) {
-        print_item(item);
-    }
-}
-
 /* --- Commands --- */
-
-static const struct help_topic *find_topic(const char *name)
-{
-    const struct help_topic *topic = help_topics;
-    while (topic->name != NULL && strcmp(topic->name, name) != 0) {
-        topic++;
-    }
-    CHECK(topic->name != NULL);
-    return topic;
-}
 
 static void print_topic(const struct command *command)
 {
-    const struct help_topic *topic = find_topic(command->name);
-    (void)print_wrapped(printf("usage: eidolon %s", command->name), USAGE_INDENT, command->form);
+    (void)print_wrapped(printf("usage: eidolon %s", command->name), USAGE_INDENT,
+                        arguments_usage(command));
     printf("\n\n%c%s.\n", toupper(command->summary[0]), command->summary + 1);
-    if (topic->details != NULL) {
+    if (command->details != NULL) {
         putchar('\n');
-        (void)print_wrapped(0, 0, topic->details);
+        (void)print_wrapped(0, 0, command->details);
         putchar('\n');
     }
-    if (topic->options != NULL) {
-        print_list("options", topic->options);
+    for (size_t at = 0; command->options[at] != NULL; at++) {
+        const struct command_option *option = command->options[at];
+        fputs(at == 0 ? "\noptions:\n" : "", stdout);
+        print_item(option->name, option->value, option->help, option->fallback);
     }
-    printf("\nexample:\n  eidolon %s\n", topic->example);
+    printf("\nexample:\n  eidolon %s\n", command->example);
 }
 
 static void print_all(void)
 {
-    for (const struct command *command = commands; command->name != NULL; command++) {
+    for (size_t at = 0; commands[at] != NULL; at++) {
+        const struct command *command = commands[at];
         if (command->summary != NULL) {
-            fputs(command == commands ? "" : "\n", stdout);
+            fputs(at == 0 ? "" : "\n", stdout);
             print_topic(command);
         }
     }
-    print_list("exit status", help_exit_codes);
-    print_list("environment", help_environment);
+    puts("\nexit status:");
+    print_item("0", NULL, "success", NULL);
+    print_item("1", NULL, "failure; standard error says why, and what to do", NULL);
+    print_item("2", NULL, "usage error", NULL);
+    print_item("3", NULL, "the cluster is degraded", NULL);
+    print_item("4", NULL, "no quorum, or the cluster is stopped", NULL);
+    print_item("5", NULL, "timed out", NULL);
+    print_item("6", NULL, "no such cluster, node, session or restore point", NULL);
+    puts("\nenvironment:");
+    print_item("EIDOLON_KERNEL", NULL, "another kernel for the nodes that this command starts",
+               NULL);
+    print_item("EIDOLON_QEMU", NULL,
+               "another QEMU for them; without KVM, any but the patched one that comes with "
+               "Eidolon can compute wrong results",
+               NULL);
 }
 
 /* List the commands whose first word is `name`, after `heading`. False: there are none. */
@@ -108,11 +130,12 @@ static bool print_subcommands(const char *name, const char *heading)
 {
     bool found = false;
     size_t bytes = strlen(name);
-    for (const struct command *command = commands; command->name != NULL; command++) {
+    for (size_t at = 0; commands[at] != NULL; at++) {
+        const struct command *command = commands[at];
         if (command->summary != NULL && strncmp(command->name, name, bytes) == 0 &&
             command->name[bytes] == ' ') {
             fputs(found ? "" : heading, stdout);
-            print_item(&(struct help_item){.name = command->name, .text = command->summary});
+            print_item(command->name, NULL, command->summary, NULL);
             found = true;
         }
     }
@@ -125,7 +148,8 @@ static bool print_subcommands(const char *name, const char *heading)
 enum outcome help_print_command(const char *name)
 {
     bool found = false;
-    for (const struct command *command = commands; command->name != NULL; command++) {
+    for (size_t at = 0; commands[at] != NULL; at++) {
+        const struct command *command = commands[at];
         if (command->summary != NULL && strcmp(command->name, name) == 0) {
             print_topic(command);
             found = true;

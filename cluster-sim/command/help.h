@@ -1,4 +1,4 @@
-/* Prints the command's help, at most 80 columns wide, from table.h and help_text.h.
+/* Prints the command's help, at most 80 columns wide, from table.h.
  *
  * packaging/from_help makes the manual page and the shell completions of `eidolon help --all`, so it
  * depends on the layout: blocks between blank lines, and two spaces after the name in a list. */
@@ -6,6 +6,9 @@
 #define EIDOLON_COMMAND_HELP_H
 
 #include "cluster-sim/command/base/outcome.h"
+
+/* All commands in groups: at most 23 lines, so that a prompt fits below it. */
+extern const char help_overview[];
 
 /* `eidolon help`, followed by the `count` borrowed `words`. None: the overview. `--all`: every
  * command, the exit codes and the environment. Otherwise as help_print_command, for the first two.

@@ -7,7 +7,6 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/help.h"
-#include "cluster-sim/command/help_text.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/table.h"
@@ -32,7 +31,7 @@ static enum outcome do_command(const struct command *command, int count, char **
     static struct cluster cluster;
     struct arguments arguments;
     unsigned node = 0;
-    enum outcome outcome = arguments_take(&arguments, command->name, command->form, count, texts);
+    enum outcome outcome = arguments_take(&arguments, command, count, texts);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
@@ -42,8 +41,8 @@ static enum outcome do_command(const struct command *command, int count, char **
     if (command->alone != NULL) {
         return command->alone(&arguments);
     }
-    if (strstr(command->form, "[--timeout S]") != NULL) {
-        deadline_set(arguments_number(&arguments, "--timeout", 0));
+    if (command->deadline != NULL) {
+        deadline_set(arguments_number(&arguments, command->deadline, 0));
     }
     outcome = cluster_enter(&cluster, arguments_word(&arguments, 0));
     if (outcome == OUTCOME_OK && !command->looks && monitor_is_here()) {
@@ -78,14 +77,16 @@ static enum outcome do_command(const struct command *command, int count, char **
 static enum outcome refuse(int count, char **texts)
 {
     size_t bytes = strlen(texts[0]);
-    for (const struct command *command = commands; command->name != NULL; command++) {
+    for (size_t at = 0; commands[at] != NULL; at++) {
+        const struct command *command = commands[at];
         if (strncmp(command->name, texts[0], bytes) == 0 && command->name[bytes] == ' ') {
             if (count > 1 && arguments_is_help(texts[1])) {
                 return help_print_command(texts[0]);
             }
-            return outcome_fail(
-                OUTCOME_USAGE, "`%s` needs a subcommand, as in: %s %s %s; see: %s help %s",
-                texts[0], command_name(), command->name, command->form, command_name(), texts[0]);
+            return outcome_fail(OUTCOME_USAGE,
+                                "`%s` needs a subcommand, as in: %s %s %s; see: %s help %s",
+                                texts[0], command_name(), command->name, arguments_usage(command),
+                                command_name(), texts[0]);
         }
     }
     return outcome_fail(OUTCOME_USAGE, "there is no command `%s`; see: %s help", texts[0],
@@ -97,7 +98,8 @@ static enum outcome run(int count, char **texts)
     if (strcmp(texts[0], "help") == 0 || arguments_is_help(texts[0])) {
         return help_command(count - 1, texts + 1);
     }
-    for (const struct command *command = commands; command->name != NULL; command++) {
+    for (size_t at = 0; commands[at] != NULL; at++) {
+        const struct command *command = commands[at];
         int words = match(command, count, texts);
         if (words > 0) {
             return do_command(command, count - words, texts + words);

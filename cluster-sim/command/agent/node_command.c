@@ -8,23 +8,41 @@
 #include "cluster-sim/command/agent/host_wire.h"
 #include "cluster-sim/command/agent/install.h"
 #include "cluster-sim/command/agent/node_folder.h"
+#include "cluster-sim/command/base/command.h"
 
-enum outcome node_command_run(const struct arguments *arguments)
+const struct command_option install_force_option = {
+    "--force",
+    .help = "replace the keys, sizes and kernel of an installed node, even by older ones"};
+static const struct command_option bridge_option = {
+    "--bridge", "BRIDGE",
+    .help = "connect the node to this bridge (required unless --tap is given)"};
+static const struct command_option tap_option = {
+    "--tap", "TAP",
+    .help = "use this existing tap device instead (required unless --bridge is given)"};
+static const struct command_option folder_option = {
+    "--folder", "FOLDER",
+    .help = "directory for the node's disk and keys; without root the default is below "
+            "~/.local/state/eidolon",
+    .fallback = "below /var/lib/eidolon"};
+static const struct command_option erase_option = {"--erase",
+                                                   .help = "also delete the node's disk and keys"};
+
+static enum outcome node_command_run(const struct arguments *arguments)
 {
     static struct agent agent;
     bool changed;
     umask(0077);
     agent_handle_signals();
-    enum outcome outcome = host_wire_name(&agent.wire, arguments_option(arguments, "--bridge"),
-                                          arguments_option(arguments, "--tap"));
+    enum outcome outcome = host_wire_name(&agent.wire, arguments_option(arguments, &bridge_option),
+                                          arguments_option(arguments, &tap_option));
     /* A service names the node's folder, and may begin before the host's network is there. */
     if (outcome == OUTCOME_OK && !node_folder_is(arguments_word(arguments, 0))) {
         outcome = host_wire_check(&agent.wire);
     }
     if (outcome == OUTCOME_OK) {
         outcome = node_folder_enter(&agent.cluster, &agent.node, arguments_word(arguments, 0),
-                                    arguments_option(arguments, "--folder"),
-                                    arguments_has(arguments, "--force"), &changed);
+                                    arguments_option(arguments, &folder_option),
+                                    arguments_has(arguments, &install_force_option), &changed);
     }
     if (outcome == OUTCOME_OK) {
         outcome = node_folder_hold(&agent.cluster, agent.node);
@@ -32,7 +50,7 @@ enum outcome node_command_run(const struct arguments *arguments)
     return outcome == OUTCOME_OK ? agent_run(&agent) : outcome;
 }
 
-enum outcome node_command_install(const struct arguments *arguments)
+static enum outcome node_command_install(const struct arguments *arguments)
 {
     static struct cluster cluster;
     struct host_wire wire;
@@ -40,8 +58,8 @@ enum outcome node_command_install(const struct arguments *arguments)
     bool changed = false;
     umask(0077);
     agent_handle_signals(); /* what is begun is finished, or taken back */
-    enum outcome outcome = host_wire_name(&wire, arguments_option(arguments, "--bridge"),
-                                          arguments_option(arguments, "--tap"));
+    enum outcome outcome = host_wire_name(&wire, arguments_option(arguments, &bridge_option),
+                                          arguments_option(arguments, &tap_option));
     if (outcome == OUTCOME_OK && geteuid() != 0) {
         outcome =
             outcome_fail(OUTCOME_FAILED,
@@ -54,25 +72,25 @@ enum outcome node_command_install(const struct arguments *arguments)
     }
     if (outcome == OUTCOME_OK) {
         outcome = node_folder_enter(&cluster, &node, arguments_word(arguments, 0),
-                                    arguments_option(arguments, "--folder"),
-                                    arguments_has(arguments, "--force"), &changed);
+                                    arguments_option(arguments, &folder_option),
+                                    arguments_has(arguments, &install_force_option), &changed);
     }
     return outcome == OUTCOME_OK ? install_node(&cluster, node, &wire, changed) : outcome;
 }
 
-enum outcome node_command_uninstall(const struct arguments *arguments)
+static enum outcome node_command_uninstall(const struct arguments *arguments)
 {
     static struct cluster cluster;
     unsigned node;
     enum outcome outcome = node_folder_find(&cluster, &node, arguments_word(arguments, 0),
-                                            arguments_option(arguments, "--folder"));
+                                            arguments_option(arguments, &folder_option));
     if (outcome == OUTCOME_OK) {
         outcome = uninstall_node(&cluster, node);
     }
     if (outcome == OUTCOME_OK) {
         outcome = node_folder_hold(&cluster, node); /* no agent is left */
     }
-    if (outcome == OUTCOME_OK && arguments_has(arguments, "--erase")) {
+    if (outcome == OUTCOME_OK && arguments_has(arguments, &erase_option)) {
         node_folder_erase(node);
         progress("the disk and the keys of node %u are gone; installed again, it joins with a "
                  "blank disk",
@@ -83,3 +101,34 @@ enum outcome node_command_uninstall(const struct arguments *arguments)
     }
     return outcome;
 }
+
+const struct command cmd_node_install = {
+    .name = "node install",
+    .form = "BUNDLE [OPTIONS]",
+    .summary = "on a host: install its node as a systemd service",
+    .details = "Needs root. BUNDLE is the file DIR/HOST.node that `create --hosts` wrote for this "
+               "host, or the node's directory here.",
+    .options = {&bridge_option, &tap_option, &folder_option, &install_force_option},
+    .example = "node install a.node --bridge br0",
+    .alone = node_command_install,
+};
+
+const struct command cmd_node_run = {
+    .name = "node run",
+    .form = "BUNDLE [OPTIONS]",
+    .summary = "on a host: run its node in the foreground",
+    .details = "BUNDLE is as for `node install`. With --tap this needs no root.",
+    .options = {&bridge_option, &tap_option, &folder_option, &install_force_option},
+    .example = "node run a.node --tap tap0",
+    .alone = node_command_run,
+};
+
+const struct command cmd_node_uninstall = {
+    .name = "node uninstall",
+    .form = "BUNDLE [OPTIONS]",
+    .summary = "on a host: stop and remove its node's service",
+    .details = "BUNDLE is as for `node install`.",
+    .options = {&erase_option, &folder_option},
+    .example = "node uninstall a.node --erase",
+    .alone = node_command_uninstall,
+};

@@ -4,8 +4,6 @@
 
 #include "cluster-sim/command/base/arguments.h"
 
-enum outcome node_command_run(const struct arguments *arguments);
-enum outcome node_command_install(const struct arguments *arguments);
-enum outcome node_command_uninstall(const struct arguments *arguments);
+extern const struct command_option install_force_option;
 
 #endif

@@ -1,11 +1,11 @@
 /* What a user typed behind a command's name, held against the command's form.
  *
- * The form is what the manual shows, and all that there is to say:
+ * A form consists of:
  *
  *   DIR  [SESSION]  PATH...  [HOST...]   a word; one that may be missing; one or more; any number
- *   [--clone]  [--to KERNEL]  --iso FILE   an option; one with a value; one that must be given
- *   [--env NAME=VALUE]  [--package NAME]   the two that may be given again and again
- *   FILE|--stop                          the word or the option, and not both
+ *   [OPTIONS]                            the command's options, all optional
+ *   OPTION                               its only option, which is required
+ *   FILE|OPTION                          the word or the option, and not both
  *   [-- COMMAND...]                      what stands behind `--` is left as it was typed
  *   FILE [ARGUMENT...]                   so is all behind FILE, options too
  *
@@ -28,14 +28,15 @@
 
 enum { ARGUMENT_OPTIONS_MAX = 24, ARGUMENT_VARIABLES_MAX = 256 };
 
-/* A word or an option of a form; names are not ended by a zero. */
-struct option_value {
-    const char *name; /* with its dashes */
-    size_t name_bytes;
-    const char *kind; /* what its value is called; NULL: it takes none */
-    size_t kind_bytes;
-    bool must;
-    const char *value; /* NULL: not given; "": given, and it takes none */
+struct command;
+
+/* Code refers to an option by the address of its only declaration. */
+struct command_option {
+    const char *name;  /* with its dashes */
+    const char *value; /* the name of its value; NULL: it takes none */
+    const char *help;
+    const char *fallback; /* the default, as the help describes it; or NULL */
+    enum { OPTION_ONCE, OPTION_VARIABLES, OPTION_PACKAGES } list; /* where repeated values go */
 };
 
 struct arguments {
@@ -44,8 +45,8 @@ struct arguments {
     char **rest; /* what is left as it was typed, then a NULL */
     int rest_count;
     bool help; /* the user asks for the form, by --help or -h */
-    struct option_value options[ARGUMENT_OPTIONS_MAX];
-    unsigned option_count;
+    const struct command *command;
+    const char *values[ARGUMENT_OPTIONS_MAX];      /* of its options; NULL: not given; "": a flag */
     const char *variables[ARGUMENT_VARIABLES_MAX]; /* of the option that takes NAME=VALUE */
     unsigned variable_count;
     const char *packages[ARGUMENT_VARIABLES_MAX]; /* of --package */
@@ -63,26 +64,37 @@ struct port_mapping {
 /* Also takes Docker's `/tcp`, and `127.0.0.1:` before LOCAL. False: `text` is no mapping. */
 MUST_CHECK bool arguments_parse_mapping(const char *text, struct port_mapping *mapping);
 
+/* The form with its options spelled out. Valid until the next call. */
+const char *arguments_usage(const struct command *command);
+
 /* Is `text` --help or -h? */
 bool arguments_is_help(const char *text);
 
-/* Hold the `count` texts behind the command's `name` against its `form`. `texts` is borrowed for as
+/* Hold the `count` texts behind the command's name against its form. `texts` is borrowed for as
  * long as *arguments is used, sorted anew, and ends with a NULL, as main's do. */
-MUST_CHECK enum outcome arguments_take(struct arguments *arguments, const char *name,
-                                       const char *form, int count, char **texts);
+MUST_CHECK enum outcome arguments_take(struct arguments *arguments, const struct command *command,
+                                       int count, char **texts);
 
 /* The word number `at`, from 0 on; NULL: it was not given. */
 const char *arguments_word(const struct arguments *arguments, int at);
 
-/* An option's value; NULL: it was not given. The form has the option. */
-const char *arguments_option(const struct arguments *arguments, const char *name);
+/* An option's value; NULL: it was not given. The command must have the option. */
+const char *arguments_option(const struct arguments *arguments,
+                             const struct command_option *option);
 
 /* Was it given? */
-bool arguments_has(const struct arguments *arguments, const char *name);
+bool arguments_has(const struct arguments *arguments, const struct command_option *option);
 
 /* The value of an option that is a whole number; `otherwise` if it was not given. */
-unsigned arguments_number(const struct arguments *arguments, const char *name, unsigned otherwise);
+unsigned arguments_number(const struct arguments *arguments, const struct command_option *option,
+                          unsigned otherwise);
 /* The same for a SIZE, in MiB. */
-unsigned arguments_mib(const struct arguments *arguments, const char *name, unsigned otherwise);
+unsigned arguments_mib(const struct arguments *arguments, const struct command_option *option,
+                       unsigned otherwise);
+
+/* Whether output_option selects JSON. */
+bool arguments_want_json(const struct arguments *arguments);
+
+extern const struct command_option output_option, yes_option;
 
 #endif

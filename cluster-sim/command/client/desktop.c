@@ -7,9 +7,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/network/background_call.h"
+
+const struct command_option open_option = {"--open", .help = "open the link with xdg-open"};
 
 enum { KEY_BYTES = 32, LINK_BYTES = 2 * PATH_MAX };
 
@@ -103,9 +106,27 @@ enum outcome desktop_offer_link(const struct cluster *cluster, const char *path,
     return OUTCOME_OK;
 }
 
-enum outcome command_desktop(const struct cluster *cluster, bool open)
+/* Print a link that is good once; `open`: give it to the user's browser, too. The port of 127.0.0.1 in
+ * it stays the same for as long as the cluster lives, if it is free. */
+static enum outcome command_desktop(const struct cluster *cluster, bool open)
 {
     char path[sizeof "/?link=" + KEY_BYTES] = "/?link=";
     enum outcome outcome = ask_key(cluster, path + strlen(path));
     return outcome == OUTCOME_OK ? desktop_offer_link(cluster, path, open) : outcome;
 }
+
+static enum outcome run_desktop(struct cluster *cluster, const struct arguments *arguments)
+{
+    return command_desktop(cluster, arguments_has(arguments, &open_option));
+}
+
+const struct command cmd_desktop = {
+    .name = "desktop",
+    .form = "DIR [OPTIONS]",
+    .summary = "print a link to the world's desktop for your browser",
+    .details = "The link admits one browser, once, within ten minutes.",
+    .options = {&open_option},
+    .example = "desktop demo --open",
+    .prompt = true,
+    .with = run_desktop,
+};

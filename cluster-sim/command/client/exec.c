@@ -7,10 +7,18 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/exec_input.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/status.h"
+
+const struct command_option session_option = {"--session", "NAME", .help = "the session",
+                                              .fallback = "main"};
+static const struct command_option timeout_option = {
+    "--timeout", "S",
+    .help = "seconds to wait; after that the exit code is 5, and the code keeps running",
+    .fallback = "no limit"};
 
 enum {
     INTERRUPT_BYTE = 0x03, /* Ctrl-C, in the world's protocol */
@@ -330,8 +338,9 @@ enum outcome exec_send_with_input(struct exec_request *request, const char *targ
     return feeding.unknown ? exec_send(request) : outcome;
 }
 
-enum outcome exec_source(const struct cluster *cluster, const char *session, const char *source,
-                         unsigned timeout_s)
+/* Run `source` in `session` (NULL: main). `-`: it is standard input, and the program has none. */
+static enum outcome exec_source(const struct cluster *cluster, const char *session,
+                                const char *source, unsigned timeout_s)
 {
     struct exec_request request = {.cluster = cluster,
                                    .what = "exec",
@@ -371,3 +380,23 @@ enum outcome exec_ask(struct exec_request *request, char **answer, size_t *bytes
     request->output = NULL;
     return outcome;
 }
+
+static enum outcome run_exec(struct cluster *cluster, const struct arguments *arguments)
+{
+    return exec_source(cluster, arguments_option(arguments, &session_option),
+                       arguments_word(arguments, 1),
+                       arguments_number(arguments, &timeout_option, 0));
+}
+
+const struct command cmd_exec = {
+    .name = "exec",
+    .form = "DIR [OPTIONS] SOURCE",
+    .summary = "run Python code in a session",
+    .details = "SOURCE is the code, or - for standard input. The value of an expression is "
+               "printed. The exit code is 1 if the code raises an exception.",
+    .options = {&session_option, &timeout_option},
+    .example = "exec demo 'print(6 * 7)'",
+    .deadline = &timeout_option,
+    .prompt = true,
+    .with = run_exec,
+};

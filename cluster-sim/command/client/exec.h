@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
 struct exec_request {
@@ -42,12 +43,10 @@ MUST_CHECK enum outcome exec_send(struct exec_request *request);
  * request's own. A world that does not know it gets the request as it is. */
 MUST_CHECK enum outcome exec_send_with_input(struct exec_request *request, const char *target);
 
-/* Run `source` in `session` (NULL: main). `-`: it is standard input, and the program has none. */
-MUST_CHECK enum outcome exec_source(const struct cluster *cluster, const char *session,
-                                    const char *source, unsigned timeout_s);
-
 /* The same, but the output, at most COMMAND_ANSWER_BYTES_MAX, is in *answer, of *bytes and a zero, which
  * the caller frees. FAILED, and an answer: it says why. */
 MUST_CHECK enum outcome exec_ask(struct exec_request *request, char **answer, size_t *bytes);
+
+extern const struct command_option session_option;
 
 #endif

@@ -1,5 +1,8 @@
-#include "cluster-sim/command/client/run.h"
-
+/* `run`: a program of this host in a session of its own.
+ *
+ * The folder that it is in comes along, hidden things and clusters excepted, and stays in the world
+ * below `root/programs`; from a folder larger than RUN_BYTES_MAX only Python files and packages do.
+ * When the program has ended, so has its session; one whose client has left goes on. */
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -13,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/base/plain.h"
@@ -23,8 +27,14 @@
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/transfer.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
+
+static const struct command_option watch_option = {
+    "--watch", .help = "restart the program when a file changes"};
+static const struct command_option alone_option = {
+    "--alone", .help = "give a Python program its own process, outside the shared interpreter"};
 
 enum {
     SESSION_BYTES_MAX = 24, /* of a session's name: `-2` fits behind it */
@@ -437,13 +447,14 @@ static enum outcome choose_runner(struct program *program)
     return outcome;
 }
 
-enum outcome run_program(struct cluster *cluster, const struct arguments *arguments)
+/* FAILED: the program raised, or ended with another status than 0. */
+static enum outcome run_program(struct cluster *cluster, const struct arguments *arguments)
 {
     static struct program program;
     program = (struct program){
         .cluster = cluster, .arguments = arguments->rest, .argument_count = arguments->rest_count};
     enum outcome outcome = find_program(&program, arguments_word(arguments, 1));
-    program.alone = arguments_has(arguments, "--alone");
+    program.alone = arguments_has(arguments, &alone_option);
     outcome = outcome == OUTCOME_OK ? choose_runner(&program) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
@@ -453,9 +464,21 @@ enum outcome run_program(struct cluster *cluster, const struct arguments *argume
     if (program.round == MAP_FAILED) {
         return outcome_fail(OUTCOME_FAILED, "run failed: %s", strerror(errno));
     }
-    program.watched = arguments_has(arguments, "--watch");
+    program.watched = arguments_has(arguments, &watch_option);
     if (!as_command(&program)) {
         choose_extent(&program);
     }
     return program.watched ? run_and_watch(&program) : run_once(&program);
 }
+
+const struct command cmd_run = {
+    .name = "run",
+    .form = "DIR [OPTIONS] FILE [ARGUMENT...]",
+    .summary = "copy a program into the world and run it",
+    .details = "The files in the directory of FILE are copied, too. The program gets a session of "
+               "its own and keeps running if its terminal closes. Options go before FILE: all that "
+               "follows FILE is passed to the program.",
+    .options = {&watch_option, &alone_option},
+    .example = "run demo --watch server.py --port 8080",
+    .with = run_program,
+};

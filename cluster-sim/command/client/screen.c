@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/desktop.h"
 #include "cluster-sim/command/client/screen_install.h"
@@ -12,6 +13,15 @@
 #include "cluster-sim/command/network/forward_rule.h"
 #include "include/boot_config.h"
 #include "include/screen.h"
+
+static const struct command_option user_option = {
+    "--user", "NAME", .help = "the user of the world whose screen it is",
+    .fallback = "the desktop's first user"};
+static const struct command_option vnc_option = {
+    "--vnc",
+    .help = "print an address for VNC viewers instead; it admits only the cluster's owner"};
+static const struct command_option install_option = {
+    "--install", .help = "first add the graphical desktop to a Debian world, or update it"};
 
 enum { KEY_BYTES = 32, SILENT_MS = 2000 };
 
@@ -100,11 +110,13 @@ static enum outcome check_world(const struct cluster *cluster)
     return outcome;
 }
 
-enum outcome screen_command(struct cluster *cluster, const struct arguments *arguments)
+/* `eidolon screen DIR [--user NAME] [--open] [--vnc] [--install]` */
+static enum outcome screen_command(struct cluster *cluster, const struct arguments *arguments)
 {
-    const char *named = arguments_option(arguments, "--user"), *user = named == NULL ? "" : named;
-    const bool is_vnc = arguments_has(arguments, "--vnc");
-    const bool opens = arguments_has(arguments, "--open");
+    const char *named = arguments_option(arguments, &user_option),
+               *user = named == NULL ? "" : named;
+    const bool is_vnc = arguments_has(arguments, &vnc_option);
+    const bool opens = arguments_has(arguments, &open_option);
     struct screen screen;
     char path[sizeof "/screen?user=&link=" + sizeof screen.user + sizeof screen.key];
     if (named != NULL && !screen_user_is_valid(user, strlen(user))) {
@@ -114,7 +126,7 @@ enum outcome screen_command(struct cluster *cluster, const struct arguments *arg
         return outcome_fail(OUTCOME_USAGE, "--open is for a browser, and does not go with --vnc");
     }
     enum outcome outcome = check_world(cluster);
-    if (outcome == OUTCOME_OK && arguments_has(arguments, "--install")) {
+    if (outcome == OUTCOME_OK && arguments_has(arguments, &install_option)) {
         outcome = screen_install(cluster, user);
     }
     if (outcome == OUTCOME_OK) {
@@ -133,3 +145,14 @@ enum outcome screen_command(struct cluster *cluster, const struct arguments *arg
     (void)snprintf(path, sizeof path, "/screen?user=%s&link=%s", screen.user, screen.key);
     return desktop_offer_link(cluster, path, opens);
 }
+
+const struct command cmd_screen = {
+    .name = "screen",
+    .form = "DIR [OPTIONS]",
+    .summary = "print a link to a user's graphical session",
+    .details = "Starts the session if there is none. The link admits one browser to that screen, "
+               "once, within ten minutes. The world needs `create --system desktop` or --install.",
+    .options = {&user_option, &open_option, &vnc_option, &install_option},
+    .example = "screen demo --open",
+    .with = screen_command,
+};

@@ -6,9 +6,6 @@
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* `eidolon screen DIR [--user NAME] [--open] [--vnc] [--install]` */
-MUST_CHECK enum outcome screen_command(struct cluster *cluster, const struct arguments *arguments);
-
 /* For `start`: wait until the default user's session is ready. A session that fails is reported,
  * but like any other failed service it does not fail the start. FAILED: the world is lost; said. */
 MUST_CHECK enum outcome screen_await(const struct cluster *cluster);

@@ -6,11 +6,13 @@
 #include <string.h>
 #include <time.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/client/terminal.h"
 #include "include/boot_config.h"
 
 #define NO_SESSION "there is no such session" /* objects/session/port_sessions.c says so */
@@ -343,7 +345,9 @@ enum outcome sessions_end_if_there(const struct cluster *cluster, const char *se
     return outcome == OUTCOME_NOT_FOUND ? OUTCOME_OK : outcome;
 }
 
-enum outcome sessions_end(const struct cluster *cluster, const char *session)
+/* End what the session runs, its threads and itself. NOT_FOUND: there is none; FAILED: it cannot be,
+ * or the world is of an older release; said. */
+static enum outcome sessions_end(const struct cluster *cluster, const char *session)
 {
     struct answer answer;
     enum outcome outcome = ask(cluster, "end", session, &answer);
@@ -351,7 +355,9 @@ enum outcome sessions_end(const struct cluster *cluster, const char *session)
     return say_if_missing(cluster, session, outcome);
 }
 
-enum outcome sessions_list(const struct cluster *cluster, bool json)
+/* Print what sessions there are and what they do, as a table or as JSON; or all that the world keeps
+ * of one: its threads, their last exceptions, its last output. */
+static enum outcome sessions_list(const struct cluster *cluster, bool json)
 {
     struct answer answer;
     enum outcome outcome = ask(cluster, "list", NULL, &answer);
@@ -362,7 +368,7 @@ enum outcome sessions_list(const struct cluster *cluster, bool json)
     return outcome;
 }
 
-enum outcome sessions_show(const struct cluster *cluster, const char *session)
+static enum outcome sessions_show(const struct cluster *cluster, const char *session)
 {
     struct answer answer;
     enum outcome outcome = ask(cluster, "show", session, &answer);
@@ -372,3 +378,63 @@ enum outcome sessions_show(const struct cluster *cluster, const char *session)
     free(answer.all);
     return say_if_missing(cluster, session, outcome);
 }
+
+static enum outcome run_attach(struct cluster *cluster, const struct arguments *arguments)
+{
+    return terminal_attach(cluster, arguments_option(arguments, &session_option));
+}
+
+const struct command cmd_attach = {
+    .name = "attach",
+    .form = "DIR [OPTIONS]",
+    .summary = "attach the terminal to a session, such as a Python prompt",
+    .details = "Ctrl-] detaches and leaves the session running.",
+    .options = {&session_option},
+    .example = "attach demo --session work",
+    .prompt = true,
+    .with = run_attach,
+};
+
+static enum outcome run_session_list(struct cluster *cluster, const struct arguments *arguments)
+{
+    return sessions_list(cluster, arguments_want_json(arguments));
+}
+
+const struct command cmd_session_list = {
+    .name = "session list",
+    .form = "DIR [OPTIONS]",
+    .summary = "list the sessions and their last exceptions",
+    .options = {&output_option},
+    .example = "session list demo",
+    .with = run_session_list,
+};
+
+static enum outcome run_session_show(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *name = arguments_word(arguments, 1);
+    enum outcome outcome = terminal_check_session(&name);
+    return outcome == OUTCOME_OK ? sessions_show(cluster, name) : outcome;
+}
+
+const struct command cmd_session_show = {
+    .name = "session show",
+    .form = "DIR NAME",
+    .summary = "show a session's last output and exceptions",
+    .example = "session show demo main",
+    .with = run_session_show,
+};
+
+static enum outcome run_session_end(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *name = arguments_word(arguments, 1);
+    enum outcome outcome = terminal_check_session(&name);
+    return outcome == OUTCOME_OK ? sessions_end(cluster, name) : outcome;
+}
+
+const struct command cmd_session_end = {
+    .name = "session end",
+    .form = "DIR NAME",
+    .summary = "end a session, its program and its threads",
+    .example = "session end demo work",
+    .with = run_session_end,
+};

@@ -19,6 +19,12 @@
 #include "cluster-sim/command/nodes/status.h"
 #include "include/boot_config.h"
 
+const struct command_option shell_session_option = {
+    "--session", "NAME",
+    .help =
+        "run in this session, or attach to it if it exists; Ctrl-] detaches and leaves it running",
+    .fallback = "no session"};
+
 enum {
     LOOK_IDLE_MS = 5000, /* look after the cluster so often while nothing comes */
     LOOK_PAUSE_MS = 500,
@@ -458,7 +464,7 @@ enum outcome shell_command(struct cluster *cluster, const struct arguments *argu
             cluster->shown, command_name(), cluster->shown);
         return (enum outcome)SHELL_FAILED;
     }
-    const char *session = arguments_option(arguments, "--session");
+    const char *session = arguments_option(arguments, &shell_session_option);
     return (enum outcome)(session == NULL ? shell_run(&program)
                                           : run_in_session(&program, session));
 }

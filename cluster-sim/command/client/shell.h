@@ -32,4 +32,6 @@ enum outcome shell_fail_older(const struct cluster *cluster, const char *what);
 /* `eidolon shell DIR [--session NAME] [-- PROGRAM [ARGUMENT...]]` */
 enum outcome shell_command(struct cluster *cluster, const struct arguments *arguments);
 
+extern const struct command_option shell_session_option;
+
 #endif

@@ -1,5 +1,4 @@
-#include "cluster-sim/command/client/ssh.h"
-
+/* The user's own `ssh` into the world: `eidolon ssh`. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
@@ -9,17 +8,23 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/ssh_settings.h"
 #include "include/boot_config.h"
+
+static const struct command_option config_option = {
+    "--config",
+    .help = "print a configuration for `ssh -F`, scp and sftp, with the host name eidolon"};
 
 #define HOST SSH_SETTINGS_HOST
 
@@ -157,13 +162,15 @@ static enum outcome become_ssh(const struct arguments *given, struct ssh_setting
                : outcome_fail(OUTCOME_FAILED, "cannot run ssh: %s", strerror(error));
 }
 
-enum outcome ssh_command(struct cluster *entered, const struct arguments *arguments)
+/* Becomes `ssh`, whose exit status is then the command's; returns when that does not come to be,
+ * which is said, or after `--config`. *entered stays as long as the command runs. */
+static enum outcome ssh_command(struct cluster *entered, const struct arguments *arguments)
 {
     static struct cluster_status status;
     static struct ssh_settings settings;
     struct door door = {.port = 0};
     const char *session = arguments_word(arguments, 1);
-    bool config = arguments_has(arguments, "--config");
+    bool config = arguments_has(arguments, &config_option);
     cluster = entered;
     if (config && arguments->rest_count > 0) {
         return outcome_fail(OUTCOME_USAGE,
@@ -203,3 +210,14 @@ enum outcome ssh_command(struct cluster *entered, const struct arguments *argume
     outcome = check_world_answers(&door);
     return outcome == OUTCOME_OK ? become_ssh(arguments, &settings) : outcome;
 }
+
+const struct command cmd_ssh = {
+    .name = "ssh",
+    .form = "DIR [SESSION] [OPTIONS] [-- COMMAND...]",
+    .summary = "connect to the world with your ssh client",
+    .details = "Opens SESSION, or runs COMMAND there. The connection survives a failover. Your own "
+               "keys and ssh configuration are not changed.",
+    .options = {&config_option},
+    .example = "ssh demo --config >demo.ssh",
+    .with = ssh_command,
+};

@@ -10,8 +10,6 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* The commands. */
-MUST_CHECK enum outcome transfer_put(struct cluster *cluster, const struct arguments *arguments);
 /* `moment`: a restore point of a Linux world; 0: the present. */
 MUST_CHECK enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments,
                                      uint64_t moment);
@@ -31,5 +29,7 @@ typedef bool transfer_filter(const char *path, const char *name, bool folder);
  * source as the user knows it. `filter` NULL: all comes along. */
 MUST_CHECK enum outcome transfer_send(struct remote *remote, const char *source, const char *shown,
                                       const char *target, transfer_filter *filter);
+
+extern const struct command_option get_at_option, get_to_option;
 
 #endif

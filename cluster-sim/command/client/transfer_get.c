@@ -14,6 +14,14 @@
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/state/files.h"
 
+const struct command_option get_at_option = {
+    "--at", "MOMENT",
+    .help = "read from this restore point, even if the file has been deleted since",
+    .fallback = "the present"};
+const struct command_option get_to_option = {
+    "--to", "OBJECT", .help = "with --at: restore into the world, at this unused path",
+    .fallback = "copy to this machine"};
+
 struct getting {
     struct remote *remote;
     enum outcome outcome; /* FAILED: something was told already */
@@ -300,7 +308,8 @@ enum outcome transfer_get(struct cluster *cluster, const struct arguments *argum
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    struct getting getting = {.remote = &remote, .is_past = arguments_has(arguments, "--at")};
+    struct getting getting = {.remote = &remote,
+                              .is_past = arguments_has(arguments, &get_at_option)};
     outcome = get_object(&getting, object, path);
     remote_close(&remote);
     return outcome == OUTCOME_OK ? getting.outcome : outcome;

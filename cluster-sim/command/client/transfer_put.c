@@ -1,5 +1,6 @@
 /* `put`: a folder's things are read one after the other; each request goes out before the answers
  * to those before it have come. */
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/client/transfer.h"
 
 #include <dirent.h>
@@ -14,6 +15,11 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/remote.h"
 #include "include/check.h"
+
+static const struct command_option to_option = {
+    "--to", "OBJECT",
+    .help = "the path in the world; if it ends with /, the directory to copy into",
+    .fallback = "/"};
 
 enum { DEPTH_MAX = 32 }; /* of folders: what a path in the world may have */
 
@@ -389,10 +395,20 @@ static enum outcome put_all(const struct cluster *cluster, int count, char **pat
     return worst;
 }
 
-enum outcome transfer_put(struct cluster *cluster, const struct arguments *arguments)
+/* The commands. */
+static enum outcome transfer_put(struct cluster *cluster, const struct arguments *arguments)
 {
-    const char *to = arguments_option(arguments, "--to");
+    const char *to = arguments_option(arguments, &to_option);
     return to != NULL && *to == 0
                ? outcome_fail(OUTCOME_USAGE, "--to needs the name of an object")
                : put_all(cluster, arguments->word_count - 1, arguments->words + 1, to);
 }
+
+const struct command cmd_put = {
+    .name = "put",
+    .form = "DIR PATH... [OPTIONS]",
+    .summary = "copy files and directories into the world",
+    .options = {&to_option},
+    .example = "put demo index.html --to /srv/www/",
+    .with = transfer_put,
+};

@@ -1,11 +1,17 @@
 #include "cluster-sim/command/nodes/move.h"
+#include "cluster-sim/command/base/try.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status.h"
+
+static const struct command_option force_option = {
+    "--force", .help = "even if its processor lacks features that the world has seen; programs "
+                       "that use them are killed"};
 
 enum { ATTEMPTS_MAX = 3 };
 
@@ -138,6 +144,7 @@ enum outcome move_world(const struct cluster *cluster, unsigned node)
     }
 }
 
+/* The same, even if that node's processor lacks features that the world has seen. */
 static enum outcome move_world_by_force(const struct cluster *cluster, unsigned node)
 {
     status_collect(cluster, &status);
@@ -157,13 +164,16 @@ static enum outcome move_world_by_force(const struct cluster *cluster, unsigned 
     return move_world(cluster, node);
 }
 
-enum outcome move_world_to_stay(const struct cluster *cluster, unsigned node, bool force)
+static enum outcome run_move(struct cluster *cluster, const struct arguments *arguments)
 {
-    const enum outcome outcome =
-        force ? move_world_by_force(cluster, node) : move_world(cluster, node);
+    unsigned node;
+    enum outcome outcome = cluster_parse_node(cluster, arguments_word(arguments, 1), &node);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
+    TRY(arguments_has(arguments, &force_option) ? move_world_by_force(cluster, node)
+                                                : move_world(cluster, node));
+    /* The owner's choice holds even if the node is far from the others. */
     const enum status result =
         background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d stay", node,
                            COMMAND_MANAGEMENT_DEADLINE_MS);
@@ -173,3 +183,13 @@ enum outcome move_world_to_stay(const struct cluster *cluster, unsigned node, bo
     }
     return OUTCOME_OK;
 }
+
+const struct command cmd_move = {
+    .name = "move",
+    .form = "DIR NODE [OPTIONS]",
+    .summary = "move the world to another node: a planned switchover",
+    .details = "NODE is a node's number. Connections stay open.",
+    .options = {&force_option},
+    .example = "move demo 2",
+    .with = run_move,
+};

@@ -7,9 +7,4 @@
 /* Prints the result. DEGRADED: that node is not up. Every failure is reported. */
 MUST_CHECK enum outcome move_world(const struct cluster *cluster, unsigned node);
 
-/* The same as the owner's choice, which holds even if the node is far from the others. `force`:
- * even if its processor lacks features that the world has seen. */
-MUST_CHECK enum outcome move_world_to_stay(const struct cluster *cluster, unsigned node,
-                                           bool force);
-
 #endif

@@ -22,6 +22,23 @@
 #include "include/boot_config.h"
 #include "include/check.h"
 
+const struct command_option create_size_option = {
+    "--size", "SIZE",
+    .help = "size of the world, for files and programs, as in 512M or 200G; at most 700G. It may "
+            "exceed the nodes' RAM",
+    .fallback = "16G for debian and desktop"};
+const struct command_option create_memory_option = {
+    "--memory", "MIB",
+    .help = "RAM of each node, which caches the world; 256 is enough for any size",
+    .fallback = "256"};
+const struct command_option create_world_memory_option = {
+    "--world-memory", "MIB",
+    .help = "with --size: what programs may use of it (all, up to 4096, unless given). Alone: the "
+            "size of a world that fits in RAM; at most 4096",
+    .fallback = "128"};
+const struct command_option create_disk_option = {
+    "--disk", "MIB", .help = "size of each node's disk, a sparse file", .fallback = "512"};
+
 #define KINDS                                                                                \
     "--system takes `debian`, `desktop`, `small`, a root file system as a folder or a tar, " \
     "what `docker save` writes, or docker://IMAGE"
@@ -157,7 +174,7 @@ static void raise_to(const char *option, unsigned *named, unsigned least, unsign
 static enum outcome fit_nodes(const struct arguments *arguments, struct create_options *options)
 {
     struct cluster least = {.lock = -1, .world_program = BOOT_WORLD_LINUX}, needed = least;
-    bool has_memory = arguments_has(arguments, "--memory");
+    bool has_memory = arguments_has(arguments, &create_memory_option);
     needed.disk_mib = options->disk_mib;
     needed.memory_mib = has_memory ? 0 : options->memory_mib;
     enum outcome outcome = sizes_fit_world(&least, COMMAND_WORLD_MEMORY_MIB_MIN);
@@ -165,7 +182,7 @@ static enum outcome fit_nodes(const struct arguments *arguments, struct create_o
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    if (arguments_has(arguments, "--disk")) {
+    if (arguments_has(arguments, &create_disk_option)) {
         raise_to("--disk", &options->disk_mib, least.disk_mib, needed.disk_mib);
     } else {
         options->disk_mib = needed.disk_mib;
@@ -184,7 +201,7 @@ static enum outcome fit_size(const struct arguments *arguments, enum source sour
                              struct create_options *options)
 {
     struct cluster sizes = {.disk_mib = options->disk_mib, .world_program = BOOT_WORLD_LINUX};
-    const unsigned size_mib = arguments_mib(arguments, "--size", BRING_DEBIAN_SIZE_MIB);
+    const unsigned size_mib = arguments_mib(arguments, &create_size_option, BRING_DEBIAN_SIZE_MIB);
     enum outcome outcome =
         size_mib >= needed
             ? sizes_fit_size(&sizes, size_mib)
@@ -192,11 +209,11 @@ static enum outcome fit_size(const struct arguments *arguments, enum source sour
                   OUTCOME_USAGE,
                   "a world of %u MiB is too small for this system: --size takes %uM to %dG here",
                   size_mib, needed, COMMAND_SIZE_MIB_MAX >> 10);
-    if (outcome == OUTCOME_OK && arguments_has(arguments, "--world-memory")) {
+    if (outcome == OUTCOME_OK && arguments_has(arguments, &create_world_memory_option)) {
         outcome = sizes_bound_programs(&sizes, options->world_memory_mib);
     }
-    sizes.disk_mib = arguments_number(arguments, "--disk", sizes.disk_mib);
-    sizes.memory_mib = source == SOURCE_SMALL || arguments_has(arguments, "--memory")
+    sizes.disk_mib = arguments_number(arguments, &create_disk_option, sizes.disk_mib);
+    sizes.memory_mib = source == SOURCE_SMALL || arguments_has(arguments, &create_memory_option)
                            ? options->memory_mib
                            : COMMAND_NODE_MEMORY_MIB_SYSTEM;
     outcome = outcome == OUTCOME_OK ? sizes_check(&sizes) : outcome;
@@ -219,10 +236,10 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
     unsigned mib = (unsigned)(bytes >> 20), *world_mib = &options->world_memory_mib;
     unsigned needed =
         source == SOURCE_SMALL ? BRING_SMALL_WORLD_MIB + BRING_PYTHON_WORLD_MIB : mib + beside;
-    const bool has_default_size = is_debian(source) &&
-                                  !arguments_has(arguments, "--world-memory") &&
-                                  !arguments_has(arguments, "--disk") && kernel_named_pages();
-    if (has_default_size || arguments_has(arguments, "--size")) {
+    const bool has_default_size =
+        is_debian(source) && !arguments_has(arguments, &create_world_memory_option) &&
+        !arguments_has(arguments, &create_disk_option) && kernel_named_pages();
+    if (has_default_size || arguments_has(arguments, &create_size_option)) {
         return fit_size(arguments, source, needed, options);
     }
     if (needed > COMMAND_WORLD_MEMORY_MIB_MAX) {
@@ -231,7 +248,7 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
                             "larger one with --size",
                             mib, COMMAND_WORLD_MEMORY_MIB_MAX);
     }
-    if (!arguments_has(arguments, "--world-memory")) {
+    if (!arguments_has(arguments, &create_world_memory_option)) {
         *world_mib = source == SOURCE_SMALL ? needed : usual_world_mib(source, mib);
     } else if (*world_mib < COMMAND_WORLD_MEMORY_MIB_MIN ||
                *world_mib > COMMAND_WORLD_MEMORY_MIB_MAX) {

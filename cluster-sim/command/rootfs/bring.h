@@ -15,4 +15,7 @@ MUST_CHECK enum outcome bring_system(const struct arguments *arguments,
 /* The same for the small system with Python, whatever the sizes are. `options` has its directory. */
 MUST_CHECK enum outcome bring_small_system(struct create_options *options);
 
+extern const struct command_option create_size_option, create_memory_option,
+    create_world_memory_option, create_disk_option;
+
 #endif

@@ -1,15 +1,21 @@
-#include "cluster-sim/command/verbs/deploy.h"
-
+/* `eidolon deploy`: bring each host its bundle and install the node there, by the user's own
+ * ssh. */
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/agent/node_command.h"
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
+
+static const struct command_option bridge_option = {
+    "--bridge", "BRIDGE", .help = "the bridge on the hosts that the nodes connect to",
+    .fallback = "br0"};
 
 /* The bundle comes by standard input, so it stands in no command line. The name of the bridge is
  * the only word of the user's that is put in, and it has letters only that mean nothing to a shell. */
@@ -135,10 +141,11 @@ static enum outcome check_current(const struct cluster *cluster)
     return OUTCOME_OK;
 }
 
-enum outcome deploy_command(struct cluster *cluster, const struct arguments *arguments)
+/* Hosts that fail do not keep the others from it; each is said, with what to do. */
+static enum outcome deploy_command(struct cluster *cluster, const struct arguments *arguments)
 {
-    const char *bridge = arguments_option(arguments, "--bridge");
-    const bool force = arguments_has(arguments, "--force");
+    const char *bridge = arguments_option(arguments, &bridge_option);
+    const bool force = arguments_has(arguments, &install_force_option);
     enum outcome worst = OUTCOME_OK;
     bridge = bridge == NULL ? "br0" : bridge;
     enum outcome outcome = check_bridge(bridge);
@@ -168,3 +175,15 @@ enum outcome deploy_command(struct cluster *cluster, const struct arguments *arg
     progress("the nodes are installed; check them: %s status %s", command_name(), cluster->shown);
     return OUTCOME_OK;
 }
+
+const struct command cmd_deploy = {
+    .name = "deploy",
+    .form = "DIR [HOST...] [OPTIONS]",
+    .summary = "install the nodes on their hosts, over ssh",
+    .details = "For a cluster that was created with --hosts. Runs `node install` on each HOST, or "
+               "on all hosts if none is named. Each host needs eidolon, and a login as root or "
+               "sudo without a password. It refuses if DIR is an outdated copy.",
+    .options = {&bridge_option, &install_force_option},
+    .example = "deploy demo --bridge br1",
+    .with = deploy_command,
+};

@@ -1,7 +1,11 @@
-#include "cluster-sim/command/verbs/destroy.h"
-
+/* `eidolon destroy`: a cluster goes with all that belongs to it, on this machine and on its hosts.
+ *
+ * The hosts come first, as only the folder here tells who they are and has the keys that they obey. So
+ * it stays until none of them has a node any more, or the user says that it may go. */
 #include <stdio.h>
 
+#include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
@@ -13,6 +17,10 @@
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/placement.h"
+
+static const struct command_option leave_hosts_option = {
+    "--leave-hosts", .help = "delete DIR even if some hosts keep their nodes; those that answer "
+                             "are still erased, unless DIR is such a copy"};
 
 /* Its words are names that hosts.h makes, so they mean nothing to a shell. A node that was installed
  * with --folder has its service, and stands elsewhere. */
@@ -109,9 +117,11 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
                         command_name(), cluster->shown);
 }
 
-enum outcome destroy_command(struct cluster *cluster, const struct arguments *arguments)
+/* DEGRADED: some hosts still have their nodes; each is named, with what to do there, and the folder is
+ * as it was. */
+static enum outcome destroy_command(struct cluster *cluster, const struct arguments *arguments)
 {
-    const bool leave = arguments_has(arguments, "--leave-hosts");
+    const bool leave = arguments_has(arguments, &leave_hosts_option);
     if (leave && !placement_of(cluster)->has_agents) {
         return outcome_fail(OUTCOME_USAGE,
                             "--leave-hosts is for a cluster on hosts; the nodes of %s are in that "
@@ -126,3 +136,15 @@ enum outcome destroy_command(struct cluster *cluster, const struct arguments *ar
     outcome = outcome == OUTCOME_OK ? inner_cluster_tidy(cluster, true) : outcome;
     return outcome == OUTCOME_OK ? lifecycle_destroy(cluster) : outcome;
 }
+
+const struct command cmd_destroy = {
+    .name = "destroy",
+    .form = "DIR [OPTIONS]",
+    .summary = "stop a cluster and delete it, with all its data",
+    .details = "Nodes on hosts are uninstalled over ssh first. If that fails for a host, DIR is "
+               "kept. Your own files in DIR stay. A copy of DIR that is out of date, or whose "
+               "original is on this machine, removes no nodes.",
+    .options = {&leave_hosts_option},
+    .example = "destroy demo",
+    .with = destroy_command,
+};

@@ -1,16 +1,26 @@
-#include "cluster-sim/command/verbs/events.h"
-
+/* `eidolon events`: what happened to a cluster and when, merged from all its nodes (event_file.h).
+ *
+ * It needs no node to run, and of a cluster on one machine no background process. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/base/when.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/status/status_conditions.h"
+
+static const struct command_option since_option = {
+    "--since", "WHEN",
+    .help = "only events since then: an age such as 90m, 12h or 7d, or a time such as '2026-01-31 "
+            "22:00'",
+    .fallback = "all that are kept"};
 
 /* --- Since when --- */
 
@@ -106,12 +116,21 @@ static enum outcome tell(const struct cluster *cluster, uint64_t since_ms, bool 
     return outcome;
 }
 
-enum outcome events_command(struct cluster *cluster, const struct arguments *arguments)
+/* DEGRADED: a host does not answer, so what only it knows is missing; said. */
+static enum outcome events_command(struct cluster *cluster, const struct arguments *arguments)
 {
-    const char *form = arguments_option(arguments, "-o");
     uint64_t since_ms = 0;
-    enum outcome outcome = take_since(arguments_option(arguments, "--since"), &since_ms);
-    return outcome == OUTCOME_OK
-               ? tell(cluster, since_ms, form != NULL && strcmp(form, "json") == 0)
-               : outcome;
+    enum outcome outcome = take_since(arguments_option(arguments, &since_option), &since_ms);
+    return outcome == OUTCOME_OK ? tell(cluster, since_ms, arguments_want_json(arguments))
+                                 : outcome;
 }
+
+const struct command cmd_events = {
+    .name = "events",
+    .form = "DIR [OPTIONS]",
+    .summary = "list failovers, lost nodes, disk faults and other events",
+    .options = {&since_option, &output_option},
+    .example = "events demo --since 12h",
+    .looks = true,
+    .with = events_command,
+};

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/network/background_call.h"
@@ -10,6 +11,11 @@
 #include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/state/placement.h"
 #include "include/check.h"
+
+static const struct command_option remove_node_option = {
+    "--node", "N", .help = "the forward leads to this node", .fallback = "the world"};
+static const struct command_option node_option = {
+    "--node", "N", .help = "forward to a port of this node", .fallback = "the world"};
 
 struct forwards {
     struct forward_rules open, persistent;
@@ -35,9 +41,9 @@ static const char *shown(const struct forward_rule *rule)
 }
 
 static enum outcome take_rule(const struct cluster *cluster, const struct arguments *arguments,
-                              struct forward_rule *rule)
+                              const struct command_option *option, struct forward_rule *rule)
 {
-    const char *node = arguments_option(arguments, "--node");
+    const char *node = arguments_option(arguments, option);
     struct port_mapping mapping;
     bool is_valid = arguments_parse_mapping(arguments_word(arguments, 1), &mapping);
     CHECK(is_valid);
@@ -134,11 +140,12 @@ static enum outcome refuse_udp(const struct cluster *cluster, unsigned port)
                         address[0], address[1], address[2], address[3], port);
 }
 
-enum outcome forward_add(struct cluster *cluster, const struct arguments *arguments)
+/* Prints 127.0.0.1:LOCAL. */
+static enum outcome forward_add(struct cluster *cluster, const struct arguments *arguments)
 {
     struct forward_rule rule;
     unsigned host_port;
-    enum outcome outcome = take_rule(cluster, arguments, &rule);
+    enum outcome outcome = take_rule(cluster, arguments, &node_option, &rule);
     if (outcome == OUTCOME_OK) {
         outcome = rule.is_udp && !placement_of(cluster)->has_switch
                       ? refuse_udp(cluster, rule.port)
@@ -226,11 +233,11 @@ static void print_rule(const struct forwards *forwards, const struct forward_rul
     printf(ROW, local, target, protocol, state, is_persistent ? "yes" : "no");
 }
 
-enum outcome forward_list(struct cluster *cluster, const struct arguments *arguments)
+/* These two also work on a stopped cluster. NOT_FOUND: there is no such forward to remove. */
+static enum outcome forward_list(struct cluster *cluster, const struct arguments *arguments)
 {
     struct forwards forwards;
-    const char *form = arguments_option(arguments, "-o");
-    bool json = form != NULL && strcmp(form, "json") == 0;
+    bool json = arguments_want_json(arguments);
     unsigned rows = 0;
     enum outcome outcome = read_forwards(cluster, &forwards);
     if (outcome != OUTCOME_OK) {
@@ -295,10 +302,10 @@ static enum outcome remove_matching(const struct cluster *cluster, struct forwar
     return check_file(cluster, FORWARDS_FILE, forward_rules_replace(FORWARDS_FILE, pattern, NULL));
 }
 
-enum outcome forward_remove(struct cluster *cluster, const struct arguments *arguments)
+static enum outcome forward_remove(struct cluster *cluster, const struct arguments *arguments)
 {
     struct forward_rule pattern;
-    enum outcome outcome = take_rule(cluster, arguments, &pattern);
+    enum outcome outcome = take_rule(cluster, arguments, &remove_node_option, &pattern);
     outcome = outcome == OUTCOME_OK ? cluster_lock(cluster) : outcome;
     if (outcome == OUTCOME_OK) {
         outcome = remove_matching(cluster, &pattern, true);
@@ -316,3 +323,36 @@ enum outcome forward_drop(struct cluster *cluster, struct forward_rule *rule)
     }
     return outcome;
 }
+
+const struct command cmd_forward_list = {
+    .name = "forward list",
+    .form = "DIR [OPTIONS]",
+    .summary = "list the port forwards",
+    .details = "A persistent forward is closed while the cluster is "
+               "stopped, or if its local port was taken at `start`.",
+    .options = {&output_option},
+    .example = "forward list demo",
+    .with = forward_list,
+};
+
+const struct command cmd_forward_remove = {
+    .name = "forward remove",
+    .form = "DIR [OPTIONS] " ARGUMENT_MAPPING,
+    .summary = "close a port forward",
+    .details = "Without LOCAL, removes every forward to PORT. Open connections stay.",
+    .options = {&remove_node_option},
+    .example = "forward remove demo 8080:80",
+    .with = forward_remove,
+};
+
+const struct command cmd_forward = {
+    .name = "forward",
+    .form = "DIR [OPTIONS] " ARGUMENT_MAPPING,
+    .summary = "forward a local port to PORT of the world",
+    .details = "Prints the address on 127.0.0.1. Every user of this machine can connect to it. "
+               "With LOCAL the forward is persistent: each `start` opens it again. Without, it "
+               "gets a free port and ends at `stop`. A cluster on hosts forwards only TCP.",
+    .options = {&node_option},
+    .example = "forward demo 8080:80",
+    .with = forward_add,
+};

@@ -9,13 +9,6 @@
 #include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Prints 127.0.0.1:LOCAL. */
-MUST_CHECK enum outcome forward_add(struct cluster *cluster, const struct arguments *arguments);
-
-/* These two also work on a stopped cluster. NOT_FOUND: there is no such forward to remove. */
-MUST_CHECK enum outcome forward_list(struct cluster *cluster, const struct arguments *arguments);
-MUST_CHECK enum outcome forward_remove(struct cluster *cluster, const struct arguments *arguments);
-
 /* For `up`: make a forward persistent, on a free local port if `rule` has none, which is then set;
  * and remove one, if it is there. Failures are reported. */
 MUST_CHECK enum outcome forward_keep(struct cluster *cluster, struct forward_rule *rule);

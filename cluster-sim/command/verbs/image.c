@@ -1,5 +1,8 @@
-#include "cluster-sim/command/verbs/image.h"
-
+/* `eidolon image DIR NODE --iso FILE`: a medium that boots one node on a machine of its own, by
+ * BIOS and by UEFI, made by GRUB's own tools.
+ *
+ * It holds the kernel that the node would start with now, and its boot configuration: the cluster's
+ * keys. So the file is for its owner alone, and is there as a whole or not at all. */
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -11,13 +14,18 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/verbs/first_start.h"
 #include "cluster-sim/command/verbs/output.h"
+
+static const struct command_option iso_option = {"--iso", "FILE",
+                                                 .help = "the file to write (required)"};
 
 #define MAKER "grub-mkrescue"
 #define PACKAGES "grub-common grub-pc-bin grub-efi-amd64-bin mtools xorriso"
@@ -288,7 +296,8 @@ static enum outcome make_in_workshop(const struct cluster *cluster, unsigned nod
     return outcome;
 }
 
-enum outcome image_write_iso(const struct cluster *cluster, unsigned node, const char *file)
+/* `file` as the caller meant it; a file of that name is replaced. FAILED: said. */
+static enum outcome image_write_iso(const struct cluster *cluster, unsigned node, const char *file)
 {
     char target[PATH_MAX];
     char path[NODE_PATH_BYTES];
@@ -326,3 +335,23 @@ enum outcome image_write_iso(const struct cluster *cluster, unsigned node, const
     }
     return outcome;
 }
+
+static enum outcome run_image(struct cluster *cluster, const struct arguments *arguments)
+{
+    unsigned node;
+    enum outcome outcome = cluster_parse_node(cluster, arguments_word(arguments, 1), &node);
+    return outcome == OUTCOME_OK
+               ? image_write_iso(cluster, node, arguments_option(arguments, &iso_option))
+               : outcome;
+}
+
+const struct command cmd_image = {
+    .name = "image",
+    .form = "DIR NODE OPTION",
+    .summary = "write a bootable ISO image of a node",
+    .details =
+        "It boots by BIOS or UEFI, from a disc or a USB stick, and contains the cluster's keys.",
+    .options = {&iso_option},
+    .example = "image demo 1 --iso node1.iso",
+    .with = run_image,
+};

@@ -1,10 +1,12 @@
-#include "cluster-sim/command/verbs/lose_disk.h"
-
+/* `node lose-disk`: gives a node a blank disk. If no other node is known to hold the world, the old
+ * disk is renamed to nodeN/ERASED_DISK_FILE instead of being deleted. */
 #include <string.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/world_source.h"
+#include "cluster-sim/command/state/cluster.h"
 
 static struct cluster_status status;
 
@@ -29,8 +31,20 @@ static bool has_other_copy(const struct cluster *cluster, unsigned node)
     return found == STATUS_OK;
 }
 
-enum outcome lose_disk_command(struct cluster *cluster, unsigned node)
+/* FAILED, reported: the node runs, or its disk cannot be replaced; the disk is unchanged then. */
+static enum outcome lose_disk_command(struct cluster *cluster, unsigned node)
 {
     status_collect(cluster, &status);
     return node_ops(cluster)->lose_disk(cluster, node, !has_other_copy(cluster, node));
 }
+
+const struct command cmd_node_lose_disk = {
+    .name = "node lose-disk",
+    .form = "DIR NODE",
+    .summary = "erase the disk of a node that is down",
+    .details =
+        "At its next start the node rejoins and copies the world from the others. If no other node "
+        "has the world, the old disk is kept beside the new one, as disk.img.erased.",
+    .example = "node lose-disk demo 1",
+    .on_node = lose_disk_command,
+};

@@ -1,10 +1,14 @@
-#include "cluster-sim/command/verbs/manage.h"
-
+/* `eidolon node manage`: requests to a node's management port. */
 #include <stdio.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/state/cluster.h"
+
+static const struct command_option raw_option = {
+    "--raw", .help = "send the bytes of standard input instead of LINE"};
 
 static struct background_call call;
 
@@ -24,7 +28,9 @@ static enum outcome judge_management(const struct cluster *cluster, unsigned nod
                         call.sentence);
 }
 
-enum outcome command_manage(const struct cluster *cluster, unsigned node, const char *line)
+/* Send one line to the management port of `node` and print the whole answer. FAILED: the answer
+ * was an error. */
+static enum outcome command_manage(const struct cluster *cluster, unsigned node, const char *line)
 {
     enum outcome outcome = node_ops(cluster)->prepare_request(cluster, node);
     if (outcome != OUTCOME_OK) {
@@ -37,7 +43,8 @@ enum outcome command_manage(const struct cluster *cluster, unsigned node, const 
     return judge_management(cluster, node, result);
 }
 
-enum outcome command_manage_raw(const struct cluster *cluster, unsigned node)
+/* Send the bytes of stdin there as they are. OK: the port has answered a ping after them. */
+static enum outcome command_manage_raw(const struct cluster *cluster, unsigned node)
 {
     enum outcome outcome = node_ops(cluster)->prepare_request(cluster, node);
     if (outcome != OUTCOME_OK) {
@@ -57,3 +64,24 @@ enum outcome command_manage_raw(const struct cluster *cluster, unsigned node)
                            COMMAND_MANAGEMENT_RAW_DEADLINE_MS, hex);
     return judge_management(cluster, node, result);
 }
+
+static enum outcome run_node_manage(struct cluster *cluster, const struct arguments *arguments)
+{
+    unsigned node;
+    enum outcome outcome = cluster_parse_node(cluster, arguments_word(arguments, 1), &node);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    return arguments_has(arguments, &raw_option)
+               ? command_manage_raw(cluster, node)
+               : command_manage(cluster, node, arguments_word(arguments, 2));
+}
+
+const struct command cmd_node_manage = {
+    .name = "node manage",
+    .form = "DIR NODE LINE|OPTION",
+    .summary = "send a request to a node's management port",
+    .options = {&raw_option},
+    .example = "node manage demo 1 status",
+    .with = run_node_manage,
+};

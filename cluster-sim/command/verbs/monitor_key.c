@@ -1,18 +1,22 @@
-#include "cluster-sim/command/verbs/monitor_key.h"
-
+/* `eidolon monitor-key`: a read-only key for a cluster on hosts (state/monitor.h). */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
 #include "crypto/identity.h"
+
+static const struct command_option new_option = {
+    "--new", .help = "generate another key and revoke the previous one"};
 
 /* The key that the owner keeps, or another one; with the nodes as they are known today. */
 static enum outcome take_key(const struct cluster *cluster, bool anew, struct monitor_key *key)
@@ -69,7 +73,8 @@ static enum outcome make_folder(const struct cluster *cluster, const char *name,
                                      strerror(error));
 }
 
-enum outcome monitor_command(struct cluster *cluster, const struct arguments *arguments)
+/* `monitor-key DIR [FOLDER] [--new]`. DEGRADED: a host did not hear of the key; said. */
+static enum outcome monitor_command(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *folder = arguments_word(arguments, 1);
     struct monitor_key key;
@@ -83,7 +88,7 @@ enum outcome monitor_command(struct cluster *cluster, const struct arguments *ar
     }
     enum outcome outcome = background_process_need(cluster);
     if (outcome == OUTCOME_OK) {
-        outcome = take_key(cluster, arguments_has(arguments, "--new"), &key);
+        outcome = take_key(cluster, arguments_has(arguments, &new_option), &key);
     }
     if (outcome == OUTCOME_OK && folder != NULL) {
         outcome = make_folder(cluster, folder, &key);
@@ -103,3 +108,15 @@ enum outcome monitor_command(struct cluster *cluster, const struct arguments *ar
     }
     return outcome;
 }
+
+const struct command cmd_monitor_key = {
+    .name = "monitor-key",
+    .form = "DIR [FOLDER] [OPTIONS]",
+    .summary = "create a read-only key for a cluster on hosts",
+    .details =
+        "Writes the key to the new directory FOLDER, which works as DIR for `status`, `events` and "
+        "`log`, and for nothing else. Without FOLDER, only sends the key to the hosts again.",
+    .options = {&new_option},
+    .example = "monitor-key demo demo-monitor",
+    .with = monitor_command,
+};

@@ -1,12 +1,17 @@
-#include "cluster-sim/command/verbs/network.h"
-
+/* The commands that the background process carries out: `fault`, `capture` and `port`. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/un.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/output.h"
+
+static const struct command_option one_way_option = {"--one-way",
+                                                     .help = "drop only the frames from A to B"};
+static const struct command_option stop_option = {"--stop", .help = "end the capture"};
 
 static struct background_call call;
 
@@ -22,7 +27,9 @@ static enum outcome ask_formatted(const struct cluster *cluster, const char *wha
     return background_ask(cluster, &call, what, request);
 }
 
-enum outcome command_cut(const struct cluster *cluster, unsigned from, unsigned to, bool one_way)
+/* Ends of a cut: node numbers, or 0 for the outside. */
+static enum outcome command_cut(const struct cluster *cluster, unsigned from, unsigned to,
+                                bool one_way)
 {
     enum outcome outcome = ask_formatted(cluster, "fault cut", "cut", from, to, true);
     if (outcome == OUTCOME_OK && !one_way) {
@@ -31,17 +38,17 @@ enum outcome command_cut(const struct cluster *cluster, unsigned from, unsigned 
     return outcome;
 }
 
-enum outcome command_isolate(const struct cluster *cluster, unsigned node)
+static enum outcome command_isolate(const struct cluster *cluster, unsigned node)
 {
     return ask_formatted(cluster, "fault isolate", "isolate", node, 0, false);
 }
 
-enum outcome command_heal(const struct cluster *cluster)
+static enum outcome command_heal(const struct cluster *cluster)
 {
     return background_ask(cluster, &call, "fault heal", "heal");
 }
 
-enum outcome command_capture(const struct cluster *cluster, const char *file)
+static enum outcome command_capture(const struct cluster *cluster, const char *file)
 {
     char path[PATH_MAX];
     char what[PATH_MAX + 16];
@@ -60,12 +67,12 @@ enum outcome command_capture(const struct cluster *cluster, const char *file)
     return outcome;
 }
 
-enum outcome command_capture_stop(const struct cluster *cluster)
+static enum outcome command_capture_stop(const struct cluster *cluster)
 {
     return background_ask(cluster, &call, "capture", "capture-stop");
 }
 
-enum outcome command_port(const struct cluster *cluster)
+static enum outcome command_port(const struct cluster *cluster)
 {
     if (!placement_of(cluster)->has_switch) {
         return outcome_fail(OUTCOME_FAILED,
@@ -83,3 +90,82 @@ enum outcome command_port(const struct cluster *cluster)
     }
     return outcome;
 }
+
+/* An end of a cable: a node, or `outside`. */
+static enum outcome take_end(const struct cluster *cluster, const char *text, unsigned *end)
+{
+    if (strcmp(text, "outside") == 0) {
+        *end = 0;
+        return OUTCOME_OK;
+    }
+    return cluster_parse_node(cluster, text, end);
+}
+
+static enum outcome run_fault_cut(struct cluster *cluster, const struct arguments *arguments)
+{
+    unsigned from, to;
+    enum outcome outcome = take_end(cluster, arguments_word(arguments, 1), &from);
+    if (outcome == OUTCOME_OK) {
+        outcome = take_end(cluster, arguments_word(arguments, 2), &to);
+    }
+    if (outcome == OUTCOME_OK && from == to) {
+        outcome = outcome_fail(OUTCOME_USAGE, "a link has two different ends");
+    }
+    return outcome == OUTCOME_OK
+               ? command_cut(cluster, from, to, arguments_has(arguments, &one_way_option))
+               : outcome;
+}
+
+const struct command cmd_fault_cut = {
+    .name = "fault cut",
+    .form = "DIR A B [OPTIONS]",
+    .summary = "cut the network link between two nodes",
+    .details = "A and B are node numbers. One of them may be `outside`, "
+               "the clients' side. Not for a cluster on hosts.",
+    .options = {&one_way_option},
+    .example = "fault cut demo 1 2",
+    .with = run_fault_cut,
+};
+
+const struct command cmd_fault_isolate = {
+    .name = "fault isolate",
+    .form = "DIR NODE",
+    .summary = "cut all network links of a node",
+    .example = "fault isolate demo 1",
+    .ask_node = command_isolate,
+};
+
+const struct command cmd_fault_heal = {
+    .name = "fault heal",
+    .form = "DIR",
+    .summary = "restore all network links",
+    .example = "fault heal demo",
+    .ask_cluster = command_heal,
+};
+
+static enum outcome run_capture(struct cluster *cluster, const struct arguments *arguments)
+{
+    return arguments_has(arguments, &stop_option)
+               ? command_capture_stop(cluster)
+               : command_capture(cluster, arguments_word(arguments, 1));
+}
+
+const struct command cmd_capture = {
+    .name = "capture",
+    .form = "DIR FILE.pcap|OPTION",
+    .summary = "capture the cluster's Ethernet frames in a pcap file",
+    .details = "The capture runs in the background, up to 1 GiB. Not for a cluster on hosts.",
+    .options = {&stop_option},
+    .example = "capture demo frames.pcap",
+    .with = run_capture,
+};
+
+const struct command cmd_port = {
+    .name = "port",
+    .form = "DIR",
+    .summary = "print the path of a Unix socket for raw Ethernet frames",
+    .details = "The socket is a port of the cluster's virtual switch. "
+               "For TCP use `forward`. Not for a cluster on hosts.",
+    .example = "port demo",
+    .ask_cluster = command_port,
+};

@@ -1,16 +1,20 @@
-#include "cluster-sim/command/verbs/ntp.h"
-
+/* `eidolon ntp`: shows or sets the nodes' time server (state/time_server.h). */
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/moment_request.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/time_server.h"
+
+static const struct command_option step_option = {
+    "--step", .help = "set the world's wall clock to the nodes' time now, forward or back"};
 
 enum { TEXT_BYTES = 32 };
 
@@ -70,7 +74,8 @@ static bool tell(unsigned node, const struct time_server *server)
                               told) == STATUS_OK;
 }
 
-enum outcome command_ntp(const struct cluster *cluster, const char *text)
+/* `text` NULL: print it. */
+static enum outcome command_ntp(const struct cluster *cluster, const char *text)
 {
     struct time_server server = {0};
     char shown[TEXT_BYTES] = "none";
@@ -111,7 +116,8 @@ static enum outcome ask_server_again(const struct cluster *cluster)
     return outcome;
 }
 
-enum outcome command_ntp_step(const struct cluster *cluster)
+/* Step the world's wall clock to the nodes' time, and print that. */
+static enum outcome command_ntp_step(const struct cluster *cluster)
 {
     static struct cluster_status status;
     static struct background_call call;
@@ -136,3 +142,25 @@ enum outcome command_ntp_step(const struct cluster *cluster)
     printf("the world's clock shows %s\n", moment_text(time_ms / 1000, when));
     return OUTCOME_OK;
 }
+
+static enum outcome run_ntp(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *server = arguments_word(arguments, 1);
+    if (!arguments_has(arguments, &step_option)) {
+        return command_ntp(cluster, server);
+    }
+    return server == NULL
+               ? command_ntp_step(cluster)
+               : outcome_fail(OUTCOME_USAGE, "--step takes no address: set the time server first, "
+                                             "and see in `status` that it answers");
+}
+
+const struct command cmd_ntp = {
+    .name = "ntp",
+    .form = "DIR [ADDRESS|none] [OPTIONS]",
+    .summary = "show or set the nodes' time server",
+    .details = "ADDRESS is IPV4[:PORT]. Nodes on hosts use their hosts' clocks instead.",
+    .options = {&step_option},
+    .example = "ntp demo 192.168.1.1",
+    .with = run_ntp,
+};

@@ -1,5 +1,4 @@
-#include "cluster-sim/command/verbs/reboot.h"
-
+/* `eidolon world reboot`. Every failure is reported. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -7,13 +6,20 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/status/status_services.h"
 #include "cluster-sim/command/verbs/cold_reboot.h"
 #include "include/boot_config.h"
 #include "objects/world/services/places.h"
+
+static const struct command_option force_option = {
+    "--force", .help = "kill all programs without stopping the services"};
+static const struct command_option cold_option = {
+    "--cold", .help = "also replace the Linux layer; Python's threads end"};
 
 #define WHAT "world reboot"
 
@@ -90,13 +96,15 @@ static enum outcome await_services(const struct cluster *cluster)
     return status == SHELL_FAILED ? OUTCOME_FAILED : OUTCOME_OK;
 }
 
-enum outcome command_world_reboot(struct cluster *cluster, const struct arguments *arguments)
+/* Returns when the services have started again; OK even if some have failed, which it names.
+ * DEGRADED: a cold reboot could not carry all files or objects over. */
+static enum outcome command_world_reboot(struct cluster *cluster, const struct arguments *arguments)
 {
     struct system_look look = {.boots = 0};
-    const bool at_once = arguments_has(arguments, "--force");
+    const bool at_once = arguments_has(arguments, &force_option);
     bool has_loss = false;
     enum outcome outcome;
-    if (arguments_has(arguments, "--cold") && cluster->world_program == BOOT_WORLD_LINUX) {
+    if (arguments_has(arguments, &cold_option) && cluster->world_program == BOOT_WORLD_LINUX) {
         outcome = cold_reboot(cluster, at_once, &has_loss);
     } else {
         outcome = require_reboots(cluster, &look);
@@ -113,3 +121,19 @@ enum outcome command_world_reboot(struct cluster *cluster, const struct argument
     }
     return outcome == OUTCOME_OK && has_loss ? OUTCOME_DEGRADED : outcome;
 }
+
+const struct command cmd_world_reboot = {
+    .name = "world reboot",
+    .form = "DIR [OPTIONS]",
+    .summary = "restart all programs of the world; files stay",
+    .details =
+        "Stops the services, ends all other Linux programs, boots the system, and waits until its "
+        "services have started. A system that contains systemd boots with it. Files, Python's "
+        "objects and Python sessions stay; the nodes keep running. --cold also works if the world "
+        "has crashed or hangs. It keeps a restore point, and copies the files into a fresh Linux "
+        "layer, and Python's objects if the old world still answers. It names what it could not "
+        "read, and then exits with 3. If it is interrupted, run it again.",
+    .options = {&force_option, &cold_option},
+    .example = "world reboot demo",
+    .with = command_world_reboot,
+};

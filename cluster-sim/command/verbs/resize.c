@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/network/background_call.h"
@@ -14,6 +15,19 @@
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
+
+static const struct command_option size_option = {
+    "--size", "SIZE", .help = "the world's new size, as in 200G; at most 700G",
+    .fallback = "unchanged"};
+static const struct command_option memory_option = {
+    "--memory", "MIB", .help = "RAM of each node; it may also shrink", .fallback = "unchanged"};
+static const struct command_option world_memory_option = {
+    "--world-memory", "MIB",
+    .help = "what programs may use, in a world that has a --size. Otherwise its new size, at most "
+            "4096, with nodes that hold it in RAM",
+    .fallback = "unchanged"};
+static const struct command_option disk_option = {
+    "--disk", "MIB", .help = "size of each node's disk", .fallback = "what the world needs"};
 
 enum { LOOK_MS = 100, OPTIONS_BYTES = 128 };
 
@@ -293,3 +307,25 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
                       : outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
                                      strerror(error));
 }
+
+static enum outcome run_resize(struct cluster *cluster, const struct arguments *arguments)
+{
+    const struct resize_request request = {
+        .size_mib = arguments_mib(arguments, &size_option, RESIZE_KEEP),
+        .memory_mib = arguments_number(arguments, &memory_option, RESIZE_KEEP),
+        .world_memory_mib = arguments_number(arguments, &world_memory_option, RESIZE_KEEP),
+        .disk_mib = arguments_number(arguments, &disk_option, RESIZE_KEEP),
+    };
+    return resize_cluster(cluster, &request);
+}
+
+const struct command cmd_resize = {
+    .name = "resize",
+    .form = "DIR [OPTIONS]",
+    .summary = "grow a running world, or change the memory of its nodes",
+    .details = "Restarts one node at a time, while the world runs. A world and its disks cannot "
+               "shrink. Give at least one option. If it is interrupted, run it again.",
+    .options = {&size_option, &memory_option, &world_memory_option, &disk_option},
+    .example = "resize demo --size 16G",
+    .with = run_resize,
+};

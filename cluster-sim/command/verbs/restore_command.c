@@ -1,5 +1,5 @@
-#include "cluster-sim/command/verbs/restore_command.h"
-
+/* `eidolon restore`: its options, for a backup file and for a restore point. */
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/monitor.h"
@@ -8,6 +8,15 @@
 #include "cluster-sim/command/verbs/history/copy.h"
 #include "cluster-sim/command/verbs/history/history.h"
 #include "cluster-sim/command/verbs/history/past.h"
+
+static const struct command_option clone_option = {
+    "--clone", .help = "generate new keys, so that both clusters can run"};
+static const struct command_option at_option = {
+    "--at", "MOMENT", .help = "clone this restore point; FILE is then a cluster's directory",
+    .fallback = "FILE is a backup"};
+static const struct command_option folder_only_option = {
+    "--folder-only",
+    .help = "restore only the lost directory of a cluster that still runs on its hosts"};
 
 /* The first word is a cluster's folder. */
 static enum outcome restore_moment(const struct restore_options *options, const char *at)
@@ -27,25 +36,25 @@ static enum outcome restore_moment(const struct restore_options *options, const 
     return outcome == OUTCOME_OK ? copy_clone(&cluster, &moment, options) : outcome;
 }
 
-enum outcome restore_command(const struct arguments *arguments)
+static enum outcome restore_command(const struct arguments *arguments)
 {
     struct create_options place = {.nodes = 0};
     enum outcome outcome = create_take_place(arguments, &place);
     const struct restore_options options = {
         .file = arguments_word(arguments, 0),
         .directory = arguments_word(arguments, 1),
-        .passphrase_file = arguments_option(arguments, "--passphrase-file"),
-        .clone = arguments_has(arguments, "--clone"),
-        .folder_only = arguments_has(arguments, "--folder-only"),
+        .passphrase_file = arguments_option(arguments, &passphrase_file_option),
+        .clone = arguments_has(arguments, &clone_option),
+        .folder_only = arguments_has(arguments, &folder_only_option),
         .accel = place.accel,
         .hosts = place.hosts,
     };
-    if (outcome == OUTCOME_OK && arguments_has(arguments, "--at")) {
-        return create_explain_place(restore_moment(&options, arguments_option(arguments, "--at")),
-                                    &place);
+    if (outcome == OUTCOME_OK && arguments_has(arguments, &at_option)) {
+        return create_explain_place(
+            restore_moment(&options, arguments_option(arguments, &at_option)), &place);
     }
     if (options.folder_only &&
-        (options.clone || options.hosts.count != 0 || arguments_has(arguments, "--accel"))) {
+        (options.clone || options.hosts.count != 0 || arguments_has(arguments, &accel_option))) {
         return outcome_fail(OUTCOME_USAGE,
                             "--folder-only brings back the directory of a cluster that runs: its "
                             "hosts and keys are what they were, so leave the other options out");
@@ -53,3 +62,16 @@ enum outcome restore_command(const struct arguments *arguments)
     outcome = outcome == OUTCOME_OK ? restore_cluster(&options) : outcome;
     return options.folder_only ? outcome : create_explain_place(outcome, &place);
 }
+
+const struct command cmd_restore = {
+    .name = "restore",
+    .form = "FILE DIR [OPTIONS]",
+    .summary = "create a cluster in DIR from the backup FILE",
+    .details = "Its programs resume when it starts; their connections have ended. Without --clone "
+               "it takes over the ssh keys of the original cluster, which must not run any more. A "
+               "FILE of - is standard input. " HELP_RESTORE_POINT,
+    .options = {&clone_option, &at_option, &folder_only_option, &passphrase_file_option,
+                PLACE_OPTIONS},
+    .example = "restore monday.save copy --clone",
+    .alone = restore_command,
+};

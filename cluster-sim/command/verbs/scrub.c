@@ -1,13 +1,14 @@
-#include "cluster-sim/command/verbs/scrub.h"
-
+/* `eidolon scrub`: all nodes verify their page stores now, at full speed, and repair what they can. */
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/world_take.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/placement.h"
@@ -139,7 +140,8 @@ static void name_lost_files(const struct cluster *cluster)
     }
 }
 
-enum outcome scrub_cluster(const struct cluster *cluster)
+/* DEGRADED: a node did not finish, or could not repair a block. Every failure is reported. */
+static enum outcome scrub_cluster(const struct cluster *cluster)
 {
     static struct cluster_status status;
     struct pass passes[COMMAND_NODES_MAX + 1] = {0};
@@ -185,3 +187,14 @@ enum outcome scrub_cluster(const struct cluster *cluster)
                               "%u of %u disks are not known to be whole; look at: %s events %s",
                               failed, cluster->nodes, command_name(), cluster->shown);
 }
+
+const struct command cmd_scrub = {
+    .name = "scrub",
+    .form = "DIR",
+    .summary = "verify all disks now, and repair damaged blocks",
+    .details = "Each node reads all stored pages at full speed, and replaces a damaged block with "
+               "a copy from another node. The world keeps running. Nodes also do this by "
+               "themselves, slowly, every two weeks.",
+    .example = "scrub demo",
+    .ask_cluster = scrub_cluster,
+};

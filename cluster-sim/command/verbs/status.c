@@ -1,21 +1,27 @@
-#include "cluster-sim/command/verbs/status.h"
-
+/* `eidolon status`. */
 #include <string.h>
 
 #include "cluster-sim/command/agent/node_status.h"
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/client/status_ask.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/system_look.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_print.h"
 
+static const struct command_option format_option = {"-o", "table|json|prometheus",
+                                                    .help = "output format", .fallback = "table"};
+
 static struct cluster_status status;
 
-enum outcome command_status(const struct cluster *cluster, const char *form)
+/* The outcome is the cluster's state, except for prometheus, which has that in its samples. */
+static enum outcome command_status(struct cluster *cluster, const struct arguments *arguments)
 {
+    const char *form = arguments_option(arguments, &format_option);
     bool json = form != NULL && strcmp(form, "json") == 0;
     unsigned here = node_identity_here();
     if (here != 0) {
@@ -45,3 +51,16 @@ enum outcome command_status(const struct cluster *cluster, const char *form)
     }
     return status_outcome(&status);
 }
+
+const struct command cmd_status = {
+    .name = "status",
+    .form = "DIR [OPTIONS]",
+    .summary = "show the health of the nodes and the world",
+    .details =
+        "Also says what to do about each problem. The exit code is 3 if the cluster is degraded, "
+        "and 4 if it has no quorum or is stopped. With -o prometheus it is 0 in every state.",
+    .options = {&format_option},
+    .example = "status demo -o json",
+    .looks = true,
+    .with = command_status,
+};

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/nodes/guard.h"
@@ -17,6 +18,11 @@
 #include "cluster-sim/command/verbs/history/releases.h"
 #include "cluster-sim/command/verbs/upgrade_world.h"
 #include "include/release.h"
+
+static const struct command_option to_option = {
+    "--to", "KERNEL",
+    .help = "another kernel; DIR/kernel.before is the one from before the last upgrade",
+    .fallback = "this command's kernel"};
 
 #define KERNEL_NEXT "kernel.next"
 #define KERNEL_BEFORE "kernel.before"
@@ -299,3 +305,20 @@ enum outcome upgrade_cluster(struct cluster *cluster, const char *named)
     }
     return outcome;
 }
+
+static enum outcome run_upgrade(struct cluster *cluster, const struct arguments *arguments)
+{
+    return upgrade_cluster(cluster, arguments_option(arguments, &to_option));
+}
+
+const struct command cmd_upgrade = {
+    .name = "upgrade",
+    .form = "DIR [OPTIONS]",
+    .summary = "upgrade a running cluster to this command's release",
+    .details = "Restarts one node at a time, then updates the world's code. Programs keep running "
+               "and connections stay open. If it is interrupted, run it again. On hosts, install "
+               "the new package there first.",
+    .options = {&to_option},
+    .example = "upgrade demo",
+    .with = run_upgrade,
+};

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -47,7 +48,8 @@ static enum outcome ask(const struct cluster *cluster, const char *what, const c
     return outcome;
 }
 
-enum outcome command_world_isolation(struct cluster *cluster, const struct arguments *arguments)
+static enum outcome command_world_isolation(struct cluster *cluster,
+                                            const struct arguments *arguments)
 {
     const bool on = strcmp(arguments_word(arguments, 1), "on") == 0;
     enum outcome outcome =
@@ -60,7 +62,7 @@ enum outcome command_world_isolation(struct cluster *cluster, const struct argum
     return outcome;
 }
 
-enum outcome command_world_acknowledge(const struct cluster *cluster)
+static enum outcome command_world_acknowledge(const struct cluster *cluster)
 {
     enum outcome outcome = ask(cluster, "world acknowledge", "set acknowledged\n");
     if (outcome == OUTCOME_OK) {
@@ -80,3 +82,24 @@ enum outcome command_world_note_restored(const struct cluster *cluster, uint64_t
     (void)snprintf(request, sizeof request, "set restored-%llu\n", (unsigned long long)number);
     return ask(cluster, "object restore", request);
 }
+
+const struct command cmd_world_isolation = {
+    .name = "world isolation",
+    .form = "DIR on|off",
+    .summary = "switch the isolation of processes on or off",
+    .details = "Isolation is on by default. Without it system calls are a little faster, but every "
+               "program can read and change all memory of the world. It takes effect at once.",
+    .example = "world isolation demo off",
+    .with = command_world_isolation,
+};
+
+const struct command cmd_world_acknowledge = {
+    .name = "world acknowledge",
+    .form = "DIR",
+    .summary = "continue with a world that `status` reports as damaged",
+    .details = "A world counts as damaged after a system call was abandoned half done, or its "
+               "Python has ended and the objects are not restored. This repairs nothing: it only "
+               "lets `status` report `ok` again.",
+    .example = "world acknowledge demo",
+    .ask_cluster = command_world_acknowledge,
+};

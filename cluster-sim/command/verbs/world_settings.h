@@ -5,9 +5,6 @@
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
-MUST_CHECK enum outcome command_world_isolation(struct cluster *cluster,
-                                                const struct arguments *arguments);
-MUST_CHECK enum outcome command_world_acknowledge(const struct cluster *cluster);
 /* The objects of this restore point are back, so `status` no longer reports their loss. */
 MUST_CHECK enum outcome command_world_note_restored(const struct cluster *cluster, uint64_t number);
 

@@ -18,10 +18,11 @@ import compose_project
 import conversations
 import lab
 import programs
+import test_help
 import test_python_loss
 import test_readme
 import test_screen_access
-from lab import DEGRADED, EIDOLON, FAILED, NO_QUORUM, NOT_FOUND, OK, ROOT, eidolon, wait_until
+from lab import DEGRADED, EIDOLON, FAILED, NO_QUORUM, NOT_FOUND, OK, eidolon, wait_until
 from scenario import Scenario, covers
 from ssh_clients import Terminal
 from test_releases import kernel_of
@@ -417,14 +418,10 @@ class HostsWithoutRoot(lab.TestCase):
 
 class Coverage(unittest.TestCase):
     BESIDE_OTHERS = True
-    INTERNAL = {"switch", "guard"}  # background processes that other commands start
 
     def test_each_command_of_the_table_has_a_test(self):
-        with open(os.path.join(ROOT, "cluster-sim", "command", "table.c")) as file:
-            table = file.read().partition("const struct command commands[] = {")[2]
-        commands = set(re.findall(r'^    \{\s*(?:\.name = )?"([^"]+)"', table, re.M))
         covered = {command
                    for tests in (OneNode, ThreeNodes, HostsWithoutRoot, test_readme.Make,
                                  test_screen_access.Access, test_python_loss.PythonLoss)
                    for test in vars(tests).values() for command in getattr(test, "commands", ())}
-        self.assertEqual(commands - self.INTERNAL, covered)
+        self.assertEqual(set(test_help.forms()), covered)

@@ -114,8 +114,9 @@ class Table(lab.TestCase):
 
     def test_it_has_every_command(self):
         table = pathlib.Path(ROOT, "cluster-sim/command/table.c").read_text()
-        self.assertEqual(set(re.findall(r'^    \{"([^"]+)"', table, re.M)),
-                         {*COMMANDS, *CURES, *WITHOUT_CLUSTER})
+        names = {*COMMANDS, *CURES, *WITHOUT_CLUSTER}
+        self.assertEqual(set(re.findall(r"&cmd_(\w+)", table)),
+                         {re.sub("[ -]", "_", name.lstrip("-")) for name in names})
 
 
 class Local(Checks, lab.TestCase):

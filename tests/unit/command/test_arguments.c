@@ -8,16 +8,25 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/base/command.h"
 
 enum { TEXTS_MAX = 12 };
 
+#define FORM(text, ...) (&(struct command){.name = "do", .form = text, .options = {__VA_ARGS__}})
+
+static const struct command_option to = {"--to", .value = "PLACE"},
+                                   iso = {"--iso", .value = "FILE"},
+                                   timeout = {"--timeout", .value = "S"},
+                                   mode = {"--mode", .value = "ADDRESS|none"};
+static const struct command_option all = {.name = "--all"}, other = {.name = "--other"},
+                                   stop = {.name = "--stop"}, config = {.name = "--config"},
+                                   watch = {.name = "--watch"};
 static struct arguments taken;
 static char line[256];
 static char *texts[TEXTS_MAX + 1];
 
 /* Takes the words of `typed` by `form`. */
-static enum outcome take(const char *form, const char *typed)
+static enum outcome take(const struct command *form, const char *typed)
 {
     int count = 0;
     assert_true(strlen(typed) < sizeof line);
@@ -27,7 +36,7 @@ static enum outcome take(const char *form, const char *typed)
         texts[count++] = word;
     }
     texts[count] = NULL;
-    return arguments_take(&taken, "do", form, count, texts);
+    return arguments_take(&taken, form, count, texts);
 }
 
 static void test_arguments_words_and_options_are_sorted_in_any_order(void **state)
@@ -36,34 +45,36 @@ static void test_arguments_words_and_options_are_sorted_in_any_order(void **stat
     for (unsigned at = 0; at < 3; at++) {
         static const char *const typed[] = {"--to here dir file --all", "dir --to=here --all file",
                                             "dir file --all --to here"};
-        assert_int_equal(take("DIR FILE [--to PLACE] [--all] [--other]", typed[at]), OUTCOME_OK);
+        assert_int_equal(take(FORM("DIR FILE [OPTIONS]", &to, &all, &other), typed[at]),
+                         OUTCOME_OK);
         assert_string_equal(arguments_word(&taken, 0), "dir");
         assert_string_equal(arguments_word(&taken, 1), "file");
         assert_null(arguments_word(&taken, 2));
-        assert_string_equal(arguments_option(&taken, "--to"), "here");
-        assert_true(arguments_has(&taken, "--all"));
-        assert_false(arguments_has(&taken, "--other"));
+        assert_string_equal(arguments_option(&taken, &to), "here");
+        assert_true(arguments_has(&taken, &all));
+        assert_false(arguments_has(&taken, &other));
     }
 }
 
 static void test_arguments_word_count_is_that_of_the_form(void **state)
 {
     (void)state;
-    static const struct {
-        const char *form, *typed;
+    const struct {
+        const struct command *form;
+        const char *typed;
         enum outcome outcome;
     } cases[] = {
-        {"DIR", "", OUTCOME_USAGE},
-        {"DIR", "a", OUTCOME_OK},
-        {"DIR", "a b", OUTCOME_USAGE},
-        {"DIR [NAME]", "a", OUTCOME_OK},
-        {"DIR [NAME]", "a b c", OUTCOME_USAGE},
-        {"DIR PATH... [--to OBJECT]", "a", OUTCOME_USAGE},
-        {"DIR PATH... [--to OBJECT]", "a b c d", OUTCOME_OK},
-        {"DIR [HOST...] [--bridge BRIDGE]", "a", OUTCOME_OK},
-        {"DIR [HOST...] [--bridge BRIDGE]", "a b c", OUTCOME_OK},
-        {"", "a", OUTCOME_USAGE},
-        {"", "", OUTCOME_OK},
+        {FORM("DIR", NULL), "", OUTCOME_USAGE},
+        {FORM("DIR", NULL), "a", OUTCOME_OK},
+        {FORM("DIR", NULL), "a b", OUTCOME_USAGE},
+        {FORM("DIR [NAME]", NULL), "a", OUTCOME_OK},
+        {FORM("DIR [NAME]", NULL), "a b c", OUTCOME_USAGE},
+        {FORM("DIR PATH... [OPTIONS]", &to), "a", OUTCOME_USAGE},
+        {FORM("DIR PATH... [OPTIONS]", &to), "a b c d", OUTCOME_OK},
+        {FORM("DIR [HOST...] [OPTIONS]", &to), "a", OUTCOME_OK},
+        {FORM("DIR [HOST...] [OPTIONS]", &to), "a b c", OUTCOME_OK},
+        {FORM("", NULL), "a", OUTCOME_USAGE},
+        {FORM("", NULL), "", OUTCOME_OK},
     };
     for (unsigned at = 0; at < sizeof cases / sizeof cases[0]; at++) {
         assert_int_equal(take(cases[at].form, cases[at].typed), cases[at].outcome);
@@ -73,7 +84,7 @@ static void test_arguments_word_count_is_that_of_the_form(void **state)
 static void test_arguments_unknown_or_repeated_option_is_refused(void **state)
 {
     (void)state;
-    static const char form[] = "DIR [--to PLACE] [--all]";
+    const struct command *form = FORM("DIR [OPTIONS]", &to, &all);
     assert_int_equal(take(form, "a --fly"), OUTCOME_USAGE);
     assert_int_equal(take(form, "a --to x --to y"), OUTCOME_USAGE);
     assert_int_equal(take(form, "a --to"), OUTCOME_USAGE);
@@ -84,14 +95,14 @@ static void test_arguments_unknown_or_repeated_option_is_refused(void **state)
 static void test_arguments_option_without_brackets_must_be_given(void **state)
 {
     (void)state;
-    assert_int_equal(take("DIR --iso FILE", "a"), OUTCOME_USAGE);
-    assert_int_equal(take("DIR --iso FILE", "a --iso b"), OUTCOME_OK);
+    assert_int_equal(take(FORM("DIR OPTION", &iso), "a"), OUTCOME_USAGE);
+    assert_int_equal(take(FORM("DIR OPTION", &iso), "a --iso b"), OUTCOME_OK);
 }
 
 static void test_arguments_of_two_alternatives_one_is_given(void **state)
 {
     (void)state;
-    static const char form[] = "DIR FILE.pcap|--stop";
+    const struct command *form = FORM("DIR FILE.pcap|OPTION", &stop);
     assert_int_equal(take(form, "a"), OUTCOME_USAGE);
     assert_int_equal(take(form, "a b --stop"), OUTCOME_USAGE);
     assert_int_equal(take(form, "a b"), OUTCOME_OK);
@@ -101,11 +112,11 @@ static void test_arguments_of_two_alternatives_one_is_given(void **state)
 static void test_arguments_values_are_what_the_form_calls_them(void **state)
 {
     (void)state;
-    static const char form[] = "DIR [PORT] [-o table|json] [--timeout S] [--mode ADDRESS|none]";
+    const struct command *form = FORM("DIR [PORT] [OPTIONS]", &output_option, &timeout, &mode);
     assert_int_equal(take(form, "a 80 -o json --timeout 5 --mode 1.2.3.4"), OUTCOME_OK);
-    assert_int_equal(arguments_number(&taken, "--timeout", 7), 5);
+    assert_int_equal(arguments_number(&taken, &timeout, 7), 5);
     assert_int_equal(take(form, "a"), OUTCOME_OK);
-    assert_int_equal(arguments_number(&taken, "--timeout", 7), 7);
+    assert_int_equal(arguments_number(&taken, &timeout, 7), 7);
     static const char *const refused[] = {
         "a -o xml",         "a -o tab",          "a http",        "a 0", "a 65536",
         "a --timeout soon", "a --timeout 86401", "a --timeout=-1"};
@@ -117,7 +128,7 @@ static void test_arguments_values_are_what_the_form_calls_them(void **state)
 static void test_arguments_behind_two_dashes_a_command_is_left_as_it_is(void **state)
 {
     (void)state;
-    static const char form[] = "DIR [NAME] [--config] [-- COMMAND...]";
+    const struct command *form = FORM("DIR [NAME] [OPTIONS] [-- COMMAND...]", &config);
     assert_int_equal(take(form, "a --config -- ls --config -- -l"), OUTCOME_OK);
     assert_int_equal(taken.word_count, 1);
     assert_int_equal(taken.rest_count, 4);
@@ -130,9 +141,9 @@ static void test_arguments_behind_two_dashes_a_command_is_left_as_it_is(void **s
 static void test_arguments_of_a_program_are_left_as_they_are(void **state)
 {
     (void)state;
-    static const char form[] = "DIR [--watch] FILE [ARGUMENT...]";
+    const struct command *form = FORM("DIR [OPTIONS] FILE [ARGUMENT...]", &watch);
     assert_int_equal(take(form, "a --watch x.py --watch -h -- b"), OUTCOME_OK);
-    assert_true(arguments_has(&taken, "--watch"));
+    assert_true(arguments_has(&taken, &watch));
     assert_false(taken.help);
     assert_string_equal(arguments_word(&taken, 1), "x.py");
     assert_int_equal(taken.rest_count, 4);
@@ -143,19 +154,19 @@ static void test_arguments_of_a_program_are_left_as_they_are(void **state)
 static void test_arguments_dashes_end_the_options(void **state)
 {
     (void)state;
-    assert_int_equal(take("DIR PATH... [--to OBJECT]", "a -- --to - b"), OUTCOME_OK);
+    assert_int_equal(take(FORM("DIR PATH... [OPTIONS]", &to), "a -- --to - b"), OUTCOME_OK);
     assert_int_equal(taken.word_count, 4);
     assert_string_equal(arguments_word(&taken, 1), "--to");
-    assert_int_equal(take("DIR PATH... [--to OBJECT]", "a -"), OUTCOME_OK);
-    assert_int_equal(take("DIR OBJECT", "a -x"), OUTCOME_OK); /* there are no options */
+    assert_int_equal(take(FORM("DIR PATH... [OPTIONS]", &to), "a -"), OUTCOME_OK);
+    assert_int_equal(take(FORM("DIR OBJECT", NULL), "a -x"), OUTCOME_OK); /* there are no options */
 }
 
 static void test_arguments_help_is_asked_for_whatever_else_is_wrong(void **state)
 {
     (void)state;
-    assert_int_equal(take("DIR FILE [--all]", "--help"), OUTCOME_OK);
+    assert_int_equal(take(FORM("DIR FILE [OPTIONS]", &all), "--help"), OUTCOME_OK);
     assert_true(taken.help);
-    assert_int_equal(take("DIR", "-h"), OUTCOME_OK);
+    assert_int_equal(take(FORM("DIR", NULL), "-h"), OUTCOME_OK);
     assert_true(taken.help);
 }
 

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/disks/sealed_file.h"
@@ -19,6 +20,13 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/verbs/backup/backup_write.h"
 #include "cluster-sim/command/verbs/backup/passphrase.h"
+#include "cluster-sim/command/verbs/history/history.h"
+
+static const struct command_option at_option = {
+    "--at", "MOMENT", .help = "back up this restore point", .fallback = "the present"};
+const struct command_option passphrase_file_option = {
+    "--passphrase-file", "FILE", .help = "read the passphrase from the first line of FILE",
+    .fallback = "ask at the terminal"};
 
 #define STREAM_IS_VOID "what was written is no backup"
 
@@ -255,8 +263,12 @@ static enum outcome conclude(const struct cluster *cluster, const struct past_mo
     return outcome;
 }
 
-enum outcome backup_cluster(struct cluster *cluster, const char *file, const char *passphrase_file,
-                            const struct past_moment *moment)
+/* Write `file`, which must not exist, all or nothing. The world is that of the end of an epoch which
+ * has all that was committed when the command began; it runs on meanwhile, as do all nodes.
+ * With a `moment` it is the world of then. `passphrase_file` NULL: ask. Whatever fails is said.
+ * `-` is standard output. DEGRADED: it is written, but lacks something that no disk has. */
+static enum outcome backup_cluster(struct cluster *cluster, const char *file,
+                                   const char *passphrase_file, const struct past_moment *moment)
 {
     uint64_t number = moment == NULL ? 0 : moment->number;
     char resolved[PATH_MAX];
@@ -291,3 +303,27 @@ enum outcome backup_cluster(struct cluster *cluster, const char *file, const cha
     }
     return outcome;
 }
+
+static enum outcome run_backup(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct past_moment moment;
+    const char *at = arguments_option(arguments, &at_option);
+    enum outcome outcome = at == NULL ? OUTCOME_OK : history_find(cluster, "backup", at, &moment);
+    return outcome == OUTCOME_OK
+               ? backup_cluster(cluster, arguments_word(arguments, 1),
+                                arguments_option(arguments, &passphrase_file_option),
+                                at == NULL ? NULL : &moment)
+               : outcome;
+}
+
+const struct command cmd_backup = {
+    .name = "backup",
+    .form = "DIR FILE [OPTIONS]",
+    .summary = "write the world and the cluster's keys to an encrypted file",
+    .details = "The cluster keeps running. The backup cannot be opened without its passphrase. A "
+               "FILE of - is standard output. Exits with 3 if the backup lacks something that no "
+               "disk has. " HELP_RESTORE_POINT,
+    .options = {&at_option, &passphrase_file_option},
+    .example = "backup demo monday.save",
+    .with = run_backup,
+};

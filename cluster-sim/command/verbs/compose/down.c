@@ -1,8 +1,11 @@
-#include "cluster-sim/command/verbs/compose/down.h"
-
+/* `eidolon down`: removes the containers of the installed project, or of some of its services, and
+ * on request their volumes. Each word must name a service or the Compose file of that project, and
+ * all are checked before anything changes. */
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/compose/identity.h"
 #include "cluster-sim/command/verbs/compose/members.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
@@ -11,6 +14,10 @@
 #include "cluster-sim/command/verbs/compose/services.h"
 #include "cluster-sim/command/verbs/compose/undo.h"
 #include "include/container_store.h"
+
+static const struct command_option volumes_option = {
+    "--volumes", .help = "also delete the volumes that only these services mount, after keeping a "
+                         "restore point; bind mounts stay"};
 
 /* NULL: it cannot be read. */
 static json_t *read_identity(const char *path, const char *profiles)
@@ -128,7 +135,8 @@ static enum outcome take_down(struct cluster *cluster, json_t *world, json_t *ch
     return outcome == OUTCOME_OK ? compose_ports_keep(cluster, services) : outcome;
 }
 
-enum outcome down_command(struct cluster *cluster, const struct arguments *arguments)
+/* NOT_FOUND: a word names nothing. FAILED: also if it names another project. Both are reported. */
+static enum outcome down_command(struct cluster *cluster, const struct arguments *arguments)
 {
     json_t *world = NULL, *chosen = json_object();
     enum outcome outcome = runtime_lock(cluster);
@@ -141,9 +149,21 @@ enum outcome down_command(struct cluster *cluster, const struct arguments *argum
         services_say_none(cluster);
         outcome = compose_ports_keep(cluster, NULL);
     } else if (outcome == OUTCOME_OK) {
-        outcome = take_down(cluster, world, chosen, arguments_has(arguments, "--volumes"));
+        outcome = take_down(cluster, world, chosen, arguments_has(arguments, &volumes_option));
     }
     json_decref(chosen);
     json_decref(world);
     return outcome;
 }
+
+const struct command cmd_down = {
+    .name = "down",
+    .form = "DIR [FILE] [SERVICE...] [OPTIONS]",
+    .summary = "stop the application and remove its containers",
+    .details =
+        "Volumes, bind mounts and images stay for the next `up`, and the nodes keep running. With "
+        "SERVICE, only those services stop. FILE must be of the project that the cluster has.",
+    .options = {&volumes_option},
+    .example = "down shop",
+    .with = down_command,
+};

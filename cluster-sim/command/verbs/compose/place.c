@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/services.h"
@@ -16,7 +17,19 @@
 #include "cluster-sim/command/verbs/start.h"
 #include "include/boot_config.h"
 
-static const char *const create_options[] = {"--size", "--memory", "--nodes", "--cpu", "--accel"};
+const struct command_option up_nodes_option = {
+    "--nodes", "N", .help = "of a new cluster: 1, 3 or 5", .fallback = "3"};
+const struct command_option up_size_option = {"--size", "SIZE", .help = "of a new cluster's world",
+                                              .fallback = "16G"};
+const struct command_option up_memory_option = {
+    "--memory", "MIB", .help = "of each node of a new cluster", .fallback = "1024"};
+const struct command_option up_cpu_option = {
+    "--cpu", "LEVEL", .help = "of a new cluster: x86-64-v2 or x86-64-v3", .fallback = "x86-64-v2"};
+const struct command_option up_accel_option = {
+    "--accel", "tcg|kvm|auto", .help = "of a new cluster, as for create", .fallback = "auto"};
+
+static const struct command_option *const create_options[] = {
+    &up_size_option, &up_memory_option, &up_nodes_option, &up_cpu_option, &up_accel_option};
 enum { CREATE_OPTIONS = sizeof create_options / sizeof *create_options };
 
 static enum outcome refuse_legacy(struct cluster *cluster)
@@ -55,25 +68,26 @@ static enum outcome check_options(const struct cluster *cluster, const struct ar
     const char *const present[CREATE_OPTIONS] = {size, memory, nodes, cpu,
                                                  accel_name(cluster->accel)};
     const bool is_same_number[CREATE_OPTIONS] = {
-        arguments_mib(arguments, "--size", 0) == cluster->world_memory_mib,
-        arguments_number(arguments, "--memory", 0) == cluster->memory_mib,
-        arguments_number(arguments, "--nodes", 0) == cluster->nodes};
+        arguments_mib(arguments, &up_size_option, 0) == cluster->world_memory_mib,
+        arguments_number(arguments, &up_memory_option, 0) == cluster->memory_mib,
+        arguments_number(arguments, &up_nodes_option, 0) == cluster->nodes};
     (void)snprintf(size, sizeof size, "%uM", cluster->world_memory_mib);
     (void)snprintf(memory, sizeof memory, "%u", cluster->memory_mib);
     (void)snprintf(nodes, sizeof nodes, "%u", cluster->nodes);
     for (size_t at = 0; at < CREATE_OPTIONS; at++) {
-        const char *option = create_options[at], *value = arguments_option(arguments, option);
+        const struct command_option *option = create_options[at];
+        const char *value = arguments_option(arguments, option);
         if (value == NULL || is_same_number[at] || strcmp(value, present[at]) == 0) {
             continue;
         }
-        if (strcmp(option, "--accel") == 0 && strcmp(value, "kvm") == 0 &&
+        if (option == &up_accel_option && strcmp(value, "kvm") == 0 &&
             cluster->accel == ACCEL_TCG && !has_usable_kvm(cluster)) {
             continue;
         }
         return outcome_fail(OUTCOME_USAGE,
                             "%s exists with %s %s, and `up` cannot change that to %s; leave the "
                             "option out%s",
-                            cluster->shown, option, present[at], value,
+                            cluster->shown, option->name, present[at], value,
                             present[at] == size || present[at] == memory ? ", or run `resize` first"
                                                                          : "");
     }
@@ -100,7 +114,7 @@ static unsigned size_for(uint64_t bytes)
 }
 
 enum outcome place_create(struct cluster *cluster, const struct arguments *arguments,
-                          const char *create_form, uint64_t bytes)
+                          uint64_t bytes)
 {
     static struct arguments taken;
     char size[16], memory[16], caller[PATH_MAX];
@@ -112,7 +126,7 @@ enum outcome place_create(struct cluster *cluster, const struct arguments *argum
     for (size_t at = 0; at < CREATE_OPTIONS; at++) {
         const char *value = arguments_option(arguments, create_options[at]);
         if (value != NULL || defaults[at] != NULL) {
-            words[count++] = create_options[at];
+            words[count++] = create_options[at]->name;
             words[count++] = value != NULL ? value : defaults[at];
         }
     }
@@ -121,8 +135,8 @@ enum outcome place_create(struct cluster *cluster, const struct arguments *argum
     sigset_t signals;
     (void)sigprocmask(SIG_BLOCK, NULL, &signals);
     const bool can_return = getcwd(caller, sizeof caller) != NULL;
-    enum outcome outcome = arguments_take(&taken, "create", create_form, count, (char **)words);
-    outcome = outcome == OUTCOME_OK ? create_command(&taken) : outcome;
+    enum outcome outcome = arguments_take(&taken, &cmd_create, count, (char **)words);
+    outcome = outcome == OUTCOME_OK ? cmd_create.alone(&taken) : outcome;
     (void)sigprocmask(SIG_SETMASK, &signals, NULL);
     if (can_return) {
         (void)!chdir(caller); /* a failure matters to a relative path only, and shows below */

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "cluster-sim/command/base/amount.h"
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/verbs/compose/members.h"
@@ -12,6 +13,13 @@
 #include "cluster-sim/command/verbs/compose/runtime.h"
 #include "include/check.h"
 #include "include/container_store.h"
+
+static const struct command_option service_option = {
+    "--service", "NAME", .help = "run in the container of this Compose service",
+    .fallback = "in the world itself"};
+static const struct command_option user_option = {
+    "--user", "USER", .help = "with --service: a name or number, also as USER:GROUP",
+    .fallback = "the service's user"};
 
 enum { STATUS_BYTES = 128 };
 
@@ -136,12 +144,11 @@ static void print_json(const struct cluster *cluster, json_t *services)
     puts("]}");
 }
 
-enum outcome ps_command(struct cluster *cluster, const struct arguments *arguments)
+static enum outcome ps_command(struct cluster *cluster, const struct arguments *arguments)
 {
-    const char *form = arguments_option(arguments, "-o");
     json_t *services;
     const enum outcome outcome = list(cluster, "ps", true, &services);
-    if (outcome == OUTCOME_OK && form != NULL && strcmp(form, "json") == 0) {
+    if (outcome == OUTCOME_OK && arguments_want_json(arguments)) {
         print_json(cluster, services);
     } else if (outcome == OUTCOME_OK && json_object_size(services) == 0) {
         services_say_none(cluster);
@@ -172,10 +179,11 @@ static enum outcome require_running(const struct cluster *cluster, const char *n
     return outcome;
 }
 
-enum outcome service_shell(struct cluster *cluster, const struct arguments *arguments)
+/* `shell --service`. Returns as shell_command. */
+static enum outcome service_shell(struct cluster *cluster, const struct arguments *arguments)
 {
-    const char *name = arguments_option(arguments, "--service"),
-               *user = arguments_option(arguments, "--user");
+    const char *name = arguments_option(arguments, &service_option),
+               *user = arguments_option(arguments, &user_option);
     const char *const first[] = {CONTAINER_RUNTIME, "exec", name, user == NULL ? "" : user};
     enum { FIRST = sizeof first / sizeof *first };
     if (name == NULL) {
@@ -196,3 +204,31 @@ enum outcome service_shell(struct cluster *cluster, const struct arguments *argu
     free(inner.rest);
     return outcome;
 }
+
+const struct command cmd_ps = {
+    .name = "ps",
+    .form = "DIR [OPTIONS]",
+    .summary = "list the application's services",
+    .details = "Runs each health check once.",
+    .options = {&output_option},
+    .example = "ps shop",
+    .with = ps_command,
+};
+
+static enum outcome run_shell(struct cluster *cluster, const struct arguments *arguments)
+{
+    return arguments_has(arguments, &service_option) || arguments_has(arguments, &user_option)
+               ? service_shell(cluster, arguments)
+               : shell_command(cluster, arguments);
+}
+
+const struct command cmd_shell = {
+    .name = "shell",
+    .form = "DIR [OPTIONS] [-- PROGRAM...]",
+    .summary = "open a shell in the world, or run a program there",
+    .details = "PROGRAM runs as root, with this command's standard input and output. The exit code "
+               "is the program's, or 255 if the world was not reached.",
+    .options = {&shell_session_option, &service_option, &user_option},
+    .example = "shell demo -- ls -l /etc",
+    .with = run_shell,
+};

@@ -8,8 +8,4 @@
 /* The notice for a cluster without any. */
 void services_say_none(const struct cluster *cluster);
 
-MUST_CHECK enum outcome ps_command(struct cluster *cluster, const struct arguments *arguments);
-/* `shell --service`. Returns as shell_command. */
-MUST_CHECK enum outcome service_shell(struct cluster *cluster, const struct arguments *arguments);
-
 #endif

@@ -1,8 +1,13 @@
-#include "cluster-sim/command/verbs/compose/up.h"
-
+/* `eidolon up`: makes a cluster run what a Compose file describes.
+ *
+ * 1. Read the file, fetch its images, find its project, and plan. A failure here changes nothing.
+ * 2. Create or grow the cluster, and copy images and files into the world, beside the running ones.
+ * 3. Keep a restore point, if a service or a writable file changes.
+ * 4. The runtime in the world replaces those containers, and waits for all services. */
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/verbs/compose/images.h"
 #include "cluster-sim/command/verbs/compose/members.h"
@@ -17,14 +22,28 @@
 #include "include/boot_config.h"
 #include "include/container_store.h"
 
+static const struct command_option env_file_option = {
+    "--env-file", "FILE", .help = "variables for the Compose file", .fallback = ".env beside it"};
+static const struct command_option profile_option = {
+    "--profile", "LIST", .help = "also start the services of these profiles, as in a,b",
+    .fallback = "COMPOSE_PROFILES"};
+static const struct command_option pull_option = {
+    "--pull", "always|never", .help = "fail if a registry is down, or use only cached images",
+    .fallback = "the registry, or else the cache"};
+static const struct command_option timeout_option = {"--timeout", "S",
+                                                     .help = "seconds to wait for the services",
+                                                     .fallback = "0: as their health checks allow"};
+static const struct command_option replace_option = {
+    "--replace", .help = "stop another project that the cluster has, and set its data aside"};
+
 static enum outcome fetch_images(struct plan *plan, const struct arguments *arguments)
 {
     const struct cluster *cluster = plan->cluster;
-    const char *level = arguments_option(arguments, "--cpu");
+    const char *level = arguments_option(arguments, &up_cpu_option);
     const bool has_v3 = cluster->nodes > 0 ? cluster->cpu_level == BOOT_CPU_V3
                                            : level != NULL && strcmp(level, "x86-64-v3") == 0;
     scratch_choose(cluster->nodes > 0 ? "." : arguments_word(arguments, 0));
-    return compose_images_fetch(plan, arguments_option(arguments, "--pull"), has_v3);
+    return compose_images_fetch(plan, arguments_option(arguments, &pull_option), has_v3);
 }
 
 static enum outcome reach_world(struct plan *plan)
@@ -48,18 +67,17 @@ static enum outcome make_plan(struct plan *plan, bool may_replace)
     return outcome == OUTCOME_OK ? compose_images_pack(plan) : outcome;
 }
 
-static enum outcome prepare(struct plan *plan, const struct arguments *arguments,
-                            const char *create_form)
+static enum outcome prepare(struct plan *plan, const struct arguments *arguments)
 {
     const bool is_new = plan->cluster->nodes == 0;
     plan->world = runtime_empty_report();
     enum outcome outcome = fetch_images(plan, arguments);
     outcome = outcome == OUTCOME_OK && !is_new ? reach_world(plan) : outcome;
-    outcome =
-        outcome == OUTCOME_OK ? make_plan(plan, arguments_has(arguments, "--replace")) : outcome;
+    outcome = outcome == OUTCOME_OK ? make_plan(plan, arguments_has(arguments, &replace_option))
+                                    : outcome;
     compose_images_free(plan);
     if (outcome == OUTCOME_OK && is_new) {
-        outcome = place_create(plan->cluster, arguments, create_form, plan->upload.bytes);
+        outcome = place_create(plan->cluster, arguments, plan->upload.bytes);
         outcome = outcome == OUTCOME_OK ? reach_world(plan) : outcome;
     }
     if (outcome == OUTCOME_OK) {
@@ -114,14 +132,14 @@ static void print_ports(const struct plan *plan)
     }
 }
 
-enum outcome up_command(const struct arguments *arguments, const char *create_form)
+static enum outcome up_command(const struct arguments *arguments)
 {
     static struct cluster cluster;
     static struct plan plan = {.cluster = &cluster};
     struct undo undo;
     const struct project_source source = {.path = arguments_word(arguments, 1),
-                                          .env_file = arguments_option(arguments, "--env-file"),
-                                          .profiles = arguments_option(arguments, "--profile"),
+                                          .env_file = arguments_option(arguments, &env_file_option),
+                                          .profiles = arguments_option(arguments, &profile_option),
                                           .environment = environ};
     if ((source.path != NULL && *source.path == 0) ||
         (source.env_file != NULL && *source.env_file == 0)) {
@@ -130,7 +148,7 @@ enum outcome up_command(const struct arguments *arguments, const char *create_fo
     }
     enum outcome outcome = plan_read(&plan, &source);
     outcome = outcome == OUTCOME_OK ? place_find(&cluster, arguments) : outcome;
-    outcome = outcome == OUTCOME_OK ? prepare(&plan, arguments, create_form) : outcome;
+    outcome = outcome == OUTCOME_OK ? prepare(&plan, arguments) : outcome;
     if (outcome == OUTCOME_OK) {
         outcome =
             undo_prepare(&cluster, "up", is_update(&plan), member_text(plan.world, "undo"), &undo);
@@ -138,8 +156,8 @@ enum outcome up_command(const struct arguments *arguments, const char *create_fo
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    deadline_set(arguments_number(arguments, "--timeout", 0)); /* the world's own may pause */
-    outcome = apply(&plan, arguments_option(arguments, "--timeout"), &undo);
+    deadline_set(arguments_number(arguments, &timeout_option, 0)); /* the world's own may pause */
+    outcome = apply(&plan, arguments_option(arguments, &timeout_option), &undo);
     deadline_clear();
     if (outcome != OUTCOME_OK) {
         (void)outcome_fail(outcome,
@@ -156,3 +174,18 @@ enum outcome up_command(const struct arguments *arguments, const char *create_fo
     print_ports(&plan);
     return outcome;
 }
+
+const struct command cmd_up = {
+    .name = "up",
+    .form = "DIR [FILE] [OPTIONS]",
+    .summary = "start or update the application of a Compose file",
+    .details = "Creates and starts the cluster if needed, pulls the images, starts the services in "
+               "order, waits for their health checks, and prints their ports. FILE defaults to "
+               "compose.yaml. After a change, it keeps a restore point and replaces only the "
+               "containers that differ; volumes stay.",
+    .options = {&env_file_option, &profile_option, &pull_option, &timeout_option, &replace_option,
+                &up_nodes_option, &up_size_option, &up_memory_option, &up_cpu_option,
+                &up_accel_option},
+    .example = "up shop compose.yaml",
+    .alone = up_command,
+};

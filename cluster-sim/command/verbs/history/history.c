@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/moment.h"
@@ -104,16 +105,15 @@ static void print_json(void)
     printf("}\n");
 }
 
-enum outcome history_list(struct cluster *cluster, const struct arguments *arguments)
+static enum outcome history_list(struct cluster *cluster, const struct arguments *arguments)
 {
-    const char *form = arguments_option(arguments, "-o");
     uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_COUNT_MS;
     enum outcome outcome = nodes_list(cluster, "history", &past);
     while (outcome == OUTCOME_OK && past.is_counting && clock_ms() < deadline_ms) {
         sleep_ms(COMMAND_BACKUP_ASK_MS);
         outcome = nodes_list(cluster, "history", &past);
     }
-    if (outcome == OUTCOME_OK && form != NULL && strcmp(form, "json") == 0) {
+    if (outcome == OUTCOME_OK && arguments_want_json(arguments)) {
         print_json();
     } else if (outcome == OUTCOME_OK) {
         print_table(cluster);
@@ -197,7 +197,7 @@ unsigned history_keep_undo(const struct cluster *cluster, const char *what)
     return 0;
 }
 
-enum outcome history_keep(struct cluster *cluster, const struct arguments *arguments)
+static enum outcome history_keep(struct cluster *cluster, const struct arguments *arguments)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX];
     const char *name = arguments_word(arguments, 1);
@@ -223,7 +223,7 @@ enum outcome history_keep(struct cluster *cluster, const struct arguments *argum
     return OUTCOME_OK;
 }
 
-enum outcome history_drop(struct cluster *cluster, const struct arguments *arguments)
+static enum outcome history_drop(struct cluster *cluster, const struct arguments *arguments)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX], which[PAST_TEXT_BYTES];
     struct past_moment moment = {.number = 0};
@@ -251,3 +251,35 @@ enum outcome history_drop(struct cluster *cluster, const struct arguments *argum
     printf("dropped: %s\n", past_moment_text(&moment, which));
     return OUTCOME_OK;
 }
+
+const struct command cmd_history_keep = {
+    .name = "history keep",
+    .form = "DIR NAME",
+    .summary = "take a named restore point",
+    .details = "It is kept until `history drop` deletes it, or the world needs its disk space. It "
+               "is refused if the disks are too full for it.",
+    .example = "history keep demo before-update",
+    .with = history_keep,
+};
+
+const struct command cmd_history_drop = {
+    .name = "history drop",
+    .form = "DIR MOMENT",
+    .summary = "delete a restore point",
+    .details = "MOMENT is its number or name in the output of `history`. Dropping a lost one "
+               "acknowledges the loss.",
+    .example = "history drop demo before-update",
+    .with = history_drop,
+};
+
+const struct command cmd_history = {
+    .name = "history",
+    .form = "DIR [OPTIONS]",
+    .summary = "list the restore points",
+    .details = "While the world changes, one is taken every ten minutes, and before each `rewind` "
+               "and `upgrade`. The output and JSON call them moments. They are on the nodes' "
+               "disks, so they do not replace a backup.",
+    .options = {&output_option},
+    .example = "history demo",
+    .with = history_list,
+};

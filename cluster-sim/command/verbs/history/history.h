@@ -7,10 +7,6 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/history/past.h"
 
-MUST_CHECK enum outcome history_list(struct cluster *cluster, const struct arguments *arguments);
-MUST_CHECK enum outcome history_keep(struct cluster *cluster, const struct arguments *arguments);
-MUST_CHECK enum outcome history_drop(struct cluster *cluster, const struct arguments *arguments);
-
 /* Behind `start`. Nodes keep the first moment after ten minutes; a Linux system has files to lose
  * before that, so one without any gets it now. What hinders that is passed over. */
 void history_begin(const struct cluster *cluster);

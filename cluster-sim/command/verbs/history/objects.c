@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/sessions.h"
@@ -325,7 +326,8 @@ static enum outcome restore_from(struct cluster *cluster, const char *moment, bo
     return outcome;
 }
 
-enum outcome objects_restore(struct cluster *cluster, const struct arguments *arguments)
+/* FAILED also if some objects could not be restored; the others are back then. */
+static enum outcome objects_restore(struct cluster *cluster, const struct arguments *arguments)
 {
     return restore_from(cluster, arguments_word(arguments, 1), false);
 }
@@ -334,3 +336,14 @@ enum outcome objects_carry_over(struct cluster *cluster, const char *moment)
 {
     return restore_from(cluster, moment, true);
 }
+
+const struct command cmd_object_restore = {
+    .name = "object restore",
+    .form = "DIR MOMENT",
+    .summary = "bring all Python objects back from a restore point",
+    .details = "Restores the objects below `root` and the variables of sessions, as after the end "
+               "of the world's Python. Files stay as they are. If a name is in use, the old object "
+               "becomes NAME_at_N, where N is the restore point's number. " HELP_RESTORE_POINT,
+    .example = "object restore demo 17",
+    .with = objects_restore,
+};

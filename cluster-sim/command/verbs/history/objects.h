@@ -8,9 +8,6 @@
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* FAILED also if some objects could not be restored; the others are back then. */
-MUST_CHECK enum outcome objects_restore(struct cluster *cluster, const struct arguments *arguments);
-
 /* The same after a cold reboot. It also creates the sessions, and takes what the interpreters of
  * control loops have written to `root`. */
 MUST_CHECK enum outcome objects_carry_over(struct cluster *cluster, const char *moment);

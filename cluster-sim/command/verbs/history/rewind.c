@@ -1,11 +1,13 @@
-#include "cluster-sim/command/verbs/history/rewind.h"
-
+/* `eidolon rewind`: the whole world goes back to a moment, on all nodes, wholly or not at all. It
+ * asks first. A world that is stopped, or hangs, goes back like any other. Whatever fails is said. */
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/history/history.h"
@@ -96,7 +98,7 @@ static enum outcome go_back(const struct cluster *cluster, const struct past_mom
     return OUTCOME_OK;
 }
 
-enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments)
+static enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments)
 {
     struct past_moment moment = {.number = 0};
     enum outcome outcome = history_find(cluster, "rewind", arguments_word(arguments, 1), &moment);
@@ -113,8 +115,20 @@ enum outcome rewind_command(struct cluster *cluster, const struct arguments *arg
     if (outcome == OUTCOME_OK && placement_of(cluster)->has_local_disks) {
         outcome = files_require_room(cluster, "rewind");
     }
-    if (outcome == OUTCOME_OK && !arguments_has(arguments, "--yes")) {
+    if (outcome == OUTCOME_OK && !arguments_has(arguments, &yes_option)) {
         outcome = ask_user(cluster, &moment);
     }
     return outcome == OUTCOME_OK ? go_back(cluster, &moment) : outcome;
 }
+
+const struct command cmd_rewind = {
+    .name = "rewind",
+    .form = "DIR MOMENT [OPTIONS]",
+    .summary = "roll the whole world back to a restore point",
+    .details =
+        "Files and running programs return to that state, and connections end. The present is kept "
+        "as a restore point first. For a single file use `get --at`. " HELP_RESTORE_POINT,
+    .options = {&yes_option},
+    .example = "rewind demo 10m",
+    .with = rewind_command,
+};

@@ -118,7 +118,7 @@ static enum outcome take_names(const struct arguments *arguments, char from[REMO
     }
     enum outcome outcome = transfer_name(arguments_word(arguments, 1), from);
     if (outcome == OUTCOME_OK) {
-        outcome = transfer_name(arguments_option(arguments, "--to"), to);
+        outcome = transfer_name(arguments_option(arguments, &get_to_option), to);
     }
     if (outcome == OUTCOME_OK && (!is_plain_path(from) || !is_plain_path(to))) {
         return outcome_fail(OUTCOME_USAGE,
@@ -135,8 +135,8 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
     static struct copy copy;
     char from[REMOTE_NAME_BYTES_MAX] = "", to[REMOTE_NAME_BYTES_MAX] = "", which[PAST_TEXT_BYTES];
     struct past_moment moment;
-    bool into_world = arguments_has(arguments, "--to");
-    if (!arguments_has(arguments, "--at")) {
+    bool into_world = arguments_has(arguments, &get_to_option);
+    if (!arguments_has(arguments, &get_at_option)) {
         return into_world ? outcome_fail(OUTCOME_USAGE, "--to brings back what was there at a "
                                                         "restore point: it goes with --at MOMENT")
                           : transfer_get(cluster, arguments, 0);
@@ -144,7 +144,8 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
     enum outcome outcome = into_world ? take_names(arguments, from, to)
                                       : transfer_name(arguments_word(arguments, 1), from);
     if (outcome == OUTCOME_OK) {
-        outcome = history_find(cluster, "get", arguments_option(arguments, "--at"), &moment);
+        outcome =
+            history_find(cluster, "get", arguments_option(arguments, &get_at_option), &moment);
     }
     if (outcome == OUTCOME_OK && into_world) {
         outcome = check_free(cluster, to);

@@ -1,0 +1,38 @@
+/* The declaration of a command of `eidolon`: its syntax, its help and its handler.
+ *
+ * Each is defined beside its code and listed in table.c. The parser (arguments.h), the help, the
+ * manual page and the shell completions all derive from it. */
+#ifndef EIDOLON_COMMAND_BASE_COMMAND_H
+#define EIDOLON_COMMAND_BASE_COMMAND_H
+
+#include "cluster-sim/command/base/arguments.h"
+
+#define HELP_RESTORE_POINT                                                                         \
+    "MOMENT names a restore point: a number or name from `history`, last, an age such as 10m, or " \
+    "a time such as 14:30 or '2026-01-31 14:30'."
+
+struct cluster;
+
+struct command {
+    const char *name;    /* one word or two */
+    const char *form;    /* the syntax after the name: arguments.h */
+    const char *summary; /* one line for the help; NULL: the command is not for users */
+    const char *details; /* one paragraph after the summary, or NULL */
+    const struct command_option *options[ARGUMENT_OPTIONS_MAX + 1]; /* up to the first NULL */
+    const char *example; /* what follows `eidolon`; one line */
+
+    const struct command_option *deadline; /* the option that limits its run time, or NULL */
+    bool prompt; /* it needs the Python of the world, which not each of Linux programs has */
+    bool looks;  /* it changes nothing, so it goes with a key that may only look (monitor.h) */
+
+    /* One of these does it. All but the first get the cluster that the form's DIR names, and those
+     * of a node the one that its NODE names. */
+    enum outcome (*alone)(const struct arguments *arguments);
+    enum outcome (*with)(struct cluster *cluster, const struct arguments *arguments);
+    enum outcome (*on_cluster)(struct cluster *cluster);
+    enum outcome (*on_node)(struct cluster *cluster, unsigned node);
+    enum outcome (*ask_cluster)(const struct cluster *cluster);
+    enum outcome (*ask_node)(const struct cluster *cluster, unsigned node);
+};
+
+#endif
