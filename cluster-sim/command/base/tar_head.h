@@ -1,4 +1,7 @@
-/* The head of an archive's member, as POSIX 1003.1 (ustar) and GNU's tar write it. */
+/* The head of an archive's member, as POSIX 1003.1 (ustar) and GNU's tar write it.
+ *
+ * For code that needs the offsets in an archive, or that changes single headers and keeps all other
+ * bytes. New archives are written by libarchive, except for disks/pax_writer.h. */
 #ifndef EIDOLON_COMMAND_TAR_HEAD_H
 #define EIDOLON_COMMAND_TAR_HEAD_H
 

@@ -7,7 +7,11 @@
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Likewise for another page of the desktop's server. `path` has the link's key in its query. */
+/* The files of the page, in OWN_FILE_PYTHON and in a world. */
+#define DESKTOP_PAGE_PATH "usr/lib/eidolon/python/page/"
+
+/* Print a link to `path` on the desktop's server, whose query has the link's key. `open`: also pass
+ * it to the user's browser. */
 MUST_CHECK enum outcome desktop_offer_link(const struct cluster *cluster, const char *path,
                                            bool open);
 

@@ -14,38 +14,26 @@
 
 /* --- Its files -------------------------------------------------------------------------------- */
 
-static int write_archive(const struct run_linux *program, FILE *tar)
+enum outcome run_linux_bring(const struct run_linux *program)
 {
     char place[PATH_MAX], name[PATH_MAX];
     struct run_extent extent = {.filter = run_comes_along};
     if (snprintf(place, sizeof place, RUN_LINUX_HOME "%s", program->place) >= PATH_MAX ||
         snprintf(name, sizeof name, RUN_LINUX_HOME "%s/%s", program->place, program->name) >=
             PATH_MAX) {
-        return ENAMETOOLONG;
+        return outcome_fail(OUTCOME_FAILED, "`%s` cannot be brought into the world: %s",
+                            program->file, strerror(ENAMETOOLONG));
     }
     run_measure(&extent, program->folder, 1);
-    bool large = extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX;
-    if (large) {
+    struct tar_writer tar = tar_begin(tmpfile());
+    if (extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX) {
         progress("the directory of %s has more than %d files or %d MiB: only that file comes along",
                  program->name, RUN_FILES_MAX, RUN_BYTES_MAX >> 20);
+    } else {
+        tar_add_tree(&tar, program->folder, place, run_comes_along, 1);
     }
-    int error = large ? 0 : tar_write(tar, program->folder, place, run_comes_along, 1);
-    error = error == 0 ? tar_write_program(tar, program->file, name) : error;
-    return error == 0 ? tar_write_end(tar) : error;
-}
-
-enum outcome run_linux_bring(const struct run_linux *program)
-{
-    FILE *tar = tmpfile();
-    int error = tar == NULL ? errno : write_archive(program, tar);
-    enum outcome outcome =
-        error == 0 ? system_add(program->cluster, "run", fileno(tar))
-                   : outcome_fail(OUTCOME_FAILED, "`%s` cannot be brought into the world: %s",
-                                  program->file, strerror(error));
-    if (tar != NULL) {
-        (void)fclose(tar);
-    }
-    return outcome;
+    tar_add_program(&tar, program->file, name);
+    return tar_send(&tar, program->cluster, "run", program->file);
 }
 
 /* --- What runs it ----------------------------------------------------------------------------- */

@@ -1,5 +1,7 @@
 #include "cluster-sim/command/client/tar_write.h"
 
+#include <archive.h>
+#include <archive_entry.h>
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
@@ -7,104 +9,83 @@
 #include <sys/stat.h>
 
 #include "cluster-sim/command/client/run_folder.h"
+#include "cluster-sim/command/client/system.h"
+#include "include/check.h"
 
-enum { BLOCK_BYTES = 512, NAME_BYTES = 100 };
+static char buffer[65536];
 
-struct header { /* POSIX 1003.1, ustar */
-    char name[NAME_BYTES], mode[8], user[8], group[8], size[12], changed[12], sum[8], type,
-        link[100];
-    char magic[6], version[2], owner[64], device[16], prefix[155], unused[12];
-};
-
-_Static_assert(sizeof(struct header) == BLOCK_BYTES, "one block");
-
-static int write_header(FILE *tar, const char *name, char type, uint64_t bytes, unsigned rights,
-                        uint64_t changed_s)
+/* Record the failure of a call on `archive`. Returns whether there has been none so far. */
+static bool check(struct tar_writer *tar, struct archive *archive, la_ssize_t result)
 {
-    struct header header = {.type = type, .magic = "ustar", .version = {'0', '0'}};
-    size_t name_bytes = strlen(name);
-    memcpy(header.name, name, name_bytes < NAME_BYTES ? name_bytes : NAME_BYTES);
-    (void)snprintf(header.mode, sizeof header.mode, "%07o", rights & 0777);
-    (void)snprintf(header.user, sizeof header.user, "%07o", 0);
-    (void)snprintf(header.group, sizeof header.group, "%07o", 0);
-    (void)snprintf(header.size, sizeof header.size, "%011llo",
-                   (unsigned long long)(bytes & 077777777777));
-    (void)snprintf(header.changed, sizeof header.changed, "%011llo",
-                   (unsigned long long)(changed_s & 077777777777));
-    unsigned sum = 8 * ' ';
-    for (size_t at = 0; at < sizeof header; at++) {
-        sum += ((const uint8_t *)&header)[at];
+    if (result < 0 && tar->error == 0) {
+        tar->error = archive_errno(archive) > 0 ? archive_errno(archive) : EIO;
     }
-    (void)snprintf(header.sum, sizeof header.sum, "%06o", sum & 0777777);
-    header.sum[7] = ' ';
-    return fwrite(&header, sizeof header, 1, tar) == 1 ? 0 : errno;
+    return tar->error == 0;
 }
 
-static int fill_block(FILE *tar, uint64_t bytes)
+struct tar_writer tar_begin(FILE *file)
 {
-    static const char zeros[BLOCK_BYTES];
-    size_t missing = (size_t)((BLOCK_BYTES - bytes % BLOCK_BYTES) % BLOCK_BYTES);
-    return fwrite(zeros, 1, missing, tar) == missing ? 0 : errno;
-}
-
-/* GNU's way to have a long one: it is the content of an entry before. */
-static int write_entry(FILE *tar, const char *name, char type, const struct stat *facts,
-                       unsigned rights)
-{
-    size_t name_bytes = strlen(name) + 1;
-    int error = 0;
-    if (name_bytes > NAME_BYTES) {
-        error = write_header(tar, "././@LongLink", 'L', name_bytes, 0644, 0);
-        if (error == 0 && fwrite(name, 1, name_bytes, tar) != name_bytes) {
-            error = errno;
-        }
-        error = error == 0 ? fill_block(tar, name_bytes) : error;
+    struct tar_writer tar = {.file = file, .error = file == NULL ? errno : 0};
+    tar.archive = archive_write_new();
+    CHECK(tar.archive != NULL);
+    archive_write_set_format_gnutar(tar.archive);
+    if (file != NULL) {
+        check(&tar, tar.archive, archive_write_open_fd(tar.archive, fileno(file)));
     }
-    return error == 0 ? write_header(tar, name, type, type == '0' ? (uint64_t)facts->st_size : 0,
-                                     rights, (uint64_t)facts->st_mtim.tv_sec)
-                      : error;
+    return tar;
 }
 
-/* One that becomes shorter meanwhile has zeros at its end, so that the archive stays whole. */
-static int write_file(FILE *tar, const char *path, const char *name, bool executable)
+static void add_header(struct tar_writer *tar, const char *name, const struct stat *facts)
 {
-    static char piece[65536];
+    struct archive_entry *entry = archive_entry_new();
+    CHECK(entry != NULL);
+    archive_entry_copy_pathname(entry, name);
+    archive_entry_set_mode(entry, facts->st_mode & (S_IFMT | 0777));
+    archive_entry_set_size(entry, facts->st_size);
+    archive_entry_set_mtime(entry, facts->st_mtim.tv_sec, 0);
+    if (tar->error == 0) {
+        check(tar, tar->archive, archive_write_header(tar->archive, entry));
+    }
+    archive_entry_free(entry);
+}
+
+/* If its size changes meanwhile, libarchive truncates it or pads it with zeros. */
+static void add_file(struct tar_writer *tar, const char *path, const char *name, mode_t more_mode)
+{
     struct stat facts;
     FILE *file = fopen(path, "re");
     if (file == NULL || fstat(fileno(file), &facts) != 0) {
         progress("%s cannot be read and stays here: %s", path, strerror(errno));
-        if (file != NULL) {
-            (void)fclose(file);
+    } else {
+        facts.st_mode |= more_mode;
+        add_header(tar, name, &facts);
+        for (la_ssize_t written = facts.st_size;
+             check(tar, tar->archive, written) && written > 0;) {
+            const size_t got = fread(buffer, 1, sizeof buffer, file);
+            tar->error = ferror(file) ? errno : 0;
+            written = archive_write_data(tar->archive, buffer, got);
         }
-        return 0;
     }
-    int error = write_entry(tar, name, '0', &facts, facts.st_mode | (executable ? 0755 : 0));
-    uint64_t left = (uint64_t)facts.st_size;
-    while (error == 0 && left > 0) {
-        size_t part = left < sizeof piece ? (size_t)left : sizeof piece;
-        size_t got = fread(piece, 1, part, file);
-        memset(piece + got, 0, part - got);
-        error = ferror(file) == 0 && fwrite(piece, 1, part, tar) == part ? 0 : errno;
-        left -= part;
+    if (file != NULL) {
+        (void)fclose(file);
     }
-    (void)fclose(file);
-    return error == 0 ? fill_block(tar, (uint64_t)facts.st_size) : error;
 }
 
-int tar_write(FILE *tar, const char *path, const char *name, transfer_filter *filter,
-              unsigned depth)
+void tar_add_tree(struct tar_writer *tar, const char *path, const char *name,
+                  transfer_filter *filter, unsigned depth)
 {
     struct stat facts;
     const struct dirent *entry;
     if (stat(path, &facts) != 0 || depth > RUN_DEPTH_MAX) {
-        return 0; /* a link to nothing, or in a circle */
+        return; /* a link to nothing, or in a circle */
     }
-    if (!S_ISDIR(facts.st_mode)) {
-        return S_ISREG(facts.st_mode) ? write_file(tar, path, name, false) : 0;
+    if (S_ISREG(facts.st_mode)) {
+        add_file(tar, path, name, 0);
+    } else if (S_ISDIR(facts.st_mode)) {
+        add_header(tar, name, &facts);
     }
-    DIR *folder = opendir(path);
-    int error = write_entry(tar, name, '5', &facts, facts.st_mode);
-    while (folder != NULL && error == 0 && (entry = readdir(folder)) != NULL) {
+    DIR *folder = S_ISDIR(facts.st_mode) ? opendir(path) : NULL;
+    while (folder != NULL && tar->error == 0 && (entry = readdir(folder)) != NULL) {
         char inside[PATH_MAX], inside_name[PATH_MAX];
         if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
             snprintf(inside, sizeof inside, "%s/%s", path, entry->d_name) >= PATH_MAX ||
@@ -112,21 +93,52 @@ int tar_write(FILE *tar, const char *path, const char *name, transfer_filter *fi
             stat(inside, &facts) != 0 || !filter(inside, entry->d_name, S_ISDIR(facts.st_mode))) {
             continue;
         }
-        error = tar_write(tar, inside, inside_name, filter, depth + 1);
+        tar_add_tree(tar, inside, inside_name, filter, depth + 1);
     }
     if (folder != NULL) {
         (void)closedir(folder);
     }
-    return error;
 }
 
-int tar_write_program(FILE *tar, const char *path, const char *name)
+void tar_add_program(struct tar_writer *tar, const char *path, const char *name)
 {
-    return write_file(tar, path, name, true);
+    add_file(tar, path, name, 0755);
 }
 
-int tar_write_end(FILE *tar)
+void tar_add_members(struct tar_writer *tar, const char *path, const char *prefix,
+                     const char *except)
 {
-    static const char zeros[2 * BLOCK_BYTES];
-    return fwrite(zeros, sizeof zeros, 1, tar) == 1 && fflush(tar) == 0 ? 0 : errno;
+    struct archive_entry *entry;
+    struct archive *from = archive_read_new();
+    CHECK(from != NULL);
+    archive_read_support_format_tar(from);
+    la_ssize_t result = archive_read_open_filename(from, path, sizeof buffer);
+    while (check(tar, from, result) &&
+           (result = archive_read_next_header(from, &entry)) == ARCHIVE_OK) {
+        const char *name = archive_entry_pathname(entry);
+        if (strncmp(name, prefix, strlen(prefix)) != 0 || strcmp(name, except) == 0) {
+            continue;
+        }
+        check(tar, tar->archive, archive_write_header(tar->archive, entry));
+        while (tar->error == 0 && (result = archive_read_data(from, buffer, sizeof buffer)) > 0) {
+            check(tar, tar->archive, archive_write_data(tar->archive, buffer, (size_t)result));
+        }
+    }
+    check(tar, from, result);
+    archive_read_free(from);
+}
+
+enum outcome tar_send(struct tar_writer *tar, const struct cluster *cluster, const char *what,
+                      const char *source)
+{
+    const enum outcome outcome =
+        check(tar, tar->archive, archive_write_close(tar->archive))
+            ? system_add(cluster, what, fileno(tar->file))
+            : outcome_fail(OUTCOME_FAILED, "%s failed: cannot copy %s to a temporary archive: %s",
+                           what, source, strerror(tar->error));
+    archive_write_free(tar->archive);
+    if (tar->file != NULL) {
+        (void)fclose(tar->file);
+    }
+    return outcome;
 }

@@ -1,4 +1,7 @@
-/* Files and folders of this machine as a tar archive for a world of Linux programs. */
+/* Collects local files in a temporary tar archive, and unpacks that in a Linux world.
+ *
+ * The format is GNU tar's, which worlds of all releases read. Its names are bytes of any length,
+ * whatever the locale. After the first error nothing is added, and tar_send reports it. */
 #ifndef EIDOLON_COMMAND_TAR_WRITE_H
 #define EIDOLON_COMMAND_TAR_WRITE_H
 
@@ -6,15 +9,27 @@
 
 #include "cluster-sim/command/client/transfer.h"
 
-/* Add what stands at `path` as `name`, a folder with all in it that `filter` lets through. Links are
- * followed. Returns 0 or an errno value; what cannot be read is told and left out, and the rest goes on. */
-MUST_CHECK int tar_write(FILE *tar, const char *path, const char *name, transfer_filter *filter,
-                         unsigned depth);
+struct tar_writer {
+    FILE *file;
+    struct archive *archive;
+    int error; /* the first errno value */
+};
 
-/* Only one file, which may be executed. */
-MUST_CHECK int tar_write_program(FILE *tar, const char *path, const char *name);
+/* Takes the empty `file`. If that is NULL, errno has the reason. */
+struct tar_writer tar_begin(FILE *file);
 
-/* Nothing more comes. */
-MUST_CHECK int tar_write_end(FILE *tar);
+/* Add `path` as `name`; of a directory, all that `filter` accepts. Symbolic links are followed. A
+ * file that cannot be opened is left out, with a notice. */
+void tar_add_tree(struct tar_writer *tar, const char *path, const char *name,
+                  transfer_filter *filter, unsigned depth);
+/* Add one file, and make it executable. */
+void tar_add_program(struct tar_writer *tar, const char *path, const char *name);
+/* Copy the members of the archive `path` that begin with `prefix`, but not the one named `except`. */
+void tar_add_members(struct tar_writer *tar, const char *path, const char *prefix,
+                     const char *except);
+
+/* Send the archive and free it. Failures are reported, with the command `what` and its `source`. */
+MUST_CHECK enum outcome tar_send(struct tar_writer *tar, const struct cluster *cluster,
+                                 const char *what, const char *source);
 
 #endif

@@ -1,5 +1,5 @@
-/* Writes a pax archive for a world (include/tar_extensions.h). Unlike libarchive it takes names as
- * bytes, and does not need the zeros of a sparse file's holes. */
+/* Writes a pax archive for a world (include/tar_extensions.h). libarchive cannot write those
+ * extensions: it has no interface for custom pax records or member types. */
 #ifndef EIDOLON_COMMAND_DISKS_PAX_WRITER_H
 #define EIDOLON_COMMAND_DISKS_PAX_WRITER_H
 

@@ -1,5 +1,6 @@
 #include "cluster-sim/command/rootfs/settings.h"
 
+#include <archive_entry.h>
 #include <ctype.h>
 #include <errno.h>
 #include <jansson.h>
@@ -19,16 +20,28 @@
 
 #define ZONES "/usr/share/zoneinfo/"
 
+/* Each is written as an archive of its own, and copied without the end-of-archive blocks. */
 void settings_add(FILE *settings, const char *name, const void *content, size_t bytes)
 {
-    static const char zeros[TAR_BLOCK_BYTES];
-    struct tar_head head = {
-        .mode = "0000644", .type = '0', .magic = "ustar", .version = {'0', '0'}};
-    text_copy(head.name, sizeof head.name, name + 1);
-    tar_head_set_bytes(&head, bytes);
-    (void)fwrite(&head, sizeof head, 1, settings);
-    (void)fwrite(content, 1, bytes, settings);
-    (void)fwrite(zeros, 1, -bytes % TAR_BLOCK_BYTES, settings);
+    size_t capacity = bytes + 4 * TAR_BLOCK_BYTES, used = 0;
+    char *member = malloc(capacity);
+    struct archive *tar = archive_write_new();
+    struct archive_entry *entry = archive_entry_new();
+    CHECK(member != NULL && tar != NULL && entry != NULL);
+    archive_entry_copy_pathname(entry, name + 1);
+    archive_entry_set_mode(entry, AE_IFREG | 0644);
+    archive_entry_set_size(entry, (la_int64_t)bytes);
+    archive_write_set_format_ustar(tar);
+    archive_write_set_bytes_per_block(tar, 0);
+    const bool is_written = archive_write_open_memory(tar, member, capacity, &used) == ARCHIVE_OK &&
+                            archive_write_header(tar, entry) == ARCHIVE_OK &&
+                            archive_write_data(tar, content, bytes) == (la_ssize_t)bytes &&
+                            archive_write_finish_entry(tar) == ARCHIVE_OK;
+    CHECK(is_written);
+    (void)fwrite(member, 1, used, settings);
+    archive_entry_free(entry);
+    archive_write_free(tar);
+    free(member);
 }
 
 /* --- Names --- */

@@ -1,18 +1,15 @@
 #include "cluster-sim/command/verbs/upgrade_control.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <unistd.h>
 
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
-#include "cluster-sim/command/base/tar_head.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/remote.h"
-#include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/client/tar_write.h"
 
 #define LIBRARY "usr/lib/eidolon/python/lib/python3.11/"
 #define PACKAGE LIBRARY "control/"
@@ -20,7 +17,7 @@
 #define LAST_FILE PACKAGE "__init__.py"
 #define DEFECT "after a long outage it drives the plant from the inputs of before"
 
-enum { TEXT_BYTES = 16384, ARCHIVE_BYTES_MAX = 256 << 20, ASK_S = 60 };
+enum { TEXT_BYTES = 16384, ASK_S = 60 };
 
 /* Prints `old NAME` for each session that has the old module, or does not answer. A session with a
  * process of its own is asked as the desktop asks it. */
@@ -73,59 +70,22 @@ static enum outcome look(const struct cluster *cluster, bool *is_old, bool *fits
     return outcome;
 }
 
-/* Append the package's members of a tar archive to `to`: LAST_FILE, or all others. Returns 0 or an
- * errno value. */
-static int copy_members(const char *archive, size_t archive_bytes, bool last, int to)
+/* Copy a directory of this release's Python into the world, ending with the file `last`. */
+static enum outcome send_directory(const struct cluster *cluster, const char *directory,
+                                   const char *last)
 {
-    int error = 0;
-    uint64_t bytes;
-    for (size_t at = 0; error == 0 && archive_bytes - at >= TAR_BLOCK_BYTES; at += bytes) {
-        const struct tar_head *head = (const struct tar_head *)(archive + at);
-        if (!tar_head_read(head, &bytes)) {
-            break;
-        }
-        bytes = (bytes + 2 * TAR_BLOCK_BYTES - 1) / TAR_BLOCK_BYTES * TAR_BLOCK_BYTES;
-        if (bytes > archive_bytes - at) {
-            return EINVAL;
-        }
-        if (strncmp(head->name, PACKAGE, strlen(PACKAGE)) == 0 &&
-            (strncmp(head->name, LAST_FILE, sizeof head->name) == 0) == last) {
-            error = file_write_all(to, head, bytes);
-        }
-    }
-    return error;
-}
-
-static int pack(const char *path, int to)
-{
-    static const char end[2 * TAR_BLOCK_BYTES];
-    char *archive;
-    size_t bytes;
-    int error = file_map(path, ARCHIVE_BYTES_MAX, &archive, &bytes);
-    if (error != 0) {
-        return error;
-    }
-    error = copy_members(archive, bytes, false, to);
-    error = error != 0 ? error : copy_members(archive, bytes, true, to);
-    file_unmap(archive, bytes);
-    return error != 0 ? error : file_write_all(to, end, sizeof end);
+    char path[PATH_MAX];
+    TRY(own_file_find(OWN_FILE_PYTHON, path));
+    const int file = memfd_create("upgrade", MFD_CLOEXEC);
+    struct tar_writer tar = tar_begin(file < 0 ? NULL : fdopen(file, "w+"));
+    tar_add_members(&tar, path, directory, last);
+    tar_add_members(&tar, path, last, "");
+    return tar_send(&tar, cluster, "upgrade", path);
 }
 
 static enum outcome replace_files(const struct cluster *cluster)
 {
-    char path[PATH_MAX];
-    enum outcome outcome = own_file_find(OWN_FILE_PYTHON, path);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    const int tar = memfd_create("control", MFD_CLOEXEC);
-    const int error = tar < 0 ? errno : pack(path, tar);
-    outcome = error == 0
-                  ? system_add(cluster, "upgrade", tar)
-                  : outcome_fail(OUTCOME_FAILED, "cannot read %s: %s", path, strerror(error));
-    if (tar >= 0) {
-        close(tar);
-    }
+    const enum outcome outcome = send_directory(cluster, PACKAGE, LAST_FILE);
     if (outcome != OUTCOME_OK) {
         return outcome_fail(outcome,
                             "the world still has the old module `control`: " DEFECT
