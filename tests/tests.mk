@@ -141,6 +141,7 @@ $(build)/asan/tests/unit/test_status_storage: $(call objects_of,asan,$(status_ju
 $(build)/asan/tests/unit/test_status_conditions: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_conditions.c cluster-sim/command/state/host_space.c \
 	$(addprefix cluster-sim/command/base/,json.c moment.c names.c outcome.c))
+$(addprefix $(build)/asan/tests/unit/test_status_,storage conditions): test_uses := -ljansson
 $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_advice.c \
 	cluster-sim/command/state/hosts.c \

@@ -1,17 +1,35 @@
-/* Parts of JSON on standard output: the form that `-o json` asks for. */
+/* Prints the output of `-o json` with Jansson, on one line.
+ *
+ * That released format differs from Jansson's own: strings are bytes and need not be UTF-8, all
+ * control characters are \u00xx, and integers are unsigned. So build every string that may not be
+ * ASCII with json_text. */
 #ifndef EIDOLON_COMMAND_JSON_H
 #define EIDOLON_COMMAND_JSON_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A string: of text that is printable, or of a file's name. */
-void json_quoted(const char *text);
+/* New values; null unless `known`. A time is in ms since 1970: 2026-01-31T23:59:59.999Z. */
+json_t *json_text(const char *text, bool known);
+json_t *json_unsigned(uint64_t number, bool known);
+json_t *json_time(uint64_t time_ms, bool known);
 
-/* A comma, the key, and the value; null if it is not `known`. */
-void json_string_field(const char *key, const char *text, bool known);
-void json_number_field(const char *key, uint64_t number, bool known);
-/* Milliseconds since 1970, as 2026-01-31T23:59:59.999Z. */
-void json_time_field(const char *key, uint64_t time_ms, bool known);
+/* These take `value`. Lack of memory aborts the command, so no output is silently incomplete. */
+void json_put(json_t *object, const char *key, json_t *value);
+void json_append(json_t *array, json_t *value);
+void json_print(json_t *value);
+
+/* Append a new object to `array`, which owns it. */
+json_t *json_append_object(json_t *array);
+/* Print a command's whole output: the schema's version, then the members of `object` (taken). */
+void json_print_document(json_t *object);
+
+/* For status_print.c, which streams its objects: a string; a comma and one more member. */
+void json_quoted(const char *text);
+void json_field(const char *key, json_t *value);
+#define json_string_field(key, text, known) json_field(key, json_text(text, known))
+#define json_number_field(key, number, known) json_field(key, json_unsigned(number, known))
+#define json_time_field(key, time_ms, known) json_field(key, json_time(time_ms, known))
 
 #endif

@@ -210,24 +210,20 @@ static void print_row(const struct row *row, size_t width)
     printf("%s\n", row->failure_s == 0 ? "-" : failure);
 }
 
-static void print_json(const struct row *row)
+static void fill_json(json_t *session, const struct row *row)
 {
-    printf("{\"name\":");
-    json_quoted(row->name);
-    json_string_field("runs", row->runs, row->runs[0] != 0);
-    json_number_field("since", row->since_s, true);
-    json_number_field("threads", row->threads, true);
-    json_number_field("viewers", row->viewers, true);
-    if (row->failure_s == 0) {
-        json_string_field("exception", "", false);
-    } else {
-        printf(",\"exception\":{\"text\":");
-        json_quoted(row->failure);
-        json_number_field("thread", row->failure_thread, true);
-        json_number_field("at", row->failure_s, true);
-        printf("}");
+    json_put(session, "name", json_text(row->name, true));
+    json_put(session, "runs", json_text(row->runs, row->runs[0] != 0));
+    json_put(session, "since", json_unsigned(row->since_s, true));
+    json_put(session, "threads", json_unsigned(row->threads, true));
+    json_put(session, "viewers", json_unsigned(row->viewers, true));
+    json_t *exception = row->failure_s == 0 ? json_null() : json_object();
+    if (row->failure_s != 0) {
+        json_put(exception, "text", json_text(row->failure, true));
+        json_put(exception, "thread", json_unsigned(row->failure_thread, true));
+        json_put(exception, "at", json_unsigned(row->failure_s, true));
     }
-    printf("}");
+    json_put(session, "exception", exception);
 }
 
 static enum outcome print_list(struct answer *answer, bool json)
@@ -237,13 +233,12 @@ static enum outcome print_list(struct answer *answer, bool json)
     uint64_t numbers[2];
     size_t width = name_width(answer);
     bool more = take_item(answer, &item);
-    if (json) {
-        printf("{\"schema\":1,\"sessions\":[");
-    } else {
+    json_auto_t *sessions = json_array();
+    if (!json) {
         printf("%-*s  %-*s  since                threads  viewers  last exception\n", (int)width,
                "session", RUNS_SHOWN, "state");
     }
-    for (unsigned count = 0; more; count++) {
+    while (more) {
         if (!take_session(&item, &row)) {
             return fail_garbled();
         }
@@ -255,13 +250,14 @@ static enum outcome print_list(struct answer *answer, bool json)
             more = take_item(answer, &item);
         }
         if (json) {
-            printf("%s", count > 0 ? "," : "");
-            print_json(&row);
+            fill_json(json_append_object(sessions), &row);
         } else {
             print_row(&row, width);
         }
     }
-    printf(json ? "]}\n" : "");
+    if (json) {
+        json_print_document(json_pack("{sO}", "sessions", sessions));
+    }
     return answer->at == answer->end ? OUTCOME_OK : fail_garbled();
 }
 

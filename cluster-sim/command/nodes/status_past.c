@@ -75,17 +75,14 @@ void status_past_print(const struct cluster_status *status)
         told |= status->nodes[node].past.told;
     }
     json_number_field("takeovers", count, told);
-    printf(",\"last_takeover\":");
-    if (last == 0) {
-        printf("null");
-    } else {
+    json_t *failover = last == 0 ? json_null() : json_pack("{si}", "to", (int)last);
+    if (last != 0) {
         const struct node_past *past = &status->nodes[last].past;
-        printf("{\"to\":%u", last);
-        json_number_field("from", past->takeover_from, true);
-        json_time_field("time", past->takeover_ms, true);
-        json_number_field("waited_ms", past->takeover_waited_ms, true);
-        printf("}");
+        json_put(failover, "from", json_unsigned(past->takeover_from, true));
+        json_put(failover, "time", json_time(past->takeover_ms, true));
+        json_put(failover, "waited_ms", json_unsigned(past->takeover_waited_ms, true));
     }
+    json_field("last_takeover", failover);
     json_time_field("last_backup", status->backup_ms, status->backup_ms != 0);
     const struct node_past *leader = &status->nodes[status->leader].past;
     json_number_field("lost_restore_points", leader->lost_points, leader->disk_bytes != 0);

@@ -165,12 +165,12 @@ void system_look_print_json(const struct system_look *look)
     json_number_field("memory_programs", look->programs_bytes, look->memory_told);
     json_number_field("memory_own", look->own_bytes, look->memory_told);
     json_number_field("memory_free", look->free_bytes, look->memory_told);
-    printf(",\"processes\":[");
+    json_t *processes = json_array();
     for (unsigned i = 0; i < look->count; i++) {
-        printf("%s{\"id\":%u", i > 0 ? "," : "", look->programs[i].id);
-        json_string_field("name", look->programs[i].name, true);
-        json_number_field("memory", look->programs[i].bytes, true);
-        printf("}");
+        json_t *process = json_append_object(processes);
+        json_put(process, "id", json_integer(look->programs[i].id));
+        json_put(process, "name", json_text(look->programs[i].name, true));
+        json_put(process, "memory", json_unsigned(look->programs[i].bytes, true));
     }
-    printf("]");
+    json_field("processes", processes);
 }

@@ -186,8 +186,7 @@ void status_conditions_print(const struct cluster *cluster, const struct cluster
 void status_conditions_print_json(const struct cluster *cluster,
                                   const struct cluster_status *status)
 {
-    const char *comma = "";
-    printf(",\"conditions\":[");
+    json_t *conditions = json_array();
     for (enum condition_kind kind = 0; kind < CONDITION_KINDS; kind++) {
         const struct condition_type *type = &condition_types[kind];
         for (unsigned node = 1; node <= cluster->nodes; node++) {
@@ -195,13 +194,12 @@ void status_conditions_print_json(const struct cluster *cluster,
             if (condition->text[0] == 0) {
                 continue;
             }
-            printf("%s{\"kind\":\"%s\",\"node\":%u,\"degrades\":%s", comma, type->name, node,
-                   type->degrades ? "true" : "false");
-            json_string_field("text", condition->text, true);
-            json_string_field("advice", advice_of(cluster, kind, condition), true);
-            printf("}");
-            comma = ",";
+            json_t *object = json_pack("{ss si sb}", "kind", type->name, "node", (int)node,
+                                       "degrades", type->degrades);
+            json_put(object, "text", json_text(condition->text, true));
+            json_put(object, "advice", json_text(advice_of(cluster, kind, condition), true));
+            json_append(conditions, object);
         }
     }
-    printf("]");
+    json_field("conditions", conditions);
 }

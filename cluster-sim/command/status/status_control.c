@@ -121,33 +121,26 @@ void status_print_control(const struct cluster *cluster, const struct node_statu
 void status_print_control_json(const struct node_status *host)
 {
     struct task task;
-    const char *comma = "";
-    printf("{\"tasks\":[");
+    char session[WORD_BYTES];
+    json_t *tasks = json_array(), *dropped = json_array();
     for (unsigned i = 0; i < host->notice_count; i++) {
         if (read_task(&host->notices[i], &task)) {
-            printf("%s{\"session\":", comma);
-            json_quoted(task.session);
-            json_string_field("name", task.name, true);
-            json_string_field("state", task.state, true);
-            printf(",\"overdue\":%s}", task.overdue ? "true" : "false");
-            comma = ",";
+            json_t *object = json_append_object(tasks);
+            json_put(object, "session", json_text(task.session, true));
+            json_put(object, "name", json_text(task.name, true));
+            json_put(object, "state", json_text(task.state, true));
+            json_put(object, "overdue", json_boolean(task.overdue));
         }
-    }
-    printf("],\"all\":%s", has_more(host) ? "false" : "true");
-    json_number_field("forced", count(host, "forced"), true);
-    json_number_field("alarms", count(host, "alarms"), true);
-    printf(",\"dropped\":[");
-    comma = "";
-    for (unsigned i = 0; i < host->notice_count; i++) {
-        char session[WORD_BYTES];
         const char *command = read_dropped(&host->notices[i], session);
         if (command != NULL) {
-            printf("%s{\"session\":", comma);
-            json_quoted(session);
-            json_string_field("command", command, true);
-            printf("}");
-            comma = ",";
+            json_t *object = json_append_object(dropped);
+            json_put(object, "session", json_text(session, true));
+            json_put(object, "command", json_text(command, true));
         }
     }
-    printf("]}");
+    json_t *control = json_pack("{so sb}", "tasks", tasks, "all", !has_more(host));
+    json_put(control, "forced", json_unsigned(count(host, "forced"), true));
+    json_put(control, "alarms", json_unsigned(count(host, "alarms"), true));
+    json_put(control, "dropped", dropped);
+    json_print(control);
 }

@@ -53,9 +53,8 @@ void status_print_health_json(const struct cluster_status *status)
     const char *isolation = strcmp(health->isolation, "off") == 0 ? "off" : "none";
     json_string_field("isolation", is_isolated(health) ? "on" : isolation, status->host != 0);
     json_string_field("isolation_method", health->isolation, is_isolated(health));
-    printf(",\"hangs\":%s", !is_known                               ? "null"
-                            : health->stalled_ms >= STATUS_HANGS_MS ? "true"
-                                                                    : "false");
+    json_field("hangs",
+               is_known ? json_boolean(health->stalled_ms >= STATUS_HANGS_MS) : json_null());
     json_string_field("exhausted", health->exhausted, is_known);
     json_string_field("throttled", health->throttled, health->throttled_pid != 0);
     json_number_field("throttled_pid", health->throttled_pid, health->throttled_pid != 0);

@@ -33,14 +33,9 @@ void status_print_services_json(const struct system_look *look)
     json_number_field("boots", look->boots, look->boots != 0);
     json_string_field("boot_state", look->boot_state, look->boots != 0);
     json_string_field("service_manager", look->manager, look->boots != 0);
-    if (look->failures != FAILURES_TOLD) {
-        printf(",\"failed_services\":null");
-        return;
+    json_t *failed = look->failures == FAILURES_TOLD ? json_array() : json_null();
+    for (unsigned i = 0; json_is_array(failed) && i < look->failed_named; i++) {
+        json_append(failed, json_text(look->failed[i], true));
     }
-    printf(",\"failed_services\":[");
-    for (unsigned i = 0; i < look->failed_named; i++) {
-        printf("%s", i > 0 ? "," : "");
-        json_quoted(look->failed[i]);
-    }
-    printf("]");
+    json_field("failed_services", failed);
 }

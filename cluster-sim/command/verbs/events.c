@@ -58,25 +58,23 @@ static void print_table(const struct cluster *cluster, const struct event_list *
 static void print_json(const struct cluster *cluster, const struct event_list *list,
                        const char *const reasons[])
 {
-    const char *comma = "";
-    printf("{\"schema\":1,\"events\":[");
+    json_t *events = json_array(), *silent = json_array();
     for (size_t at = 0; at < list->count; at++) {
         const struct event *event = &list->events[at];
-        printf("%s{\"node\":%u", at > 0 ? "," : "", event->node);
-        json_time_field("time", event->time_ms, event->time_ms != 0);
-        json_string_field("level", event_level_word(event->level), true);
-        json_string_field("kind", event->kind, true);
-        json_string_field("text", status_conditions_expand(cluster, event->sentence, 0), true);
-        printf("}");
+        json_t *object = json_append_object(events);
+        json_put(object, "node", json_integer(event->node));
+        json_put(object, "time", json_time(event->time_ms, event->time_ms != 0));
+        json_put(object, "level", json_text(event_level_word(event->level), true));
+        json_put(object, "kind", json_text(event->kind, true));
+        json_put(object, "text",
+                 json_text(status_conditions_expand(cluster, event->sentence, 0), true));
     }
-    printf("],\"silent\":[");
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         if (reasons[node - 1] != NULL) {
-            printf("%s%u", comma, node);
-            comma = ",";
+            json_append(silent, json_integer(node));
         }
     }
-    printf("]}\n");
+    json_print_document(json_pack("{so so}", "events", events, "silent", silent));
 }
 
 /* --- Collecting --- */

@@ -203,24 +203,26 @@ void forward_reopen_all(const struct cluster *cluster)
 
 #define ROW "%-17s%-13s%-10s%-8s%s\n"
 
-static void print_rule(const struct forwards *forwards, const struct forward_rule *rule, bool json,
-                       bool is_first)
+/* Appends it to the array `json` instead, unless that is NULL. */
+static void print_rule(const struct forwards *forwards, const struct forward_rule *rule,
+                       json_t *json)
 {
     char local[24], target[sizeof "screen: " + SCREEN_USER_BYTES_MAX];
     const char *protocol = rule->is_udp ? "udp" : "tcp";
     const char *state = forward_rules_have(&forwards->open, rule) ? "open" : "closed";
     bool is_persistent = forward_rules_have(&forwards->persistent, rule);
     (void)snprintf(local, sizeof local, "127.0.0.1:%u", rule->host_port);
-    if (json) {
-        printf("%s{\"local\":\"%s\"", is_first ? "" : ",", local);
-        json_number_field("node", rule->target, rule->target != FORWARD_TO_WORLD);
-        json_number_field("port", rule->port, true);
-        json_string_field("protocol", protocol, true);
+    if (json != NULL) {
+        json_t *object = json_append_object(json);
+        json_put(object, "local", json_string(local));
+        json_put(object, "node", json_unsigned(rule->target, rule->target != FORWARD_TO_WORLD));
+        json_put(object, "port", json_unsigned(rule->port, true));
+        json_put(object, "protocol", json_text(protocol, true));
         if (forward_rule_is_screen(rule)) {
-            json_string_field("screen", rule->screen, true);
+            json_put(object, "screen", json_text(rule->screen, true));
         }
-        json_string_field("state", state, true);
-        printf(",\"persistent\":%s}", is_persistent ? "true" : "false");
+        json_put(object, "state", json_text(state, true));
+        json_put(object, "persistent", json_boolean(is_persistent));
         return;
     }
     if (forward_rule_is_screen(rule)) {
@@ -237,27 +239,24 @@ static void print_rule(const struct forwards *forwards, const struct forward_rul
 static enum outcome forward_list(struct cluster *cluster, const struct arguments *arguments)
 {
     struct forwards forwards;
-    bool json = arguments_want_json(arguments);
-    unsigned rows = 0;
     enum outcome outcome = read_forwards(cluster, &forwards);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    if (json) {
-        printf("{\"schema\":1,\"forwards\":[");
-    } else {
+    json_t *json = arguments_want_json(arguments) ? json_array() : NULL;
+    if (json == NULL) {
         printf(ROW, "LOCAL", "TARGET", "PROTOCOL", "STATE", "PERSISTENT");
     }
     for (unsigned at = 0; at < forwards.open.count; at++) {
-        print_rule(&forwards, &forwards.open.all[at], json, rows++ == 0);
+        print_rule(&forwards, &forwards.open.all[at], json);
     }
     for (unsigned at = 0; at < forwards.persistent.count; at++) {
         if (!forward_rules_have(&forwards.open, &forwards.persistent.all[at])) {
-            print_rule(&forwards, &forwards.persistent.all[at], json, rows++ == 0);
+            print_rule(&forwards, &forwards.persistent.all[at], json);
         }
     }
-    if (json) {
-        puts("]}");
+    if (json != NULL) {
+        json_print_document(json_pack("{so}", "forwards", json));
     }
     return OUTCOME_OK;
 }

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/status/status_conditions.h"
 
 static const struct cluster cluster = {.shown = "d", .nodes = 3};
@@ -87,9 +88,24 @@ static void test_conditions_host_is_full_only_if_little_is_free_and_more_is_need
     assert_int_equal(level_of(700, 100, 900000), HOST_FULL);
 }
 
+static void print_extremes(const struct cluster *unused, const struct cluster_status *also_unused)
+{
+    (void)unused, (void)also_unused;
+    json_print(json_pack("[oo]", json_text("\"-1\t\x1b\xff\xc4\x80\\", true),
+                         json_unsigned(UINT64_MAX, true)));
+}
+
+static void test_json_keeps_all_bytes_and_64_bits(void **state)
+{
+    (void)state;
+    assert_string_equal(printed(print_extremes),
+                        "[\"\\\"-1\\u0009\\u001b\xff\xc4\x80\\\\\",18446744073709551615]");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_json_keeps_all_bytes_and_64_bits),
         cmocka_unit_test(test_conditions_host_is_full_only_if_little_is_free_and_more_is_needed),
         cmocka_unit_test_setup(test_conditions_healthy_cluster_has_none, begin),
         cmocka_unit_test_setup(test_conditions_warning_leaves_the_cluster_ok, begin),

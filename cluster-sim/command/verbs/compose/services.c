@@ -106,42 +106,43 @@ static void print_table(const struct cluster *cluster, json_t *services)
     }
 }
 
-static void print_object(const struct cluster *cluster, const char *name, const json_t *service)
+static void fill_json(json_t *object, const struct cluster *cluster, const char *name,
+                      const json_t *service)
 {
     char address[PORT_ADDRESS_BYTES];
     const json_t *port;
-    printf("{\"name\":");
-    json_quoted(name);
-    json_string_field("image", member_text(service, "image"), true);
-    json_string_field("state", member_text(service, "state"), true);
-    json_string_field("health", member_text(service, "health"), !member_is(service, "health", "-"));
-    json_number_field("exit_code", (uint64_t)member_number(service, "exit_code"),
-                      has_ended(service));
-    json_number_field("restarts", (uint64_t)member_number(service, "restarts"), true);
-    json_time_field("since", (uint64_t)member_number(service, "since") * 1000,
-                    member_number(service, "since") > 0);
-    printf(",\"address\":\"" BRIDGE_PREFIX_TEXT "%lld\",\"ports\":[",
-           member_number(service, "host"));
+    json_t *ports = json_array();
+    json_put(object, "name", json_text(name, true));
+    json_put(object, "image", json_text(member_text(service, "image"), true));
+    json_put(object, "state", json_text(member_text(service, "state"), true));
+    json_put(object, "health",
+             json_text(member_text(service, "health"), !member_is(service, "health", "-")));
+    json_put(object, "exit_code",
+             json_unsigned((uint64_t)member_number(service, "exit_code"), has_ended(service)));
+    json_put(object, "restarts", json_unsigned((uint64_t)member_number(service, "restarts"), true));
+    json_put(object, "since",
+             json_time((uint64_t)member_number(service, "since") * 1000,
+                       member_number(service, "since") > 0));
+    json_put(object, "address",
+             json_sprintf(BRIDGE_PREFIX_TEXT "%lld", member_number(service, "host")));
     for (size_t at = 0; (port = member_item(service, "ports", at)) != NULL; at++) {
-        printf("%s{\"target\":%lld", at == 0 ? "" : ",", member_number(port, "target"));
-        json_string_field("protocol", member_text(port, "protocol"), true);
-        json_string_field("published", address, compose_port_address(cluster, port, address));
-        putchar('}');
+        json_t *item = json_append_object(ports);
+        json_put(item, "target", json_integer(member_number(port, "target")));
+        json_put(item, "protocol", json_text(member_text(port, "protocol"), true));
+        json_put(item, "published",
+                 json_text(address, compose_port_address(cluster, port, address)));
     }
-    printf("]}");
+    json_put(object, "ports", ports);
 }
 
 static void print_json(const struct cluster *cluster, json_t *services)
 {
-    const char *name, *separator = "";
-    json_t *service;
-    printf("{\"schema\":1,\"services\":[");
+    const char *name;
+    json_t *service, *all = json_array();
     json_object_foreach (services, name, service) {
-        fputs(separator, stdout);
-        print_object(cluster, name, service);
-        separator = ",";
+        fill_json(json_append_object(all), cluster, name, service);
     }
-    puts("]}");
+    json_print_document(json_pack("{so}", "services", all));
 }
 
 static enum outcome ps_command(struct cluster *cluster, const struct arguments *arguments)

@@ -86,23 +86,23 @@ static void print_table(const struct cluster *cluster)
 
 static void print_json(void)
 {
-    printf("{\"schema\":1,\"moments\":[");
+    json_t *points = json_array();
     for (unsigned at = 0; at < past.count; at++) {
         const struct past_moment *moment = &past.moments[at];
-        printf("%s{\"number\":%llu", at > 0 ? "," : "", (unsigned long long)moment->number);
-        json_time_field("time", moment->time_ms, true);
-        json_string_field("kind", moment_kind_word(moment->kind), true);
-        json_string_field("name", moment->name, moment->kind == MOMENT_NAMED);
-        json_number_field("bytes", moment->bytes, has_sizes());
-        json_number_field("disks", moment->disks, past.is_measured);
-        printf("}");
+        json_t *point = json_append_object(points);
+        json_put(point, "number", json_unsigned(moment->number, true));
+        json_put(point, "time", json_time(moment->time_ms, true));
+        json_put(point, "kind", json_text(moment_kind_word(moment->kind), true));
+        json_put(point, "name", json_text(moment->name, moment->kind == MOMENT_NAMED));
+        json_put(point, "bytes", json_unsigned(moment->bytes, has_sizes()));
+        json_put(point, "disks", json_unsigned(moment->disks, past.is_measured));
     }
-    printf("]");
-    json_number_field("bytes", past.bytes, has_sizes());
-    json_number_field("bytes_max", past.bytes_max, past.is_measured);
-    json_time_field("short_of_room", past.short_ms, past.short_ms != 0);
-    json_number_field("older_node", past.older, past.older != 0);
-    printf("}\n");
+    json_t *history = json_pack("{so}", "moments", points);
+    json_put(history, "bytes", json_unsigned(past.bytes, has_sizes()));
+    json_put(history, "bytes_max", json_unsigned(past.bytes_max, past.is_measured));
+    json_put(history, "short_of_room", json_time(past.short_ms, past.short_ms != 0));
+    json_put(history, "older_node", json_unsigned(past.older, past.older != 0));
+    json_print_document(history);
 }
 
 static enum outcome history_list(struct cluster *cluster, const struct arguments *arguments)
