@@ -5,6 +5,7 @@
 
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/state/defaults.h"
@@ -31,10 +32,7 @@ static enum outcome do_command(const struct command *command, int count, char **
     static struct cluster cluster;
     struct arguments arguments;
     unsigned node = 0;
-    enum outcome outcome = arguments_take(&arguments, command, count, texts);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(arguments_take(&arguments, command, count, texts));
     if (arguments.help) {
         return help_print_command(command->name);
     }
@@ -44,18 +42,19 @@ static enum outcome do_command(const struct command *command, int count, char **
     if (command->deadline != NULL) {
         deadline_set(arguments_number(&arguments, command->deadline, 0));
     }
-    outcome = cluster_enter(&cluster, arguments_word(&arguments, 0));
-    if (outcome == OUTCOME_OK && !command->looks && monitor_is_here()) {
+    TRY(cluster_enter(&cluster, arguments_word(&arguments, 0)));
+    if (!command->looks && monitor_is_here()) {
         return monitor_refuse(&cluster);
     }
-    if (outcome == OUTCOME_OK && command->prompt && !defaults_of(&cluster)->has_prompt) {
-        outcome = system_need_python(&cluster, command->name);
+    if (command->micropython_exit != 0 &&
+        defaults_require_linux(&cluster, command->name) != OUTCOME_OK) {
+        return (enum outcome)command->micropython_exit;
     }
-    if (outcome == OUTCOME_OK && (command->on_node != NULL || command->ask_node != NULL)) {
-        outcome = cluster_parse_node(&cluster, arguments_word(&arguments, 1), &node);
+    if (command->prompt && !defaults_of(&cluster)->has_prompt) {
+        TRY(system_need_python(&cluster, command->name));
     }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    if (command->on_node != NULL || command->ask_node != NULL) {
+        TRY(cluster_parse_node(&cluster, arguments_word(&arguments, 1), &node));
     }
     if (command->with != NULL) {
         return command->with(&cluster, &arguments);

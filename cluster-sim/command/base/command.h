@@ -22,6 +22,7 @@ struct command {
     const char *example; /* what follows `eidolon`; one line */
 
     const struct command_option *deadline; /* the option that limits its run time, or NULL */
+    int micropython_exit; /* the exit status with which it refuses a MicroPython world; 0: none */
     bool prompt; /* it needs the Python of the world, which not each of Linux programs has */
     bool looks;  /* it changes nothing, so it goes with a key that may only look (monitor.h) */
 

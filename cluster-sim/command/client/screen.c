@@ -94,12 +94,6 @@ static enum outcome forward_vnc(const struct cluster *cluster, const char *user)
 static enum outcome check_world(const struct cluster *cluster)
 {
     struct system_look look;
-    if (cluster->world_program != BOOT_WORLD_LINUX) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the world of %s runs no Linux programs, so it has no screen; create a "
-                            "cluster with --system desktop",
-                            cluster->shown);
-    }
     enum outcome outcome = system_ask(cluster, "screen", &look);
     if (outcome == OUTCOME_OK && look.screen == SCREEN_UNTOLD) {
         return outcome_fail(OUTCOME_FAILED,
@@ -154,5 +148,6 @@ const struct command cmd_screen = {
                "once, within ten minutes. The world needs `create --system desktop` or --install.",
     .options = {&user_option, &open_option, &vnc_option, &install_option},
     .example = "screen demo --open",
+    .micropython_exit = OUTCOME_FAILED,
     .with = screen_command,
 };

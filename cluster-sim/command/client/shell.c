@@ -456,14 +456,6 @@ enum outcome shell_command(struct cluster *cluster, const struct arguments *argu
                                           .count = given ? arguments->rest_count : 2,
                                           .logs_in = !given,
                                           .decides_on_sigterm = true};
-    if (cluster->world_program != BOOT_WORLD_LINUX) {
-        (void)outcome_fail(
-            OUTCOME_FAILED,
-            "the world of %s runs Python and no Linux programs; a world with both, and "
-            "with its objects, takes its place by: %s world renew %s",
-            cluster->shown, command_name(), cluster->shown);
-        return (enum outcome)SHELL_FAILED;
-    }
     const char *session = arguments_option(arguments, &shell_session_option);
     return (enum outcome)(session == NULL ? shell_run(&program)
                                           : run_in_session(&program, session));

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/screen.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
@@ -13,6 +14,7 @@
 #include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/system_bring.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/files.h"
 #include "include/boot_config.h"
 #include "objects/world/services/places.h"
@@ -74,12 +76,7 @@ enum outcome services_welcome(const struct cluster *cluster)
 enum outcome services_print_log(const struct cluster *cluster, const char *name)
 {
     struct system_look look;
-    if (cluster->world_program != BOOT_WORLD_LINUX) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the world of %s runs Python and has no services; what its programs "
-                            "said: %s session show %s NAME",
-                            cluster->shown, command_name(), cluster->shown);
-    }
+    TRY(defaults_require_linux(cluster, "log --service"));
     enum outcome outcome = system_ask(cluster, "log", &look);
     if (outcome != OUTCOME_OK || !look.has_services) {
         return outcome != OUTCOME_OK

@@ -25,3 +25,14 @@ const struct defaults *defaults_of(const struct cluster *cluster)
     return cluster->world_program == BOOT_WORLD_LINUX ? defaults_of_profile(cluster->profile)
                                                       : &micropython;
 }
+
+enum outcome defaults_require_linux(const struct cluster *cluster, const char *what)
+{
+    if (cluster->world_program == BOOT_WORLD_LINUX) {
+        return OUTCOME_OK;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s failed: the world of %s has MicroPython and runs no Linux programs; to "
+                        "migrate it with its objects: %s world renew %s",
+                        what, cluster->shown, command_name(), cluster->shown);
+}

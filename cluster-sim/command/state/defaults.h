@@ -41,4 +41,7 @@ const struct defaults *defaults_of_profile(unsigned profile);
 /* Of any world, a MicroPython world included. */
 const struct defaults *defaults_of(const struct cluster *cluster);
 
+/* FAILED, reported: it is a MicroPython world, which the command `what` does not support. */
+MUST_CHECK enum outcome defaults_require_linux(const struct cluster *cluster, const char *what);
+
 #endif

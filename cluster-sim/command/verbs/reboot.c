@@ -31,11 +31,6 @@ enum {
 
 static enum outcome require_reboots(const struct cluster *cluster, struct system_look *look)
 {
-    if (cluster->world_program != BOOT_WORLD_LINUX) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the world of %s runs MicroPython and has no system to reboot",
-                            cluster->shown);
-    }
     enum outcome outcome = system_ask(cluster, WHAT, look);
     if (outcome == OUTCOME_OK && look->boots == 0) {
         return outcome_fail(OUTCOME_FAILED,
@@ -104,7 +99,7 @@ static enum outcome command_world_reboot(struct cluster *cluster, const struct a
     const bool at_once = arguments_has(arguments, &force_option);
     bool has_loss = false;
     enum outcome outcome;
-    if (arguments_has(arguments, &cold_option) && cluster->world_program == BOOT_WORLD_LINUX) {
+    if (arguments_has(arguments, &cold_option)) {
         outcome = cold_reboot(cluster, at_once, &has_loss);
     } else {
         outcome = require_reboots(cluster, &look);
@@ -135,5 +130,6 @@ const struct command cmd_world_reboot = {
         "read, and then exits with 3. If it is interrupted, run it again.",
     .options = {&force_option, &cold_option},
     .example = "world reboot demo",
+    .micropython_exit = OUTCOME_FAILED,
     .with = command_world_reboot,
 };

@@ -7,8 +7,10 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/deadline.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/services.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/verbs/compose/limits.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
@@ -34,10 +36,7 @@ enum { CREATE_OPTIONS = sizeof create_options / sizeof *create_options };
 
 static enum outcome refuse_legacy(struct cluster *cluster)
 {
-    return outcome_fail(
-        OUTCOME_FAILED,
-        "the world of %s runs no Linux programs; replace it first: %s world renew %s",
-        cluster->shown, command_name(), cluster->shown);
+    return defaults_require_linux(cluster, "up");
 }
 
 /* After cluster_enter. */
@@ -46,8 +45,8 @@ static enum outcome take(struct cluster *cluster)
     if (monitor_is_here()) {
         return monitor_refuse(cluster);
     }
-    return cluster->world_program == BOOT_WORLD_LINUX ? runtime_lock(cluster)
-                                                      : refuse_legacy(cluster);
+    TRY(refuse_legacy(cluster));
+    return runtime_lock(cluster);
 }
 
 /* Where it is not, `--accel kvm` creates an emulated cluster; this prints the reason again. */
