@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/verbs/compose/edits.h"
 #include "cluster-sim/command/verbs/compose/host_tree.h"
-#include "cluster-sim/command/verbs/compose/members.h"
 
 struct binds {
     struct plan *plan;

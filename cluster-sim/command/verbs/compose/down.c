@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/compose/identity.h"
-#include "cluster-sim/command/verbs/compose/members.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
 #include "cluster-sim/command/verbs/compose/projects.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"

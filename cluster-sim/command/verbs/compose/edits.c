@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/verbs/compose/host_tree.h"
-#include "cluster-sim/command/verbs/compose/members.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
 #include "include/check.h"
 #include "include/container_edits.h"

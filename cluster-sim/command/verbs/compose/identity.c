@@ -1,6 +1,6 @@
 #include "cluster-sim/command/verbs/compose/identity.h"
 
-#include "cluster-sim/command/verbs/compose/members.h"
+#include "cluster-sim/command/base/json_member.h"
 
 json_t *identity_of(json_t *project)
 {

@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/rootfs/limits.h"
-#include "cluster-sim/command/verbs/compose/members.h"
 
 static enum outcome refuse(const struct plan_service *service, const char *wrong)
 {

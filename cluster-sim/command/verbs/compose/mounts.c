@@ -3,9 +3,9 @@
 #include <stdio.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/verbs/compose/binds.h"
 #include "cluster-sim/command/verbs/compose/host_tree.h"
-#include "cluster-sim/command/verbs/compose/members.h"
 #include "include/container_store.h"
 
 /* --- Paths of this machine --- */

@@ -1,7 +1,7 @@
 #include "cluster-sim/command/verbs/compose/names.h"
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/state/placement.h"
-#include "cluster-sim/command/verbs/compose/members.h"
 
 enum outcome compose_names_plan(struct plan *plan)
 {

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/verbs/compose/members.h"
+#include "cluster-sim/command/base/json_member.h"
 #include "include/check.h"
 
 #define INCOMING "incoming/"

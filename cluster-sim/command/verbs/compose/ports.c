@@ -6,11 +6,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/compose/limits.h"
-#include "cluster-sim/command/verbs/compose/members.h"
 #include "cluster-sim/command/verbs/forward.h"
 
 static struct forward_rule rule_of(const json_t *port)

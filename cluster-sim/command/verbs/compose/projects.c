@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/verbs/compose/identity.h"
-#include "cluster-sim/command/verbs/compose/members.h"
 #include "include/check.h"
 
 json_t *projects_installed(json_t *world)

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/verbs/compose/limits.h"
-#include "cluster-sim/command/verbs/compose/members.h"
 #include "cluster-sim/command/verbs/compose/names.h"
 #include "include/check.h"
 #include "include/container_store.h"

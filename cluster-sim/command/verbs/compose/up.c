@@ -9,8 +9,8 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/deadline.h"
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/verbs/compose/images.h"
-#include "cluster-sim/command/verbs/compose/members.h"
 #include "cluster-sim/command/verbs/compose/mounts.h"
 #include "cluster-sim/command/verbs/compose/names.h"
 #include "cluster-sim/command/verbs/compose/place.h"

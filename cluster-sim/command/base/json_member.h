@@ -1,6 +1,6 @@
 /* Members of JSON objects. One that is absent or of another type is "", 0 or false. */
-#ifndef EIDOLON_COMMAND_VERBS_COMPOSE_MEMBERS_H
-#define EIDOLON_COMMAND_VERBS_COMPOSE_MEMBERS_H
+#ifndef EIDOLON_COMMAND_BASE_JSON_MEMBER_H
+#define EIDOLON_COMMAND_BASE_JSON_MEMBER_H
 
 #include <jansson.h>
 #include <stdbool.h>
