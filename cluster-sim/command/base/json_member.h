@@ -6,10 +6,23 @@
 #include <stdbool.h>
 #include <string.h>
 
+/* NULL: it is absent. */
+static inline const char *member_optional(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+/* `otherwise` also replaces an empty string. */
+static inline const char *member_text_or(const json_t *object, const char *key,
+                                         const char *otherwise)
+{
+    const char *text = member_optional(object, key);
+    return text == NULL || *text == 0 ? otherwise : text;
+}
+
 static inline const char *member_text(const json_t *object, const char *key)
 {
-    const char *text = json_string_value(json_object_get(object, key));
-    return text == NULL ? "" : text;
+    return member_text_or(object, key, "");
 }
 
 static inline bool member_is(const json_t *object, const char *key, const char *text)

@@ -14,10 +14,10 @@
 
 const struct command_option open_option = {"--open", .help = "open the link with xdg-open"};
 
-enum { KEY_BYTES = 32, LINK_BYTES = 2 * PATH_MAX };
+enum { LINK_BYTES = 2 * PATH_MAX };
 
 /* A new link's key, from the world. */
-static enum outcome ask_key(const struct cluster *cluster, char key[KEY_BYTES + 1])
+static enum outcome ask_key(const struct cluster *cluster, char key[DESKTOP_KEY_BYTES + 1])
 {
     static const char source[] = "print(__import__('_browser').link())";
     static const char refused[] = "\nOSError: ";
@@ -30,8 +30,8 @@ static enum outcome ask_key(const struct cluster *cluster, char key[KEY_BYTES + 
                                    .source = source,
                                    .bytes = sizeof source - 1};
     enum outcome outcome = exec_ask(&request, &answer, &bytes);
-    if (outcome == OUTCOME_OK && bytes > KEY_BYTES) {
-        (void)snprintf(key, KEY_BYTES + 1, "%s", answer);
+    if (outcome == OUTCOME_OK && bytes > DESKTOP_KEY_BYTES) {
+        (void)snprintf(key, DESKTOP_KEY_BYTES + 1, "%s", answer);
     } else if (answer != NULL && (reason = strstr(answer, refused)) != NULL) {
         reason += sizeof refused - 1;
         outcome = outcome_fail(OUTCOME_FAILED, "the world of %s gives no link: %.*s",
@@ -110,7 +110,7 @@ enum outcome desktop_offer_link(const struct cluster *cluster, const char *path,
  * it stays the same for as long as the cluster lives, if it is free. */
 static enum outcome command_desktop(const struct cluster *cluster, bool open)
 {
-    char path[sizeof "/?link=" + KEY_BYTES] = "/?link=";
+    char path[sizeof "/?link=" + DESKTOP_KEY_BYTES] = "/?link=";
     enum outcome outcome = ask_key(cluster, path + strlen(path));
     return outcome == OUTCOME_OK ? desktop_offer_link(cluster, path, open) : outcome;
 }

@@ -7,6 +7,8 @@
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
+enum { DESKTOP_KEY_BYTES = 32 }; /* of the key in a link */
+
 /* The files of the page, in OWN_FILE_PYTHON and in a world. */
 #define DESKTOP_PAGE_PATH "usr/lib/eidolon/python/page/"
 

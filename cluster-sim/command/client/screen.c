@@ -23,11 +23,11 @@ static const struct command_option vnc_option = {
 static const struct command_option install_option = {
     "--install", .help = "first add the graphical desktop to a Debian world, or update it"};
 
-enum { KEY_BYTES = 32, SILENT_MS = 2000 };
+enum { SILENT_MS = 2000 };
 
 struct screen {
     char user[SCREEN_USER_BYTES_MAX + 1];
-    char key[KEY_BYTES + 1];
+    char key[DESKTOP_KEY_BYTES + 1];
     char refusal[SYSTEM_SENTENCE_BYTES]; /* empty: the session runs */
 };
 

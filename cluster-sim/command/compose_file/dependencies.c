@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose_file/array.h"
 #include "cluster-sim/command/compose_file/keys.h"
 #include "cluster-sim/command/compose_file/limits.h"
@@ -59,7 +60,7 @@ static void depend(struct graph *graph, const struct item *item, const char *nam
         }
     } else if (item_get(graph->definitions, name) == NULL) {
         item_error(item, "the service \"%.128s\" is not defined; check its name", name);
-    } else if (keys_flag(dependency, "required")) {
+    } else if (member_flag(dependency, "required")) {
         item_error(
             item,
             "the service \"%.128s\" is not enabled; enable its profile, or set \"required: false\"",

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose_file/dotenv.h"
 #include "cluster-sim/command/compose_file/input.h"
 #include "cluster-sim/command/compose_file/interpolate.h"
@@ -38,9 +39,9 @@ static void load_file(const struct item *item, const json_t *fixed, json_t *valu
     json_t *options = json_pack("{ss sb}", "path", item->text, "required", true);
     if (item->kind == ITEM_SCALAR || keys_read(item, file_keys, options)) {
         const struct dotenv_file file = {
-            .path = input_path(item, keys_text(options, "path")),
-            .required = keys_flag(options, "required"),
-            .raw = keys_text(options, "format") != NULL,
+            .path = input_path(item, member_optional(options, "path")),
+            .required = member_flag(options, "required"),
+            .raw = member_optional(options, "format") != NULL,
             .fixed = fixed,
         };
         dotenv_load(item, &file, values);

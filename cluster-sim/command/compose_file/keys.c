@@ -117,18 +117,3 @@ bool keys_read(const struct item *mapping, const struct key *keys, json_t *resul
     }
     return mapping->reader->error_count == error_count && !mapping->reader->stopped;
 }
-
-const char *keys_text(const json_t *result, const char *name)
-{
-    return json_string_value(json_object_get(result, name));
-}
-
-bool keys_flag(const json_t *result, const char *name)
-{
-    return json_is_true(json_object_get(result, name));
-}
-
-json_int_t keys_number(const json_t *result, const char *name)
-{
-    return json_integer_value(json_object_get(result, name));
-}

@@ -30,9 +30,4 @@ struct key {
  * mapping is not usable, and an error was reported. */
 bool keys_read(const struct item *mapping, const struct key *keys, json_t *result);
 
-/* Members of a result. An absent one is NULL, false or 0. */
-const char *keys_text(const json_t *result, const char *name);
-bool keys_flag(const json_t *result, const char *name);
-json_int_t keys_number(const json_t *result, const char *name);
-
 #endif

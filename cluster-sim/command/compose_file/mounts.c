@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose_file/array.h"
 #include "cluster-sim/command/compose_file/input.h"
 #include "cluster-sim/command/compose_file/keys.h"
@@ -22,14 +23,14 @@ void mounts_add(const struct item *item, json_t *service, const char *target, bo
     if (target[0] != '/' || path[1] == 0 || strlen(path) >= PATH_MAX) {
         item_error(item, "cannot mount on \"%.128s\"; use an absolute path below /", target);
     } else if (other == NULL || json_equal(json_object_get(other, "mount"), mount) ||
-               (strcmp(keys_text(other, "list"), list) == 0 &&
-                keys_number(other, "layer") != item->layer)) {
+               (strcmp(member_text(other, "list"), list) == 0 &&
+                member_number(other, "layer") != item->layer)) {
         json_object_set_new(mounts, path,
                             json_pack("{sO ss sI so}", "mount", mount, "list", list, "layer",
                                       (json_int_t)item->layer, "at", item_at(item)));
     } else {
         item_error(item, "%.128s is already a mount target at %s; remove one of the two", path,
-                   keys_text(other, "at"));
+                   member_text(other, "at"));
     }
     json_decref(mount);
 }
@@ -53,7 +54,7 @@ json_t *mounts_new_bind(const struct item *item, const char *path, bool create)
 
 static int compare_targets(const json_t *left, const json_t *right)
 {
-    return strcmp(keys_text(left, "target"), keys_text(right, "target"));
+    return strcmp(member_text(left, "target"), member_text(right, "target"));
 }
 
 void mounts_finish(json_t *service)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose_file/keys.h"
 #include "cluster-sim/command/compose_file/limits.h"
 #include "cluster-sim/command/compose_file/message.h"
@@ -81,9 +82,9 @@ static const json_t *find_port(const json_t *ports, const json_t *port)
 {
     for (size_t index = 0; index < json_array_size(ports); index++) {
         const json_t *other = json_array_get(ports, index);
-        if (keys_number(other, "target") == keys_number(port, "target") &&
-            keys_number(other, "published") == keys_number(port, "published") &&
-            strcmp(keys_text(other, "protocol"), keys_text(port, "protocol")) == 0) {
+        if (member_number(other, "target") == member_number(port, "target") &&
+            member_number(other, "published") == member_number(port, "published") &&
+            strcmp(member_text(other, "protocol"), member_text(port, "protocol")) == 0) {
             return other;
         }
     }
@@ -103,16 +104,16 @@ static bool add_port(const struct item *item, json_t *ports, json_t *port)
         const json_t *wanted = json_object_get(port, "host_ip");
         if (kept != wanted && !json_equal(kept, wanted)) {
             item_notice(item, "ignored: %s publishes this port on another address",
-                        keys_text(same, "at"));
+                        member_text(same, "at"));
         }
         return true;
     }
-    const json_int_t published = keys_number(port, "published");
-    const char *name = reader_format(reader, "%lld/%s", published, keys_text(port, "protocol"));
+    const json_int_t published = member_number(port, "published");
+    const char *name = reader_format(reader, "%lld/%s", published, member_text(port, "protocol"));
     const json_t *other = json_object_get(reader->host_ports, name);
     if (other != NULL && published != 0) {
         item_error(item, "the host port %s is already published at %s; choose another", name,
-                   keys_text(other, "at"));
+                   member_text(other, "at"));
         return false;
     }
     json_object_set(reader->host_ports, name, port);

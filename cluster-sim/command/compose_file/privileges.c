@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose_file/array.h"
 #include "cluster-sim/command/compose_file/keys.h"
 #include "cluster-sim/command/compose_file/message.h"
@@ -135,7 +136,7 @@ static json_t *limit_value(const struct item *item)
 
 static int compare_resources(const json_t *left, const json_t *right)
 {
-    return (int)(keys_number(left, "resource") - keys_number(right, "resource"));
+    return (int)(member_number(left, "resource") - member_number(right, "resource"));
 }
 
 void privileges_parse_ulimit(const struct item *item, json_t *service)
@@ -155,7 +156,7 @@ void privileges_parse_ulimit(const struct item *item, json_t *service)
         json_object_set_new(limit, "soft", limit_value(item));
         json_object_set(limit, "hard", json_object_get(limit, "soft"));
     } else if (keys_read(item, keys, limit) &&
-               (uint64_t)keys_number(limit, "soft") > (uint64_t)keys_number(limit, "hard")) {
+               (uint64_t)member_number(limit, "soft") > (uint64_t)member_number(limit, "hard")) {
         item_error(item, "the soft limit is above the hard limit; lower it");
     }
     json_t *limits = json_object_get(service, "ulimits");

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose_file/dependencies.h"
 #include "cluster-sim/command/compose_file/document.h"
 #include "cluster-sim/command/compose_file/interpolate.h"
@@ -92,11 +93,11 @@ static bool is_enabled(const struct item *service, const json_t *profiles)
     if (list == NULL || list->kind == ITEM_NULL || !value_expect(list, ITEM_LIST)) {
         return true;
     }
-    bool enabled = list->count == 0 || keys_flag(profiles, "*");
+    bool enabled = list->count == 0 || member_flag(profiles, "*");
     for (const struct item *item = item_first(list); item != NULL; item = item_next(item)) {
         /* The empty profile is the one that is enabled while no other is. */
         enabled |= value_expect(item, ITEM_SCALAR) &&
-                   (keys_flag(profiles, item->text) ||
+                   (member_flag(profiles, item->text) ||
                     (item->text[0] == 0 && json_object_size(profiles) == 0));
     }
     return enabled;

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose_file/input.h"
 #include "cluster-sim/command/compose_file/interpolate.h"
 #include "cluster-sim/command/compose_file/keys.h"
@@ -55,12 +56,12 @@ static json_t *new_mount(const struct item *item, const json_t *entry,
                          const struct item *definition, json_t *origin)
 {
     json_t *content = json_object_iter_value(json_object_iter(origin));
-    const char *file = keys_text(origin, "file");
+    const char *file = member_optional(origin, "file");
     if (file == NULL || strcmp(file, "/dev/null") == 0) {
         return json_pack("{ss ss sI sI sI}", "type", "content", "content",
                          file == NULL ? json_string_value(content) : "", "mode",
-                         keys_number(entry, "mode"), "uid", keys_number(entry, "uid"), "gid",
-                         keys_number(entry, "gid"));
+                         member_number(entry, "mode"), "uid", member_number(entry, "uid"), "gid",
+                         member_number(entry, "gid"));
     }
     for (const struct item *part = item_first(item); part != NULL; part = item_next(part)) {
         if (text_is_among(part->key, "uid, gid, mode")) {
@@ -72,7 +73,7 @@ static json_t *new_mount(const struct item *item, const json_t *entry,
 
 static void add_entry(const struct item *item, const json_t *entry, json_t *service)
 {
-    const char *section = item->parent->key, *source = keys_text(entry, "source");
+    const char *section = item->parent->key, *source = member_optional(entry, "source");
     const struct item *definition = item_use_definition(item, section, source);
     if (definition == NULL) {
         item_error(item, "\"%.128s\" is not defined; add it to the top-level \"%s\"", source,
@@ -85,7 +86,7 @@ static void add_entry(const struct item *item, const json_t *entry, json_t *serv
         item_error(definition, "give exactly one of \"file\", \"environment\" and \"content\"");
     } else if (valid) {
         const char *directory = strcmp(section, "secrets") == 0 ? "/run/secrets" : "/";
-        const char *target = keys_text(entry, "target");
+        const char *target = member_optional(entry, "target");
         target = input_join(item->reader, directory, target != NULL ? target : source);
         mounts_add(item, service, target, true, new_mount(item, entry, definition, origin));
     }

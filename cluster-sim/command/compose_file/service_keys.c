@@ -4,6 +4,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose_file/command_line.h"
 #include "cluster-sim/command/compose_file/environment.h"
 #include "cluster-sim/command/compose_file/keys.h"
@@ -239,7 +240,7 @@ json_t *service_keys_read(const struct item *definition)
     const bool valid = keys_read(definition, service_keys, service);
     mounts_finish(service);
     const struct item *build = item_get(definition, "build");
-    const bool has_image = keys_text(service, "image") != NULL;
+    const bool has_image = member_optional(service, "image") != NULL;
     if (build != NULL && has_image) {
         item_notice(build, "ignored: the image is pulled, not built");
     } else if (build != NULL) {

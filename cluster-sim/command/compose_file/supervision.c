@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose_file/command_line.h"
 #include "cluster-sim/command/compose_file/keys.h"
 #include "cluster-sim/command/compose_file/message.h"
@@ -130,7 +131,7 @@ void supervision_parse_restart_policy(const struct item *item, json_t *service)
     };
     json_object_update_new(service, json_pack("{ss si}", "restart", "any", "restarts_max", 0));
     keys_read(item, keys, service);
-    const char *condition = keys_text(service, "restart");
+    const char *condition = member_optional(service, "restart");
     if (text_is_among(condition, "none, any")) {
         json_object_set_new(service, "restart",
                             json_string(strcmp(condition, "any") == 0 ? "always" : "no"));

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose_file/input.h"
 #include "cluster-sim/command/compose_file/keys.h"
 #include "cluster-sim/command/compose_file/limits.h"
@@ -140,13 +141,13 @@ static bool parse_long(const struct item *item, json_t *entry)
     if (!keys_read(item, entry_keys, entry)) {
         return false;
     }
-    const char *type = keys_text(entry, "type");
+    const char *type = member_optional(entry, "type");
     for (const struct item *part = item_first(item); part != NULL; part = item_next(part)) {
         if (text_is_among(part->key, "volume, bind, tmpfs") && strcmp(part->key, type) != 0) {
             item_notice(part, "ignored: the mount's type is %s", type);
         }
     }
-    const bool has_source = keys_text(entry, "source") != NULL;
+    const bool has_source = member_optional(entry, "source") != NULL;
     if (strcmp(type, has_source ? "tmpfs" : "bind") == 0) {
         item_error(item, "a %s mount %s", type,
                    has_source ? "has no source; remove it" : "needs a source; add one");
@@ -158,34 +159,34 @@ static bool parse_long(const struct item *item, json_t *entry)
 static const char *tmpfs_options(struct reader *reader, const json_t *entry)
 {
     const char *options = "";
-    if (keys_number(entry, "size") != 0) {
-        options = reader_format(reader, ",size=%lld", keys_number(entry, "size"));
+    if (member_number(entry, "size") != 0) {
+        options = reader_format(reader, ",size=%lld", member_number(entry, "size"));
     }
-    if (keys_number(entry, "mode") != 0) {
-        options = reader_format(reader, "%s,mode=%llo", options, keys_number(entry, "mode"));
+    if (member_number(entry, "mode") != 0) {
+        options = reader_format(reader, "%s,mode=%llo", options, member_number(entry, "mode"));
     }
     return options + (options[0] == ',');
 }
 
 static json_t *new_mount(const struct item *item, const json_t *entry)
 {
-    const char *type = keys_text(entry, "type"), *source = keys_text(entry, "source");
+    const char *type = member_optional(entry, "type"), *source = member_optional(entry, "source");
     if (strcmp(type, "bind") == 0) {
-        return mounts_new_bind(item, source, keys_flag(entry, "create"));
+        return mounts_new_bind(item, source, member_flag(entry, "create"));
     }
     if (strcmp(type, "tmpfs") == 0) {
         return json_pack("{ss ss}", "type", type, "options", tmpfs_options(item->reader, entry));
     }
     return json_pack("{ss so* sb ss*}", "type", type, "source",
                      source != NULL ? use_volume(item, source) : NULL, "nocopy",
-                     keys_flag(entry, "nocopy"), "subpath", keys_text(entry, "subpath"));
+                     member_flag(entry, "nocopy"), "subpath", member_optional(entry, "subpath"));
 }
 
 void volumes_parse_entry(const struct item *item, json_t *service)
 {
     json_t *entry = json_object();
     if (item->kind == ITEM_SCALAR ? parse_short(item, entry) : parse_long(item, entry)) {
-        mounts_add(item, service, keys_text(entry, "target"), keys_flag(entry, "read_only"),
+        mounts_add(item, service, member_optional(entry, "target"), member_flag(entry, "read_only"),
                    new_mount(item, entry));
     }
     json_decref(entry);

@@ -8,6 +8,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/state/placement.h"
@@ -33,6 +34,14 @@ static enum outcome wait_for_switch(const struct cluster *cluster)
     return OUTCOME_OK;
 }
 
+static enum outcome end_by_signal(const struct cluster *cluster, int signal_number)
+{
+    return process_end("switch.pid", signal_number)
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "the background process of %s does not end",
+                              cluster->shown);
+}
+
 enum outcome background_process_start(const struct cluster *cluster)
 {
     if (background_alive()) {
@@ -42,10 +51,7 @@ enum outcome background_process_start(const struct cluster *cluster)
     if (process_alive("switch.pid", &pid)) {
         progress("the background process (%ld) does not answer; it is replaced", (long)pid);
     }
-    if (!process_end("switch.pid", SIGKILL)) {
-        return outcome_fail(OUTCOME_FAILED, "the background process of %s does not end",
-                            cluster->shown);
-    }
+    TRY(end_by_signal(cluster, SIGKILL));
     unlink("switch.log");
     char self[PATH_MAX];
     ssize_t length = readlink("/proc/self/exe", self, sizeof self - 1);
@@ -76,6 +82,12 @@ enum outcome background_process_need(const struct cluster *cluster)
         cluster_unlock(&locked);
     }
     return outcome;
+}
+
+enum outcome background_process_restart(const struct cluster *cluster)
+{
+    TRY(end_by_signal(cluster, SIGTERM));
+    return background_process_need(cluster);
 }
 
 enum outcome background_process_prepare(const struct cluster *cluster)

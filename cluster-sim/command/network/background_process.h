@@ -13,6 +13,9 @@ MUST_CHECK enum outcome background_process_start(const struct cluster *cluster);
 /* The same, taking the lock if the caller does not hold it. */
 MUST_CHECK enum outcome background_process_need(const struct cluster *cluster);
 
+/* Replace it with a new one, which takes over its forwards. */
+MUST_CHECK enum outcome background_process_restart(const struct cluster *cluster);
+
 /* For a command that is about to send requests. Agents run nodes without the process, so it is
  * started if necessary. For nodes on this machine `start` does that, and nothing happens here. */
 MUST_CHECK enum outcome background_process_prepare(const struct cluster *cluster);

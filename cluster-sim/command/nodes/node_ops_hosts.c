@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/disks/store_file.h"
@@ -200,22 +199,13 @@ static enum outcome give_kernel(const struct cluster *cluster, unsigned node)
     return outcome;
 }
 
-/* The background process knows the nodes by their identities. The next one takes its forwards
- * over. */
-static enum outcome reconnect(const struct cluster *cluster)
-{
-    return process_end("switch.pid", SIGTERM)
-               ? background_process_need(cluster)
-               : outcome_fail(OUTCOME_FAILED, "the background process of %s does not end",
-                              cluster->shown);
-}
-
 static enum outcome replace_all(const struct cluster *cluster,
                                 const bool absent[COMMAND_NODES_MAX + 1])
 {
     enum outcome outcome = agents_give_bundles(cluster, RENEWAL_NEXT, absent);
     outcome = outcome == OUTCOME_OK ? swap_recovered(cluster) : outcome;
-    return outcome == OUTCOME_OK ? reconnect(cluster) : outcome;
+    /* The background process knows the nodes by their old identities. */
+    return outcome == OUTCOME_OK ? background_process_restart(cluster) : outcome;
 }
 
 /* --- Reach the world --- */

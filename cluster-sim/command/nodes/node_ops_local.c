@@ -46,7 +46,7 @@ static bool none_runs(const struct cluster *cluster)
 /* All nodes tell the world the same keys for ssh, so they get them only while none runs. */
 static void complete_keys(const struct cluster *cluster)
 {
-    if (count_running(cluster) == 0) {
+    if (none_runs(cluster)) {
         ssh_keys_complete(cluster);
     }
 }

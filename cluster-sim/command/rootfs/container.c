@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/rootfs/layers.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/system_file.h"
@@ -135,12 +136,6 @@ static const char *read_json(const struct container *container, const char *name
     return wrong;
 }
 
-static const char *text_at(const json_t *object, const char *key, const char *otherwise)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text == NULL || *text == 0 ? otherwise : text;
-}
-
 /* --- Which image --- */
 
 static void pass_over(struct container *container, const char *why)
@@ -152,8 +147,8 @@ static void pass_over(struct container *container, const char *why)
 
 static bool is_linux_x86_64(const json_t *platform)
 {
-    const char *machine = text_at(platform, "architecture", "amd64");
-    return strcasecmp(text_at(platform, "os", "linux"), "linux") == 0 &&
+    const char *machine = member_text_or(platform, "architecture", "amd64");
+    return strcasecmp(member_text_or(platform, "os", "linux"), "linux") == 0 &&
            (strcasecmp(machine, "amd64") == 0 || strcasecmp(machine, "x86_64") == 0 ||
             strcasecmp(machine, "x86-64") == 0);
 }
@@ -165,7 +160,7 @@ static bool fits(struct container *container, const json_t *platform)
     if (!is_linux_x86_64(platform)) {
         return false;
     }
-    (void)sscanf(text_at(platform, "variant", "v1"), "v%2u", &level);
+    (void)sscanf(member_text_or(platform, "variant", "v1"), "v%2u", &level);
     if (level > container->level &&
         (container->level_lacked == 0 || level < container->level_lacked)) {
         container->level_lacked = level;
@@ -176,7 +171,8 @@ static bool fits(struct container *container, const json_t *platform)
 static const char *explain_platform(const json_t *platform)
 {
     return fault("it is an image for %.40s/%.40s: get that for linux/amd64",
-                 text_at(platform, "os", "linux"), text_at(platform, "architecture", "amd64"));
+                 member_text_or(platform, "os", "linux"),
+                 member_text_or(platform, "architecture", "amd64"));
 }
 
 /* If the image fits, add [configuration, names of layers] to `found`. */
@@ -198,7 +194,7 @@ static const char *offer_image(struct container *container, const char *config, 
 static const char *blob_name(const struct container *container, const json_t *descriptor,
                              char name[PATH_MAX])
 {
-    const char *digest = text_at(descriptor, "digest", "");
+    const char *digest = member_text(descriptor, "digest");
     const size_t bytes = strcspn(digest, ":");
     const char *digits = digest + bytes + (digest[bytes] != 0);
     (void)snprintf(name, PATH_MAX, "blobs/%.*s/%s", (int)bytes, digest, digits);
@@ -210,7 +206,7 @@ static const char *offer_manifest(struct container *container, const json_t *man
 {
     char name[PATH_MAX];
     const json_t *layers = json_object_get(manifest, "layers");
-    if (strstr(text_at(json_array_get(layers, 0), "mediaType", ""), "json") != NULL ||
+    if (strstr(member_text(json_array_get(layers, 0), "mediaType"), "json") != NULL ||
         json_object_get(manifest, "artifactType") != NULL) {
         return NULL; /* a signature or an attestation */
     }
@@ -241,10 +237,11 @@ static const char *search_index(struct container *container, const json_t *list,
                      *platform = json_object_get(entry, "platform");
         const json_t *notes = json_object_get(entry, "annotations");
         const char *blob = blob_name(container, entry, buffer);
-        const char *image = platform == NULL
-                                ? blob
-                                : text_at(notes, "io.containerd.image.name",
-                                          text_at(notes, "org.opencontainers.image.ref.name", ""));
+        const char *image =
+            platform == NULL
+                ? blob
+                : member_text_or(notes, "io.containerd.image.name",
+                                 member_text(notes, "org.opencontainers.image.ref.name"));
         if (json_object_get(taken, blob) != NULL || json_object_get(taken, image) != NULL ||
             !is_linux_x86_64(platform)) {
             continue;
@@ -281,7 +278,7 @@ static const char *find_images(struct container *container, const char *name, js
     }
     for (size_t at = 0; at < json_array_size(value) && wrong == NULL; at++) {
         const json_t *image = json_array_get(value, at);
-        wrong = offer_image(container, text_at(image, "Config", ""),
+        wrong = offer_image(container, member_text(image, "Config"),
                             json_object_get(image, "Layers"), found);
     }
     json_decref(value);
@@ -370,7 +367,7 @@ const char *container_add_folders(json_t *config, struct layers *layers)
     json_t *volumes = json_object_get(config, "Volumes");
     const char *wrong = layers_need_folder(layers, "/etc");
     if (wrong == NULL) {
-        wrong = layers_need_folder(layers, text_at(config, "WorkingDir", "/"));
+        wrong = layers_need_folder(layers, member_text_or(config, "WorkingDir", "/"));
     }
     for (void *at = json_object_iter(volumes); at != NULL && wrong == NULL;
          at = json_object_iter_next(volumes, at)) {

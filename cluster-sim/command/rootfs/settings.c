@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/scratch.h"
@@ -223,16 +224,10 @@ static unsigned add_ports(FILE *settings, json_t *ports)
     return count;
 }
 
-static const char *text_at(const json_t *config, const char *key)
-{
-    const char *text = json_string_value(json_object_get(config, key));
-    return text == NULL ? "" : text;
-}
-
 static const char *write_unit(FILE *unit, const json_t *config, const json_t *words, bool serves)
 {
-    const char *user = text_at(config, "User"), *folder = text_at(config, "WorkingDir");
-    const char *signal = text_at(config, "StopSignal"), *group = user + strcspn(user, ":");
+    const char *user = member_text(config, "User"), *folder = member_text(config, "WorkingDir");
+    const char *signal = member_text(config, "StopSignal"), *group = user + strcspn(user, ":");
     const json_t *named = json_object_get(config, "User");
     /* Either would leave the unit without a user, and the program would run as root. */
     if ((named != NULL && !json_is_null(named) && !json_is_string(named)) ||
