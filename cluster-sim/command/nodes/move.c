@@ -93,7 +93,7 @@ static enum outcome report_end(const struct cluster *cluster, unsigned from, uns
                         status.host == from ? "stays" : "is now", status.host, node, reason);
 }
 
-enum outcome move_world(const struct cluster *cluster, unsigned node)
+static enum outcome move(const struct cluster *cluster, unsigned node, bool accepts_any)
 {
     enum outcome outcome = status_await_world(cluster, &status, "move", 0);
     if (outcome != OUTCOME_OK) {
@@ -136,6 +136,9 @@ enum outcome move_world(const struct cluster *cluster, unsigned node)
         if (outcome != OUTCOME_OK) {
             return outcome;
         }
+        if (accepts_any && third_node_won(from, node)) {
+            return report_end(cluster, from, status.host);
+        }
         if (!third_node_won(from, node) || attempt == ATTEMPTS_MAX) {
             return report_end(cluster, from, node);
         }
@@ -144,12 +147,17 @@ enum outcome move_world(const struct cluster *cluster, unsigned node)
     }
 }
 
-/* The same, even if that node's processor lacks features that the world has seen. */
+enum outcome move_world_away(const struct cluster *cluster, unsigned preferred)
+{
+    return move(cluster, preferred, true);
+}
+
+/* Move even if that node's processor lacks features that the world has seen. */
 static enum outcome move_world_by_force(const struct cluster *cluster, unsigned node)
 {
     status_collect(cluster, &status);
     if (status.nodes[node].missing_features[0] == 0) {
-        return move_world(cluster, node);
+        return move(cluster, node, false);
     }
     if (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500,
                            "manage %u %d accept-features", node,
@@ -161,7 +169,7 @@ static enum outcome move_world_by_force(const struct cluster *cluster, unsigned 
     progress("warning: node %u lacks %s; running programs that use these are killed by SIGILL; to "
              "restart all programs: %s world reboot %s",
              node, status.nodes[node].missing_features, command_name(), cluster->shown);
-    return move_world(cluster, node);
+    return move(cluster, node, false);
 }
 
 static enum outcome run_move(struct cluster *cluster, const struct arguments *arguments)
@@ -172,7 +180,7 @@ static enum outcome run_move(struct cluster *cluster, const struct arguments *ar
         return outcome;
     }
     TRY(arguments_has(arguments, &force_option) ? move_world_by_force(cluster, node)
-                                                : move_world(cluster, node));
+                                                : move(cluster, node, false));
     /* The owner's choice holds even if the node is far from the others. */
     const enum status result =
         background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d stay", node,

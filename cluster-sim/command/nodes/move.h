@@ -4,7 +4,8 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Prints the result. DEGRADED: that node is not up. Every failure is reported. */
-MUST_CHECK enum outcome move_world(const struct cluster *cluster, unsigned node);
+/* One attempt to move the world off its node; it also succeeds if another node than `preferred`
+ * wins. Prints the result. DEGRADED: that node is not up. Every failure is reported. */
+MUST_CHECK enum outcome move_world_away(const struct cluster *cluster, unsigned preferred);
 
 #endif

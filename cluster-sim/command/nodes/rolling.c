@@ -231,7 +231,7 @@ unsigned rolling_next(const struct rolling *rolling)
 /* Let the world leave `node`. One that it cannot leave now is asked again when all are well. */
 static enum outcome move_away(struct rolling *rolling, unsigned node)
 {
-    enum outcome outcome = move_world(rolling->cluster, find_heir(rolling, node));
+    enum outcome outcome = move_world_away(rolling->cluster, find_heir(rolling, node));
     return outcome == OUTCOME_OK || ++rolling->moves < MOVES_MAX ? OUTCOME_OK : outcome;
 }
 

@@ -1,4 +1,5 @@
 """`eidolon upgrade`: another release for a running cluster, whatever dies on the way."""
+import concurrent.futures
 import os
 import signal
 import subprocess
@@ -96,6 +97,21 @@ os.execv({fakes.FAKE_QEMU!r}, sys.argv)
         self.assertExit(result, FAILED, "not upgraded", "this is no kernel")
         self.assertEqual([kernel_of(cluster, node) for node in (1, 2, 3)], [OLD] * 3)
         self.assertEqual([cluster.node(node)["pid"] for node in (1, 3)], [pids[0], pids[2]])
+
+    def test_the_world_stays_on_a_third_node_that_wins_the_election(self):
+        cluster = self.start(3)
+        self.installation.rebuild(NEW)
+        self.set_file(cluster, 1, "fake-move", "ok\n")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            upgrade = pool.submit(self.run_command, cluster, "upgrade", "DIR")
+            lab.wait_until(lambda: "b'move 2'" in cluster.log(1), "the leader is asked to move")
+            self.set_status(cluster, 2, leader=3)
+            self.set_status(cluster, 3, leader=3)
+            self.set_status(cluster, 1, leader=3,
+                            move="move state failed target 2 stopped_us 0 reason another node won")
+            self.assertExit(upgrade.result(), OK)
+        self.assertNotIn("b'move", cluster.log(3))
+        self.assertEqual(kernel_of(cluster, 1), NEW)
 
     def test_a_stopped_cluster_is_told_to_start(self):
         cluster = self.start(1)
