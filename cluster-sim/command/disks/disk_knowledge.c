@@ -23,12 +23,15 @@ enum status disk_knowledge_open(struct disk_knowledge *out, struct store_file *f
     out->raft_id = raft_id_make(superblock->node_number, superblock->incarnation);
     enum status status = log_create(&out->log, store_file_machine(file), LOG_REGION_BYTES_MAX);
     if (status == STATUS_OK) {
+        const uint64_t failed_reads = store_file_failed_reads(file);
         store_file_fail_bad_sectors(file, true);
         status = open_log(out, superblock, reason);
         store_file_fail_bad_sectors(file, false);
         /* A node would refuse this log, but the entries before a bad sector are worth having. */
         out->may_lack_entries = status != STATUS_OK;
-        status = status == STATUS_OK ? status : open_log(out, superblock, reason);
+        if (status != STATUS_OK && store_file_failed_reads(file) > failed_reads) {
+            status = open_log(out, superblock, reason);
+        }
     }
     if (status == STATUS_OK) {
         bool empty = log_first_index(out->log) > log_last_index(out->log);

@@ -38,6 +38,8 @@ void store_file_use_mirror(struct store_file *file, struct store_file *mirror);
 
 /* Whether a read of a bad sector fails with IO_ERROR. At first it gives zeros. */
 void store_file_fail_bad_sectors(struct store_file *file, bool fails);
+/* How many reads of its source have failed so far. */
+uint64_t store_file_failed_reads(const struct store_file *file);
 /* Is its record, its table or the root of its map damaged (replicate/store/store_rescue.h)? */
 bool store_file_is_damaged(const struct store_file *file);
 /* Has the disk become unreachable? Then all further reads fail. */
