@@ -7,6 +7,7 @@
 
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/desktop.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/tar_write.h"
@@ -15,6 +16,7 @@
 #define PACKAGE LIBRARY "control/"
 /* It tells the new module from the old one, so it is sent last. */
 #define LAST_FILE PACKAGE "__init__.py"
+#define PAGE_INDEX DESKTOP_PAGE_PATH "index"
 #define DEFECT "after a long outage it drives the plant from the inputs of before"
 
 enum { TEXT_BYTES = 16384, ASK_S = 60 };
@@ -94,6 +96,19 @@ static enum outcome replace_files(const struct cluster *cluster)
     }
     printf("the Python module `control` is updated for sessions that import it from now on\n");
     return OUTCOME_OK;
+}
+
+/* Without an index the world's Python predates the desktop, and could not serve the page. */
+enum outcome upgrade_page(const struct cluster *cluster)
+{
+    static struct remote remote;
+    static char text[TEXT_BYTES];
+    TRY(remote_open(&remote, cluster, "upgrade"));
+    const enum outcome outcome = read_text(&remote, PAGE_INDEX, text);
+    remote_close(&remote);
+    return outcome != OUTCOME_OK || text[0] == 0
+               ? outcome
+               : send_directory(cluster, DESKTOP_PAGE_PATH, PAGE_INDEX);
 }
 
 /* --- Sessions --- */

@@ -11,4 +11,7 @@
 MUST_CHECK enum outcome upgrade_control(const struct cluster *cluster,
                                         const struct cluster_status *status);
 
+/* Replace the files of the desktop's web page, which also come with Python. FAILED: reported. */
+MUST_CHECK enum outcome upgrade_page(const struct cluster *cluster);
+
 #endif

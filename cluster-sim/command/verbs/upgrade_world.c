@@ -14,6 +14,8 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/verbs/upgrade_control.h"
 
+enum { PAGE_FREE_MIB = 4 }; /* with less, a file of the web page might be left incomplete */
+
 static enum outcome add_python(const struct cluster *cluster, const struct system_look *look)
 {
     char path[PATH_MAX];
@@ -104,6 +106,13 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
     }
     if (outcome == OUTCOME_OK && look.python >= PYTHON_THERE) {
         outcome = upgrade_control(cluster, status);
+    }
+    const bool serves_page = look.python >= PYTHON_THERE && look.screen != SCREEN_UNTOLD;
+    if (outcome == OUTCOME_OK && serves_page &&
+        (look.free_bytes >> 20 < PAGE_FREE_MIB || upgrade_page(cluster) != OUTCOME_OK)) {
+        progress("warning: the desktop's page is not updated; that needs %d MiB free in the world, "
+                 "and a writable /usr/lib/eidolon; then: %s upgrade %s",
+                 PAGE_FREE_MIB, command_name(), cluster->shown);
     }
     return outcome == OUTCOME_OK ? add_python(cluster, &look) : outcome;
 }

@@ -231,7 +231,12 @@ class OneNode(Commands):
         kernel = shutil.copy(lab.UNBORN["EIDOLON_KERNEL"], self.place)
         with open(kernel, "ab") as file:
             file.write(b"another build")
+        page = "/usr/lib/eidolon/python/page"
+        checksums = ("shell", "--", "sh", "-c", f"md5sum {page}/*")
+        current = self.cluster.command(*checksums)
+        self.cluster.command("shell", "--", "sh", "-c", f"echo older >{page}/main.js.gz")
         self.cluster.command("upgrade", "--to", kernel)
+        self.assertEqual(self.cluster.command(*checksums), current)
         self.assertTrue(kernel_of(self.cluster, 1).endswith(b"another build"))
         ask(2)
 
