@@ -62,6 +62,14 @@ class Make(Readme):
         terminal.send("\x1d")
         self.assertEqual(terminal.wait_end(), OK)
 
+    def test_make_run_names_no_node_while_there_is_no_leader(self):
+        for name in "build", "cluster-sim":
+            os.mkdir(f"{self.place}/{name}")
+        os.symlink("/bin/true", f"{self.place}/build/eidolon")
+        os.symlink(f"{ROOT}/cluster-sim/run", f"{self.place}/cluster-sim/run")
+        self.assertRegex(self.output([f"{self.place}/cluster-sim/run", "c"]),
+                         r"(?s)node kill c NODE\n.*status c\n")
+
     def test_make_run_opens_a_prompt_gives_advice_that_works_and_finds_its_cluster_again(self):
         cluster = lab.Cluster(os.path.join(self.place, "eidolon", "main"))
         self.addCleanup(self.remove_cluster, cluster)
