@@ -154,9 +154,6 @@ static void read_services(const struct item *definitions, const char *profile_na
             json_array_append_new(json_object_get(project, "inactive"), json_string(item->key));
         }
     }
-    if (definitions->count > 0 && json_object_size(services) == 0) {
-        item_error(definitions, "no service is enabled; name a profile in COMPOSE_PROFILES");
-    }
     json_object_set_new(project, "services", dependencies_resolve(definitions, services));
     json_decref(services);
     json_decref(profiles);
@@ -187,6 +184,10 @@ static json_t *read_files(const struct item *files, const char *profiles)
         read_services(services, profiles, project);
     }
     keys_read(root, top_keys, project);
+    if (!reader_failed(reader) && json_object_size(json_object_get(project, "services")) == 0) {
+        item_error(services != NULL ? services : root,
+                   "no service is enabled; define one, or name a profile with --profile");
+    }
     return project;
 }
 

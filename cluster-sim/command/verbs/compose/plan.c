@@ -32,10 +32,7 @@ enum outcome plan_read(struct plan *plan, const struct project_source *source)
         CHECK(plan->count < BRIDGE_HOST_LAST);
         plan->services[plan->count++] = (struct plan_service){.name = name, .file = service};
     }
-    return plan->count > 0
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED, "the file has no service to start; if all have "
-                                              "profiles, choose one with --profile");
+    return OUTCOME_OK;
 }
 
 const struct plan_service *plan_find(const struct plan *plan, const char *name)
