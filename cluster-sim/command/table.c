@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/legacy/renewal.h"
 #include "cluster-sim/command/legacy/thing_object.h"
@@ -32,13 +33,10 @@ static const struct command_option back_option = {"--back", .help = "switch back
 
 static enum outcome run_start(struct cluster *cluster, const struct arguments *arguments)
 {
-    enum outcome outcome =
-        start_cluster(cluster, arguments_number(arguments, &timeout_option, START_WHILE_PROGRESS),
-                      renewal_afresh);
-    if (outcome == OUTCOME_OK) {
-        history_begin(cluster);
-    }
-    return outcome;
+    TRY(start_cluster(cluster, arguments_number(arguments, &timeout_option, START_WHILE_PROGRESS),
+                      renewal_afresh));
+    history_begin(cluster);
+    return OUTCOME_OK;
 }
 
 static const struct command cmd_start = {
@@ -91,25 +89,25 @@ static enum outcome renew_in_place(struct cluster *cluster, unsigned world_mib)
     static struct cluster larger;
     larger = *cluster;
     bool grows = world_mib > cluster->world_memory_mib;
-    enum outcome outcome = grows ? sizes_fit_world(&larger, world_mib) : OUTCOME_OK;
-    if (outcome == OUTCOME_OK && world_mib != 0 && world_mib < cluster->world_memory_mib) {
+    if (grows) {
+        TRY(sizes_fit_world(&larger, world_mib));
+    }
+    if (world_mib != 0 && world_mib < cluster->world_memory_mib) {
         progress("the world keeps its %u MiB of memory: it never gets less",
                  cluster->world_memory_mib);
     }
-    outcome = outcome == OUTCOME_OK ? upgrade_cluster(cluster, NULL) : outcome;
-    if (outcome == OUTCOME_OK && grows) {
+    TRY(upgrade_cluster(cluster, NULL));
+    if (grows) {
         const struct resize_request request = {
             .size_mib = cluster->program_mib != 0 ? world_mib : RESIZE_KEEP,
             .memory_mib = RESIZE_KEEP,
             .world_memory_mib = world_mib,
             .disk_mib = RESIZE_KEEP,
         };
-        outcome = resize_cluster(cluster, &request);
+        TRY(resize_cluster(cluster, &request));
     }
-    if (outcome == OUTCOME_OK) {
-        puts("the world is renewed");
-    }
-    return outcome;
+    puts("the world is renewed");
+    return OUTCOME_OK;
 }
 
 static enum outcome run_world_renew(struct cluster *cluster, const struct arguments *arguments)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/host_watch.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/disk_cache.h"
@@ -175,10 +176,7 @@ enum outcome agent_run(struct agent *agent)
     static struct poll_set set;
     char path[NODE_PATH_BYTES];
     agent->process = -1;
-    enum outcome outcome = agent_open_door(agent);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(agent_open_door(agent));
     management_init(&agent->link, agent->node, agent_node_answered, agent);
     agent->told_bytes = event_log_end(agent->node);
     agent_want(agent);
@@ -196,7 +194,7 @@ enum outcome agent_run(struct agent *agent)
         serve_round(agent, &set);
     }
     bool wanted = agent->wanted;
-    outcome = wanted ? agent_end(agent, SIGTERM, NULL) : OUTCOME_OK;
+    enum outcome outcome = wanted ? agent_end(agent, SIGTERM, NULL) : OUTCOME_OK;
     agent_tell_events(agent);
     owner_server_close(&agent->server);
     host_wire_leave(&agent->wire);

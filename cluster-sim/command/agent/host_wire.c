@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 
 enum { CARD_MTU_MIN = 576 };
 
@@ -181,10 +182,7 @@ enum outcome host_wire_check(struct host_wire *wire)
 {
     uint64_t mtu = 0;
     const char *name = wire->bridge[0] != 0 ? wire->bridge : wire->tap;
-    enum outcome outcome = wire->bridge[0] != 0 ? check_bridge(name) : check_tap(name);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(wire->bridge[0] != 0 ? check_bridge(name) : check_tap(name));
     if (!read_number(name, "mtu", &mtu) || mtu < CARD_MTU_MIN) {
         return outcome_fail(OUTCOME_FAILED,
                             "packets on %s are at most %u bytes, and a node needs %d", name,
@@ -196,12 +194,9 @@ enum outcome host_wire_check(struct host_wire *wire)
 
 enum outcome host_wire_join(struct host_wire *wire, const struct cluster *cluster, unsigned node)
 {
-    enum outcome outcome = host_wire_check(wire);
-    if (outcome == OUTCOME_OK && wire->bridge[0] != 0 && geteuid() == 0) {
-        outcome = join_as_root(wire, cluster, node);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    TRY(host_wire_check(wire));
+    if (wire->bridge[0] != 0 && geteuid() == 0) {
+        TRY(join_as_root(wire, cluster, node));
     }
     if (wire->bridge[0] == 0 || wire->ours) {
         (void)snprintf(wire->netdev, sizeof wire->netdev,

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/agent/service.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/try.h"
 
 enum { UNIT_BYTES = 4 * PATH_MAX };
 
@@ -41,10 +42,7 @@ static enum outcome write_unit(const struct cluster *cluster, unsigned node,
 {
     char command[PATH_MAX], program[PATH_MAX + 16], folder[PATH_MAX + 16],
         name[HOSTS_NODE_NAME_BYTES];
-    enum outcome outcome = own_file_find(OWN_FILE_COMMAND, command);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(own_file_find(OWN_FILE_COMMAND, command));
     if (!quote(command, program, sizeof program) ||
         !quote(cluster->directory, folder, sizeof folder)) {
         return outcome_fail(
@@ -82,10 +80,7 @@ enum outcome install_node(const struct cluster *cluster, unsigned node,
 {
     char name[SERVICE_NAME_BYTES], path[sizeof SERVICE_UNITS + SERVICE_NAME_BYTES];
     char unit[UNIT_BYTES], older[UNIT_BYTES] = "";
-    enum outcome outcome = write_unit(cluster, node, wire, unit);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(write_unit(cluster, node, wire, unit));
     (void)snprintf(path, sizeof path, SERVICE_UNITS "/%s", service_name(cluster, node, name));
     bool same = file_read(path, older, sizeof older, NULL) == 0 && strcmp(unit, older) == 0;
     int error = same ? 0 : file_write(path, unit, strlen(unit));
@@ -118,12 +113,10 @@ enum outcome install_node(const struct cluster *cluster, unsigned node,
                             "journalctl -u %s",
                             node, name);
     }
-    outcome = service_await_node(cluster, node);
-    if (outcome == OUTCOME_OK) {
-        progress("node %u is installed in %s; what it does: %s status %s", node, cluster->shown,
-                 command_name(), cluster->shown);
-    }
-    return outcome;
+    TRY(service_await_node(cluster, node));
+    progress("node %u is installed in %s; what it does: %s status %s", node, cluster->shown,
+             command_name(), cluster->shown);
+    return OUTCOME_OK;
 }
 
 /* A copy of a node's directory has the same service name. False also if the directory of the unit

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/agent/install.h"
 #include "cluster-sim/command/agent/node_folder.h"
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/try.h"
 
 const struct command_option install_force_option = {
     "--force",
@@ -33,21 +34,17 @@ static enum outcome node_command_run(const struct arguments *arguments)
     bool changed;
     umask(0077);
     agent_handle_signals();
-    enum outcome outcome = host_wire_name(&agent.wire, arguments_option(arguments, &bridge_option),
-                                          arguments_option(arguments, &tap_option));
+    TRY(host_wire_name(&agent.wire, arguments_option(arguments, &bridge_option),
+                       arguments_option(arguments, &tap_option)));
     /* A service names the node's folder, and may begin before the host's network is there. */
-    if (outcome == OUTCOME_OK && !node_folder_is(arguments_word(arguments, 0))) {
-        outcome = host_wire_check(&agent.wire);
+    if (!node_folder_is(arguments_word(arguments, 0))) {
+        TRY(host_wire_check(&agent.wire));
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = node_folder_enter(&agent.cluster, &agent.node, arguments_word(arguments, 0),
-                                    arguments_option(arguments, &folder_option),
-                                    arguments_has(arguments, &install_force_option), &changed);
-    }
-    if (outcome == OUTCOME_OK) {
-        outcome = node_folder_hold(&agent.cluster, agent.node);
-    }
-    return outcome == OUTCOME_OK ? agent_run(&agent) : outcome;
+    TRY(node_folder_enter(&agent.cluster, &agent.node, arguments_word(arguments, 0),
+                          arguments_option(arguments, &folder_option),
+                          arguments_has(arguments, &install_force_option), &changed));
+    TRY(node_folder_hold(&agent.cluster, agent.node));
+    return agent_run(&agent);
 }
 
 static enum outcome node_command_install(const struct arguments *arguments)
@@ -58,48 +55,40 @@ static enum outcome node_command_install(const struct arguments *arguments)
     bool changed = false;
     umask(0077);
     agent_handle_signals(); /* what is begun is finished, or taken back */
-    enum outcome outcome = host_wire_name(&wire, arguments_option(arguments, &bridge_option),
-                                          arguments_option(arguments, &tap_option));
-    if (outcome == OUTCOME_OK && geteuid() != 0) {
-        outcome =
-            outcome_fail(OUTCOME_FAILED,
-                         "only root installs a service; without root: %s node run BUNDLE --tap TAP",
-                         command_name());
+    TRY(host_wire_name(&wire, arguments_option(arguments, &bridge_option),
+                       arguments_option(arguments, &tap_option)));
+    if (geteuid() != 0) {
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "only root installs a service; without root: %s node run BUNDLE --tap TAP",
+            command_name());
     }
     /* What would keep the node from starting is said here, not in a journal. */
-    if (outcome == OUTCOME_OK) {
-        outcome = host_wire_check(&wire);
-    }
-    if (outcome == OUTCOME_OK) {
-        outcome = node_folder_enter(&cluster, &node, arguments_word(arguments, 0),
-                                    arguments_option(arguments, &folder_option),
-                                    arguments_has(arguments, &install_force_option), &changed);
-    }
-    return outcome == OUTCOME_OK ? install_node(&cluster, node, &wire, changed) : outcome;
+    TRY(host_wire_check(&wire));
+    TRY(node_folder_enter(&cluster, &node, arguments_word(arguments, 0),
+                          arguments_option(arguments, &folder_option),
+                          arguments_has(arguments, &install_force_option), &changed));
+    return install_node(&cluster, node, &wire, changed);
 }
 
 static enum outcome node_command_uninstall(const struct arguments *arguments)
 {
     static struct cluster cluster;
     unsigned node;
-    enum outcome outcome = node_folder_find(&cluster, &node, arguments_word(arguments, 0),
-                                            arguments_option(arguments, &folder_option));
-    if (outcome == OUTCOME_OK) {
-        outcome = uninstall_node(&cluster, node);
-    }
-    if (outcome == OUTCOME_OK) {
-        outcome = node_folder_hold(&cluster, node); /* no agent is left */
-    }
-    if (outcome == OUTCOME_OK && arguments_has(arguments, &erase_option)) {
+    TRY(node_folder_find(&cluster, &node, arguments_word(arguments, 0),
+                         arguments_option(arguments, &folder_option)));
+    TRY(uninstall_node(&cluster, node));
+    TRY(node_folder_hold(&cluster, node)); /* no agent is left */
+    if (arguments_has(arguments, &erase_option)) {
         node_folder_erase(node);
         progress("the disk and the keys of node %u are gone; installed again, it joins with a "
                  "blank disk",
                  node);
-    } else if (outcome == OUTCOME_OK) {
+    } else {
         progress("node %u keeps its disk in %s, for the next `node install`; --erase removes it",
                  node, cluster.shown);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 const struct command cmd_node_install = {

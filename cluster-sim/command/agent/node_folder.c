@@ -11,6 +11,7 @@
 
 #include "cluster-sim/command/agent/stale_bundle.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/state/accel.h"
@@ -249,10 +250,7 @@ static enum outcome enter_by_bundle(struct cluster *cluster, struct bundle *bund
 {
     char folder[PATH_MAX];
     struct stat about;
-    enum outcome outcome = find_place(bundle, place, folder);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(find_place(bundle, place, folder));
     bool fresh = stat(folder, &about) != 0;
     int error = fresh ? make_folder(bundle, folder) : 0;
     if (error != 0) {
@@ -260,8 +258,8 @@ static enum outcome enter_by_bundle(struct cluster *cluster, struct bundle *bund
                             folder, strerror(error),
                             error == EACCES ? "; name another one with --folder" : "");
     }
-    outcome = cluster_enter(cluster, folder);
-    return outcome == OUTCOME_OK && !fresh ? update(cluster, bundle, force, changed) : outcome;
+    TRY(cluster_enter(cluster, folder));
+    return !fresh ? update(cluster, bundle, force, changed) : OUTCOME_OK;
 }
 
 /* `path` is a node's folder itself, so `place` must be NULL or the same one. */
@@ -275,14 +273,14 @@ static enum outcome enter_folder(struct cluster *cluster, unsigned *node, const 
                             "--folder only with a bundle",
                             path);
     }
-    enum outcome outcome = cluster_enter(cluster, path);
-    if (outcome == OUTCOME_OK && !node_identity_read(node, checksum)) {
+    TRY(cluster_enter(cluster, path));
+    if (!node_identity_read(node, checksum)) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s is not a node's directory; name a bundle, as `eidolon create DIR "
                             "--hosts ...` makes them: DIR/HOST.node",
                             path);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 bool node_folder_is(const char *path)

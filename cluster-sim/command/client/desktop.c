@@ -9,6 +9,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/network/background_call.h"
 
@@ -52,12 +53,12 @@ static enum outcome open_port(const struct cluster *cluster, unsigned *port)
     static struct background_call call;
     char request[32];
     (void)snprintf(request, sizeof request, "forward 0 %d 0", COMMAND_WORLD_DESKTOP_PORT);
-    enum outcome outcome = background_ask(cluster, &call, "desktop", request);
-    if (outcome == OUTCOME_OK && sscanf(call.text, "port %u", port) != 1) {
-        outcome = outcome_fail(OUTCOME_FAILED, "the background process of %s opens no port",
-                               cluster->shown);
+    TRY(background_ask(cluster, &call, "desktop", request));
+    if (sscanf(call.text, "port %u", port) != 1) {
+        return outcome_fail(OUTCOME_FAILED, "the background process of %s opens no port",
+                            cluster->shown);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* The user's own browser. What it prints is not ours. */
@@ -91,10 +92,7 @@ enum outcome desktop_offer_link(const struct cluster *cluster, const char *path,
 {
     char link[LINK_BYTES];
     unsigned port = 0;
-    enum outcome outcome = open_port(cluster, &port);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(open_port(cluster, &port));
     (void)snprintf(link, sizeof link, "http://127.0.0.1:%u%s", port, path);
     add_call(link, cluster);
     puts(link);
@@ -111,8 +109,8 @@ enum outcome desktop_offer_link(const struct cluster *cluster, const char *path,
 static enum outcome command_desktop(const struct cluster *cluster, bool open)
 {
     char path[sizeof "/?link=" + DESKTOP_KEY_BYTES] = "/?link=";
-    enum outcome outcome = ask_key(cluster, path + strlen(path));
-    return outcome == OUTCOME_OK ? desktop_offer_link(cluster, path, open) : outcome;
+    TRY(ask_key(cluster, path + strlen(path)));
+    return desktop_offer_link(cluster, path, open);
 }
 
 static enum outcome run_desktop(struct cluster *cluster, const struct arguments *arguments)

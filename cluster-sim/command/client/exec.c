@@ -9,6 +9,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec_input.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -282,15 +283,11 @@ enum outcome exec_send(struct exec_request *request)
     int descriptor = -1;
     uint64_t deadline_ms =
         request->timeout_s == 0 ? 0 : clock_ms() + (uint64_t)request->timeout_s * 1000;
-    enum outcome outcome =
-        terminal_connect(request->cluster, request->what, deadline_ms, &descriptor);
-    if (outcome == OUTCOME_OK && deadline_ms != 0 && clock_ms() >= deadline_ms) {
+    TRY(terminal_connect(request->cluster, request->what, deadline_ms, &descriptor));
+    if (deadline_ms != 0 && clock_ms() >= deadline_ms) {
         close(descriptor);
-        outcome =
-            outcome_fail(OUTCOME_TIMED_OUT, "the world was not reached in time; nothing was run");
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+        return outcome_fail(OUTCOME_TIMED_OUT,
+                            "the world was not reached in time; nothing was run");
     }
     char line[96];
     int length = snprintf(line, sizeof line, "exec %s %zu\n", request->target, request->bytes);
@@ -300,9 +297,10 @@ enum outcome exec_send(struct exec_request *request)
     if (error == 0) {
         error = descriptor_write(descriptor, request->source, request->bytes, &interrupted);
     }
-    outcome = error == 0 ? read_answer(request, descriptor, deadline_ms)
-                         : outcome_fail(OUTCOME_FAILED, "the connection to the world ended: %s",
-                                        strerror(error));
+    enum outcome outcome =
+        error == 0 ? read_answer(request, descriptor, deadline_ms)
+                   : outcome_fail(OUTCOME_FAILED, "the connection to the world ended: %s",
+                                  strerror(error));
     close(descriptor);
     return outcome;
 }
@@ -347,16 +345,11 @@ static enum outcome exec_source(const struct cluster *cluster, const char *sessi
                                    .target = session,
                                    .source = source,
                                    .timeout_s = timeout_s};
-    enum outcome outcome = terminal_check_session(&request.target);
-    if (outcome == OUTCOME_OK) {
-        outcome = read_source(&request.source, &request.bytes);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(terminal_check_session(&request.target));
+    TRY(read_source(&request.source, &request.bytes));
     char target[COMMAND_SESSION_NAME_BYTES_MAX + 16];
     (void)snprintf(target, sizeof target, "/with-input/%s", request.target);
-    outcome =
+    enum outcome outcome =
         strcmp(source, "-") == 0 ? exec_send(&request) : exec_send_with_input(&request, target);
     char path[PATH_MAX], word[PATH_MAX];
     if (outcome == OUTCOME_FAILED && source[strcspn(source, "\n()=")] == 0 &&

@@ -10,6 +10,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/names.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -191,11 +192,9 @@ enum outcome remote_greet(struct remote *remote, const struct cluster *cluster, 
                           char line[REMOTE_LINE_BYTES_MAX])
 {
     *remote = (struct remote){.cluster = cluster, .what = what, .descriptor = -1};
-    enum outcome outcome = terminal_connect(cluster, what, 0, &remote->descriptor);
-    if (outcome == OUTCOME_OK) {
-        outcome = remote_send(remote, first, strlen(first));
-    }
-    return outcome == OUTCOME_OK ? read_first_line(remote, greeting, refusal, line) : outcome;
+    TRY(terminal_connect(cluster, what, 0, &remote->descriptor));
+    TRY(remote_send(remote, first, strlen(first)));
+    return read_first_line(remote, greeting, refusal, line);
 }
 
 /* Of a world of Linux programs: `head` is `r BYTES`, and a sentence follows. */
@@ -206,10 +205,7 @@ static enum outcome fail_refused(struct remote *remote, const char *head)
     if (!parse_number(head + 2, 0, sizeof sentence - 1, &bytes)) {
         return fail_garbled(remote);
     }
-    enum outcome outcome = remote_read(remote, sentence, (size_t)bytes);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(remote_read(remote, sentence, (size_t)bytes));
     return strstr(sentence, "has no Python prompt") != NULL
                ? shell_fail_older(remote->cluster, remote->what)
                : outcome_fail(OUTCOME_FAILED, "%s failed: the world said: %s", remote->what,
@@ -278,8 +274,8 @@ bool remote_name_here(const struct cluster *cluster, const char *name, char *to,
 
 static enum outcome send_request(struct remote *remote, const char *line, const char *path)
 {
-    enum outcome outcome = remote_send(remote, line, strlen(line));
-    return outcome == OUTCOME_OK ? remote_send(remote, path, strlen(path)) : outcome;
+    TRY(remote_send(remote, line, strlen(line)));
+    return remote_send(remote, path, strlen(path));
 }
 
 enum outcome remote_ask(struct remote *remote, const char *verb, const char *path)
@@ -297,8 +293,8 @@ enum outcome remote_put(struct remote *remote, const char *path, const void *dat
         (void)snprintf(more, sizeof more, " %u", rights & 0777);
     }
     (void)snprintf(line, sizeof line, "put %zu %zu%s\n", strlen(path), bytes, more);
-    enum outcome outcome = send_request(remote, line, path);
-    return outcome == OUTCOME_OK ? remote_send(remote, data, bytes) : outcome;
+    TRY(send_request(remote, line, path));
+    return remote_send(remote, data, bytes);
 }
 
 static enum status status_named(const char *name)
@@ -342,10 +338,7 @@ enum outcome remote_take(struct remote *remote, struct remote_thing *thing, bool
                          enum status *status)
 {
     char line[REMOTE_LINE_BYTES_MAX];
-    enum outcome outcome = remote_read_line(remote, line);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(remote_read_line(remote, line));
     *over = strcmp(line, "ok") == 0 || strncmp(line, "no ", 3) == 0;
     if (*over) {
         *status = line[0] == 'o' ? STATUS_OK : status_named(line + 3);

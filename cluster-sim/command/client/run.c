@@ -20,6 +20,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/base/plain.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/run_folder.h"
@@ -109,12 +110,9 @@ static enum outcome bring(const struct program *program)
         return run_linux_bring(&same);
     }
     char own[NAME_MAX * 3 + sizeof program->place];
-    enum outcome outcome = remote_open(&remote, program->cluster, "run");
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    outcome = transfer_send(&remote, program->folder, program->folder, program->place,
-                            program->sources_only ? run_is_source : run_comes_along);
+    TRY(remote_open(&remote, program->cluster, "run"));
+    enum outcome outcome = transfer_send(&remote, program->folder, program->folder, program->place,
+                                         program->sources_only ? run_is_source : run_comes_along);
     /* The program itself may have any name. */
     if (!remote.over && name_to_world(program->name, own, NAME_MAX * 3)) {
         char target[sizeof own + sizeof program->place];
@@ -453,12 +451,9 @@ static enum outcome run_program(struct cluster *cluster, const struct arguments 
     static struct program program;
     program = (struct program){
         .cluster = cluster, .arguments = arguments->rest, .argument_count = arguments->rest_count};
-    enum outcome outcome = find_program(&program, arguments_word(arguments, 1));
+    TRY(find_program(&program, arguments_word(arguments, 1)));
     program.alone = arguments_has(arguments, &alone_option);
-    outcome = outcome == OUTCOME_OK ? choose_runner(&program) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(choose_runner(&program));
     program.round = mmap(NULL, sizeof *program.round, PROT_READ | PROT_WRITE,
                          MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (program.round == MAP_FAILED) {

@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/desktop.h"
 #include "cluster-sim/command/client/screen_install.h"
 #include "cluster-sim/command/client/system.h"
@@ -94,14 +95,14 @@ static enum outcome forward_vnc(const struct cluster *cluster, const char *user)
 static enum outcome check_world(const struct cluster *cluster)
 {
     struct system_look look;
-    enum outcome outcome = system_ask(cluster, "screen", &look);
-    if (outcome == OUTCOME_OK && look.screen == SCREEN_UNTOLD) {
+    TRY(system_ask(cluster, "screen", &look));
+    if (look.screen == SCREEN_UNTOLD) {
         return outcome_fail(OUTCOME_FAILED,
                             "the world of %s runs an older release, without screens; run: %s "
                             "upgrade %s",
                             cluster->shown, command_name(), cluster->shown);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* `eidolon screen DIR [--user NAME] [--open] [--vnc] [--install]` */
@@ -119,16 +120,11 @@ static enum outcome screen_command(struct cluster *cluster, const struct argumen
     if (is_vnc && opens) {
         return outcome_fail(OUTCOME_USAGE, "--open is for a browser, and does not go with --vnc");
     }
-    enum outcome outcome = check_world(cluster);
-    if (outcome == OUTCOME_OK && arguments_has(arguments, &install_option)) {
-        outcome = screen_install(cluster, user);
+    TRY(check_world(cluster));
+    if (arguments_has(arguments, &install_option)) {
+        TRY(screen_install(cluster, user));
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = ask(cluster, is_vnc ? "start" : "link", user, &screen);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(ask(cluster, is_vnc ? "start" : "link", user, &screen));
     if (screen.refusal[0] != 0) {
         return outcome_fail(OUTCOME_FAILED, "%s has no screen%s%s: %s", cluster->shown,
                             named == NULL ? "" : " for ", user, screen.refusal);

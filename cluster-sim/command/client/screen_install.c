@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/desktop.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/tar_write.h"
@@ -25,11 +26,8 @@ static int run_script(const struct cluster *cluster, const char *script, const c
 static enum outcome send_files(const struct cluster *cluster)
 {
     char package[PATH_MAX], python[PATH_MAX];
-    enum outcome outcome = own_file_find(OWN_FILE_DESKTOP, package);
-    outcome = outcome == OUTCOME_OK ? own_file_find(OWN_FILE_PYTHON, python) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(own_file_find(OWN_FILE_DESKTOP, package));
+    TRY(own_file_find(OWN_FILE_PYTHON, python));
     struct tar_writer tar = tar_begin(tmpfile());
     tar_add_program(&tar, package, PACKAGE);
     tar_add_members(&tar, python, DESKTOP_PAGE_PATH, "");
@@ -57,11 +55,11 @@ enum outcome screen_install(const struct cluster *cluster, const char *user)
                                   "cluster with --system desktop",
                                   cluster->shown);
     }
-    enum outcome outcome = send_files(cluster);
-    if (outcome == OUTCOME_OK && run_script(cluster, script, user) != 0) {
+    TRY(send_files(cluster));
+    if (run_script(cluster, script, user) != 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "the desktop is not installed, for the reason above; it needs Debian's "
                             "mirror and 600 MiB of free memory; then run this command again");
     }
-    return outcome;
+    return OUTCOME_OK;
 }

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/plain.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/terminal.h"
@@ -408,8 +409,8 @@ const struct command cmd_session_list = {
 static enum outcome run_session_show(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *name = arguments_word(arguments, 1);
-    enum outcome outcome = terminal_check_session(&name);
-    return outcome == OUTCOME_OK ? sessions_show(cluster, name) : outcome;
+    TRY(terminal_check_session(&name));
+    return sessions_show(cluster, name);
 }
 
 const struct command cmd_session_show = {
@@ -423,8 +424,8 @@ const struct command cmd_session_show = {
 static enum outcome run_session_end(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *name = arguments_word(arguments, 1);
-    enum outcome outcome = terminal_check_session(&name);
-    return outcome == OUTCOME_OK ? sessions_end(cluster, name) : outcome;
+    TRY(terminal_check_session(&name));
+    return sessions_end(cluster, name);
 }
 
 const struct command cmd_session_end = {

@@ -10,6 +10,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/terminal.h"
@@ -182,33 +183,27 @@ static enum outcome ssh_command(struct cluster *entered, const struct arguments 
     if (config && session == NULL) {
         session = defaults_of(cluster)->ssh_config_user;
     }
-    enum outcome outcome = terminal_check_session(&session);
-    if (outcome == OUTCOME_OK && !config) {
-        outcome = status_reach_world(cluster, &status, "ssh", 0);
-    } else if (outcome == OUTCOME_OK && !placement_of(cluster)->has_world_address) {
+    TRY(terminal_check_session(&session));
+    if (!config) {
+        TRY(status_reach_world(cluster, &status, "ssh", 0));
+    } else if (!placement_of(cluster)->has_world_address) {
         /* The stanza names a forward. On hosts it names the world's address, and needs nobody. */
         status_collect(cluster, &status);
-        outcome = status.state == CLUSTER_STOPPED
-                      ? status_require_world(cluster, &status, "ssh --config")
-                      : OUTCOME_OK;
+        if (status.state == CLUSTER_STOPPED) {
+            TRY(status_require_world(cluster, &status, "ssh --config"));
+        }
     }
-    if (outcome == OUTCOME_OK && has_users && !config) {
-        outcome = check_session_is_there(session);
+    if (has_users && !config) {
+        TRY(check_session_is_there(session));
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = check_keys();
+    TRY(check_keys());
+    TRY(node_ops(cluster)->find_ssh(cluster, door.address, &door.port));
+    TRY(ssh_settings_fill(cluster, session, door.address, door.port, &settings));
+    if (config) {
+        return print_config(&settings);
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = node_ops(cluster)->find_ssh(cluster, door.address, &door.port);
-    }
-    if (outcome == OUTCOME_OK) {
-        outcome = ssh_settings_fill(cluster, session, door.address, door.port, &settings);
-    }
-    if (outcome != OUTCOME_OK || config) {
-        return outcome == OUTCOME_OK ? print_config(&settings) : outcome;
-    }
-    outcome = check_world_answers(&door);
-    return outcome == OUTCOME_OK ? become_ssh(arguments, &settings) : outcome;
+    TRY(check_world_answers(&door));
+    return become_ssh(arguments, &settings);
 }
 
 const struct command cmd_ssh = {

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
 
 enum {
@@ -46,15 +47,14 @@ enum outcome system_read_end(struct remote *remote, char line[REMOTE_LINE_BYTES_
 static enum outcome take_end(struct remote *remote, uint64_t *members)
 {
     char line[REMOTE_LINE_BYTES_MAX], sentence[SYSTEM_SENTENCE_BYTES];
-    enum outcome outcome = system_read_end(remote, line, sentence);
-    if (outcome == OUTCOME_OK && members != NULL &&
-        !parse_number(line + 2, 0, INT64_MAX, members)) {
+    TRY(system_read_end(remote, line, sentence));
+    if (members != NULL && !parse_number(line + 2, 0, INT64_MAX, members)) {
         *members = 0;
     }
-    return outcome == OUTCOME_OK && sentence[0] != 0
+    return sentence[0] != 0
                ? outcome_fail(OUTCOME_FAILED, "the world does not take the system's files: %s",
                               sentence)
-               : outcome;
+               : OUTCOME_OK;
 }
 
 enum outcome system_send(struct remote *remote, int file, uint64_t bytes, uint64_t *members)

@@ -10,6 +10,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/replacement.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/state/files.h"
@@ -137,10 +138,10 @@ static enum outcome list_folder(struct getting *getting, const char *object, con
     static struct remote_thing thing;
     enum status status = STATUS_OK;
     size_t room = 0;
-    enum outcome outcome = remote_ask(getting->remote, "list", object);
-    for (bool over = false; outcome == OUTCOME_OK;) {
-        outcome = remote_take(getting->remote, &thing, &over, &status);
-        if (outcome != OUTCOME_OK || over) {
+    TRY(remote_ask(getting->remote, "list", object));
+    for (bool over = false;;) {
+        TRY(remote_take(getting->remote, &thing, &over, &status));
+        if (over) {
             break;
         }
         if (*count == room) {
@@ -153,10 +154,10 @@ static enum outcome list_folder(struct getting *getting, const char *object, con
         }
         (*entries)[(*count)++] = entry_of(getting, object, path, &thing);
     }
-    if (outcome == OUTCOME_OK && status != STATUS_OK) {
+    if (status != STATUS_OK) {
         tell(getting, object, refusal_of(getting, status));
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* The entries' files; as many are asked for at a time as may be. */
@@ -164,20 +165,19 @@ static enum outcome take_files(struct getting *getting, const struct entry *entr
 {
     size_t asked = 0;
     unsigned pending = 0;
-    enum outcome outcome = OUTCOME_OK;
-    for (size_t taken = 0; taken < count && outcome == OUTCOME_OK; taken++) {
-        for (; asked < count && pending < REMOTE_PENDING_MAX && outcome == OUTCOME_OK; asked++) {
+    for (size_t taken = 0; taken < count; taken++) {
+        for (; asked < count && pending < REMOTE_PENDING_MAX; asked++) {
             if (entries[asked].kind == 't' || entries[asked].kind == 'b') {
-                outcome = remote_ask(getting->remote, "get", entries[asked].object);
+                TRY(remote_ask(getting->remote, "get", entries[asked].object));
                 pending++;
             }
         }
-        if (outcome == OUTCOME_OK && (entries[taken].kind == 't' || entries[taken].kind == 'b')) {
-            outcome = take_file(getting, entries[taken].object, entries[taken].path);
+        if (entries[taken].kind == 't' || entries[taken].kind == 'b') {
+            TRY(take_file(getting, entries[taken].object, entries[taken].path));
             pending--;
         }
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* Bounded by `depth`: a Directory may hold itself. */
@@ -246,15 +246,10 @@ static enum outcome get_object(struct getting *getting, const char *object, cons
     static struct remote_thing thing, end;
     enum status status = STATUS_OK;
     bool over = false;
-    enum outcome outcome = remote_ask(getting->remote, "look", object);
-    if (outcome == OUTCOME_OK) {
-        outcome = remote_take(getting->remote, &thing, &over, &status);
-    }
-    if (outcome == OUTCOME_OK && !over) {
-        outcome = remote_take(getting->remote, &end, &over, &status);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    TRY(remote_ask(getting->remote, "look", object));
+    TRY(remote_take(getting->remote, &thing, &over, &status));
+    if (!over) {
+        TRY(remote_take(getting->remote, &end, &over, &status));
     }
     if (status != STATUS_OK || thing.kind == 'o') {
         tell(getting, object, refusal_of(getting, status != STATUS_OK ? status : STATUS_EXISTS));
@@ -267,8 +262,8 @@ static enum outcome get_object(struct getting *getting, const char *object, cons
     if (thing.kind == 'f') {
         return take_folder(getting, object, path, 1);
     }
-    outcome = remote_ask(getting->remote, "get", object);
-    return outcome == OUTCOME_OK ? take_file(getting, object, path) : outcome;
+    TRY(remote_ask(getting->remote, "get", object));
+    return take_file(getting, object, path);
 }
 
 enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX])
@@ -291,26 +286,19 @@ enum outcome transfer_get(struct cluster *cluster, const struct arguments *argum
 {
     static struct remote remote;
     char object[REMOTE_NAME_BYTES_MAX] = "", path[PATH_MAX];
-    enum outcome outcome = transfer_name(arguments_word(arguments, 1), object);
-    if (outcome == OUTCOME_OK) {
-        outcome = choose_path(cluster, object, arguments_word(arguments, 2), path);
-    }
-    if (outcome == OUTCOME_OK && moment != 0) {
+    TRY(transfer_name(arguments_word(arguments, 1), object));
+    TRY(choose_path(cluster, object, arguments_word(arguments, 2), path));
+    if (moment != 0) {
         return transfer_get_stored(cluster, moment, object, path);
     }
-    if (outcome == OUTCOME_OK && remote_is_system(cluster) && world_is_unresponsive(cluster)) {
+    if (remote_is_system(cluster) && world_is_unresponsive(cluster)) {
         progress("the world does not answer; reading its files from the nodes' disks");
         return transfer_get_stored(cluster, 0, object, path);
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = remote_open(&remote, cluster, "get");
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(remote_open(&remote, cluster, "get"));
     struct getting getting = {.remote = &remote,
                               .is_past = arguments_has(arguments, &get_at_option)};
-    outcome = get_object(&getting, object, path);
+    enum outcome outcome = get_object(&getting, object, path);
     remote_close(&remote);
     return outcome == OUTCOME_OK ? getting.outcome : outcome;
 }

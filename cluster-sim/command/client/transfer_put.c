@@ -1,6 +1,5 @@
 /* `put`: a folder's things are read one after the other; each request goes out before the answers
  * to those before it have come. */
-#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/client/transfer.h"
 
 #include <dirent.h>
@@ -12,7 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
 #include "include/check.h"
 
@@ -116,10 +117,7 @@ static enum outcome take_answers(struct sending *sending, unsigned left)
 static enum outcome request(struct sending *sending, const char *target, const char *data,
                             size_t bytes, unsigned rights)
 {
-    enum outcome outcome = take_answers(sending, REMOTE_PENDING_MAX - 1);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(take_answers(sending, REMOTE_PENDING_MAX - 1));
     sending->targets[(sending->first + sending->pending) % REMOTE_PENDING_MAX] = strdup(target);
     sending->pending++;
     return data == NULL ? remote_ask(sending->remote, "folder", target)

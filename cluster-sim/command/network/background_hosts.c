@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/ssh_keys.h"
@@ -51,10 +52,7 @@ enum outcome background_hosts_init(struct background_hosts *hosts, const struct 
                                    agent_link_done *done, void *context)
 {
     struct monitor_key keys;
-    enum outcome outcome = read_keys(hosts, cluster, &keys);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(read_keys(hosts, cluster, &keys));
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         struct owner_link_config config = {.side = OWNER_SIDE,
                                            .machine = secrets_machine(),

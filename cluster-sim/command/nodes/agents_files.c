@@ -8,6 +8,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/agents.h"
@@ -121,17 +122,12 @@ enum outcome agents_give_kernel(const struct cluster *cluster, unsigned node, co
     uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
     char line[64] = "kernel done ";
     (void)cluster;
-    enum outcome outcome = open_file(&sending, &calls[0], node, path);
-    if (outcome == OUTCOME_OK) {
-        outcome = send_all(&sending, 1, "kernel");
-    }
-    if (outcome == OUTCOME_OK) {
-        (void)crypto_generichash_final(&sending.checksum, checksum, sizeof checksum);
-        format_hex(checksum, sizeof checksum, line + strlen(line));
-        ask(&sending, 0, COMMAND_MANAGEMENT_DEADLINE_MS, line);
-        outcome = await(&sending, 1, COMMAND_MANAGEMENT_DEADLINE_MS, "kernel");
-    }
-    return outcome;
+    TRY(open_file(&sending, &calls[0], node, path));
+    TRY(send_all(&sending, 1, "kernel"));
+    (void)crypto_generichash_final(&sending.checksum, checksum, sizeof checksum);
+    format_hex(checksum, sizeof checksum, line + strlen(line));
+    ask(&sending, 0, COMMAND_MANAGEMENT_DEADLINE_MS, line);
+    return await(&sending, 1, COMMAND_MANAGEMENT_DEADLINE_MS, "kernel");
 }
 
 enum outcome agents_give_bundles(const struct cluster *cluster, const char *folder,

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/base/thread.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/admission.h"
 #include "cluster-sim/command/network/gateway.h"
 #include "cluster-sim/command/network/holders.h"
@@ -197,13 +198,8 @@ enum outcome guard_run(const char *directory, const char *number)
     static struct cluster cluster;
     char path[NODE_PATH_BYTES];
     unsigned node;
-    enum outcome outcome = cluster_enter(&cluster, directory);
-    if (outcome == OUTCOME_OK) {
-        outcome = cluster_parse_node(&cluster, number, &node);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(cluster_enter(&cluster, directory));
+    TRY(cluster_parse_node(&cluster, number, &node));
     umask(0077);
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGHUP, SIG_IGN);

@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status.h"
 
@@ -95,10 +96,7 @@ static enum outcome report_end(const struct cluster *cluster, unsigned from, uns
 
 static enum outcome move(const struct cluster *cluster, unsigned node, bool accepts_any)
 {
-    enum outcome outcome = status_await_world(cluster, &status, "move", 0);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(status_await_world(cluster, &status, "move", 0));
     if (status.blind) {
         return outcome_fail(OUTCOME_FAILED,
                             "move failed: no agent reports which node runs the world; it can move "
@@ -129,13 +127,8 @@ static enum outcome move(const struct cluster *cluster, unsigned node, bool acce
     }
     for (unsigned attempt = 1;; attempt++) {
         const unsigned from = status.host;
-        outcome = request_move(cluster, node);
-        if (outcome == OUTCOME_OK) {
-            outcome = await_end(cluster, from, node);
-        }
-        if (outcome != OUTCOME_OK) {
-            return outcome;
-        }
+        TRY(request_move(cluster, node));
+        TRY(await_end(cluster, from, node));
         if (accepts_any && third_node_won(from, node)) {
             return report_end(cluster, from, status.host);
         }
@@ -175,10 +168,7 @@ static enum outcome move_world_by_force(const struct cluster *cluster, unsigned 
 static enum outcome run_move(struct cluster *cluster, const struct arguments *arguments)
 {
     unsigned node;
-    enum outcome outcome = cluster_parse_node(cluster, arguments_word(arguments, 1), &node);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
     TRY(arguments_has(arguments, &force_option) ? move_world_by_force(cluster, node)
                                                 : move(cluster, node, false));
     /* The owner's choice holds even if the node is far from the others. */

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/disks/store_file.h"
@@ -74,14 +75,14 @@ static enum outcome halt_present(struct cluster *cluster, const char *note,
 
 static enum outcome start(struct cluster *cluster, unsigned node)
 {
-    enum outcome outcome = background_process_need(cluster);
-    return outcome == OUTCOME_OK ? agents_start_node(cluster, node) : outcome;
+    TRY(background_process_need(cluster));
+    return agents_start_node(cluster, node);
 }
 
 static enum outcome tell_agent(const struct cluster *cluster, unsigned node, const char *verb)
 {
-    enum outcome outcome = background_process_need(cluster);
-    return outcome == OUTCOME_OK ? agents_tell_node(cluster, node, verb) : outcome;
+    TRY(background_process_need(cluster));
+    return agents_tell_node(cluster, node, verb);
 }
 
 static enum outcome stop(struct cluster *cluster, unsigned node)
@@ -129,18 +130,16 @@ static enum outcome prepare_request(const struct cluster *cluster, unsigned node
 
 static enum outcome print_log(const struct cluster *cluster, unsigned node)
 {
-    enum outcome outcome = background_process_need(cluster);
-    return outcome == OUTCOME_OK ? agents_print_log(cluster, node) : outcome;
+    TRY(background_process_need(cluster));
+    return agents_print_log(cluster, node);
 }
 
 static enum outcome list_events(const struct cluster *cluster, struct event_list *list,
                                 uint64_t since_ms, const char *reasons[COMMAND_NODES_MAX])
 {
-    enum outcome outcome = background_process_need(cluster);
-    if (outcome == OUTCOME_OK) {
-        agents_list_events(cluster, list, since_ms, reasons);
-    }
-    return outcome;
+    TRY(background_process_need(cluster));
+    agents_list_events(cluster, list, since_ms, reasons);
+    return OUTCOME_OK;
 }
 
 /* --- Files --- */
@@ -166,13 +165,12 @@ static enum status open_disk(struct world_source *source, unsigned node, struct 
 static enum outcome resize(const struct cluster *cluster, unsigned node)
 {
     char path[NODE_PATH_BYTES];
-    enum outcome outcome = agents_resize_node(cluster, node);
-    if (outcome == OUTCOME_OK &&
-        (grow_boot_configuration(cluster, node) != 0 ||
-         bundle_write(cluster, node, node_path(path, node, "kernel.elf")) != 0)) {
+    TRY(agents_resize_node(cluster, node));
+    if (grow_boot_configuration(cluster, node) != 0 ||
+        bundle_write(cluster, node, node_path(path, node, "kernel.elf")) != 0) {
         progress("the bundle of node %u keeps the sizes that it had", node);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* The last kernel that this command gave it: its directory here keeps a copy. An upgrade from
@@ -189,23 +187,21 @@ static bool find_kernel(const struct cluster_status *status, unsigned node, char
 static enum outcome give_kernel(const struct cluster *cluster, unsigned node)
 {
     char path[NODE_PATH_BYTES];
-    enum outcome outcome = agents_give_kernel(cluster, node, cluster->kernel);
-    if (outcome == OUTCOME_OK) {
-        outcome = kernel_keep(cluster, cluster->kernel, node_path(path, node, "kernel.elf"));
-    }
-    if (outcome == OUTCOME_OK && bundle_write(cluster, node, path) != 0) {
+    TRY(agents_give_kernel(cluster, node, cluster->kernel));
+    TRY(kernel_keep(cluster, cluster->kernel, node_path(path, node, "kernel.elf")));
+    if (bundle_write(cluster, node, path) != 0) {
         progress("the bundle of node %u keeps the kernel that it had", node);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 static enum outcome replace_all(const struct cluster *cluster,
                                 const bool absent[COMMAND_NODES_MAX + 1])
 {
-    enum outcome outcome = agents_give_bundles(cluster, RENEWAL_NEXT, absent);
-    outcome = outcome == OUTCOME_OK ? swap_recovered(cluster) : outcome;
+    TRY(agents_give_bundles(cluster, RENEWAL_NEXT, absent));
+    TRY(swap_recovered(cluster));
     /* The background process knows the nodes by their old identities. */
-    return outcome == OUTCOME_OK ? background_process_restart(cluster) : outcome;
+    return background_process_restart(cluster);
 }
 
 /* --- Reach the world --- */

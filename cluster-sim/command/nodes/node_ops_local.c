@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/network/background_call.h"
@@ -54,8 +55,8 @@ static void complete_keys(const struct cluster *cluster)
 /* Start the node unless it runs, and its guard likewise if it has one. */
 static enum outcome launch(const struct cluster *cluster, unsigned node, bool *for_all)
 {
-    enum outcome outcome = qemu_start(cluster, node, for_all);
-    return outcome == OUTCOME_OK && guard_is_wired(node) ? guard_start(cluster, node) : outcome;
+    TRY(qemu_start(cluster, node, for_all));
+    return guard_is_wired(node) ? guard_start(cluster, node) : OUTCOME_OK;
 }
 
 /* Start every node that is down. One that cannot start does not keep the others from it, as long
@@ -129,14 +130,11 @@ static enum outcome start(struct cluster *cluster, unsigned node)
 static enum outcome end_node(struct cluster *cluster, unsigned node, int signal_number,
                              const char *note)
 {
-    enum outcome outcome = cluster_lock(cluster);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(cluster_lock(cluster));
     if (!qemu_running(node, NULL)) {
         progress("node %u is down already", node);
     }
-    outcome = qemu_end(cluster, node, signal_number, note);
+    enum outcome outcome = qemu_end(cluster, node, signal_number, note);
     cluster_unlock(cluster);
     return outcome;
 }
@@ -339,13 +337,13 @@ static enum outcome find_ssh(const struct cluster *cluster, char address[INET_AD
     char request[32];
     text_copy(address, INET_ADDRSTRLEN, "127.0.0.1");
     (void)snprintf(request, sizeof request, "forward 0 %d 0", COMMAND_WORLD_SSH_PORT);
-    enum outcome outcome = background_ask(cluster, &call, "ssh", request);
-    if (outcome == OUTCOME_OK && sscanf(call.text, "port %u", port) != 1) {
-        outcome = outcome_fail(OUTCOME_FAILED,
-                               "the background process of %s gave an answer that cannot be read",
-                               cluster->shown);
+    TRY(background_ask(cluster, &call, "ssh", request));
+    if (sscanf(call.text, "port %u", port) != 1) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the background process of %s gave an answer that cannot be read",
+                            cluster->shown);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 const struct node_ops node_ops_local = {

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
@@ -145,8 +146,8 @@ static enum outcome restart(struct rolling *rolling, unsigned node, bool planned
              rolling->cluster->nodes == 1 || (node == rolling->status->host && planned)
                  ? "; the world is paused until it is back"
                  : "");
-    enum outcome outcome = lifecycle_node_stop(rolling->cluster, node);
-    return outcome == OUTCOME_OK ? start_node(rolling, node, planned) : outcome;
+    TRY(lifecycle_node_stop(rolling->cluster, node));
+    return start_node(rolling, node, planned);
 }
 
 /* A node that does not know what another release wrote takes no part, so nobody waits for
@@ -238,21 +239,18 @@ static enum outcome move_away(struct rolling *rolling, unsigned node)
 enum outcome rolling_run(struct rolling *rolling)
 {
     for (;;) {
-        enum outcome outcome = await_well(rolling);
-        unsigned node = outcome == OUTCOME_OK ? rolling_next(rolling) : 0;
-        if (outcome != OUTCOME_OK || node == 0) {
-            return outcome;
+        TRY(await_well(rolling));
+        unsigned node = rolling_next(rolling);
+        if (node == 0) {
+            return OUTCOME_OK;
         }
         if (interrupted) {
             return fail_interrupted(rolling);
         }
-        outcome = node == rolling->status->host && find_heir(rolling, node) != 0 &&
-                          strcmp(rolling->status->world_state, "stopped") != 0
-                      ? move_away(rolling, node)
-                      : restart(rolling, node, true);
-        if (outcome != OUTCOME_OK) {
-            return outcome;
-        }
+        TRY(node == rolling->status->host && find_heir(rolling, node) != 0 &&
+                    strcmp(rolling->status->world_state, "stopped") != 0
+                ? move_away(rolling, node)
+                : restart(rolling, node, true));
     }
 }
 
@@ -299,13 +297,11 @@ enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status 
                             "changed; look at: %s status %s",
                             verb, command_name(), cluster->shown);
     }
-    enum outcome outcome = rolling_lock(cluster);
-    outcome = outcome == OUTCOME_OK ? files_require_room(cluster, verb) : outcome;
-    if (outcome == OUTCOME_OK && placement_of(cluster)->has_agents) {
-        outcome = agents_require_current(cluster, status, verb, false);
+    TRY(rolling_lock(cluster));
+    TRY(files_require_room(cluster, verb));
+    if (placement_of(cluster)->has_agents) {
+        TRY(agents_require_current(cluster, status, verb, false));
     }
-    if (outcome == OUTCOME_OK) {
-        deadline_catch_signals(&interrupted);
-    }
-    return outcome;
+    deadline_catch_signals(&interrupted);
+    return OUTCOME_OK;
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/rootfs/container.h"
 #include "cluster-sim/command/rootfs/debian.h"
@@ -177,11 +178,8 @@ static enum outcome fit_nodes(const struct arguments *arguments, struct create_o
     bool has_memory = arguments_has(arguments, &create_memory_option);
     needed.disk_mib = options->disk_mib;
     needed.memory_mib = has_memory ? 0 : options->memory_mib;
-    enum outcome outcome = sizes_fit_world(&least, COMMAND_WORLD_MEMORY_MIB_MIN);
-    outcome = outcome == OUTCOME_OK ? sizes_fit_world(&needed, options->world_memory_mib) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(sizes_fit_world(&least, COMMAND_WORLD_MEMORY_MIB_MIN));
+    TRY(sizes_fit_world(&needed, options->world_memory_mib));
     if (arguments_has(arguments, &create_disk_option)) {
         raise_to("--disk", &options->disk_mib, least.disk_mib, needed.disk_mib);
     } else {
@@ -202,30 +200,28 @@ static enum outcome fit_size(const struct arguments *arguments, enum source sour
 {
     struct cluster sizes = {.disk_mib = options->disk_mib, .world_program = BOOT_WORLD_LINUX};
     const unsigned size_mib = arguments_mib(arguments, &create_size_option, BRING_DEBIAN_SIZE_MIB);
-    enum outcome outcome =
-        size_mib >= needed
-            ? sizes_fit_size(&sizes, size_mib)
-            : outcome_fail(
-                  OUTCOME_USAGE,
-                  "a world of %u MiB is too small for this system: --size takes %uM to %dG here",
-                  size_mib, needed, COMMAND_SIZE_MIB_MAX >> 10);
-    if (outcome == OUTCOME_OK && arguments_has(arguments, &create_world_memory_option)) {
-        outcome = sizes_bound_programs(&sizes, options->world_memory_mib);
+    if (size_mib < needed) {
+        return outcome_fail(
+            OUTCOME_USAGE,
+            "a world of %u MiB is too small for this system: --size takes %uM to %dG here",
+            size_mib, needed, COMMAND_SIZE_MIB_MAX >> 10);
+    }
+    TRY(sizes_fit_size(&sizes, size_mib));
+    if (arguments_has(arguments, &create_world_memory_option)) {
+        TRY(sizes_bound_programs(&sizes, options->world_memory_mib));
     }
     sizes.disk_mib = arguments_number(arguments, &create_disk_option, sizes.disk_mib);
     sizes.memory_mib = source == SOURCE_SMALL || arguments_has(arguments, &create_memory_option)
                            ? options->memory_mib
                            : COMMAND_NODE_MEMORY_MIB_SYSTEM;
-    outcome = outcome == OUTCOME_OK ? sizes_check(&sizes) : outcome;
-    if (outcome == OUTCOME_OK) {
-        char text[SIZES_TEXT_BYTES];
-        progress("%s", sizes_describe(&sizes, text));
-        options->world_memory_mib = size_mib;
-        options->program_mib = sizes.program_mib;
-        options->memory_mib = sizes.memory_mib;
-        options->disk_mib = sizes.disk_mib;
-    }
-    return outcome;
+    TRY(sizes_check(&sizes));
+    char text[SIZES_TEXT_BYTES];
+    progress("%s", sizes_describe(&sizes, text));
+    options->world_memory_mib = size_mib;
+    options->program_mib = sizes.program_mib;
+    options->memory_mib = sizes.memory_mib;
+    options->disk_mib = sizes.disk_mib;
+    return OUTCOME_OK;
 }
 
 /* What the user does not say follows from the system; who names less gets what is needed. */
@@ -258,23 +254,20 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
                             *world_mib, needed, COMMAND_WORLD_MEMORY_MIB_MAX);
     }
     raise_to("--world-memory", world_mib, 0, needed);
-    enum outcome outcome = fit_nodes(arguments, options);
-    if (outcome == OUTCOME_OK && !defaults_of_profile(options->profile)->has_own_system) {
+    TRY(fit_nodes(arguments, options));
+    if (!defaults_of_profile(options->profile)->has_own_system) {
         progress("a system of %u MiB: the world has %u MiB of memory, each node %u, and a disk of "
                  "%u; to change them: --world-memory, --memory, --disk",
                  mib, *world_mib, options->memory_mib, options->disk_mib);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 static enum outcome add_python(struct stretch *tar, const char *directory)
 {
     char path[PATH_MAX];
     struct stretch python;
-    enum outcome outcome = own_file_find(OWN_FILE_PYTHON, path);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(own_file_find(OWN_FILE_PYTHON, path));
     const char *wrong = open_named(path, &python);
     wrong = wrong == NULL ? system_file_join(tar, python) : wrong;
     close(python.file);
@@ -334,18 +327,13 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
     struct stretch tar;
     json_t *config = NULL;
     uint64_t bytes = 0;
-    enum outcome outcome = check_variables(arguments);
-    if (outcome == OUTCOME_OK) {
-        outcome = debian_check_packages(arguments, is_debian(source));
-    }
-    outcome = outcome == OUTCOME_OK ? create_check_place(options->directory) : outcome;
-    if (outcome == OUTCOME_OK && source == SOURCE_SMALL) {
-        outcome = own_file_find(OWN_FILE_SMALL_SYSTEM, path);
-    } else if (outcome == OUTCOME_OK && source == SOURCE_DESKTOP) {
-        outcome = own_file_find(OWN_FILE_DESKTOP, path);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    TRY(check_variables(arguments));
+    TRY(debian_check_packages(arguments, is_debian(source)));
+    TRY(create_check_place(options->directory));
+    if (source == SOURCE_SMALL) {
+        TRY(own_file_find(OWN_FILE_SMALL_SYSTEM, path));
+    } else if (source == SOURCE_DESKTOP) {
+        TRY(own_file_find(OWN_FILE_DESKTOP, path));
     }
     scratch_choose(options->directory);
     const char *wrong = make_tar(arguments, source, source == SOURCE_NAMED ? named : path,
@@ -356,13 +344,13 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
     if (wrong != NULL) {
         return outcome_fail(OUTCOME_FAILED, "`%s` cannot be a world's system: %s", named, wrong);
     }
-    outcome = fit(arguments, source, bytes, options);
-    outcome = outcome == OUTCOME_OK ? add_python(&tar, options->directory) : outcome;
+    TRY(fit(arguments, source, bytes, options));
+    TRY(add_python(&tar, options->directory));
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
     options->system = path;
     options->system_is_ready = source == SOURCE_SMALL;
     options->world_program = BOOT_WORLD_LINUX;
-    return outcome;
+    return OUTCOME_OK;
 }
 
 enum outcome bring_small_system(struct create_options *options)
@@ -370,17 +358,14 @@ enum outcome bring_small_system(struct create_options *options)
     static const struct arguments none;
     static char path[PATH_MAX];
     struct stretch tar;
-    enum outcome outcome = own_file_find(OWN_FILE_SMALL_SYSTEM, path);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(own_file_find(OWN_FILE_SMALL_SYSTEM, path));
     scratch_choose(options->directory);
     const char *wrong = open_named(path, &tar);
     wrong = wrong == NULL ? make_settings(&none, NULL, options) : wrong;
     if (wrong != NULL) {
         return outcome_fail(OUTCOME_FAILED, "%s cannot be a world's system: %s", path, wrong);
     }
-    outcome = add_python(&tar, options->directory);
+    enum outcome outcome = add_python(&tar, options->directory);
     options->system_is_ready = true;
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
     options->system = path;

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/swap.h"
 
@@ -33,10 +34,7 @@ static void follow_start(pid_t pid)
 enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, const char *folder)
 {
     char command[PATH_MAX], line[256];
-    enum outcome outcome = own_file_find(OWN_FILE_COMMAND, command);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(own_file_find(OWN_FILE_COMMAND, command));
     unlink(INNER_CLUSTER_LOG);
     pid_t pid = fork();
     if (pid == 0) {

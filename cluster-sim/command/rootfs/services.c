@@ -39,12 +39,12 @@ static enum outcome forward_port(const struct cluster *cluster, unsigned long po
     char request[48];
     unsigned here;
     (void)snprintf(request, sizeof request, "forward 0 %lu 0", port);
-    enum outcome outcome = background_ask(cluster, &call, "forwarding the image's ports", request);
-    if (outcome == OUTCOME_OK && sscanf(call.text, "port %u", &here) == 1) {
+    TRY(background_ask(cluster, &call, "forwarding the image's ports", request));
+    if (sscanf(call.text, "port %u", &here) == 1) {
         printf("port %lu of the world is 127.0.0.1:%u\n", port, here);
         (void)fflush(stdout);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 enum outcome services_welcome(const struct cluster *cluster)
@@ -77,15 +77,12 @@ enum outcome services_print_log(const struct cluster *cluster, const char *name)
 {
     struct system_look look;
     TRY(defaults_require_linux(cluster, "log --service"));
-    enum outcome outcome = system_ask(cluster, "log", &look);
-    if (outcome != OUTCOME_OK || !look.has_services) {
-        return outcome != OUTCOME_OK
-                   ? outcome
-                   : outcome_fail(
-                         OUTCOME_FAILED,
-                         "the world of %s has no services: an older release made it, or it "
-                         "has no system yet; a new cluster of `create --system` has them",
-                         cluster->shown);
+    TRY(system_ask(cluster, "log", &look));
+    if (!look.has_services) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world of %s has no services: an older release made it, or it "
+                            "has no system yet; a new cluster of `create --system` has them",
+                            cluster->shown);
     }
     char *words[] = {(char *)SERVICES_PROGRAM, (char *)"log", (char *)"--", (char *)name};
     const struct shell_program program = {

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/nodes/create.h"
@@ -75,6 +76,8 @@ enum outcome system_bring(const struct cluster *cluster)
 {
     struct create_options own = {.directory = cluster->directory, .system = SYSTEM_FILE};
     bool is_own = defaults_of(cluster)->has_own_system && access(SYSTEM_FILE, F_OK) != 0;
-    enum outcome outcome = is_own ? bring_small_system(&own) : OUTCOME_OK;
-    return outcome == OUTCOME_OK ? send_system(cluster, own.system, &own) : outcome;
+    if (is_own) {
+        TRY(bring_small_system(&own));
+    }
+    return send_system(cluster, own.system, &own);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 
 enum { ADDRESS_TEXT_BYTES = 16, PREFIX_MIN = 8, PREFIX_MAX = 30 };
 
@@ -269,12 +270,9 @@ enum outcome hosts_parse(const struct hosts_options *options, struct hosts *host
         }
     }
     if (options->hosts != NULL) {
-        enum outcome outcome = parse_names(options->hosts, &found);
-        outcome = outcome == OUTCOME_OK ? parse_addresses(options, &found) : outcome;
-        outcome = outcome == OUTCOME_OK ? parse_numbers(options, &found) : outcome;
-        if (outcome != OUTCOME_OK) {
-            return outcome;
-        }
+        TRY(parse_names(options->hosts, &found));
+        TRY(parse_addresses(options, &found));
+        TRY(parse_numbers(options, &found));
     }
     *hosts = found;
     return OUTCOME_OK;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/nodes/cold_marker.h"
@@ -186,17 +187,15 @@ static enum outcome mark(struct reboot *reboot)
     struct cold_marker *marker = &reboot->marker;
     struct salvage_survey present = {.has_system = true};
     char name[MOMENT_NAME_BYTES];
-    enum outcome outcome =
-        marker->number == 0 ? OUTCOME_OK : salvage_survey(cluster, WHAT, 0, &present);
-    if (outcome != OUTCOME_OK || !present.has_system) {
-        return outcome;
+    if (marker->number != 0) {
+        TRY(salvage_survey(cluster, WHAT, 0, &present));
+    }
+    if (!present.has_system) {
+        return OUTCOME_OK;
     }
     reboot->has_old_world = true;
-    outcome = drop_marker(reboot);
-    outcome = outcome == OUTCOME_OK ? keep(cluster, "-", &marker->undo) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(drop_marker(reboot));
+    TRY(keep(cluster, "-", &marker->undo));
     progress("the %s is kept as moment %u",
              reboot->before_halt != 0 ? "halted world" : "world as it is now", marker->undo);
     (void)snprintf(name, sizeof name, COLD_MARKER_PREFIX "%u", marker->undo);
@@ -264,16 +263,14 @@ static enum outcome suspend(const struct cluster *cluster)
 static enum outcome shut_down(struct reboot *reboot, const struct system_look *look, bool at_once)
 {
     const struct cluster *cluster = reboot->cluster;
-    enum outcome outcome = check_room(cluster, look->files_bytes, 1);
-    if (outcome == OUTCOME_OK && !at_once && look->boots != 0 && look->has_services &&
+    TRY(check_room(cluster, look->files_bytes, 1));
+    if (!at_once && look->boots != 0 && look->has_services &&
         strcmp(look->boot_state, "halted") != 0) {
-        outcome = keep(cluster, "-", &reboot->before_halt);
-        if (outcome == OUTCOME_OK) {
-            progress("the world as it is now is kept as moment %u", reboot->before_halt);
-            halt(cluster);
-        }
+        TRY(keep(cluster, "-", &reboot->before_halt));
+        progress("the world as it is now is kept as moment %u", reboot->before_halt);
+        halt(cluster);
     }
-    return outcome == OUTCOME_OK ? suspend(cluster) : outcome;
+    return suspend(cluster);
 }
 
 static void give_up(struct reboot *reboot)
@@ -359,21 +356,21 @@ static enum outcome carry_objects(struct reboot *reboot)
     struct salvage_survey old = {.can_run = false};
     struct system_look look;
     char undo[16];
-    enum outcome outcome = system_ask(cluster, WHAT, &look);
-    if (outcome != OUTCOME_OK || look.python < PYTHON_THERE) {
-        return outcome;
+    TRY(system_ask(cluster, WHAT, &look));
+    if (look.python < PYTHON_THERE) {
+        return OUTCOME_OK;
     }
-    outcome = salvage_survey(cluster, WHAT, reboot->marker.number, &old);
+    TRY(salvage_survey(cluster, WHAT, reboot->marker.number, &old));
     (void)snprintf(undo, sizeof undo, "%u", reboot->marker.undo);
-    if (outcome == OUTCOME_OK && !old.can_run) {
+    if (!old.can_run) {
         progress("Python's objects are not carried over, as the old world does not answer; for "
                  "those of an earlier restore point: %s object restore %s MOMENT",
                  command_name(), cluster->shown);
-    } else if (outcome == OUTCOME_OK && objects_carry_over(cluster, undo) != OUTCOME_OK) {
+    } else if (objects_carry_over(cluster, undo) != OUTCOME_OK) {
         progress("not all of Python's objects are carried over; restore point %s has them", undo);
         reboot->has_loss = true;
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* --- The steps --- */
@@ -413,16 +410,13 @@ static enum outcome replace_world(struct reboot *reboot, bool at_once)
 enum outcome cold_reboot(struct cluster *cluster, bool at_once, bool *has_loss)
 {
     struct reboot reboot = {.cluster = cluster};
-    enum outcome outcome = nodes_await_leader(cluster, WHAT, &status);
-    outcome = outcome == OUTCOME_OK ? rolling_lock(cluster) : outcome;
-    outcome = outcome == OUTCOME_OK ? check_nodes(cluster) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(nodes_await_leader(cluster, WHAT, &status));
+    TRY(rolling_lock(cluster));
+    TRY(check_nodes(cluster));
     if (!cold_marker_find(status.leader, &reboot.marker)) {
         return outcome_fail(OUTCOME_FAILED, WHAT " failed: the leader does not answer; try again");
     }
-    outcome = replace_world(&reboot, at_once);
+    enum outcome outcome = replace_world(&reboot, at_once);
     outcome = outcome == OUTCOME_OK ? carry_objects(&reboot) : outcome;
     outcome = outcome == OUTCOME_OK ? drop_marker(&reboot) : outcome;
     const unsigned undo = reboot.before_halt != 0 ? reboot.before_halt : reboot.marker.undo;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/rootfs/boot/birth.h"
 #include "cluster-sim/command/rootfs/bring.h"
@@ -170,28 +171,24 @@ static enum outcome create_command(const struct arguments *arguments)
             "the kernel that EIDOLON_KERNEL names is too old for --size; unset that variable");
     }
     const char *ntp = arguments_option(arguments, &ntp_option);
-    enum outcome outcome = ntp == NULL ? OUTCOME_OK : time_server_parse(ntp, &options.time_server);
-    if (outcome == OUTCOME_OK) {
-        outcome = take_cpu_level(arguments_option(arguments, &cpu_option), &options);
+    if (ntp != NULL) {
+        TRY(time_server_parse(ntp, &options.time_server));
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = create_take_place(arguments, &options);
-    }
-    if (outcome == OUTCOME_OK) {
-        outcome = check_hosts(arguments, &options);
-    }
-    if (outcome == OUTCOME_OK && options.system != NULL) {
-        outcome = bring_system(arguments, &options);
+    TRY(take_cpu_level(arguments_option(arguments, &cpu_option), &options));
+    TRY(create_take_place(arguments, &options));
+    TRY(check_hosts(arguments, &options));
+    if (options.system != NULL) {
+        TRY(bring_system(arguments, &options));
     }
     const struct create_heritage born = birth_heritage(&options);
     if (options.system != NULL && birth_is_possible()) {
         options.heritage = &born;
     }
-    outcome = outcome == OUTCOME_OK ? create_cluster(&options) : outcome;
-    if (outcome == OUTCOME_OK && options.hosts.count == 0) {
+    TRY(create_cluster(&options));
+    if (options.hosts.count == 0) {
         host_space_warn();
     }
-    return create_explain_place(outcome, &options);
+    return create_explain_place(OUTCOME_OK, &options);
 }
 
 const struct command cmd_create = {

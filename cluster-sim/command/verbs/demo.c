@@ -8,19 +8,15 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/try.h"
 
 /* Become that program; returns only when that fails. */
 static enum outcome demo_run(const struct arguments *arguments)
 {
     (void)arguments;
     static char command[PATH_MAX], demo[PATH_MAX];
-    enum outcome outcome = own_file_find(OWN_FILE_COMMAND, command);
-    if (outcome == OUTCOME_OK) {
-        outcome = own_file_find(OWN_FILE_DEMO, demo);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(own_file_find(OWN_FILE_COMMAND, command));
+    TRY(own_file_find(OWN_FILE_DEMO, demo));
     if (setenv("EIDOLON", command, 1) == 0) {
         execlp("python3", "python3", demo, (char *)NULL);
     }

@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/agent/node_command.h"
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/host_shell.h"
@@ -148,24 +149,20 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     const bool force = arguments_has(arguments, &install_force_option);
     enum outcome worst = OUTCOME_OK;
     bridge = bridge == NULL ? "br0" : bridge;
-    enum outcome outcome = check_bridge(bridge);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(check_bridge(bridge));
     if (!placement_of(cluster)->has_agents) {
         return outcome_fail(OUTCOME_USAGE,
                             "the nodes of %s run on this machine; hosts are named when a cluster "
                             "is created: %s create DIR --hosts a,b,c ...",
                             cluster->shown, command_name());
     }
-    outcome = check_hosts(cluster, arguments);
-    outcome = outcome == OUTCOME_OK && !force ? check_current(cluster) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    TRY(check_hosts(cluster, arguments));
+    if (!force) {
+        TRY(check_current(cluster));
     }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         if (is_wanted(arguments, cluster->hosts.names[node - 1])) {
-            outcome = deploy_node(cluster, node, bridge, force);
+            enum outcome outcome = deploy_node(cluster, node, bridge, force);
             worst = worst == OUTCOME_FAILED || outcome == OUTCOME_OK ? worst : outcome;
         }
     }

@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/outcome.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
@@ -129,12 +130,14 @@ static enum outcome destroy_command(struct cluster *cluster, const struct argume
                             cluster->shown);
     }
     unsigned here = node_identity_here();
-    enum outcome outcome = here == 0 ? OUTCOME_OK : node_identity_refuse(cluster, here);
-    if (outcome == OUTCOME_OK && placement_of(cluster)->has_agents) {
-        outcome = clear_hosts(cluster, leave);
+    if (here != 0) {
+        return node_identity_refuse(cluster, here);
     }
-    outcome = outcome == OUTCOME_OK ? inner_cluster_tidy(cluster, true) : outcome;
-    return outcome == OUTCOME_OK ? lifecycle_destroy(cluster) : outcome;
+    if (placement_of(cluster)->has_agents) {
+        TRY(clear_hosts(cluster, leave));
+    }
+    TRY(inner_cluster_tidy(cluster, true));
+    return lifecycle_destroy(cluster);
 }
 
 const struct command cmd_destroy = {

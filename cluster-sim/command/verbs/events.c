@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/outcome.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/base/when.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -118,9 +119,8 @@ static enum outcome tell(const struct cluster *cluster, uint64_t since_ms, bool 
 static enum outcome events_command(struct cluster *cluster, const struct arguments *arguments)
 {
     uint64_t since_ms = 0;
-    enum outcome outcome = take_since(arguments_option(arguments, &since_option), &since_ms);
-    return outcome == OUTCOME_OK ? tell(cluster, since_ms, arguments_want_json(arguments))
-                                 : outcome;
+    TRY(take_since(arguments_option(arguments, &since_option), &since_ms));
+    return tell(cluster, since_ms, arguments_want_json(arguments));
 }
 
 const struct command cmd_events = {

@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/forward_rule.h"
@@ -110,12 +111,9 @@ static enum outcome check_unused(const struct cluster *cluster, const struct for
 static enum outcome add_persistent(const struct cluster *cluster, const struct forward_rule *rule)
 {
     struct forwards forwards;
-    enum outcome outcome = read_forwards(cluster, &forwards);
-    outcome = outcome == OUTCOME_OK ? check_unused(cluster, &forwards.open, rule) : outcome;
-    outcome = outcome == OUTCOME_OK ? check_unused(cluster, &forwards.persistent, rule) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(read_forwards(cluster, &forwards));
+    TRY(check_unused(cluster, &forwards.open, rule));
+    TRY(check_unused(cluster, &forwards.persistent, rule));
     if (forwards.persistent.count >= COMMAND_PERSISTENT_FORWARDS_MAX &&
         !forward_rules_have(&forwards.persistent, rule)) {
         return outcome_fail(OUTCOME_FAILED,
@@ -123,10 +121,7 @@ static enum outcome add_persistent(const struct cluster *cluster, const struct f
                             "forward list %s",
                             COMMAND_PERSISTENT_FORWARDS_MAX, command_name(), cluster->shown);
     }
-    outcome = report(cluster, "forward", request("", rule));
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(report(cluster, "forward", request("", rule)));
     return check_file(cluster, FORWARDS_FILE, forward_rules_replace(FORWARDS_FILE, rule, rule));
 }
 
@@ -145,15 +140,10 @@ static enum outcome forward_add(struct cluster *cluster, const struct arguments 
 {
     struct forward_rule rule;
     unsigned host_port;
-    enum outcome outcome = take_rule(cluster, arguments, &node_option, &rule);
-    if (outcome == OUTCOME_OK) {
-        outcome = rule.is_udp && !placement_of(cluster)->has_switch
-                      ? refuse_udp(cluster, rule.port)
-                      : background_process_prepare(cluster);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(take_rule(cluster, arguments, &node_option, &rule));
+    TRY(rule.is_udp && !placement_of(cluster)->has_switch ? refuse_udp(cluster, rule.port)
+                                                          : background_process_prepare(cluster));
+    enum outcome outcome;
     if (rule.host_port == 0) {
         outcome = report(cluster, "forward", request("", &rule));
     } else {
@@ -239,10 +229,7 @@ static void print_rule(const struct forwards *forwards, const struct forward_rul
 static enum outcome forward_list(struct cluster *cluster, const struct arguments *arguments)
 {
     struct forwards forwards;
-    enum outcome outcome = read_forwards(cluster, &forwards);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(read_forwards(cluster, &forwards));
     json_t *json = arguments_want_json(arguments) ? json_array() : NULL;
     if (json == NULL) {
         printf(ROW, "LOCAL", "TARGET", "PROTOCOL", "STATE", "PERSISTENT");

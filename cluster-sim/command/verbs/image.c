@@ -17,6 +17,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -305,13 +306,8 @@ static enum outcome image_write_iso(const struct cluster *cluster, unsigned node
     if (file[0] == 0 || !cluster_resolve(cluster, file, target)) {
         return outcome_fail(OUTCOME_USAGE, "--iso needs the name of a file");
     }
-    enum outcome outcome = check_target(target, file);
-    if (outcome == OUTCOME_OK) {
-        outcome = check_tools();
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(check_target(target, file));
+    TRY(check_tools());
     const char *wrong =
         disk_check_boot_configuration(cluster, node, node_path(path, node, "boot.conf"));
     if (wrong != NULL) {
@@ -320,29 +316,23 @@ static enum outcome image_write_iso(const struct cluster *cluster, unsigned node
                             "copy: its keys exist nowhere else",
                             cluster->shown, path, wrong);
     }
-    outcome = kernel_choose(cluster, node, kernel); /* the node's own kernel.elf stays as it is */
-    if (outcome == OUTCOME_OK && access(kernel, R_OK) != 0) {
-        outcome =
-            outcome_fail(OUTCOME_FAILED, "cannot read the kernel %s: %s", kernel, strerror(errno));
+    TRY(kernel_choose(cluster, node, kernel)); /* the node's own kernel.elf stays as it is */
+    if (access(kernel, R_OK) != 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot read the kernel %s: %s", kernel,
+                            strerror(errno));
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = make_in_workshop(cluster, node, kernel, target, file);
-    }
-    if (outcome == OUTCOME_OK) {
-        progress("%s boots node %u by BIOS and by UEFI; it holds the cluster's keys", file, node);
-        progress("warning: in a virtual machine boot it with KVM: the emulation of any QEMU but "
-                 "Eidolon's " QEMU_DEFECT);
-    }
-    return outcome;
+    TRY(make_in_workshop(cluster, node, kernel, target, file));
+    progress("%s boots node %u by BIOS and by UEFI; it holds the cluster's keys", file, node);
+    progress("warning: in a virtual machine boot it with KVM: the emulation of any QEMU but "
+             "Eidolon's " QEMU_DEFECT);
+    return OUTCOME_OK;
 }
 
 static enum outcome run_image(struct cluster *cluster, const struct arguments *arguments)
 {
     unsigned node;
-    enum outcome outcome = cluster_parse_node(cluster, arguments_word(arguments, 1), &node);
-    return outcome == OUTCOME_OK
-               ? image_write_iso(cluster, node, arguments_option(arguments, &iso_option))
-               : outcome;
+    TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
+    return image_write_iso(cluster, node, arguments_option(arguments, &iso_option));
 }
 
 const struct command cmd_image = {

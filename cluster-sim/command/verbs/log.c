@@ -1,5 +1,6 @@
 /* `eidolon log DIR NODE`: prints a node's log. */
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -23,8 +24,8 @@ static enum outcome run_log(struct cluster *cluster, const struct arguments *arg
     if (service != NULL) {
         return monitor_is_here() ? monitor_refuse(cluster) : services_print_log(cluster, service);
     }
-    enum outcome outcome = cluster_parse_node(cluster, arguments_word(arguments, 1), &node);
-    return outcome == OUTCOME_OK ? command_log(cluster, node) : outcome;
+    TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
+    return command_log(cluster, node);
 }
 
 const struct command cmd_log = {

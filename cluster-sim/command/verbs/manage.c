@@ -3,6 +3,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -32,10 +33,7 @@ static enum outcome judge_management(const struct cluster *cluster, unsigned nod
  * was an error. */
 static enum outcome command_manage(const struct cluster *cluster, unsigned node, const char *line)
 {
-    enum outcome outcome = node_ops(cluster)->prepare_request(cluster, node);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(node_ops(cluster)->prepare_request(cluster, node));
     enum status result =
         background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d %s", node,
                            COMMAND_MANAGEMENT_DEADLINE_MS, line);
@@ -46,10 +44,7 @@ static enum outcome command_manage(const struct cluster *cluster, unsigned node,
 /* Send the bytes of stdin there as they are. OK: the port has answered a ping after them. */
 static enum outcome command_manage_raw(const struct cluster *cluster, unsigned node)
 {
-    enum outcome outcome = node_ops(cluster)->prepare_request(cluster, node);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(node_ops(cluster)->prepare_request(cluster, node));
     uint8_t bytes[COMMAND_RAW_BYTES_MAX + 1];
     size_t count = fread(bytes, 1, sizeof bytes, stdin);
     if (count > COMMAND_RAW_BYTES_MAX) {
@@ -68,10 +63,7 @@ static enum outcome command_manage_raw(const struct cluster *cluster, unsigned n
 static enum outcome run_node_manage(struct cluster *cluster, const struct arguments *arguments)
 {
     unsigned node;
-    enum outcome outcome = cluster_parse_node(cluster, arguments_word(arguments, 1), &node);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
     return arguments_has(arguments, &raw_option)
                ? command_manage_raw(cluster, node)
                : command_manage(cluster, node, arguments_word(arguments, 2));

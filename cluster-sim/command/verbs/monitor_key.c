@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -86,20 +87,15 @@ static enum outcome monitor_command(struct cluster *cluster, const struct argume
             "of the owner write a file for others: %s status %s -o prometheus",
             cluster->shown, command_name(), cluster->shown);
     }
-    enum outcome outcome = background_process_need(cluster);
-    if (outcome == OUTCOME_OK) {
-        outcome = take_key(cluster, arguments_has(arguments, &new_option), &key);
-    }
-    if (outcome == OUTCOME_OK && folder != NULL) {
-        outcome = make_folder(cluster, folder, &key);
+    TRY(background_process_need(cluster));
+    TRY(take_key(cluster, arguments_has(arguments, &new_option), &key));
+    if (folder != NULL) {
+        TRY(make_folder(cluster, folder, &key));
     }
     /* Last, so that a command that fails revokes nothing. */
-    outcome = outcome == OUTCOME_OK ? keep_key(cluster, &key) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(keep_key(cluster, &key));
     identity_from_seed(&identity, key.seed);
-    outcome = agents_tell_monitor(cluster, identity.public_key);
+    enum outcome outcome = agents_tell_monitor(cluster, identity.public_key);
     identity_wipe(&identity);
     explicit_bzero(&key, sizeof key);
     if (folder != NULL && outcome != OUTCOME_FAILED) {

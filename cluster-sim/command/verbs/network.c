@@ -4,6 +4,7 @@
 #include <sys/un.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"
@@ -31,11 +32,11 @@ static enum outcome ask_formatted(const struct cluster *cluster, const char *wha
 static enum outcome command_cut(const struct cluster *cluster, unsigned from, unsigned to,
                                 bool one_way)
 {
-    enum outcome outcome = ask_formatted(cluster, "fault cut", "cut", from, to, true);
-    if (outcome == OUTCOME_OK && !one_way) {
-        outcome = ask_formatted(cluster, "fault cut", "cut", to, from, true);
+    TRY(ask_formatted(cluster, "fault cut", "cut", from, to, true));
+    if (!one_way) {
+        TRY(ask_formatted(cluster, "fault cut", "cut", to, from, true));
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 static enum outcome command_isolate(const struct cluster *cluster, unsigned node)
@@ -58,13 +59,11 @@ static enum outcome command_capture(const struct cluster *cluster, const char *f
     }
     snprintf(request, sizeof request, "capture %s", path);
     snprintf(what, sizeof what, "capture into %s", path);
-    enum outcome outcome = output_check(path);
-    outcome = outcome == OUTCOME_OK ? background_ask(cluster, &call, what, request) : outcome;
-    if (outcome == OUTCOME_OK) {
-        progress("all frames of the switch go to %s until: %s capture %s --stop", path,
-                 command_name(), cluster->shown);
-    }
-    return outcome;
+    TRY(output_check(path));
+    TRY(background_ask(cluster, &call, what, request));
+    progress("all frames of the switch go to %s until: %s capture %s --stop", path, command_name(),
+             cluster->shown);
+    return OUTCOME_OK;
 }
 
 static enum outcome command_capture_stop(const struct cluster *cluster)
@@ -79,16 +78,14 @@ static enum outcome command_port(const struct cluster *cluster)
                             "port failed: the nodes of %s run on hosts, so there is no switch here",
                             cluster->shown);
     }
-    enum outcome outcome = background_ask(cluster, &call, "port", "ping");
-    if (outcome == OUTCOME_OK) {
-        printf("%s/port.sock\n", cluster->directory);
-        if (strlen(cluster->directory) + sizeof "/port.sock" >
-            sizeof(((struct sockaddr_un *)NULL)->sun_path)) {
-            progress("that path is longer than an address of a Unix socket may be; connect to "
-                     "port.sock from within the directory");
-        }
+    TRY(background_ask(cluster, &call, "port", "ping"));
+    printf("%s/port.sock\n", cluster->directory);
+    if (strlen(cluster->directory) + sizeof "/port.sock" >
+        sizeof(((struct sockaddr_un *)NULL)->sun_path)) {
+        progress("that path is longer than an address of a Unix socket may be; connect to "
+                 "port.sock from within the directory");
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* An end of a cable: a node, or `outside`. */
@@ -104,16 +101,12 @@ static enum outcome take_end(const struct cluster *cluster, const char *text, un
 static enum outcome run_fault_cut(struct cluster *cluster, const struct arguments *arguments)
 {
     unsigned from, to;
-    enum outcome outcome = take_end(cluster, arguments_word(arguments, 1), &from);
-    if (outcome == OUTCOME_OK) {
-        outcome = take_end(cluster, arguments_word(arguments, 2), &to);
+    TRY(take_end(cluster, arguments_word(arguments, 1), &from));
+    TRY(take_end(cluster, arguments_word(arguments, 2), &to));
+    if (from == to) {
+        return outcome_fail(OUTCOME_USAGE, "a link has two different ends");
     }
-    if (outcome == OUTCOME_OK && from == to) {
-        outcome = outcome_fail(OUTCOME_USAGE, "a link has two different ends");
-    }
-    return outcome == OUTCOME_OK
-               ? command_cut(cluster, from, to, arguments_has(arguments, &one_way_option))
-               : outcome;
+    return command_cut(cluster, from, to, arguments_has(arguments, &one_way_option));
 }
 
 const struct command cmd_fault_cut = {

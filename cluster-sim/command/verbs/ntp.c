@@ -5,6 +5,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/moment_request.h"
 #include "cluster-sim/command/nodes/qemu.h"
@@ -123,11 +124,8 @@ static enum outcome command_ntp_step(const struct cluster *cluster)
     static struct background_call call;
     char when[MOMENT_BYTES];
     unsigned long long time_ms;
-    enum outcome outcome = status_await_world(cluster, &status, "ntp --step", 0);
-    outcome = outcome == OUTCOME_OK ? ask_server_again(cluster) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(status_await_world(cluster, &status, "ntp --step", 0));
+    TRY(ask_server_again(cluster));
     const enum status result = nodes_change(cluster, "time-step", &call);
     if (result == STATUS_INVALID) {
         return outcome_fail(OUTCOME_FAILED,

@@ -8,6 +8,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -31,14 +32,14 @@ enum {
 
 static enum outcome require_reboots(const struct cluster *cluster, struct system_look *look)
 {
-    enum outcome outcome = system_ask(cluster, WHAT, look);
-    if (outcome == OUTCOME_OK && look->boots == 0) {
+    TRY(system_ask(cluster, WHAT, look));
+    if (look->boots == 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "the world of %s runs the code of a release that cannot reboot; first: "
                             "%s upgrade %s",
                             cluster->shown, command_name(), cluster->shown);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* Until the system is up, in a later boot than `before`. */
@@ -98,23 +99,22 @@ static enum outcome command_world_reboot(struct cluster *cluster, const struct a
     struct system_look look = {.boots = 0};
     const bool at_once = arguments_has(arguments, &force_option);
     bool has_loss = false;
-    enum outcome outcome;
     if (arguments_has(arguments, &cold_option)) {
-        outcome = cold_reboot(cluster, at_once, &has_loss);
+        TRY(cold_reboot(cluster, at_once, &has_loss));
     } else {
-        outcome = require_reboots(cluster, &look);
-        outcome = outcome == OUTCOME_OK ? system_reboot(cluster, WHAT, at_once) : outcome;
+        TRY(require_reboots(cluster, &look));
+        TRY(system_reboot(cluster, WHAT, at_once));
     }
     const unsigned before = look.boots;
-    outcome = outcome == OUTCOME_OK ? await_boot(cluster, before, &look) : outcome;
-    outcome = outcome == OUTCOME_OK && look.has_services ? await_services(cluster) : outcome;
-    outcome = outcome == OUTCOME_OK ? await_boot(cluster, before, &look) : outcome;
-    if (outcome == OUTCOME_OK) {
-        printf("the system has rebooted%s\n",
-               strcmp(look.manager, "systemd") == 0 ? ", with systemd" : "");
-        status_print_services(cluster, &look);
+    TRY(await_boot(cluster, before, &look));
+    if (look.has_services) {
+        TRY(await_services(cluster));
     }
-    return outcome == OUTCOME_OK && has_loss ? OUTCOME_DEGRADED : outcome;
+    TRY(await_boot(cluster, before, &look));
+    printf("the system has rebooted%s\n",
+           strcmp(look.manager, "systemd") == 0 ? ", with systemd" : "");
+    status_print_services(cluster, &look);
+    return has_loss ? OUTCOME_DEGRADED : OUTCOME_OK;
 }
 
 const struct command cmd_world_reboot = {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/system_bring.h"
@@ -64,8 +65,6 @@ enum outcome command_world_reset(const struct cluster *cluster, start_without_wo
                             "world reset failed: node %u said: %s; look at: %s status %s", leader,
                             call.sentence, command_name(), cluster->shown);
     }
-    enum outcome outcome = wait_for_fresh_world(cluster, migrate);
-    return outcome == OUTCOME_OK && cluster->world_program == BOOT_WORLD_LINUX
-               ? system_bring(cluster)
-               : outcome;
+    TRY(wait_for_fresh_world(cluster, migrate));
+    return cluster->world_program == BOOT_WORLD_LINUX ? system_bring(cluster) : OUTCOME_OK;
 }

@@ -8,6 +8,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/node_ops.h"
@@ -142,10 +143,8 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
     is_unresponsive =
         world_is_unresponsive(cluster) && (strcmp(status.world_state, "stopped") == 0 ||
                                            larger->world_memory_mib == cluster->world_memory_mib);
-    enum outcome outcome =
-        is_unresponsive ? OUTCOME_OK : status_require_world(cluster, &status, "resize");
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    if (!is_unresponsive) {
+        TRY(status_require_world(cluster, &status, "resize"));
     }
     if (larger->world_memory_mib < cluster->world_memory_mib) {
         return outcome_fail(OUTCOME_USAGE, "a world only grows: this one has %u MiB",
@@ -246,14 +245,12 @@ static enum outcome resize(struct cluster *cluster, const char *options)
 static enum outcome plan(struct cluster *sizes, const struct resize_request *request)
 {
     const unsigned disk_mib = sizes->disk_mib;
-    enum outcome outcome =
-        request->size_mib == RESIZE_KEEP ? OUTCOME_OK : sizes_fit_size(sizes, request->size_mib);
-    if (outcome == OUTCOME_OK && request->world_memory_mib != RESIZE_KEEP) {
-        outcome = sizes->program_mib != 0 ? sizes_bound_programs(sizes, request->world_memory_mib)
-                                          : sizes_fit_world(sizes, request->world_memory_mib);
+    if (request->size_mib != RESIZE_KEEP) {
+        TRY(sizes_fit_size(sizes, request->size_mib));
     }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    if (request->world_memory_mib != RESIZE_KEEP) {
+        TRY(sizes->program_mib != 0 ? sizes_bound_programs(sizes, request->world_memory_mib)
+                                    : sizes_fit_world(sizes, request->world_memory_mib));
     }
     sizes->memory_mib =
         request->memory_mib != RESIZE_KEEP ? request->memory_mib : sizes->memory_mib;
@@ -294,14 +291,9 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
                                                                      : cluster->world_memory_mib);
     }
     larger = *cluster;
-    enum outcome outcome = plan(&larger, request);
-    if (outcome == OUTCOME_OK) {
-        outcome = rolling_begin(cluster, &status, "resize", "it grows while it runs");
-    }
-    outcome = outcome == OUTCOME_OK ? check(cluster, &larger) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(plan(&larger, request));
+    TRY(rolling_begin(cluster, &status, "resize", "it grows while it runs"));
+    TRY(check(cluster, &larger));
     int error = cluster_write(&larger, "cluster");
     return error == 0 ? resize(&larger, options)
                       : outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,

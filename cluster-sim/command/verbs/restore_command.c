@@ -1,5 +1,6 @@
 /* `eidolon restore`: its options, for a backup file and for a restore point. */
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/monitor.h"
@@ -27,13 +28,13 @@ static enum outcome restore_moment(const struct restore_options *options, const 
         return outcome_fail(OUTCOME_USAGE, "--at makes a clone of a cluster and opens no backup: "
                                            "leave --folder-only and --passphrase-file out");
     }
-    enum outcome outcome = create_check_place(options->directory);
-    outcome = outcome == OUTCOME_OK ? cluster_enter(&cluster, options->file) : outcome;
-    if (outcome == OUTCOME_OK && monitor_is_here()) {
+    TRY(create_check_place(options->directory));
+    TRY(cluster_enter(&cluster, options->file));
+    if (monitor_is_here()) {
         return monitor_refuse(&cluster);
     }
-    outcome = outcome == OUTCOME_OK ? history_find(&cluster, "restore", at, &moment) : outcome;
-    return outcome == OUTCOME_OK ? copy_clone(&cluster, &moment, options) : outcome;
+    TRY(history_find(&cluster, "restore", at, &moment));
+    return copy_clone(&cluster, &moment, options);
 }
 
 static enum outcome restore_command(const struct arguments *arguments)

@@ -5,6 +5,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/world_take.h"
@@ -145,10 +146,7 @@ static enum outcome scrub_cluster(const struct cluster *cluster)
 {
     static struct cluster_status status;
     struct pass passes[COMMAND_NODES_MAX + 1] = {0};
-    enum outcome outcome = status_await_world(cluster, &status, "scrub", 0);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(status_await_world(cluster, &status, "scrub", 0));
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         passes[node] = begin_pass(cluster, node, &status.nodes[node]);
     }

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -199,13 +200,8 @@ static void end_if_unused(struct cluster *cluster)
 enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
                            start_without_world *migrate)
 {
-    enum outcome outcome = inner_cluster_tidy(cluster, false);
-    if (outcome == OUTCOME_OK) {
-        outcome = cluster_lock(cluster);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(inner_cluster_tidy(cluster, false));
+    TRY(cluster_lock(cluster));
     deadline_catch_signals(&interrupted); /* until here a signal simply ends the command */
     unsigned host_port = 0;
     enum outcome started = lifecycle_start(cluster, &interrupted, &host_port);
@@ -218,7 +214,7 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
     }
     progress("waiting for the world");
     uint64_t from_ms = clock_ms();
-    outcome = wait_for_world(cluster, host_port, timeout_s);
+    enum outcome outcome = wait_for_world(cluster, host_port, timeout_s);
     if (outcome == OUTCOME_NOT_FOUND) {
         return migrate(cluster);
     }
@@ -228,10 +224,7 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
     }
     unsigned long long taken_ms = clock_ms() - from_ms;
     if (cluster->world_program == BOOT_WORLD_LINUX) {
-        outcome = services_welcome(cluster);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+        TRY(services_welcome(cluster));
     }
     if (!placement_of(cluster)->has_agents && cluster->nodes > 1) {
         wait_for_images(cluster);

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
@@ -251,24 +252,17 @@ static enum outcome check_not_older(const struct cluster *cluster, const char *k
 static enum outcome upgrade(struct cluster *cluster, const char *named)
 {
     char path[PATH_MAX];
-    enum outcome outcome = OUTCOME_OK;
     if (named == NULL) {
-        outcome = own_file_find(OWN_FILE_KERNEL, path);
-        outcome = outcome == OUTCOME_OK ? check_not_older(cluster, path) : outcome;
+        TRY(own_file_find(OWN_FILE_KERNEL, path));
+        TRY(check_not_older(cluster, path));
     } else if (!cluster_resolve(cluster, named, path)) {
-        outcome = outcome_fail(OUTCOME_USAGE, "the name of the kernel is too long");
+        return outcome_fail(OUTCOME_USAGE, "the name of the kernel is too long");
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = kernel_keep(cluster, path, KERNEL_NEXT); /* it may be built anew meanwhile */
-    }
-    outcome = outcome == OUTCOME_OK ? check_fit(cluster) : outcome;
-    if (outcome == OUTCOME_OK) {
-        is_undo = named != NULL && file_is_same(path, KERNEL_BEFORE);
-        outcome = keep_way_back(cluster);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(kernel_keep(cluster, path, KERNEL_NEXT)); /* it may be built anew meanwhile */
+    TRY(check_fit(cluster));
+    is_undo = named != NULL && file_is_same(path, KERNEL_BEFORE);
+    TRY(keep_way_back(cluster));
+    enum outcome outcome = OUTCOME_OK;
     struct rolling change = change_to(cluster, KERNEL_NEXT);
     change.is_changed = is_upgraded;
     bool changed = status.state != CLUSTER_OK || rolling_next(&change) != 0;

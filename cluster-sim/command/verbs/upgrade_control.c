@@ -43,16 +43,16 @@ static enum outcome read_text(struct remote *remote, const char *path, char text
     enum status status;
     bool over = true;
     memset(text, 0, TEXT_BYTES);
-    enum outcome outcome = remote_ask(remote, "get", path);
-    outcome = outcome == OUTCOME_OK ? remote_take(remote, &thing, &over, &status) : outcome;
-    if (outcome != OUTCOME_OK || over) {
-        return outcome;
+    TRY(remote_ask(remote, "get", path));
+    TRY(remote_take(remote, &thing, &over, &status));
+    if (over) {
+        return OUTCOME_OK;
     }
-    for (uint64_t done = 0, step; done < thing.bytes && outcome == OUTCOME_OK; done += step) {
+    for (uint64_t done = 0, step; done < thing.bytes; done += step) {
         step = thing.bytes - done < TEXT_BYTES - 1 ? thing.bytes - done : TEXT_BYTES - 1;
-        outcome = remote_read(remote, done == 0 ? text : rest, (size_t)step);
+        TRY(remote_read(remote, done == 0 ? text : rest, (size_t)step));
     }
-    return outcome == OUTCOME_OK ? remote_finish(remote, &status) : outcome;
+    return remote_finish(remote, &status);
 }
 
 /* *fits: the world's Python has all that the new module calls, as since release 0.4. */
@@ -60,11 +60,8 @@ static enum outcome look(const struct cluster *cluster, bool *is_old, bool *fits
 {
     static struct remote remote;
     static char package[TEXT_BYTES], calls[TEXT_BYTES];
-    enum outcome outcome = remote_open(&remote, cluster, "upgrade");
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    outcome = read_text(&remote, LAST_FILE, package);
+    TRY(remote_open(&remote, cluster, "upgrade"));
+    enum outcome outcome = read_text(&remote, LAST_FILE, package);
     outcome = outcome == OUTCOME_OK ? read_text(&remote, LIBRARY "_control.py", calls) : outcome;
     remote_close(&remote);
     *is_old = calls[0] != 0 && strstr(package, "outage.py") == NULL;
@@ -163,19 +160,19 @@ static void warn_of_sessions(const struct cluster *cluster)
 enum outcome upgrade_control(const struct cluster *cluster, const struct cluster_status *status)
 {
     bool is_old, fits;
-    enum outcome outcome = look(cluster, &is_old, &fits);
-    if (outcome == OUTCOME_OK && is_old && !fits) {
+    TRY(look(cluster, &is_old, &fits));
+    if (is_old && !fits) {
         printf("warning: the world keeps the old Python module `control`: " DEFECT
                ".\nIts Python is too old for the new one. Run control loops in a new cluster: %s "
                "create NEW_DIR\n",
                command_name());
         return OUTCOME_OK;
     }
-    if (outcome == OUTCOME_OK && is_old) {
-        outcome = replace_files(cluster);
+    if (is_old) {
+        TRY(replace_files(cluster));
     }
-    if (outcome == OUTCOME_OK && (is_old || has_tasks(status))) {
+    if (is_old || has_tasks(status)) {
         warn_of_sessions(cluster);
     }
-    return outcome;
+    return OUTCOME_OK;
 }

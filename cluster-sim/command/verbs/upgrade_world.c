@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/nodes/system_look.h"
@@ -90,29 +91,26 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
                             "boot its files with this release's: %s world reboot %s --cold",
                             command_name(), cluster->shown);
     }
-    enum outcome outcome = ask_renew(cluster, "renew\n", line, sentence);
-    if (outcome == OUTCOME_OK && sentence[0] != 0) {
+    TRY(ask_renew(cluster, "renew\n", line, sentence));
+    if (sentence[0] != 0) {
         printf("the world keeps its own code, not this release's: %s\n", sentence);
-    } else if (outcome == OUTCOME_OK && strcmp(line, "x 0") == 0) {
+    } else if (strcmp(line, "x 0") == 0) {
         printf("the world runs this release's code, too; its programs went on\n");
     }
-    outcome = outcome == OUTCOME_OK ? system_ask(cluster, "upgrade", &look) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(system_ask(cluster, "upgrade", &look));
     system_look_warn(cluster, &look);
     if (look.random == RANDOM_WAS_BROKEN) {
-        outcome = warn_of_secrets(cluster);
+        TRY(warn_of_secrets(cluster));
     }
-    if (outcome == OUTCOME_OK && look.python >= PYTHON_THERE) {
-        outcome = upgrade_control(cluster, status);
+    if (look.python >= PYTHON_THERE) {
+        TRY(upgrade_control(cluster, status));
     }
     const bool serves_page = look.python >= PYTHON_THERE && look.screen != SCREEN_UNTOLD;
-    if (outcome == OUTCOME_OK && serves_page &&
+    if (serves_page &&
         (look.free_bytes >> 20 < PAGE_FREE_MIB || upgrade_page(cluster) != OUTCOME_OK)) {
         progress("warning: the desktop's page is not updated; that needs %d MiB free in the world, "
                  "and a writable /usr/lib/eidolon; then: %s upgrade %s",
                  PAGE_FREE_MIB, command_name(), cluster->shown);
     }
-    return outcome == OUTCOME_OK ? add_python(cluster, &look) : outcome;
+    return add_python(cluster, &look);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -27,11 +28,8 @@ static enum outcome ask(const struct cluster *cluster, const char *what, const c
 {
     static struct remote remote;
     char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES] = "";
-    enum outcome outcome = require_new_code(cluster, what);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    outcome = remote_greet(&remote, cluster, what, request, "p 1", "p ", line);
+    TRY(require_new_code(cluster, what));
+    enum outcome outcome = remote_greet(&remote, cluster, what, request, "p 1", "p ", line);
     if (outcome == OUTCOME_OK) {
         outcome = system_read_end(&remote, line, refusal);
     }
@@ -52,23 +50,18 @@ static enum outcome command_world_isolation(struct cluster *cluster,
                                             const struct arguments *arguments)
 {
     const bool on = strcmp(arguments_word(arguments, 1), "on") == 0;
-    enum outcome outcome =
-        ask(cluster, "world isolation", on ? "set isolation-on\n" : "set isolation-off\n");
-    if (outcome == OUTCOME_OK) {
-        printf(on ? "process isolation is on\n"
-                  : "process isolation is off: every program can read and change all memory of "
-                    "the world\n");
-    }
-    return outcome;
+    TRY(ask(cluster, "world isolation", on ? "set isolation-on\n" : "set isolation-off\n"));
+    printf(on ? "process isolation is on\n"
+              : "process isolation is off: every program can read and change all memory of "
+                "the world\n");
+    return OUTCOME_OK;
 }
 
 static enum outcome command_world_acknowledge(const struct cluster *cluster)
 {
-    enum outcome outcome = ask(cluster, "world acknowledge", "set acknowledged\n");
-    if (outcome == OUTCOME_OK) {
-        printf("the world no longer counts as damaged\n");
-    }
-    return outcome;
+    TRY(ask(cluster, "world acknowledge", "set acknowledged\n"));
+    printf("the world no longer counts as damaged\n");
+    return OUTCOME_OK;
 }
 
 enum outcome command_world_note_restored(const struct cluster *cluster, uint64_t number)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/rootfs/boot/birth.h"
@@ -33,16 +34,15 @@ static enum outcome await_python(struct steps *steps)
     static struct background_call call;
     struct system_look look = {.python_starts = true};
     uint64_t deadline_ms = clock_ms() + BIRTH_PYTHON_MS;
-    enum outcome outcome = cluster_enter(&steps->cradle, CRADLE);
-    if (outcome == OUTCOME_OK) { /* Each epoch costs the pages that it writes once more. */
-        enum status status = background_request(
-            &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-            "manage 1 %d dirty-age %d", COMMAND_MANAGEMENT_DEADLINE_MS, BIRTH_EPOCH_US);
-        (void)status; /* then it is slower */
-    }
-    while (outcome == OUTCOME_OK) {
-        outcome = system_ask(&steps->cradle, "create", &look);
-        if (outcome != OUTCOME_OK || !look.python_starts) {
+    TRY(cluster_enter(&steps->cradle, CRADLE));
+    /* Each epoch costs the pages that it writes once more. */
+    enum status status = background_request(
+        &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS, "manage 1 %d dirty-age %d",
+        COMMAND_MANAGEMENT_DEADLINE_MS, BIRTH_EPOCH_US);
+    (void)status; /* then it is slower */
+    for (;;) {
+        TRY(system_ask(&steps->cradle, "create", &look));
+        if (!look.python_starts) {
             break;
         }
         if (interrupt_waits()) {
@@ -56,18 +56,17 @@ static enum outcome await_python(struct steps *steps)
         }
         sleep_ms(BIRTH_LOOK_MS);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 static enum outcome read_world(struct steps *steps)
 {
     char reason[REASON_BYTES_MAX];
-    enum outcome outcome = cluster_enter(&steps->cradle, CRADLE);
-    if (outcome == OUTCOME_OK &&
-        world_source_of_stopped(steps->world, &steps->cradle, reason) != STATUS_OK) {
+    TRY(cluster_enter(&steps->cradle, CRADLE));
+    if (world_source_of_stopped(steps->world, &steps->cradle, reason) != STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED, "the world that was made cannot be read: %s", reason);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* Each step leaves the folder in which we work. */

@@ -12,6 +12,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/disks/sealed_file.h"
 #include "cluster-sim/command/nodes/node_ops.h"
@@ -276,12 +277,8 @@ static enum outcome backup_cluster(struct cluster *cluster, const char *file,
     if (secret != NULL && cluster_resolve(cluster, secret, resolved)) {
         secret = resolved; /* as the caller meant it */
     }
-    enum outcome outcome =
-        strcmp(file, "-") == 0 ? begin_stream(cluster) : begin_file(cluster, file);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    outcome = passphrase_get(secret, true, target.passphrase);
+    TRY(strcmp(file, "-") == 0 ? begin_stream(cluster) : begin_file(cluster, file));
+    enum outcome outcome = passphrase_get(secret, true, target.passphrase);
     if (outcome == OUTCOME_OK && secrets_prepare() != 0) {
         outcome = outcome_fail(OUTCOME_FAILED, "the cryptography library cannot be initialized");
     }
@@ -308,12 +305,12 @@ static enum outcome run_backup(struct cluster *cluster, const struct arguments *
 {
     struct past_moment moment;
     const char *at = arguments_option(arguments, &at_option);
-    enum outcome outcome = at == NULL ? OUTCOME_OK : history_find(cluster, "backup", at, &moment);
-    return outcome == OUTCOME_OK
-               ? backup_cluster(cluster, arguments_word(arguments, 1),
-                                arguments_option(arguments, &passphrase_file_option),
-                                at == NULL ? NULL : &moment)
-               : outcome;
+    if (at != NULL) {
+        TRY(history_find(cluster, "backup", at, &moment));
+    }
+    return backup_cluster(cluster, arguments_word(arguments, 1),
+                          arguments_option(arguments, &passphrase_file_option),
+                          at == NULL ? NULL : &moment);
 }
 
 const struct command cmd_backup = {

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
@@ -312,8 +313,8 @@ static enum outcome accept_loss(const struct cluster *cluster, bool yes)
     progress("a restore point may be intact; to clone one instead, answer no: %s restore %s NEW "
              "--at MOMENT",
              command_name(), cluster->shown);
-    const enum outcome outcome = ask(cluster, " with zeros in place of these pages");
-    return outcome == OUTCOME_OK ? look_again(cluster) : outcome;
+    TRY(ask(cluster, " with zeros in place of these pages"));
+    return look_again(cluster);
 }
 
 static enum outcome replace(const struct cluster *cluster, bool yes)
@@ -371,33 +372,23 @@ static enum outcome start(struct cluster *cluster, start_without_world *migrate)
 /* *begun: from here on the cluster is the new one. */
 static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
 {
-    enum outcome outcome = stop(cluster);
-    if (outcome == OUTCOME_OK) {
-        outcome = cluster_lock(cluster); /* nobody starts them until we are through */
-    }
-    if (outcome == OUTCOME_OK) {
-        progress("reading what is left");
-        outcome = read_survivor(cluster);
-    }
-    if (outcome == OUTCOME_OK && is_recovered(cluster)) {
+    TRY(stop(cluster));
+    TRY(cluster_lock(cluster)); /* nobody starts them until we are through */
+    progress("reading what is left");
+    TRY(read_survivor(cluster));
+    if (is_recovered(cluster)) {
         *begun = true;
         return OUTCOME_OK;
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = check_lost(cluster);
+    TRY(check_lost(cluster));
+    tell(cluster);
+    if (!yes) {
+        TRY(ask(cluster, ""));
     }
-    if (outcome == OUTCOME_OK) {
-        tell(cluster);
-        outcome = yes ? OUTCOME_OK : ask(cluster, "");
-    }
-    if (outcome == OUTCOME_OK) {
-        outcome = look_again(cluster);
-    }
-    if (outcome == OUTCOME_OK) {
-        outcome = replace(cluster, yes);
-        *begun = outcome == OUTCOME_OK;
-    }
-    return outcome;
+    TRY(look_again(cluster));
+    TRY(replace(cluster, yes));
+    *begun = true;
+    return OUTCOME_OK;
 }
 
 enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_world *migrate)
@@ -411,25 +402,18 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_wo
                             "backup: %s restore FILE DIR",
                             cluster->shown, command_name(), cluster->shown, command_name());
     }
-    enum outcome outcome = inner_cluster_tidy(cluster, false);
-    if (outcome == OUTCOME_OK) {
-        look(cluster);
-        outcome = check_alone(cluster);
+    TRY(inner_cluster_tidy(cluster, false));
+    look(cluster);
+    TRY(check_alone(cluster));
+    if (placement_of(cluster)->has_agents) {
+        TRY(agents_require_current(cluster, &status, "recover", false));
     }
-    if (outcome == OUTCOME_OK && placement_of(cluster)->has_agents) {
-        outcome = agents_require_current(cluster, &status, "recover", false);
-    }
-    if (outcome == OUTCOME_OK && waits_on_hosts(cluster)) {
+    if (waits_on_hosts(cluster)) {
         return start(cluster, migrate);
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = swap_lock(cluster, &lock);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(swap_lock(cluster, &lock));
     deadline_catch_signals(&interrupted);
-    outcome = recover(cluster, yes, &begun);
+    enum outcome outcome = recover(cluster, yes, &begun);
     world_source_close(&recovery.source);
     cluster_unlock(cluster);
     close(lock);

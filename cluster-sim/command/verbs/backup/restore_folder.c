@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
@@ -92,11 +93,9 @@ enum outcome restore_folder(const char *file, const char *directory,
         .hosts = former.cluster.hosts,
         .heritage = &heritage,
     };
-    enum outcome outcome = create_cluster(&options);
-    if (outcome == OUTCOME_OK) {
-        text_shell_word(shown, sizeof shown, directory);
-        progress("the directory is back, and its cluster runs on as it was; check it: %s status %s",
-                 command_name(), shown);
-    }
-    return outcome;
+    TRY(create_cluster(&options));
+    text_shell_word(shown, sizeof shown, directory);
+    progress("the directory is back, and its cluster runs on as it was; check it: %s status %s",
+             command_name(), shown);
+    return OUTCOME_OK;
 }

@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/json_member.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/compose/identity.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
@@ -108,10 +109,11 @@ static enum outcome remove_services(const struct cluster *cluster, const json_t 
          at = json_object_iter_next(chosen, at)) {
         words[count++] = json_object_iter_key(at);
     }
-    enum outcome outcome =
-        member_number(world, "version") < CONTAINER_VERSION ? runtime_bring(cluster) : OUTCOME_OK;
-    outcome = outcome == OUTCOME_OK ? undo_prepare(cluster, "down", deletes, "", undo) : outcome;
-    return outcome == OUTCOME_OK ? runtime_change(cluster, "down", words, count) : outcome;
+    if (member_number(world, "version") < CONTAINER_VERSION) {
+        TRY(runtime_bring(cluster));
+    }
+    TRY(undo_prepare(cluster, "down", deletes, "", undo));
+    return runtime_change(cluster, "down", words, count);
 }
 
 static enum outcome take_down(struct cluster *cluster, json_t *world, json_t *chosen, bool deletes)

@@ -101,9 +101,9 @@ enum outcome place_find(struct cluster *cluster, const struct arguments *argumen
     if (access(path, F_OK) != 0) {
         return create_check_place(directory);
     }
-    enum outcome outcome = cluster_enter(cluster, directory);
-    outcome = outcome == OUTCOME_OK ? check_options(cluster, arguments) : outcome;
-    return outcome == OUTCOME_OK ? take(cluster) : outcome;
+    TRY(cluster_enter(cluster, directory));
+    TRY(check_options(cluster, arguments));
+    return take(cluster);
 }
 
 /* The usual size, or more where the files would take over half of it. */

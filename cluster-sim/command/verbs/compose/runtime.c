@@ -12,6 +12,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/plain.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/verbs/compose/limits.h"
@@ -147,10 +148,7 @@ enum outcome runtime_bring(const struct cluster *cluster)
     static struct upload upload;
     char path[PATH_MAX], *program = NULL;
     size_t bytes;
-    const enum outcome outcome = own_file_find(OWN_FILE_CONTAINER, path);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(own_file_find(OWN_FILE_CONTAINER, path));
     const int error = file_load(path, COMPOSE_REPORT_BYTES_MAX, &program, &bytes);
     const char *wrong =
         error != 0 ? strerror(error)
@@ -164,10 +162,7 @@ enum outcome runtime_bring(const struct cluster *cluster)
 enum outcome runtime_prepare(const struct cluster *cluster, json_t **report)
 {
     char *words[] = {(char *)CONTAINER_RUNTIME, (char *)"prepare"};
-    const enum outcome outcome = runtime_bring(cluster);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(runtime_bring(cluster));
     const int code =
         ask((struct shell_program){.cluster = cluster, .what = "up", .words = words, .count = 2},
             report);

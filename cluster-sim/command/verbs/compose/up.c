@@ -10,6 +10,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/json_member.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/verbs/compose/images.h"
 #include "cluster-sim/command/verbs/compose/mounts.h"
 #include "cluster-sim/command/verbs/compose/names.h"
@@ -58,13 +59,13 @@ static enum outcome reach_world(struct plan *plan)
 /* The slow step comes last. */
 static enum outcome make_plan(struct plan *plan, bool may_replace)
 {
-    enum outcome outcome = projects_choose(plan, may_replace);
-    outcome = outcome == OUTCOME_OK ? compose_names_plan(plan) : outcome;
-    outcome = outcome == OUTCOME_OK ? compose_ports_plan(plan) : outcome;
-    outcome = outcome == OUTCOME_OK ? compose_mounts_plan(plan) : outcome;
-    outcome = outcome == OUTCOME_OK ? compose_specs_pack(plan) : outcome;
-    outcome = outcome == OUTCOME_OK ? projects_pack(plan) : outcome;
-    return outcome == OUTCOME_OK ? compose_images_pack(plan) : outcome;
+    TRY(projects_choose(plan, may_replace));
+    TRY(compose_names_plan(plan));
+    TRY(compose_ports_plan(plan));
+    TRY(compose_mounts_plan(plan));
+    TRY(compose_specs_pack(plan));
+    TRY(projects_pack(plan));
+    return compose_images_pack(plan);
 }
 
 static enum outcome prepare(struct plan *plan, const struct arguments *arguments)
@@ -146,18 +147,12 @@ static enum outcome up_command(const struct arguments *arguments)
         return outcome_fail(OUTCOME_USAGE,
                             "the name of a file is empty; name one, or leave it out");
     }
-    enum outcome outcome = plan_read(&plan, &source);
-    outcome = outcome == OUTCOME_OK ? place_find(&cluster, arguments) : outcome;
-    outcome = outcome == OUTCOME_OK ? prepare(&plan, arguments) : outcome;
-    if (outcome == OUTCOME_OK) {
-        outcome =
-            undo_prepare(&cluster, "up", is_update(&plan), member_text(plan.world, "undo"), &undo);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(plan_read(&plan, &source));
+    TRY(place_find(&cluster, arguments));
+    TRY(prepare(&plan, arguments));
+    TRY(undo_prepare(&cluster, "up", is_update(&plan), member_text(plan.world, "undo"), &undo));
     deadline_set(arguments_number(arguments, &timeout_option, 0)); /* the world's own may pause */
-    outcome = apply(&plan, arguments_option(arguments, &timeout_option), &undo);
+    enum outcome outcome = apply(&plan, arguments_option(arguments, &timeout_option), &undo);
     deadline_clear();
     if (outcome != OUTCOME_OK) {
         (void)outcome_fail(outcome,

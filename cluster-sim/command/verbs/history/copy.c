@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/network/background_call.h"
@@ -200,10 +201,7 @@ enum outcome copy_clone(struct cluster *cluster, const struct past_moment *momen
                                         .accel = options->accel,
                                         .hosts = options->hosts},
                             .home = cluster->caller};
-    enum outcome outcome = make(cluster, moment, "restore", &making);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(make(cluster, moment, "restore", &making));
     text_shell_word(shown, sizeof shown, options->directory);
     progress("restored: a clone of %s as it was at %s", cluster->shown,
              past_moment_text(moment, which));

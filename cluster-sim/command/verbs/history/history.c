@@ -8,6 +8,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
@@ -108,17 +109,17 @@ static void print_json(void)
 static enum outcome history_list(struct cluster *cluster, const struct arguments *arguments)
 {
     uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_COUNT_MS;
-    enum outcome outcome = nodes_list(cluster, "history", &past);
-    while (outcome == OUTCOME_OK && past.is_counting && clock_ms() < deadline_ms) {
+    TRY(nodes_list(cluster, "history", &past));
+    while (past.is_counting && clock_ms() < deadline_ms) {
         sleep_ms(COMMAND_BACKUP_ASK_MS);
-        outcome = nodes_list(cluster, "history", &past);
+        TRY(nodes_list(cluster, "history", &past));
     }
-    if (outcome == OUTCOME_OK && arguments_want_json(arguments)) {
+    if (arguments_want_json(arguments)) {
         print_json();
-    } else if (outcome == OUTCOME_OK) {
+    } else {
         print_table(cluster);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* --- One of them --- */
@@ -153,10 +154,7 @@ enum outcome history_find(const struct cluster *cluster, const char *what, const
             "2h or 1d; or a time, as 14:30 or '2026-01-31 14:30'; not `%s`",
             command_name(), cluster->shown, text);
     }
-    enum outcome outcome = nodes_list(cluster, what, &past);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(nodes_list(cluster, what, &past));
     enum status result = past_find(&past, text, time(NULL), &found);
     if (result != STATUS_OK) {
         return fail_missing(cluster, text, result == STATUS_EMPTY);
@@ -208,10 +206,7 @@ static enum outcome history_keep(struct cluster *cluster, const struct arguments
                             "`.`, `_` and `-`, and neither `last` nor `yesterday`; not `%s`",
                             MOMENT_NAME_BYTES - 2, name);
     }
-    enum outcome outcome = nodes_await_leader(cluster, "history keep", &status);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(nodes_await_leader(cluster, "history keep", &status));
     (void)snprintf(line, sizeof line, "moments keep %llu %s", nodes_draw_token(), name);
     enum status result = nodes_change(cluster, line, &call);
     if (result != STATUS_OK) {
@@ -236,13 +231,8 @@ static enum outcome history_drop(struct cluster *cluster, const struct arguments
             "a restore point is dropped by its number or its name, not by `%s`; see: %s history %s",
             text, command_name(), cluster->shown);
     }
-    enum outcome outcome = nodes_await_leader(cluster, "history drop", &status);
-    if (outcome == OUTCOME_OK) {
-        outcome = history_find(cluster, "history drop", text, &moment);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(nodes_await_leader(cluster, "history drop", &status));
+    TRY(history_find(cluster, "history drop", text, &moment));
     (void)snprintf(line, sizeof line, "moments drop %llu", (unsigned long long)moment.number);
     enum status result = nodes_change(cluster, line, &call);
     if (result != STATUS_OK) {

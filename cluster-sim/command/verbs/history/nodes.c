@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_source.h"
@@ -101,13 +102,13 @@ enum outcome nodes_await_leader(const struct cluster *cluster, const char *what,
     if (status->leader != 0 && status->background_alive) {
         return OUTCOME_OK;
     }
-    enum outcome outcome = status_await_world(cluster, status, what, 0);
-    return outcome == OUTCOME_OK && status->blind && status->leader == 0
+    TRY(status_await_world(cluster, status, what, 0));
+    return status->blind && status->leader == 0
                ? outcome_fail(OUTCOME_FAILED,
                               "%s failed: the hosts' agents pass it on, and too few answer; look "
                               "at: %s status %s",
                               what, command_name(), cluster->shown)
-               : outcome;
+               : OUTCOME_OK;
 }
 
 enum outcome nodes_fail(const struct cluster *cluster, const char *what, enum status status,

@@ -9,6 +9,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
@@ -139,11 +140,11 @@ static bool copy_lost_python(void)
 static enum outcome begin_export(struct restoring *restoring)
 {
     const struct cluster *then = &restoring->copy.cluster;
-    enum outcome outcome = run(restoring, then, "%s", objects_source);
-    if (outcome == OUTCOME_OK && copy_lost_python()) {
+    TRY(run(restoring, then, "%s", objects_source));
+    if (copy_lost_python()) {
         return fail(restoring, "the Python of that restore point is too damaged to run");
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 static enum outcome export_objects(struct restoring *restoring, bool is_first)
@@ -184,55 +185,57 @@ static enum outcome import(struct restoring *restoring, bool is_first)
 
 static enum outcome begin_import(struct restoring *restoring)
 {
-    const enum outcome outcome = run(restoring, restoring->cluster, "%s\ncoming = Import(%llu)",
-                                     objects_source, (unsigned long long)restoring->moment.number);
-    if (outcome == OUTCOME_OK && after(restoring, "sessions") != NULL) {
+    TRY(run(restoring, restoring->cluster, "%s\ncoming = Import(%llu)", objects_source,
+            (unsigned long long)restoring->moment.number));
+    if (after(restoring, "sessions") != NULL) {
         text_copy(restoring->sessions, sizeof restoring->sessions, after(restoring, "sessions"));
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* Those of the copy that have variables. Begins in the copy's directory. */
 static enum outcome create_sessions(struct restoring *restoring)
 {
     char names[sizeof restoring->sessions] = "", *rest = NULL;
-    enum outcome outcome = run(restoring, &restoring->copy.cluster, "prepare_cold_export()");
-    if (outcome == OUTCOME_OK && after(restoring, "sessions") != NULL) {
+    TRY(run(restoring, &restoring->copy.cluster, "prepare_cold_export()"));
+    if (after(restoring, "sessions") != NULL) {
         text_copy(names, sizeof names, after(restoring, "sessions"));
     }
-    outcome = outcome == OUTCOME_OK ? copy_turn_to(restoring->cluster) : outcome;
-    for (const char *name = strtok_r(names, " ", &rest); outcome == OUTCOME_OK && name != NULL;
+    TRY(copy_turn_to(restoring->cluster));
+    for (const char *name = strtok_r(names, " ", &rest); name != NULL;
          name = strtok_r(NULL, " ", &rest)) {
         struct exec_request request = request_for(restoring->cluster, "pass");
         request.target = name;
-        outcome = strlen(name) <= COMMAND_SESSION_NAME_BYTES_MAX && strchr(name, '/') == NULL
-                      ? exec_send(&request)
-                      : fail(restoring, "a session has an invalid name");
+        TRY(strlen(name) <= COMMAND_SESSION_NAME_BYTES_MAX && strchr(name, '/') == NULL
+                ? exec_send(&request)
+                : fail(restoring, "a session has an invalid name"));
     }
-    return outcome == OUTCOME_OK ? begin_import(restoring) : outcome;
+    return begin_import(restoring);
 }
 
 /* Begins in the copy's directory. */
 static enum outcome carry(struct restoring *restoring)
 {
-    enum outcome outcome = begin_export(restoring);
-    outcome = outcome == OUTCOME_OK && restoring->is_cold ? create_sessions(restoring) : outcome;
+    TRY(begin_export(restoring));
+    if (restoring->is_cold) {
+        TRY(create_sessions(restoring));
+    }
     const char *plan = "[]", *note;
-    for (unsigned pass = 0; outcome == OUTCOME_OK && plan != NULL && pass < PASSES_MAX; pass++) {
+    for (unsigned pass = 0; plan != NULL && pass < PASSES_MAX; pass++) {
         text_copy(restoring->plan, sizeof restoring->plan, plan);
-        outcome = copy_turn_to(&restoring->copy.cluster);
-        outcome = outcome == OUTCOME_OK ? export_objects(restoring, pass == 0) : outcome;
-        outcome = outcome == OUTCOME_OK ? copy_turn_to(restoring->cluster) : outcome;
-        outcome = outcome == OUTCOME_OK ? import(restoring, pass == 0) : outcome;
+        TRY(copy_turn_to(&restoring->copy.cluster));
+        TRY(export_objects(restoring, pass == 0));
+        TRY(copy_turn_to(restoring->cluster));
+        TRY(import(restoring, pass == 0));
         plan = after(restoring, "again");
     }
-    if (outcome == OUTCOME_OK && fseeko(restoring->lines, 0, SEEK_SET) != 0) {
+    if (fseeko(restoring->lines, 0, SEEK_SET) != 0) {
         return fail(restoring, strerror(errno));
     }
-    while (outcome == OUTCOME_OK && (note = next_line(restoring, '-')) != NULL) {
+    while ((note = next_line(restoring, '-')) != NULL) {
         progress("%s", note);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 static enum outcome carry_from_any_disk(struct restoring *restoring)
@@ -302,18 +305,15 @@ static enum outcome restore_from(struct cluster *cluster, const char *moment, bo
     struct system_look look;
     restoring.cluster = cluster;
     restoring.is_cold = is_cold;
-    enum outcome outcome = history_find(cluster, COMMAND, moment, &restoring.moment);
-    outcome = outcome == OUTCOME_OK ? system_ask(cluster, COMMAND, &look) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
+    TRY(history_find(cluster, COMMAND, moment, &restoring.moment));
+    TRY(system_ask(cluster, COMMAND, &look));
     if (look.python < PYTHON_THERE) {
         return outcome_fail(OUTCOME_FAILED,
                             COMMAND " needs a world with CPython; for one object of another: %s "
                                     "get %s OBJECT --at MOMENT --to OBJECT",
                             command_name(), cluster->shown);
     }
-    outcome = begin_import(&restoring);
+    enum outcome outcome = begin_import(&restoring);
     if (outcome == OUTCOME_OK && after(&restoring, "sessions") != NULL) {
         outcome = restore(&restoring);
     }

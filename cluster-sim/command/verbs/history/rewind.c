@@ -7,6 +7,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
@@ -101,24 +102,22 @@ static enum outcome go_back(const struct cluster *cluster, const struct past_mom
 static enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments)
 {
     struct past_moment moment = {.number = 0};
-    enum outcome outcome = history_find(cluster, "rewind", arguments_word(arguments, 1), &moment);
-    if (outcome == OUTCOME_OK) {
-        outcome = nodes_await_leader(cluster, "rewind", &status);
-    }
-    if (outcome == OUTCOME_OK && is_of_first_release(cluster)) {
+    TRY(history_find(cluster, "rewind", arguments_word(arguments, 1), &moment));
+    TRY(nodes_await_leader(cluster, "rewind", &status));
+    if (is_of_first_release(cluster)) {
         return outcome_fail(
             OUTCOME_FAILED,
             "rewind refused: this world was created by release 0.1 and would resume with its old "
             "connections; it goes back as a new cluster: %s restore %s NEW_DIR --at %llu",
             command_name(), cluster->shown, (unsigned long long)moment.number);
     }
-    if (outcome == OUTCOME_OK && placement_of(cluster)->has_local_disks) {
-        outcome = files_require_room(cluster, "rewind");
+    if (placement_of(cluster)->has_local_disks) {
+        TRY(files_require_room(cluster, "rewind"));
     }
-    if (outcome == OUTCOME_OK && !arguments_has(arguments, &yes_option)) {
-        outcome = ask_user(cluster, &moment);
+    if (!arguments_has(arguments, &yes_option)) {
+        TRY(ask_user(cluster, &moment));
     }
-    return outcome == OUTCOME_OK ? go_back(cluster, &moment) : outcome;
+    return go_back(cluster, &moment);
 }
 
 const struct command cmd_rewind = {

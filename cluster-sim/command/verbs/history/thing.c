@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/rootfs/salvage.h"
 #include "cluster-sim/command/verbs/history/copy.h"
@@ -15,11 +16,8 @@ static enum outcome ask(const struct cluster *cluster, const char *verb, const c
     static struct remote remote;
     static struct remote_thing thing;
     bool over = false;
-    enum outcome outcome = remote_open(&remote, cluster, "get");
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    outcome = remote_ask(&remote, verb, path);
+    TRY(remote_open(&remote, cluster, "get"));
+    enum outcome outcome = remote_ask(&remote, verb, path);
     for (*things = 0; outcome == OUTCOME_OK && !over && *things < 2; *things += !over) {
         outcome = remote_take(&remote, &thing, &over, status);
     }
@@ -46,31 +44,27 @@ static enum outcome carry_by_path(const struct thing_way *way, thing_carrier *ca
 {
     enum status status = STATUS_OK;
     uint64_t things;
-    enum outcome outcome = ask(way->then, "look", way->from, &status, &things);
-    if (outcome == OUTCOME_OK && (status == STATUS_NOT_FOUND || status == STATUS_NOT_FOLDER)) {
+    TRY(ask(way->then, "look", way->from, &status, &things));
+    if (status == STATUS_NOT_FOUND || status == STATUS_NOT_FOLDER) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s%s was not there at that restore point; others: %s history %s",
                             remote_top(way->now), way->from, command_name(), way->now->shown);
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = remote_is_system(way->now) ? thing_carry_files(way) : carry_object(way);
-    }
-    return outcome;
+    return remote_is_system(way->now) ? thing_carry_files(way) : carry_object(way);
 }
 
 static enum outcome carry(const struct thing_way *way, thing_carrier *carry_object)
 {
     bool is_left = true;
-    enum outcome outcome =
-        remote_is_system(way->now) ? thing_carry_python(way, &is_left) : OUTCOME_OK;
-    if (outcome == OUTCOME_OK && is_left) {
-        outcome = carry_by_path(way, carry_object);
+    if (remote_is_system(way->now)) {
+        TRY(thing_carry_python(way, &is_left));
     }
-    if (outcome == OUTCOME_OK) {
-        printf("%s%s of then is %s%s now\n", remote_top(way->now), way->from, remote_top(way->now),
-               way->to);
+    if (is_left) {
+        TRY(carry_by_path(way, carry_object));
     }
-    return outcome;
+    printf("%s%s of then is %s%s now\n", remote_top(way->now), way->from, remote_top(way->now),
+           way->to);
+    return OUTCOME_OK;
 }
 
 /* *is_left: the restore point can run, so nothing was done. */
@@ -116,17 +110,15 @@ static enum outcome take_names(const struct arguments *arguments, char from[REMO
         return outcome_fail(OUTCOME_USAGE, "--to names a place in the world, PATH one on this "
                                            "machine: give one of them");
     }
-    enum outcome outcome = transfer_name(arguments_word(arguments, 1), from);
-    if (outcome == OUTCOME_OK) {
-        outcome = transfer_name(arguments_option(arguments, &get_to_option), to);
-    }
-    if (outcome == OUTCOME_OK && (!is_plain_path(from) || !is_plain_path(to))) {
+    TRY(transfer_name(arguments_word(arguments, 1), from));
+    TRY(transfer_name(arguments_option(arguments, &get_to_option), to));
+    if (!is_plain_path(from) || !is_plain_path(to)) {
         return outcome_fail(OUTCOME_USAGE,
                             "with --to both are paths below the top, without `.` and `..`; all of "
                             "the world goes back by: %s rewind DIR MOMENT",
                             command_name());
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 enum outcome thing_get(struct cluster *cluster, const struct arguments *arguments,
@@ -141,19 +133,14 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
                                                         "restore point: it goes with --at MOMENT")
                           : transfer_get(cluster, arguments, 0);
     }
-    enum outcome outcome = into_world ? take_names(arguments, from, to)
-                                      : transfer_name(arguments_word(arguments, 1), from);
-    if (outcome == OUTCOME_OK) {
-        outcome =
-            history_find(cluster, "get", arguments_option(arguments, &get_at_option), &moment);
-    }
-    if (outcome == OUTCOME_OK && into_world) {
-        outcome = check_free(cluster, to);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    TRY(into_world ? take_names(arguments, from, to)
+                   : transfer_name(arguments_word(arguments, 1), from));
+    TRY(history_find(cluster, "get", arguments_option(arguments, &get_at_option), &moment));
+    if (into_world) {
+        TRY(check_free(cluster, to));
     }
     progress("reading %s", past_moment_text(&moment, which));
+    enum outcome outcome;
     if (remote_is_system(cluster)) {
         bool is_left = false;
         outcome = into_world ? carry_from_disks(cluster, moment.number, from, to, &is_left)

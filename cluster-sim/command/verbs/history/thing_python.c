@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/sessions.h"
@@ -161,32 +162,28 @@ static enum outcome make_now(struct passage *passage)
 {
     char to[DIGITS_BYTES];
     const char *line, *said;
-    enum outcome outcome = OUTCOME_OK;
-    while (outcome == OUTCOME_OK && (line = next_line(passage, 'p')) != NULL) {
+    while ((line = next_line(passage, 'p')) != NULL) {
         (void)snprintf(passage->source, sizeof passage->source, "coming.take('%s')", line);
-        outcome = run_now(passage, &said);
+        TRY(run_now(passage, &said));
     }
     format_hex((const uint8_t *)passage->way->to, strlen(passage->way->to), to);
     (void)snprintf(passage->source, sizeof passage->source, "coming.finish('%s')", to);
-    outcome = outcome == OUTCOME_OK ? run_now(passage, &said) : outcome;
-    outcome = outcome == OUTCOME_OK && fseeko(passage->lines, 0, SEEK_SET) != 0
-                  ? outcome_fail(OUTCOME_FAILED, "cannot read what is None: %s", strerror(errno))
-                  : outcome;
-    while (outcome == OUTCOME_OK && (line = next_line(passage, '-')) != NULL) {
+    TRY(run_now(passage, &said));
+    if (fseeko(passage->lines, 0, SEEK_SET) != 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot read what is None: %s", strerror(errno));
+    }
+    while ((line = next_line(passage, '-')) != NULL) {
         progress("%s", line);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 static enum outcome pass(struct passage *passage)
 {
     const struct thing_way *way = passage->way;
     const char *said;
-    enum outcome outcome = copy_turn_to(way->now);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    outcome = begin_now(passage);
+    TRY(copy_turn_to(way->now));
+    enum outcome outcome = begin_now(passage);
     outcome = outcome == OUTCOME_OK ? copy_turn_to(way->then) : outcome;
     outcome = outcome == OUTCOME_OK ? pack_then(passage) : outcome;
     if (outcome == OUTCOME_OK && passage->has_files) {
