@@ -243,7 +243,9 @@ enum outcome remote_open(struct remote *remote, const struct cluster *cluster, c
 
 void remote_close(struct remote *remote)
 {
-    close(remote->descriptor);
+    if (remote->descriptor >= 0) {
+        close(remote->descriptor);
+    }
     remote->descriptor = -1;
 }
 

@@ -46,9 +46,7 @@ static enum outcome ask(const struct cluster *cluster, const char *verb, const c
         progress("waiting for the graphical session to start");
     }
     outcome = outcome == OUTCOME_OK ? system_read_end(&remote, line, screen->refusal) : outcome;
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
-    }
+    remote_close(&remote);
     if (outcome == OUTCOME_OK && screen->refusal[0] == 0 &&
         (sscanf(line, "x %32s %32[0-9a-f]", screen->user, screen->key) < 1 ||
          !screen_user_is_valid(screen->user, strlen(screen->user)))) {

@@ -92,9 +92,7 @@ enum outcome system_add(const struct cluster *cluster, const char *what, int tar
     if (outcome == OUTCOME_OK) {
         outcome = system_send(&remote, tar, (uint64_t)facts.st_size, NULL);
     }
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
-    }
+    remote_close(&remote);
     return outcome;
 }
 
@@ -110,25 +108,29 @@ enum outcome system_ask(const struct cluster *cluster, const char *what, struct 
             system_look_take_line(look, line);
         }
     }
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
+    remote_close(&remote);
+    return outcome;
+}
+
+enum outcome system_request(const struct cluster *cluster, const char *what, const char *request,
+                            char line[REMOTE_LINE_BYTES_MAX], char sentence[SYSTEM_SENTENCE_BYTES])
+{
+    static struct remote remote;
+    enum outcome outcome = remote_greet(&remote, cluster, what, request, "p 1", "p ", line);
+    if (outcome == OUTCOME_OK) {
+        outcome = system_read_end(&remote, line, sentence);
     }
+    remote_close(&remote);
     return outcome;
 }
 
 enum outcome system_reboot(const struct cluster *cluster, const char *what, bool at_once)
 {
-    static struct remote remote;
     char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES] = "";
     const char *request = at_once ? "set forced-reboot\n" : "set reboot\n";
-    enum outcome outcome = remote_greet(&remote, cluster, what, request, "p 1", "p ", line);
-    outcome = outcome == OUTCOME_OK ? system_read_end(&remote, line, refusal) : outcome;
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
-    }
-    return outcome == OUTCOME_OK && refusal[0] != 0
-               ? outcome_fail(OUTCOME_FAILED, "the world does not reboot: %s", refusal)
-               : outcome;
+    TRY(system_request(cluster, what, request, line, refusal));
+    return refusal[0] != 0 ? outcome_fail(OUTCOME_FAILED, "the world does not reboot: %s", refusal)
+                           : OUTCOME_OK;
 }
 
 enum outcome system_has_user(const struct cluster *cluster, const char *what, const char *name,
@@ -140,9 +142,7 @@ enum outcome system_has_user(const struct cluster *cluster, const char *what, co
     enum outcome outcome = remote_greet(&remote, cluster, what, first, "p 1", "p ", line);
     outcome = outcome == OUTCOME_OK ? remote_read_line(&remote, line) : outcome;
     *has = outcome == OUTCOME_OK && strcmp(line, "u 1") == 0;
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
-    }
+    remote_close(&remote);
     return outcome;
 }
 

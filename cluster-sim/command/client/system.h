@@ -40,4 +40,9 @@ MUST_CHECK enum outcome system_read_end(struct remote *remote, char line[REMOTE_
 MUST_CHECK enum outcome system_send(struct remote *remote, int file, uint64_t bytes,
                                     uint64_t *members);
 
+/* Send `request` on a new connection, and read the answer as system_read_end does. */
+MUST_CHECK enum outcome system_request(const struct cluster *cluster, const char *what,
+                                       const char *request, char line[REMOTE_LINE_BYTES_MAX],
+                                       char sentence[SYSTEM_SENTENCE_BYTES]);
+
 #endif

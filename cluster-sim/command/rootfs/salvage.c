@@ -210,9 +210,7 @@ enum outcome salvage_send(struct salvage *salvage)
     if (outcome == OUTCOME_OK) {
         outcome = system_send(&remote, salvage->archive, salvage->archive_bytes, &taken);
     }
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
-    }
+    remote_close(&remote);
     if (outcome == OUTCOME_OK && taken < salvage->member_count) {
         salvage->damage_count += salvage->member_count - taken;
         progress("the world has refused %" PRIu64

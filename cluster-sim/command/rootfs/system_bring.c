@@ -63,9 +63,7 @@ static enum outcome send_system(const struct cluster *cluster, const char *path,
         }
     }
     free(kept);
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
-    }
+    remote_close(&remote);
     if (file >= 0) {
         close(file);
     }

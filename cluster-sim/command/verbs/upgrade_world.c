@@ -45,22 +45,6 @@ static enum outcome add_python(const struct cluster *cluster, const struct syste
     return outcome;
 }
 
-/* Send a request to the world's service `renew`; the answer is as read_end returns it. */
-static enum outcome ask_renew(const struct cluster *cluster, const char *request,
-                              char line[REMOTE_LINE_BYTES_MAX],
-                              char sentence[SYSTEM_SENTENCE_BYTES])
-{
-    static struct remote remote;
-    enum outcome outcome = remote_greet(&remote, cluster, "upgrade", request, "p 1", "p ", line);
-    if (outcome == OUTCOME_OK) {
-        outcome = system_read_end(&remote, line, sentence);
-    }
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
-    }
-    return outcome;
-}
-
 /* The world records the warning only after it was written, so an interrupted command repeats it. */
 static enum outcome warn_of_secrets(const struct cluster *cluster)
 {
@@ -78,7 +62,7 @@ static enum outcome warn_of_secrets(const struct cluster *cluster)
                             "%s upgrade %s",
                             command_name(), cluster->shown);
     }
-    return ask_renew(cluster, "renew warned\n", line, sentence);
+    return system_request(cluster, "upgrade", "renew warned\n", line, sentence);
 }
 
 enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_status *status)
@@ -91,7 +75,7 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
                             "boot its files with this release's: %s world reboot %s --cold",
                             command_name(), cluster->shown);
     }
-    TRY(ask_renew(cluster, "renew\n", line, sentence));
+    TRY(system_request(cluster, "upgrade", "renew\n", line, sentence));
     if (sentence[0] != 0) {
         printf("the world keeps its own code, not this release's: %s\n", sentence);
     } else if (strcmp(line, "x 0") == 0) {

@@ -26,24 +26,17 @@ static enum outcome require_new_code(const struct cluster *cluster, const char *
 
 static enum outcome ask(const struct cluster *cluster, const char *what, const char *request)
 {
-    static struct remote remote;
     char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES] = "";
     TRY(require_new_code(cluster, what));
-    enum outcome outcome = remote_greet(&remote, cluster, what, request, "p 1", "p ", line);
-    if (outcome == OUTCOME_OK) {
-        outcome = system_read_end(&remote, line, refusal);
-    }
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
-    }
-    if (outcome == OUTCOME_OK && strchr(refusal, ';') != NULL) { /* it says what to do */
+    TRY(system_request(cluster, what, request, line, refusal));
+    if (strchr(refusal, ';') != NULL) { /* it says what to do */
         return outcome_fail(OUTCOME_FAILED, "%s failed: %s", what, refusal);
     }
-    if (outcome == OUTCOME_OK && refusal[0] != 0) {
+    if (refusal[0] != 0) {
         return outcome_fail(OUTCOME_FAILED, "%s failed: %s; try: %s upgrade %s", what, refusal,
                             command_name(), cluster->shown);
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 static enum outcome command_world_isolation(struct cluster *cluster,
