@@ -104,18 +104,12 @@ enum outcome desktop_offer_link(const struct cluster *cluster, const char *path,
     return OUTCOME_OK;
 }
 
-/* Print a link that is good once; `open`: give it to the user's browser, too. The port of 127.0.0.1 in
- * it stays the same for as long as the cluster lives, if it is free. */
-static enum outcome command_desktop(const struct cluster *cluster, bool open)
+/* The port in the link stays the same for the life of the cluster, if it is free. */
+static enum outcome command_desktop(struct cluster *cluster, const struct arguments *arguments)
 {
     char path[sizeof "/?link=" + DESKTOP_KEY_BYTES] = "/?link=";
     TRY(ask_key(cluster, path + strlen(path)));
-    return desktop_offer_link(cluster, path, open);
-}
-
-static enum outcome run_desktop(struct cluster *cluster, const struct arguments *arguments)
-{
-    return command_desktop(cluster, arguments_has(arguments, &open_option));
+    return desktop_offer_link(cluster, path, arguments_has(arguments, &open_option));
 }
 
 const struct command cmd_desktop = {
@@ -126,5 +120,5 @@ const struct command cmd_desktop = {
     .options = {&open_option},
     .example = "desktop demo --open",
     .prompt = true,
-    .with = run_desktop,
+    .with = command_desktop,
 };

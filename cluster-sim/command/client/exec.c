@@ -336,15 +336,15 @@ enum outcome exec_send_with_input(struct exec_request *request, const char *targ
     return feeding.unknown ? exec_send(request) : outcome;
 }
 
-/* Run `source` in `session` (NULL: main). `-`: it is standard input, and the program has none. */
-static enum outcome exec_source(const struct cluster *cluster, const char *session,
-                                const char *source, unsigned timeout_s)
+/* If the source is `-`, it is standard input, and the program has none. */
+static enum outcome exec_source(struct cluster *cluster, const struct arguments *arguments)
 {
+    const char *source = arguments_word(arguments, 1);
     struct exec_request request = {.cluster = cluster,
                                    .what = "exec",
-                                   .target = session,
+                                   .target = arguments_option(arguments, &session_option),
                                    .source = source,
-                                   .timeout_s = timeout_s};
+                                   .timeout_s = arguments_number(arguments, &timeout_option, 0)};
     TRY(terminal_check_session(&request.target));
     TRY(read_source(&request.source, &request.bytes));
     char target[COMMAND_SESSION_NAME_BYTES_MAX + 16];
@@ -374,13 +374,6 @@ enum outcome exec_ask(struct exec_request *request, char **answer, size_t *bytes
     return outcome;
 }
 
-static enum outcome run_exec(struct cluster *cluster, const struct arguments *arguments)
-{
-    return exec_source(cluster, arguments_option(arguments, &session_option),
-                       arguments_word(arguments, 1),
-                       arguments_number(arguments, &timeout_option, 0));
-}
-
 const struct command cmd_exec = {
     .name = "exec",
     .form = "DIR [OPTIONS] SOURCE",
@@ -391,5 +384,5 @@ const struct command cmd_exec = {
     .example = "exec demo 'print(6 * 7)'",
     .deadline = &timeout_option,
     .prompt = true,
-    .with = run_exec,
+    .with = exec_source,
 };

@@ -103,7 +103,6 @@ static enum outcome check_world(const struct cluster *cluster)
     return OUTCOME_OK;
 }
 
-/* `eidolon screen DIR [--user NAME] [--open] [--vnc] [--install]` */
 static enum outcome screen_command(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *named = arguments_option(arguments, &user_option),

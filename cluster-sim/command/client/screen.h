@@ -3,7 +3,6 @@
 #ifndef EIDOLON_COMMAND_CLIENT_SCREEN_H
 #define EIDOLON_COMMAND_CLIENT_SCREEN_H
 
-#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* For `start`: wait until the default user's session is ready. A session that fails is reported,

@@ -342,31 +342,31 @@ enum outcome sessions_end_if_there(const struct cluster *cluster, const char *se
     return outcome == OUTCOME_NOT_FOUND ? OUTCOME_OK : outcome;
 }
 
-/* End what the session runs, its threads and itself. NOT_FOUND: there is none; FAILED: it cannot be,
- * or the world is of an older release; said. */
-static enum outcome sessions_end(const struct cluster *cluster, const char *session)
+static enum outcome sessions_end(struct cluster *cluster, const struct arguments *arguments)
 {
+    const char *session = arguments_word(arguments, 1);
+    TRY(terminal_check_session(&session));
     struct answer answer;
     enum outcome outcome = ask(cluster, "end", session, &answer);
     free(answer.all);
     return say_if_missing(cluster, session, outcome);
 }
 
-/* Print what sessions there are and what they do, as a table or as JSON; or all that the world keeps
- * of one: its threads, their last exceptions, its last output. */
-static enum outcome sessions_list(const struct cluster *cluster, bool json)
+static enum outcome sessions_list(struct cluster *cluster, const struct arguments *arguments)
 {
     struct answer answer;
     enum outcome outcome = ask(cluster, "list", NULL, &answer);
     if (outcome == OUTCOME_OK) {
-        outcome = print_list(&answer, json);
+        outcome = print_list(&answer, arguments_want_json(arguments));
     }
     free(answer.all);
     return outcome;
 }
 
-static enum outcome sessions_show(const struct cluster *cluster, const char *session)
+static enum outcome sessions_show(struct cluster *cluster, const struct arguments *arguments)
 {
+    const char *session = arguments_word(arguments, 1);
+    TRY(terminal_check_session(&session));
     struct answer answer;
     enum outcome outcome = ask(cluster, "show", session, &answer);
     if (outcome == OUTCOME_OK) {
@@ -392,46 +392,27 @@ const struct command cmd_attach = {
     .with = run_attach,
 };
 
-static enum outcome run_session_list(struct cluster *cluster, const struct arguments *arguments)
-{
-    return sessions_list(cluster, arguments_want_json(arguments));
-}
-
 const struct command cmd_session_list = {
     .name = "session list",
     .form = "DIR [OPTIONS]",
     .summary = "list the sessions and their last exceptions",
     .options = {&output_option},
     .example = "session list demo",
-    .with = run_session_list,
+    .with = sessions_list,
 };
-
-static enum outcome run_session_show(struct cluster *cluster, const struct arguments *arguments)
-{
-    const char *name = arguments_word(arguments, 1);
-    TRY(terminal_check_session(&name));
-    return sessions_show(cluster, name);
-}
 
 const struct command cmd_session_show = {
     .name = "session show",
     .form = "DIR NAME",
     .summary = "show a session's last output and exceptions",
     .example = "session show demo main",
-    .with = run_session_show,
+    .with = sessions_show,
 };
-
-static enum outcome run_session_end(struct cluster *cluster, const struct arguments *arguments)
-{
-    const char *name = arguments_word(arguments, 1);
-    TRY(terminal_check_session(&name));
-    return sessions_end(cluster, name);
-}
 
 const struct command cmd_session_end = {
     .name = "session end",
     .form = "DIR NAME",
     .summary = "end a session, its program and its threads",
     .example = "session end demo work",
-    .with = run_session_end,
+    .with = sessions_end,
 };

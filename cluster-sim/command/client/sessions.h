@@ -6,7 +6,7 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* The same, but one that has ended already is no failure. */
+/* End a session, its program and its threads. One that has ended already is no failure. */
 MUST_CHECK enum outcome sessions_end_if_there(const struct cluster *cluster, const char *session);
 
 /* Is there one of that name? NOT_FOUND: no; not said. */

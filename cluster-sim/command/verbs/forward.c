@@ -225,7 +225,7 @@ static void print_rule(const struct forwards *forwards, const struct forward_rul
     printf(ROW, local, target, protocol, state, is_persistent ? "yes" : "no");
 }
 
-/* These two also work on a stopped cluster. NOT_FOUND: there is no such forward to remove. */
+/* Like `forward remove`, it also works on a stopped cluster. */
 static enum outcome forward_list(struct cluster *cluster, const struct arguments *arguments)
 {
     struct forwards forwards;

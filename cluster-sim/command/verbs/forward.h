@@ -5,7 +5,6 @@
 #ifndef EIDOLON_COMMAND_VERBS_FORWARD_H
 #define EIDOLON_COMMAND_VERBS_FORWARD_H
 
-#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/state/cluster.h"
 

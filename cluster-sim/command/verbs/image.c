@@ -297,9 +297,12 @@ static enum outcome make_in_workshop(const struct cluster *cluster, unsigned nod
     return outcome;
 }
 
-/* `file` as the caller meant it; a file of that name is replaced. FAILED: said. */
-static enum outcome image_write_iso(const struct cluster *cluster, unsigned node, const char *file)
+/* An existing file is replaced. */
+static enum outcome image_write_iso(struct cluster *cluster, const struct arguments *arguments)
 {
+    unsigned node;
+    TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
+    const char *file = arguments_option(arguments, &iso_option);
     char target[PATH_MAX];
     char path[NODE_PATH_BYTES];
     char kernel[PATH_MAX];
@@ -328,13 +331,6 @@ static enum outcome image_write_iso(const struct cluster *cluster, unsigned node
     return OUTCOME_OK;
 }
 
-static enum outcome run_image(struct cluster *cluster, const struct arguments *arguments)
-{
-    unsigned node;
-    TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
-    return image_write_iso(cluster, node, arguments_option(arguments, &iso_option));
-}
-
 const struct command cmd_image = {
     .name = "image",
     .form = "DIR NODE OPTION",
@@ -343,5 +339,5 @@ const struct command cmd_image = {
         "It boots by BIOS or UEFI, from a disc or a USB stick, and contains the cluster's keys.",
     .options = {&iso_option},
     .example = "image demo 1 --iso node1.iso",
-    .with = run_image,
+    .with = image_write_iso,
 };

@@ -10,13 +10,6 @@
 static const struct command_option service_option = {
     "--service", "NAME", .help = "a service in the world (required unless NODE is given)"};
 
-static enum outcome command_log(const struct cluster *cluster, unsigned node)
-{
-    /* On the node's own host its log is a file. */
-    const struct node_ops *ops = node_identity_here() == node ? &node_ops_local : node_ops(cluster);
-    return ops->print_log(cluster, node);
-}
-
 static enum outcome run_log(struct cluster *cluster, const struct arguments *arguments)
 {
     unsigned node;
@@ -25,7 +18,9 @@ static enum outcome run_log(struct cluster *cluster, const struct arguments *arg
         return monitor_is_here() ? monitor_refuse(cluster) : services_print_log(cluster, service);
     }
     TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
-    return command_log(cluster, node);
+    /* On the node's own host its log is a file. */
+    const struct node_ops *ops = node_identity_here() == node ? &node_ops_local : node_ops(cluster);
+    return ops->print_log(cluster, node);
 }
 
 const struct command cmd_log = {

@@ -16,32 +16,19 @@ static const struct command_option stop_option = {"--stop", .help = "end the cap
 
 static struct background_call call;
 
-static enum outcome ask_formatted(const struct cluster *cluster, const char *what, const char *verb,
-                                  unsigned a, unsigned b, bool two)
+/* One direction. The ends are node numbers, or 0 for the outside. */
+static enum outcome cut(const struct cluster *cluster, unsigned from, unsigned to)
 {
     char request[64];
-    if (two) {
-        snprintf(request, sizeof request, "%s %u %u", verb, a, b);
-    } else {
-        snprintf(request, sizeof request, "%s %u", verb, a);
-    }
-    return background_ask(cluster, &call, what, request);
-}
-
-/* Ends of a cut: node numbers, or 0 for the outside. */
-static enum outcome command_cut(const struct cluster *cluster, unsigned from, unsigned to,
-                                bool one_way)
-{
-    TRY(ask_formatted(cluster, "fault cut", "cut", from, to, true));
-    if (!one_way) {
-        TRY(ask_formatted(cluster, "fault cut", "cut", to, from, true));
-    }
-    return OUTCOME_OK;
+    (void)snprintf(request, sizeof request, "cut %u %u", from, to);
+    return background_ask(cluster, &call, "fault cut", request);
 }
 
 static enum outcome command_isolate(const struct cluster *cluster, unsigned node)
 {
-    return ask_formatted(cluster, "fault isolate", "isolate", node, 0, false);
+    char request[64];
+    (void)snprintf(request, sizeof request, "isolate %u", node);
+    return background_ask(cluster, &call, "fault isolate", request);
 }
 
 static enum outcome command_heal(const struct cluster *cluster)
@@ -49,8 +36,12 @@ static enum outcome command_heal(const struct cluster *cluster)
     return background_ask(cluster, &call, "fault heal", "heal");
 }
 
-static enum outcome command_capture(const struct cluster *cluster, const char *file)
+static enum outcome command_capture(struct cluster *cluster, const struct arguments *arguments)
 {
+    if (arguments_has(arguments, &stop_option)) {
+        return background_ask(cluster, &call, "capture", "capture-stop");
+    }
+    const char *file = arguments_word(arguments, 1);
     char path[PATH_MAX];
     char what[PATH_MAX + 16];
     char request[PATH_MAX + 16];
@@ -64,11 +55,6 @@ static enum outcome command_capture(const struct cluster *cluster, const char *f
     progress("all frames of the switch go to %s until: %s capture %s --stop", path, command_name(),
              cluster->shown);
     return OUTCOME_OK;
-}
-
-static enum outcome command_capture_stop(const struct cluster *cluster)
-{
-    return background_ask(cluster, &call, "capture", "capture-stop");
 }
 
 static enum outcome command_port(const struct cluster *cluster)
@@ -106,7 +92,8 @@ static enum outcome run_fault_cut(struct cluster *cluster, const struct argument
     if (from == to) {
         return outcome_fail(OUTCOME_USAGE, "a link has two different ends");
     }
-    return command_cut(cluster, from, to, arguments_has(arguments, &one_way_option));
+    TRY(cut(cluster, from, to));
+    return arguments_has(arguments, &one_way_option) ? OUTCOME_OK : cut(cluster, to, from);
 }
 
 const struct command cmd_fault_cut = {
@@ -136,13 +123,6 @@ const struct command cmd_fault_heal = {
     .ask_cluster = command_heal,
 };
 
-static enum outcome run_capture(struct cluster *cluster, const struct arguments *arguments)
-{
-    return arguments_has(arguments, &stop_option)
-               ? command_capture_stop(cluster)
-               : command_capture(cluster, arguments_word(arguments, 1));
-}
-
 const struct command cmd_capture = {
     .name = "capture",
     .form = "DIR FILE.pcap|OPTION",
@@ -150,7 +130,7 @@ const struct command cmd_capture = {
     .details = "The capture runs in the background, up to 1 GiB. Not for a cluster on hosts.",
     .options = {&stop_option},
     .example = "capture demo frames.pcap",
-    .with = run_capture,
+    .with = command_capture,
 };
 
 const struct command cmd_port = {

@@ -2,7 +2,6 @@
 #ifndef EIDOLON_COMMAND_VERBS_WORLD_SETTINGS_H
 #define EIDOLON_COMMAND_VERBS_WORLD_SETTINGS_H
 
-#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* The objects of this restore point are back, so `status` no longer reports their loss. */

@@ -2,7 +2,6 @@
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_SERVICES_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_SERVICES_H
 
-#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* The notice for a cluster without any. */

@@ -3,7 +3,6 @@
 #ifndef EIDOLON_COMMAND_PAST_HISTORY_H
 #define EIDOLON_COMMAND_PAST_HISTORY_H
 
-#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/history/past.h"
 

@@ -5,7 +5,6 @@
 #ifndef EIDOLON_COMMAND_HISTORY_OBJECTS_H
 #define EIDOLON_COMMAND_HISTORY_OBJECTS_H
 
-#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* The same after a cold reboot. It also creates the sessions, and takes what the interpreters of
