@@ -140,6 +140,15 @@ class OneNode(Commands):
         self.cluster.command("session", "end", "waits")
         self.assertNotIn("waits", self.sessions())
 
+    def test_run_copies_long_names_that_are_not_utf8(self):
+        directory = self.folder()
+        files = {"show.sh": 'cd "$(dirname "$0")"; cat "$(printf "\\377%0200d" 0)"',
+                 os.fsdecode(b"\xff" + b"0" * 200): "content" * 10000}
+        for name, text in files.items():
+            with open(os.path.join(directory, name), "w") as file:
+                file.write(text)
+        self.assertEqual(self.cluster.command("run", f"{directory}/show.sh"), "content" * 10000)
+
     @covers("put", "get")
     def test_put_and_get_copy_a_directory(self):
         os.mkdir(self.path("site"))
