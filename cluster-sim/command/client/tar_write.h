@@ -24,7 +24,8 @@ void tar_add_tree(struct tar_writer *tar, const char *path, const char *name,
                   transfer_filter *filter, unsigned depth);
 /* Add one file, and make it executable. */
 void tar_add_program(struct tar_writer *tar, const char *path, const char *name);
-/* Copy the members of the archive `path` that begin with `prefix`, but not the one named `except`. */
+/* Copy the members of the archive `path` that begin with `prefix`, but not the one named
+ * `except`. */
 void tar_add_members(struct tar_writer *tar, const char *path, const char *prefix,
                      const char *except);
 

@@ -1,5 +1,4 @@
 #include "cluster-sim/command/nodes/move.h"
-#include "cluster-sim/command/base/try.h"
 
 #include <stdio.h>
 #include <string.h>

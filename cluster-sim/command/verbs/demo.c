@@ -1,5 +1,5 @@
-/* `demo`: a node's death, a lost disk and a power failure, narrated and measured on a cluster of its
- * own. The work is done by a Python program, which uses nothing but this command. */
+/* `demo`: a node's death, a lost disk and a power failure, narrated and measured on a cluster of
+ * its own. The work is done by a Python program, which uses nothing but this command. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* `eidolon destroy`: a cluster goes with all that belongs to it, on this machine and on its hosts.
  *
- * The hosts come first, as only the folder here tells who they are and has the keys that they obey. So
- * it stays until none of them has a node any more, or the user says that it may go. */
+ * The hosts come first, as only the folder here tells who they are and has the keys that they obey.
+ * So it stays until none of them has a node any more, or the user says that it may go. */
 #include <stdio.h>
 
 #include "cluster-sim/command/base/command.h"
@@ -118,8 +118,8 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
                         command_name(), cluster->shown);
 }
 
-/* DEGRADED: some hosts still have their nodes; each is named, with what to do there, and the folder is
- * as it was. */
+/* DEGRADED: some hosts still have their nodes; each is named, with what to do there, and the folder
+ * is as it was. */
 static enum outcome destroy_command(struct cluster *cluster, const struct arguments *arguments)
 {
     const bool leave = arguments_has(arguments, &leave_hosts_option);

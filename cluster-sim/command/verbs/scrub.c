@@ -1,4 +1,5 @@
-/* `eidolon scrub`: all nodes verify their page stores now, at full speed, and repair what they can. */
+/* `eidolon scrub`: all nodes verify their page stores now, at full speed, and repair what they
+ * can. */
 #include <stdio.h>
 #include <string.h>
 

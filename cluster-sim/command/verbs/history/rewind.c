@@ -1,5 +1,6 @@
 /* `eidolon rewind`: the whole world goes back to a moment, on all nodes, wholly or not at all. It
- * asks first. A world that is stopped, or hangs, goes back like any other. Whatever fails is said. */
+ * asks first. A world that is stopped, or hangs, goes back like any other. Whatever fails is
+ * said. */
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
