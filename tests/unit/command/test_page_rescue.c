@@ -27,7 +27,6 @@ static struct disk {
     bool is_gone;
     uint64_t reads[BLOCKS_MAX]; /* the blocks of the page store that were read */
     unsigned read_count;
-    uint64_t read_bytes, zeroed_from, zeroed_to;
 } disks[NODES_MAX + 1];
 
 /* Nothing is sealed here. */
@@ -41,12 +40,8 @@ int secrets_draw_bytes(void *buffer, size_t bytes)
 static enum status read_disk(void *context, uint64_t offset, void *buffer, size_t bytes)
 {
     struct disk *disk = context;
-    disk->read_bytes += bytes;
     memcpy(buffer, disk->node->fake.disk.durable + offset, bytes);
     for (uint64_t at = offset; at < offset + bytes; at += DISK_BLOCK_BYTES) {
-        if (at >= disk->zeroed_from && at < disk->zeroed_to) {
-            memset((uint8_t *)buffer + (at - offset), 0, DISK_BLOCK_BYTES);
-        }
         if (at >= disk_store_offset(NODES_DISK_BYTES) && disk->read_count < BLOCKS_MAX) {
             disk->reads[disk->read_count++] = at;
         }
@@ -258,23 +253,27 @@ static void test_unreadable_end_of_the_log_is_reported(void **state)
     store_file_free(file);
 }
 
+static bool next_log_is_corrupt;
+__typeof__(log_open) __real_log_open, __wrap_log_open;
+
+enum status __wrap_log_open(struct log *log, uint64_t offset, uint64_t bytes, uint64_t raft_id,
+                            uint64_t index, uint64_t term, char reason[REASON_BYTES_MAX])
+{
+    const bool is_corrupt = next_log_is_corrupt;
+    next_log_is_corrupt = false;
+    return is_corrupt ? STATUS_CORRUPT
+                      : __real_log_open(log, offset, bytes, raft_id, index, term, reason);
+}
+
+/* A second attempt would succeed. */
 static void test_corrupt_log_is_read_once(void **state)
 {
     (void)state;
     char reason[REASON_BYTES_MAX];
     struct disk_knowledge knowledge;
     struct store_file *file = open_disk(3);
-    const struct disk_superblock *super = store_superblock(store_file_store(file));
-    assert_int_equal(disk_knowledge_open(&knowledge, file, reason), STATUS_OK);
-    disks[3].zeroed_from = super->log_offset;
-    disks[3].zeroed_to = super->log_offset + knowledge.log->head - DISK_BLOCK_BYTES;
-    disks[3].read_bytes = 0;
-    assert_int_equal(log_open(knowledge.log, super->log_offset, super->log_bytes, knowledge.raft_id,
-                              super->raft_index, super->raft_term, reason),
-                     STATUS_CORRUPT);
-    const uint64_t once = disks[3].read_bytes;
+    next_log_is_corrupt = true;
     assert_int_equal(disk_knowledge_open(&knowledge, file, reason), STATUS_CORRUPT);
-    assert_int_equal(disks[3].read_bytes - once, once);
     assert_true(knowledge.may_lack_entries);
     store_file_free(file);
 }
