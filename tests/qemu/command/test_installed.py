@@ -1,10 +1,16 @@
 """`make install`: the command works from where it was put, alone."""
 import filecmp
+import gzip
+import io
 import os
+import pathlib
+import re
 import shutil
 import subprocess
+import tarfile
 import tempfile
 import unittest
+import zipfile
 
 import lab
 from lab import ROOT
@@ -44,6 +50,20 @@ def clone_with_build(clone):
         os.path.join(clone, "build"))
 
 
+def unpacked(name, content):
+    """Yields a file or, if it is an archive, all files in it. desktop.deb is not compressed."""
+    if name.endswith(".tar"):
+        with tarfile.open(fileobj=io.BytesIO(content)) as archive:
+            for member in archive:
+                data = archive.extractfile(member).read() if member.isfile() else member.tobuf()
+                yield from unpacked(f"{name}/{member.name}", data)
+    elif name.endswith(".zip"):
+        with zipfile.ZipFile(io.BytesIO(content)) as archive:
+            yield from ((f"{name}/{member}", archive.read(member)) for member in archive.namelist())
+    else:
+        yield name, gzip.decompress(content) if name.endswith(".gz") else content
+
+
 class TestPackage(lab.TestCase):
     """What is in the Debian package, unpacked to a folder."""
 
@@ -61,6 +81,18 @@ class TestPackage(lab.TestCase):
         needed = run("dpkg-deb", "--field", self.package, "Depends")
         for name in ("libc6", "libglib2.0-0", "libslirp0", "qemu-system-x86", "python3"):
             self.assertIn(name, needed)
+
+    def test_no_file_contains_the_path_of_the_build_or_of_the_cache(self):
+        cache = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
+        root, below = re.escape(ROOT), "|".join(map(re.escape, os.listdir(ROOT)))
+        patterns = (rf"{root}(?<![\w.]{root})(\0|/({below})\b)",  # it may be as short as /src
+                    re.escape(os.path.join(cache, "eidolon")),
+                    "/qemu-build/")  # another clone may have built QEMU
+        found = [(name, match[0])
+                 for path in pathlib.Path(self.prefix).rglob("*") if path.is_file()
+                 for name, content in unpacked(path.name, path.read_bytes())
+                 for pattern in patterns if (match := re.search(os.fsencode(pattern), content))]
+        self.assertEqual([], found)
 
     def test_demo_finds_its_files_and_uses_this_command(self):
         """Without QEMU it ends at once; the whole of it takes too long for a test."""
