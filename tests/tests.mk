@@ -92,7 +92,7 @@ $(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan, \
 	objects/linux/memory/sweep.c \
 	objects/linux/memory/tables.c \
 	objects/linux/memory/zone.c \
-	objects/linux/misc/shortage.c)
+	objects/linux/process/shortage.c)
 $(build)/asan/tests/unit/test_dirtying: $(call objects_of,asan,objects/linux/process/dirtying.c)
 
 # What a user types.

@@ -1,5 +1,5 @@
 /* What a language provides to sessions. Python does (objects/world/python/jobs.c), and so do Linux
- * programs with their terminals (objects/world/login/sessions.c). Each session has one language.
+ * programs with their terminals (objects/world/run/sessions.c). Each session has one language.
  *
  * A session has a thread of its own in which its language talks with whoever watches: it reads keys
  * and lines (objects/session/input.h), runs them, and writes (objects/session/session.h). Programs

@@ -7,7 +7,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/state.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"

@@ -7,7 +7,7 @@
 #include "objects/core/state.h"
 #include "objects/linux/entry/isolation.h"
 #include "objects/linux/memory/frames.h"
-#include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/process/throttle.h"
 #include "objects/session/notices.h"
 

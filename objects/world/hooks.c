@@ -10,7 +10,7 @@
 #include "objects/world/python/loss.h"
 #include "objects/world/python/python.h"
 #include "objects/world/python/requests.h"
-#include "objects/world/services/boot.h"
+#include "objects/world/boot/boot.h"
 #include "objects/world/services/places.h"
 
 static bool answer_prctl(int option, const uint64_t arguments[4], int64_t *result)

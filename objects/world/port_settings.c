@@ -1,7 +1,7 @@
 /* `set isolation-on`, `set isolation-off`: switch process isolation. `set acknowledged`: the owner
  * has seen that the world was damaged (../health.h) or has lost its objects (python/loss.h).
  * `set restored-N`: those of restore point N are back. `set reboot`, `set forced-reboot`: begin a
- * reboot (services/boot.h).
+ * reboot (boot/boot.h).
  *
  * The world says `p 1`, the version of this protocol, then `x 0`, or `r BYTES` with a reason. */
 #include "objects/core/abi_calls.h"
@@ -12,7 +12,7 @@
 #include "objects/world/health.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/python/loss.h"
-#include "objects/world/services/boot.h"
+#include "objects/world/boot/boot.h"
 
 static bool matches(struct words words)
 {

@@ -96,7 +96,7 @@ state-form: $(linux_objects) $(build)/linux/world.ld $(linux_libraries)
 
 .PHONY: compatibility
 compatibility:
-	objects/linux/entry/compatibility >docs/compatibility.md
+	objects/linux/syscalls/compatibility >docs/compatibility.md
 
 # The same code, each function elsewhere: what a running world is given in tests of renewal.
 linux_moved := $(build)/tests/linux_moved.elf

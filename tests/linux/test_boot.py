@@ -1,4 +1,4 @@
-"""Process 1 and reboots (objects/world/services/boot.h), with the built-in service manager.
+"""Process 1 and reboots (objects/world/boot/boot.h), with the built-in service manager.
 
 A script stands in for systemd here; tests/qemu/system/test_systemd.py has the real one."""
 

@@ -1,4 +1,4 @@
-"""A session is any program with its screen (objects/world/login/sessions.h)."""
+"""A session is any program with its screen (objects/world/run/sessions.h)."""
 
 import unittest
 

@@ -14,7 +14,7 @@ PAGE = Path(TOP, "docs", "compatibility.md")
 
 class Table(unittest.TestCase):
     def test_page_is_current(self):
-        generated = subprocess.check_output([Path(TOP, "objects/linux/entry/compatibility")])
+        generated = subprocess.check_output([Path(TOP, "objects/linux/syscalls/compatibility")])
         self.assertEqual(PAGE.read_text(), generated.decode(), "run `make compatibility`")
 
     def test_page_has_every_call_of_the_headers(self):

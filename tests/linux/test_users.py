@@ -1,4 +1,4 @@
-"""Programs of the system's users, and their login shells (objects/world/port/users.h)."""
+"""Programs of the system's users, and their login shells (objects/world/run/users.h)."""
 
 import unittest
 

@@ -1,4 +1,4 @@
-/* `eidolon screen`: a user's graphical session. objects/world/screen/port_screen.c has the
+/* `eidolon screen`: a user's graphical session. objects/world/port/port_screen.c has the
  * protocol. */
 #ifndef EIDOLON_COMMAND_CLIENT_SCREEN_H
 #define EIDOLON_COMMAND_CLIENT_SCREEN_H

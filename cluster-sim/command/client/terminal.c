@@ -19,7 +19,7 @@
 /* The last words of a session that its own program ended: objects/session/session.c. */
 #define SESSION_ENDED "(session ended)\r\n"
 /* What stands before them if that was a Linux program and failed:
- * objects/world/login/sessions.c. */
+ * objects/world/run/sessions.c. */
 #define EXIT_STATUS "(exit status "
 
 /* How the world says, first of all, that it takes sizes amid the keys: objects/session/port_viewer.c. */

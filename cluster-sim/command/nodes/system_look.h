@@ -11,7 +11,7 @@ struct cluster;
 enum system_state { SYSTEM_UNKNOWN, SYSTEM_MISSING, SYSTEM_THERE };
 /* UNTOLD: the world's code is older than Python's coming; RIVALLED: its system has another version. */
 enum system_python { PYTHON_UNTOLD, PYTHON_MISSING, PYTHON_THERE, PYTHON_RIVALLED };
-/* /dev/urandom (objects/linux/misc/random.h). BROKEN: the world's code is older than 0.3.0;
+/* /dev/urandom (objects/linux/files/random.h). BROKEN: the world's code is older than 0.3.0;
  * WAS_BROKEN: it was, and `upgrade` has not warned the owner yet. */
 enum system_random { RANDOM_BROKEN, RANDOM_WAS_BROKEN, RANDOM_GOOD };
 enum { SYSTEM_PROGRAMS_MAX = 16, SYSTEM_PROGRAM_NAME_BYTES = 16, SYSTEM_PORTS_BYTES = 256 };
@@ -28,7 +28,7 @@ struct system_look {
     char ports[SYSTEM_PORTS_BYTES];
     unsigned cold_point; /* the restore point whose files a cold reboot has brought; 0: none */
     unsigned boots;      /* 0: the world's code cannot reboot, and tells nothing of services */
-    char boot_state[SYSTEM_WORD_BYTES], manager[SYSTEM_WORD_BYTES]; /* world/services/boot.h */
+    char boot_state[SYSTEM_WORD_BYTES], manager[SYSTEM_WORD_BYTES]; /* world/boot/boot.h */
     enum { FAILURES_UNKNOWN, FAILURES_CHANGE, FAILURES_TOLD } failures;
     unsigned failed_count, failed_named;
     char failed[SYSTEM_FAILED_MAX][SYSTEM_UNIT_BYTES];

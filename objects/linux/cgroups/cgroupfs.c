@@ -10,7 +10,7 @@
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/namespace.h"
 

@@ -16,7 +16,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/oom.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/mounts/options.h"
 #include "objects/linux/namespaces/pid_namespace.h"

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 
 #define COUNTER_MAX (UINT64_MAX - 1)
 enum { EFD_SEMAPHORE = 1 };

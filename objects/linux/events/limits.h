@@ -1,4 +1,4 @@
-/* Bounds of inotify and epoll, each with its reason. Most are defaults (misc/sysctl.h). */
+/* Bounds of inotify and epoll, each with its reason. Most are defaults (lib/sysctl.h). */
 #ifndef OBJECTS_LINUX_EVENTS_LIMITS_H
 #define OBJECTS_LINUX_EVENTS_LIMITS_H
 

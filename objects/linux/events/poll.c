@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/epoll.h"
 #include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"

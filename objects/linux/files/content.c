@@ -11,7 +11,7 @@
 
 #include "objects/core/gates.h"
 #include "objects/linux/cgroups/memory.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"

@@ -2,7 +2,7 @@
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"

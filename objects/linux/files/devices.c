@@ -9,7 +9,7 @@
 #include "objects/core/console.h"
 #include "objects/core/entropy.h"
 #include "objects/core/gates.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"

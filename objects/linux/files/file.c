@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/events/epoll.h"
 #include "objects/linux/events/fasync.h"
@@ -27,7 +27,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/paging/prefault.h"
 #include "objects/linux/process/load.h"

@@ -3,7 +3,7 @@
 #include <linux/stat.h>
 #include <string.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"

@@ -10,9 +10,9 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/uses.h"
-#include "objects/linux/misc/shortage.h"
-#include "objects/linux/misc/sysctl.h"
-#include "objects/linux/misc/table_use.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/lib/sysctl.h"
+#include "objects/linux/lib/table_use.h"
 
 struct lease {
     struct file *file;

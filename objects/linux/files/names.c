@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"

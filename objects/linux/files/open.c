@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/leases.h"

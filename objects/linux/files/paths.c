@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/file.h"

@@ -5,7 +5,7 @@
 #include <linux/poll.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/pipes.h"

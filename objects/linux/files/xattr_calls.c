@@ -5,7 +5,7 @@
 #include <linux/xattr.h>
 #include <string.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/file.h"

@@ -5,8 +5,8 @@
 
 #include "objects/linux/ipc/limits.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/misc/shortage.h"
-#include "objects/linux/misc/table_use.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/lib/table_use.h"
 
 static size_t letters_bytes;
 

@@ -11,7 +11,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
@@ -19,8 +19,8 @@
 #include "objects/linux/ipc/letters.h"
 #include "objects/linux/ipc/limits.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/misc/shortage.h"
-#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 

@@ -18,10 +18,10 @@
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
-#include "objects/linux/misc/shortage.h"
-#include "objects/linux/misc/sysctl.h"
-#include "objects/linux/misc/table_use.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/lib/sysctl.h"
+#include "objects/linux/lib/table_use.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 
 /* As linux/shm.h has them, which wants more of a C library than there is. */

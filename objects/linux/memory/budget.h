@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 
 struct thread;
 struct threads_hooks;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"

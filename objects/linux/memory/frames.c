@@ -14,7 +14,7 @@
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/sweep.h"
 #include "objects/linux/memory/zone.h"
-#include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/shortage.h"
 
 #define FIRST_ZONE_END (ABI_WORLD_BASE + ABI_WORLD_BYTES_MAX_UNPAGED)
 #define ZONE_BYTES (1ull << 30)

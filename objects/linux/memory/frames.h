@@ -3,7 +3,7 @@
  * A frame stands in the world's own memory at the address that is its name here. It may have
  * several users: programs that share it, and the file that it belongs to.
  *
- * The last frames of the first 4 GiB are root's reserve (misc/shortage.h), which root takes only
+ * The last frames of the first 4 GiB are root's reserve (process/shortage.h), which root takes only
  * when the others do not serve. It is a place, not a number, so that no other user can break it
  * into pieces. No function's cost grows with the world beyond those 4 GiB. */
 #ifndef OBJECTS_LINUX_MEMORY_FRAMES_H

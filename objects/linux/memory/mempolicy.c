@@ -4,7 +4,7 @@
 #include <asm-generic/errno.h>
 #include <linux/mempolicy.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 

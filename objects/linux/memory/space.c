@@ -16,7 +16,7 @@
 #include "objects/linux/memory/shelves.h"
 #include "objects/linux/memory/stack.h"
 #include "objects/linux/memory/tables.h"
-#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/process/usage.h"
 
 /* Programs that stand at fixed addresses stand below the world's own memory or overlap it, all

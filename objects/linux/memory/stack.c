@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/program_memory.h"

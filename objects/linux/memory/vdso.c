@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
 

@@ -6,8 +6,8 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/misc/ida.h"
-#include "objects/linux/misc/table_use.h"
+#include "objects/linux/lib/ida.h"
+#include "objects/linux/lib/table_use.h"
 #include "objects/linux/mounts/limits.h"
 #include "objects/linux/mounts/volume.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "objects/core/state.h"
-#include "objects/linux/misc/ida.h"
+#include "objects/linux/lib/ida.h"
 
 STATE_VARIABLE(uint32_t, last_group_number); /* of those that are not from group_ids */
 STATE_VARIABLE(struct ida, group_ids);

@@ -5,8 +5,8 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/misc/ida.h"
-#include "objects/linux/misc/table_use.h"
+#include "objects/linux/lib/ida.h"
+#include "objects/linux/lib/table_use.h"
 
 static struct volume volumes[VOLUME_TYPES];
 static struct node volume_roots[VOLUME_TYPES]; /* but for the first one's */

@@ -6,8 +6,8 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/misc/sysctl.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/sysctl.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/limits.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/signal_numbers.h"

@@ -2,8 +2,8 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/memory/budget.h"
-#include "objects/linux/misc/shortage.h"
-#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/process/task.h"
 
 /* Programs leave the others to the world's ports. */

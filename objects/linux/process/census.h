@@ -1,5 +1,5 @@
 /* Who may take a place in the tables of processes and threads: RLIMIT_NPROC, and root's reserve
- * (misc/shortage.h). */
+ * (process/shortage.h). */
 #ifndef OBJECTS_LINUX_PROCESS_CENSUS_H
 #define OBJECTS_LINUX_PROCESS_CENSUS_H
 

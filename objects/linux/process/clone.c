@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"

@@ -6,7 +6,7 @@
 #include "include/abi_paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"

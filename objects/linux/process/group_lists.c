@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "objects/core/state.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 
 #define SLOTS 2048 /* slot 0 is unused */

@@ -3,7 +3,7 @@
 #include <asm/siginfo.h>
 #include <asm/signal.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 
 bool group_is_orphaned(int group)

@@ -4,7 +4,7 @@
 #include <linux/stat.h>
 #include <string.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"

@@ -1,7 +1,7 @@
 /* Programs that send signals. */
 #include <asm-generic/errno.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/memory/program_memory.h"

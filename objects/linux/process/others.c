@@ -3,7 +3,7 @@
 #include <linux/kcmp.h>
 #include <string.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"

@@ -4,9 +4,9 @@
 #include <linux/poll.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 
 /* The process with this id, or, with PIDFD_THREAD, with a thread that has it. */

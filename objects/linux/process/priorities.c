@@ -2,7 +2,7 @@
 #include <asm-generic/errno.h>
 #include <linux/membarrier.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 

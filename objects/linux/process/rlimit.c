@@ -2,9 +2,9 @@
 #include <asm-generic/errno.h>
 #include <string.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 
 /* What no program can raise, whoever runs it: there is no more. */

@@ -7,7 +7,7 @@
 #include <linux/sched.h>
 #include <string.h>
 
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/pid_namespace.h"

@@ -2,7 +2,7 @@
 #include <asm-generic/errno.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
 

@@ -9,7 +9,7 @@
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
 #include "objects/core/table.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"

@@ -6,7 +6,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/load.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/procfs/proc.h"
 
 /* Without printf, which would take most of the time of reading smaps. */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/tracing/core.h"

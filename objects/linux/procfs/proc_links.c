@@ -6,7 +6,7 @@
 
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/task.h"

@@ -12,7 +12,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/footprint.h"

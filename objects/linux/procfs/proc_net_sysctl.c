@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "objects/linux/files/tree.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/identity.h"
 #include "objects/linux/procfs/proc.h"

@@ -6,7 +6,7 @@
 
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/limits.h"
 #include "objects/linux/procfs/proc.h"

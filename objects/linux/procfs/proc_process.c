@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/common.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/context.h"

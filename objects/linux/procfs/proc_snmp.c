@@ -1,7 +1,7 @@
 /* /proc/net: counters of protocols, and neighbours. */
 #include <string.h>
 
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/ip.h"

@@ -8,14 +8,14 @@
 #include "objects/linux/files/locks.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/meminfo.h"
-#include "objects/linux/misc/sysctl.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/sysctl.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/procfs/proc.h"
 
 /* Nodes have the index of their row, so rows are added at the end, and a removed one is empty.
- * A path without a text is a setting of misc/sysctl.h. */
+ * A path without a text is a setting of lib/sysctl.h. */
 static const struct {
     const char *path, *text;
 } constants[] = {

@@ -4,7 +4,7 @@
 
 #include "include/cpu_features.h"
 #include "objects/core/abi_calls.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
@@ -12,7 +12,7 @@
 #include "objects/linux/memory/own_heap.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/process/init.h"

@@ -3,7 +3,7 @@
 #include <linux/stat.h>
 
 #include "objects/linux/files/tree.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/net_namespace.h"

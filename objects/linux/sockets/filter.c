@@ -7,8 +7,8 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/misc/bpf.h"
-#include "objects/linux/misc/shortage.h"
+#include "objects/linux/lib/bpf.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/udp.h"
 #include "objects/network/screen.h"

@@ -8,7 +8,7 @@
 #include "objects/core/limits.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/frames.h"
-#include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/defaults.h"
 #include "objects/network/mailbox.h"
 #include "objects/network/network.h"

@@ -48,7 +48,7 @@ int64_t ip_packet_bytes_max(const struct socket *socket);
 /* Whether it has a port. */
 bool ip_has_port(const struct socket *socket);
 
-/* lwIP gives back without a call, so this looks at its pools (misc/shortage.h). Cheap. */
+/* lwIP gives back without a call, so this looks at its pools (process/shortage.h). Cheap. */
 void ip_note_shortages(void);
 
 /* -- for tcp.c and udp.c -- */

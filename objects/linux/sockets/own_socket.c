@@ -9,7 +9,7 @@
 #include "objects/core/limits.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/linux/sockets/unix.h"
 #include "objects/network/network.h"

@@ -16,7 +16,7 @@
 #include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/filter.h"

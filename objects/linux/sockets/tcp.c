@@ -7,7 +7,7 @@
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/events/fasync.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/defaults.h"
 #include "objects/linux/sockets/filter.h"

@@ -7,10 +7,10 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/misc/shortage.h"
-#include "objects/linux/misc/table_use.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/lib/table_use.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"

@@ -9,7 +9,7 @@
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
-#include "objects/linux/misc/uname.h"
+#include "objects/linux/namespaces/uname.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"

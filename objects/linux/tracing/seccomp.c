@@ -9,10 +9,10 @@
 
 #include "objects/core/console.h"
 #include "objects/core/state.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/misc/bpf.h"
-#include "objects/linux/misc/shortage.h"
+#include "objects/linux/lib/bpf.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/signal_numbers.h"

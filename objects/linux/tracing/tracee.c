@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "objects/core/state.h"
-#include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/signal_numbers.h"

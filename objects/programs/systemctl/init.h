@@ -1,5 +1,5 @@
 /* The program as `init`, `reboot`, `poweroff` and `halt`, and by the other names that the package
- * systemd-sysv links to `systemctl`. The world (services/boot.h), systemd and the command run
+ * systemd-sysv links to `systemctl`. The world (boot/boot.h), systemd and the command run
  * SERVICES_INIT with one word:
  *
  *   builtin   as process 1: start the enabled services, reap orphans, pass on requests to reboot

@@ -20,8 +20,8 @@
 #include "objects/ssh/authorized_line.h"
 #include "objects/ssh/owner.h"
 #include "objects/world/login/ssh_ways.h"
-#include "objects/world/port/text_file.h"
-#include "objects/world/port/users.h"
+#include "objects/world/run/text_file.h"
+#include "objects/world/run/users.h"
 
 #define WORLD_KEYS "/ssh/authorized_keys"
 #define USER_KEYS "/.ssh/authorized_keys"

@@ -14,7 +14,7 @@
 #include "objects/ssh/port_ssh.h"
 #include "objects/world/login/limits.h"
 #include "objects/world/login/ssh_relay.h"
-#include "objects/world/port/users.h"
+#include "objects/world/run/users.h"
 
 #define AGENT_NAME "/agent"
 #define NO_ROOM "the world has no room for another listener"

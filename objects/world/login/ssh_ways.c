@@ -13,9 +13,9 @@
 #include "objects/world/login/ssh_listeners.h"
 #include "objects/world/login/ssh_terminal.h"
 #include "objects/world/port/limits.h"
-#include "objects/world/port/run.h"
-#include "objects/world/port/system.h"
-#include "objects/world/port/users.h"
+#include "objects/world/run/run.h"
+#include "objects/world/boot/system.h"
+#include "objects/world/run/users.h"
 #include "objects/world/python/python.h"
 #include "objects/world/services/own_text.h"
 

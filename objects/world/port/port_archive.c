@@ -8,11 +8,11 @@
  *
  * The world says `p 1`, the number of these rules, and to `system` also `h 0`: it has none, or `h 1`: then
  * it takes no other. At last it says `x MEMBERS`, or `r BYTES` with a sentence why not. Who only asks
- * hears `o PORT...` behind `h 1`, if the system came with settings (../services/arrival.h), and then
+ * hears `o PORT...` behind `h 1`, if the system came with settings (../boot/arrival.h), and then
  * who has the memory (../memory/budget.h), and `y 0`: the world has no Python, `y 1`: it has, or `y 2`:
  * and its system has one of another version. `a 1`: its interpreter starts ahead, and is not through.
- * Directly behind `h` it hears `z 1` if the warning of misc/random.h is due, else `z 0`. The lines
- * of boot_tell (../services/boot.h) follow those about the memory. `g 1`: a graphical session
+ * Directly behind `h` it hears `z 1` if the warning of files/random.h is due, else `z 0`. The lines
+ * of boot_tell (../boot/boot.h) follow those about the memory. `g 1`: a graphical session
  * starts at boot, else `g 0`; code without screens says neither. `k NUMBER`: a cold reboot has
  * brought the files of that restore point.
  *
@@ -27,17 +27,17 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
-#include "objects/linux/misc/random.h"
+#include "objects/linux/files/random.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/session/port.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/limits.h"
-#include "objects/world/port/system.h"
+#include "objects/world/boot/system.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
 #include "objects/world/screen/installation.h"
-#include "objects/world/services/arrival.h"
-#include "objects/world/services/boot.h"
+#include "objects/world/boot/arrival.h"
+#include "objects/world/boot/boot.h"
 #include "objects/world/services/own_text.h"
 #include "objects/world/tar/tar_reader.h"
 

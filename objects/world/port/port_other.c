@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/session/answer.h"
 #include "objects/session/port.h"
 #include "objects/world/port/limits.h"

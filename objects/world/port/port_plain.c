@@ -13,8 +13,8 @@
 #include "objects/world/login/file_server.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/limits.h"
-#include "objects/world/port/run.h"
-#include "objects/world/port/system.h"
+#include "objects/world/run/run.h"
+#include "objects/world/boot/system.h"
 
 struct request {
     struct run *run; /* NULL: over */

@@ -3,13 +3,13 @@
  * The world says `p 1`, the number of these rules, and at last `x 0`: newer code has taken over, `x 1`: it
  * had this code already, or `r BYTES` with a sentence why the older one goes on.
  *
- * `renew warned`: the owner has read the warning of misc/random.h. The answer ends with `x 1`. */
+ * `renew warned`: the owner has read the warning of files/random.h. The answer ends with `x 1`. */
 #include "objects/core/gates.h"
-#include "objects/linux/misc/random.h"
+#include "objects/linux/files/random.h"
 #include "objects/session/port.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/renew.h"
-#include "objects/world/services/arrival.h"
+#include "objects/world/boot/arrival.h"
 #include "objects/world/update/renewal.h"
 
 static struct connection *client; /* who is told; NULL: nobody asks */

@@ -6,7 +6,7 @@
 #include "objects/core/gates.h"
 #include "objects/session/port.h"
 #include "objects/world/port/answer.h"
-#include "objects/world/port/users.h"
+#include "objects/world/run/users.h"
 
 static bool matches(struct words words)
 {

@@ -5,7 +5,7 @@
 #include "include/release.h"
 #include "objects/core/abi_calls.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/process/task.h"
 #include "objects/session/failures.h"
 #include "objects/session/input.h"
@@ -18,7 +18,7 @@
 #include "objects/world/python/python.h"
 #include "objects/world/python/seats.h"
 #include "objects/world/python/streams.h"
-#include "objects/world/services/arrival.h"
+#include "objects/world/boot/arrival.h"
 
 #define NS_PER_MS 1000000ull
 

@@ -19,7 +19,7 @@
 #include "objects/session/input.h"
 #include "objects/session/places.h"
 #include "objects/session/session.h"
-#include "objects/world/port/run_start.h"
+#include "objects/world/run/run_start.h"
 #include "objects/world/python/limits.h"
 #include "objects/world/python/loss.h"
 #include "objects/world/python/plants.h"

@@ -120,7 +120,7 @@ struct python_job {
 enum python_beginning {
     PYTHON_BEGIN_OWN,    /* a program in a session of its own, which stays */
     PYTHON_BEGIN_BESIDE, /* a program in the session of that name */
-    PYTHON_BEGIN_WISH    /* a session of a Linux program (objects/world/port/run.h) */
+    PYTHON_BEGIN_WISH    /* a session of a Linux program (objects/world/run/run.h) */
 };
 
 /* RECEIVE returns the bytes of the message. */

@@ -11,8 +11,8 @@
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
 #include "objects/linux/sockets/own_socket.h"
-#include "objects/world/port/run.h"
-#include "objects/world/port/users.h"
+#include "objects/world/run/run.h"
+#include "objects/world/run/users.h"
 #include "objects/world/screen/installation.h"
 #include "objects/world/services/own_text.h"
 

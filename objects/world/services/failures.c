@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "objects/linux/files/tree.h"
-#include "objects/linux/misc/text.h"
+#include "objects/linux/lib/text.h"
 #include "objects/world/services/limits.h"
 #include "objects/world/services/own_text.h"
 #include "objects/world/services/places.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/misc/uname.h"
+#include "objects/linux/namespaces/uname.h"
 #include "objects/world/services/own_text.h"
 
 #define OWN_LINE_END " # this world\n"

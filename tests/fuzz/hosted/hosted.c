@@ -14,7 +14,7 @@
 #include "objects/core/entropy.h"
 #include "objects/core/history.h"
 #include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"

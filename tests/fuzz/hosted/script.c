@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/entry/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "tests/fuzz/hosted/blocks.h"
 #include "tests/fuzz/hosted/hosted.h"

@@ -19,8 +19,8 @@
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/space.c" // NOLINT(bugprone-suspicious-include): to check its regions
 #include "objects/linux/memory/sweep.h"
-#include "objects/linux/misc/shortage.h"
-#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/identity.h"

@@ -1,0 +1,42 @@
+/* All calls of Linux that the personality answers: each room has its own, table.c their numbers. */
+#ifndef OBJECTS_LINUX_SYSCALLS_CALLS_H
+#define OBJECTS_LINUX_SYSCALLS_CALLS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "objects/linux/events/calls.h"
+#include "objects/linux/files/calls.h"
+#include "objects/linux/ipc/calls.h"
+#include "objects/linux/memory/calls.h"
+#include "objects/linux/files/kmsg.h"
+#include "objects/linux/files/random.h"
+#include "objects/linux/namespaces/uname.h"
+#include "objects/linux/mounts/calls.h"
+#include "objects/linux/namespaces/namespace.h"
+#include "objects/linux/process/calls.h"
+#include "objects/linux/sockets/calls.h"
+#include "objects/linux/terminals/terminal.h"
+#include "objects/linux/time/calls.h"
+#include "objects/linux/tracing/seccomp.h"
+
+#define CALLS 512 /* numbers from here on are none of Linux's */
+
+/* Arguments come in the registers of a C call, so a function that takes fewer, or narrower ones, is
+ * called rightly all the same. */
+typedef int64_t linux_call(uint64_t, uint64_t, uint64_t, uint64_t, uint64_t, uint64_t);
+
+/* By their numbers. `answer` NULL: it is not implemented; `name` NULL: the number is unknown. */
+extern const struct call {
+    linux_call *answer;
+    const char *name;
+} calls[CALLS];
+
+/* Write to the log how often each call was made, and each that is missing. */
+void calls_tell(void);
+/* The name of a system call, for any number. */
+const char *calls_name(uint64_t number);
+/* Each call is written to the log. */
+extern bool calls_traced;
+
+#endif

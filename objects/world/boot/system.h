@@ -1,0 +1,11 @@
+/* Whether the world has a system: the files of one come by port 7000 (port_archive.c). */
+#ifndef OBJECTS_WORLD_BOOT_SYSTEM_H
+#define OBJECTS_WORLD_BOOT_SYSTEM_H
+
+#include <stdbool.h>
+
+#define SYSTEM_MISSING "this world has no system yet; to bring it: eidolon start DIR"
+
+bool system_is_there(void);
+
+#endif

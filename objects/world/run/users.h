@@ -1,0 +1,37 @@
+/* The users of the world's system, as /etc/passwd and /etc/group have them at the moment.
+ *
+ * There is always a user root: in a system that names none it has /root and /bin/sh. Nothing here
+ * waits. Bounds: limits.h; a line that exceeds them names nobody. */
+#ifndef OBJECTS_WORLD_RUN_USERS_H
+#define OBJECTS_WORLD_RUN_USERS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "objects/world/port/limits.h"
+
+struct identity;
+
+struct user {
+    uint32_t id, group;
+    char name[WAY_USER_NAME_BYTES_MAX + 1];
+    char home[WAY_USER_PATH_BYTES_MAX + 1], shell[WAY_USER_PATH_BYTES_MAX + 1];
+};
+
+/* False: there is none of that name. */
+bool user_find(const char *name, struct user *user);
+
+/* Has the user a login shell: a program that is there, and neither `nologin` nor `false`? Root's
+ * need not be there, so that files reach a system without a shell. */
+bool user_may_log_in(const struct user *user);
+
+/* Why the account is closed to logins now, as sshd with PAM decides: it has expired, its password
+ * has been expired for longer than the inactivity period (shadow(5)), or /etc/nologin exists and it
+ * is not root. An /etc/shadow that cannot be read up to the user's entry closes it, too.
+ * NULL: it is open. The text is a constant: do not keep it. */
+const char *user_why_closed(const struct user *user);
+
+/* Root's identity becomes the user's, with the first GROUPS_MAX groups that name the user. */
+void user_become(const struct user *user, struct identity *identity);
+
+#endif
