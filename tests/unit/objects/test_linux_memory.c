@@ -1,6 +1,7 @@
 /* Memory of Linux programs in a world (objects/linux/memory): frames, regions and spaces, with a
  * piece of this process as the world's heap. Spaces are held against a plain list of what each page
  * should be, through random orders of all that can happen. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,15 +16,22 @@
 #include "include/abi_paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/compaction.h"
 #include "objects/linux/memory/kernel_calls.h"
-#include "objects/linux/memory/space.c" // NOLINT(bugprone-suspicious-include): to check its regions
+#include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/oom.h"
+#include "objects/linux/memory/pause.h"
+#include "objects/linux/memory/shelves.h"
+#include "objects/linux/memory/space_internal.h"
+#include "objects/linux/memory/stack.h"
 #include "objects/linux/memory/sweep.h"
-#include "objects/linux/process/shortage.h"
-#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/identity.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/process/usage.h"
 
 enum { HEAP_PAGES = 8192, WINDOW = 1200, SPACES = 3, STEPS = 30000, FILE_PAGES = 40 };
 
@@ -566,7 +574,7 @@ static void test_large_space_is_copied_moved_and_emptied_in_pieces(void **state)
         assert_int_equal((*own_word(child, to + i * TABLE_COVERS))++, i);
     pauses = 0;
     space_drain(child);
-    assert_true(pauses > 0 && is_small(child));
+    assert_true(pauses > 0 && space_is_small(child));
     space_release(child);
 
     assert_int_equal(*own_word(space, first + TABLE_COVERS), 1);

@@ -1,0 +1,78 @@
+/* Copies an address space for fork(2), in bounded steps. Private pages become copy-on-write. */
+#include <linux/fcntl.h>
+
+#include "objects/linux/files/tree.h"
+#include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/pause.h"
+#include "objects/linux/memory/shelves.h"
+#include "objects/linux/memory/space_internal.h"
+
+/* The part of a region from `at` up to `end`. */
+static bool copy_region(struct space *from, struct space *to, const struct region *region,
+                        uint64_t at, uint64_t end)
+{
+    struct region *copy = shelves_take();
+    if (copy == NULL)
+        return false;
+    *copy = *region;
+    copy->first = at;
+    copy->end = end;
+    copy->flags &= (uint16_t)~REGION_LOCKS;
+    copy->offset += copy->node == NULL ? 0 : at - region->first;
+    if (copy->node != NULL)
+        copy->node->opened++;
+    regions_add(&to->regions, copy);
+    to->bytes += end - at;
+    if (at > region->first)
+        space_merge_regions(to, at);
+    return region->at_fork == FORK_WIPES ||
+           tables_copy(&from->tables, &to->tables, at, end, region->shared);
+}
+
+/* As much as a small space has, from *at on, which becomes PROGRAMS_END behind the last region. */
+static bool copy_some(struct space *from, struct space *to, uint64_t *at)
+{
+    uint64_t tables = (uint64_t)PIECES_OF_SMALL_SPACE * PIECE_TABLES;
+    const struct region *region = regions_find(&from->regions, *at);
+    for (unsigned count = 0; region != NULL; region = region->next, count++) {
+        if (tables == 0 || count == PIECES_OF_SMALL_SPACE * PIECE_REGIONS)
+            return true;
+        uint64_t first = region->first > *at ? region->first : *at;
+        tables += count > 0 && (*at - 1) / TABLE_COVERS == first / TABLE_COVERS; /* counted */
+        *at = tables_span(&from->tables, first, region->end, &tables);
+        if (region->at_fork != FORK_LEAVES_OUT && !copy_region(from, to, region, first, *at))
+            return false;
+        if (*at < region->end)
+            return true;
+    }
+    *at = PROGRAMS_END;
+    return true;
+}
+
+/* F_ADD_SEALS does not see a space that has no process yet. */
+static bool breaks_a_seal(const struct space *space)
+{
+    const struct region *region = space->regions.first;
+    while (region != NULL && (!region->shared || (region->refused & PROT_WRITE) != 0 ||
+                              region->node == NULL || (region->node->seals & F_SEAL_WRITE) == 0))
+        region = region->next;
+    return region != NULL;
+}
+
+struct space *space_fork(struct space *from)
+{
+    struct space *space = space_new();
+    uint64_t at = 0;
+    if (space == NULL)
+        return NULL;
+    if (tables_overlap(&from->tables))
+        space_let_overlap(space);
+    bool is_copied = copy_some(from, space, &at), pauses = at < PROGRAMS_END;
+    while (is_copied && at < PROGRAMS_END)
+        is_copied = pause_for_others() && copy_some(from, space, &at);
+    if (is_copied && !(pauses && breaks_a_seal(space)))
+        return space;
+    space_drain(space);
+    space_release(space);
+    return NULL;
+}

@@ -1,0 +1,305 @@
+/* Adds, removes, changes and moves the mappings of an address space (space.h). */
+#include <asm-generic/errno.h>
+
+#include "objects/linux/files/tree.h"
+#include "objects/linux/lib/sysctl.h"
+#include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/pause.h"
+#include "objects/linux/memory/shelves.h"
+#include "objects/linux/memory/space_internal.h"
+
+const struct region *space_region(const struct space *space, uint64_t at)
+{
+    return regions_find(&space->regions, at);
+}
+
+bool space_is_for_programs(const struct space *space, uint64_t at, uint64_t bytes)
+{
+    const uint64_t low_end = tables_overlap(&space->tables) ? ABI_OVERLAP_END : ABI_WORLD_BASE;
+    const uint64_t end = at + bytes;
+    return end > at && ((at >= LOWEST && end <= low_end) || (at >= ANYWHERE && end <= HIGHEST));
+}
+
+static bool allows_rights(uint64_t at, uint64_t bytes, unsigned rights)
+{
+    return (rights & PROT_EXEC) == 0 || !abi_overlaps(at, bytes);
+}
+
+bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes)
+{
+    const struct region *region = regions_find(&space->regions, at);
+    return space_is_for_programs(space, at, bytes) &&
+           (region == NULL || region->first >= at + bytes);
+}
+
+static void use_node(struct node *node)
+{
+    if (node != NULL)
+        node->opened++;
+}
+
+static void leave_node(struct node *node)
+{
+    if (node != NULL) {
+        node->opened--;
+        node_release(node);
+    }
+}
+
+/* Regions begin and end at `at` from now on. False: there would be too many. */
+static bool split(struct space *space, uint64_t at)
+{
+    struct region *region = regions_find(&space->regions, at);
+    if (region == NULL || region->first >= at)
+        return true;
+    struct region *rest =
+        space->regions.count >= sysctl_get(SYSCTL_MAX_MAP_COUNT) ? NULL : shelves_take();
+    if (rest == NULL)
+        return false;
+    *rest = *region;
+    rest->first = at;
+    rest->offset += rest->node == NULL ? 0 : at - region->first;
+    use_node(rest->node);
+    regions_set_end(&space->regions, region, at);
+    regions_add(&space->regions, rest);
+    return true;
+}
+
+static bool continues(const struct region *region, const struct region *next)
+{
+    return region->end == next->first && region->rights == next->rights &&
+           region->shared == next->shared && region->node == next->node &&
+           region->refused == next->refused && region->at_fork == next->at_fork &&
+           region->flags == next->flags &&
+           (region->node == NULL || region->offset + (region->end - region->first) == next->offset);
+}
+
+void space_merge_regions(struct space *space, uint64_t at)
+{
+    struct region *region = regions_before(&space->regions, at);
+    struct region *next = region == NULL ? NULL : region->next;
+    if (next == NULL || !continues(region, next))
+        return;
+    uint64_t end = next->end;
+    regions_remove(&space->regions, next);
+    regions_set_end(&space->regions, region, end);
+    leave_node(next->node);
+    shelves_give(next);
+}
+
+int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
+                  const struct region *what)
+{
+    bytes = PAGE_UP(bytes);
+    if (!fixed &&
+        (at % PAGE_BYTES != 0 || abi_overlaps(at, bytes) || !space_is_free(space, at, bytes)))
+        at = regions_find_gap(&space->regions, ANYWHERE, bytes);
+    if (!space_is_for_programs(space, at, bytes) || !allows_rights(at, bytes, what->rights))
+        return -ENOMEM;
+    use_node(what->node); /* first, as what is replaced may have its last use */
+    bool has_room = (!fixed || space_unmap(space, at, bytes) == 0) &&
+                    space->regions.count < sysctl_get(SYSCTL_MAX_MAP_COUNT);
+    struct region *region = has_room ? shelves_take() : NULL;
+    if (region == NULL) {
+        if (what->node != NULL)
+            what->node->opened--; /* the caller releases it */
+        return -ENOMEM;
+    }
+    *region = *what;
+    region->first = at;
+    region->end = at + bytes;
+    region->offset = region->node == NULL ? 0 : region->offset;
+    regions_add(&space->regions, region);
+    space->bytes += bytes;
+    space_merge_regions(space, at + bytes);
+    space_merge_regions(space, at);
+    return (int64_t)at;
+}
+
+void space_remove_region(struct space *space, struct region *region)
+{
+    tables_drop(&space->tables, region->first, region->end);
+    regions_remove(&space->regions, region);
+    space->bytes -= region->end - region->first;
+    leave_node(region->node);
+    shelves_give(region);
+}
+
+int64_t space_unmap(struct space *space, uint64_t at, uint64_t bytes)
+{
+    uint64_t end = at + PAGE_UP(bytes);
+    if (!split(space, at) || !split(space, end))
+        return -ENOMEM;
+    struct region *region;
+    bool some = false;
+    while ((region = regions_find(&space->regions, at)) != NULL && region->first < end) {
+        space_remove_region(space, region);
+        some = true;
+    }
+    const struct region *before = regions_before(&space->regions, at);
+    if (some)
+        tables_trim(&space->tables, before == NULL ? 0 : before->end,
+                    region == NULL ? PROGRAMS_END : region->first);
+    return 0;
+}
+
+/* The region at `at`, which ends at `end` at the latest. NULL: there is none, or no room for it. */
+static struct region *cut_out(struct space *space, uint64_t at, uint64_t end)
+{
+    struct region *region = regions_find(&space->regions, at);
+    if (region == NULL || region->first > at || !split(space, at) || !split(space, end))
+        return NULL;
+    return regions_find(&space->regions, at);
+}
+
+int64_t space_protect(struct space *space, uint64_t at, uint64_t bytes, unsigned rights)
+{
+    for (uint64_t end = at + PAGE_UP(bytes); at < end;) {
+        const struct region *found = regions_find(&space->regions, at);
+        if (found != NULL && found->first <= at &&
+            ((found->refused & rights) != 0 ||
+             !allows_rights(at, (found->end < end ? found->end : end) - at, rights)))
+            return -EACCES;
+        struct region *region = cut_out(space, at, end);
+        if (region == NULL)
+            return -ENOMEM;
+        uint64_t first = at;
+        at = region->end;
+        if (region->rights != rights) {
+            region->rights = rights;
+            tables_protect(&space->tables, region->first, region->end, rights);
+        }
+        if (at >= end)
+            space_merge_regions(space, at);
+        space_merge_regions(space, first);
+    }
+    return 0;
+}
+
+int64_t space_change(struct space *space, uint64_t at, uint64_t end, struct region_change change)
+{
+    for (unsigned count = 1; at < end; count++) {
+        struct region *region = cut_out(space, at, end);
+        if (region == NULL)
+            return -ENOMEM;
+        uint64_t first = at;
+        at = region->end;
+        region->flags = (uint16_t)((region->flags & ~change.cleared) | change.set);
+        region->at_fork = change.sets_at_fork ? change.at_fork : region->at_fork;
+        if (at >= end)
+            space_merge_regions(space, at);
+        space_merge_regions(space, first);
+        if (count % PIECE_REGIONS == 0)
+            (void)pause_for_others();
+    }
+    return 0;
+}
+
+unsigned space_future_locks(const struct space *space)
+{
+    return (unsigned)space->future_locks;
+}
+
+void space_set_future_locks(struct space *space, unsigned flags)
+{
+    space->future_locks = flags;
+}
+
+void space_forget_pages(struct space *space, uint64_t at, uint64_t bytes)
+{
+    uint64_t end = at + PAGE_UP(bytes);
+    for (const struct region *region = regions_find(&space->regions, at);
+         region != NULL && region->first < end; region = region->next)
+        tables_drop(&space->tables, region->first > at ? region->first : at,
+                    region->end < end ? region->end : end);
+}
+
+/* --- Pieces ----------------------------------------------------------------------------------- */
+
+uint64_t space_piece_of_regions(const struct space *space, uint64_t at, uint64_t end)
+{
+    const struct region *region = regions_find(&space->regions, at);
+    for (unsigned count = 1; region != NULL && region->end < end; region = region->next) {
+        if (count++ == PIECE_REGIONS)
+            return region->end;
+    }
+    return end;
+}
+
+uint64_t space_piece(const struct space *space, uint64_t at, uint64_t end)
+{
+    uint64_t count = PIECE_TABLES;
+    return tables_span(&space->tables, at, space_piece_of_regions(space, at, end), &count);
+}
+
+/* Empty tables go, too: whoever comes next need not look through them. */
+void space_forget_in_pieces(struct space *space, uint64_t at, uint64_t end)
+{
+    for (uint64_t next; at < end; at = next) {
+        next = space_piece(space, at, end);
+        space_forget_pages(space, at, next - at);
+        tables_trim(&space->tables, at, next);
+        if (next < end)
+            (void)pause_for_others();
+    }
+}
+
+bool space_populate(struct space *space, uint64_t at, uint64_t end, bool writes)
+{
+    for (uint64_t count = 1; at < end; at += PAGE_BYTES, count++) {
+        if (!space_reach(space, at, writes) || (count % PIECE_PAGES == 0 && !pause_for_others()))
+            return false;
+    }
+    return true;
+}
+
+/* Whether the pages of one stretch are right for the other: a page that is writable in one region
+ * must not come into a region that has no such right, or another file. */
+static bool are_alike(const struct space *space, uint64_t from, uint64_t bytes, uint64_t to)
+{
+    const struct region *one = regions_find(&space->regions, from);
+    const struct region *other = regions_find(&space->regions, to);
+    return one != NULL && one->first <= from && one->end >= from + bytes && other != NULL &&
+           other->first <= to && other->end >= to + bytes && one->rights == other->rights &&
+           one->shared == other->shared && one->node == other->node &&
+           (one->node == NULL ||
+            one->offset + (from - one->first) == other->offset + (to - other->first));
+}
+
+static bool make_tables(struct space *space, uint64_t from, uint64_t bytes, uint64_t to)
+{
+    for (uint64_t at = from; tables_next(&space->tables, &at, from + bytes) != NULL;
+         at += PAGE_BYTES) {
+        if (tables_make_entry(&space->tables, at - from + to) == NULL)
+            return false;
+    }
+    return true;
+}
+
+static bool move_pages(struct space *space, uint64_t from, uint64_t bytes, uint64_t to)
+{
+    tables_drop(&space->tables, to, to + bytes); /* another thread may have touched them */
+    return tables_move(&space->tables, from, bytes, to);
+}
+
+static bool in_pieces(struct space *space, uint64_t from, uint64_t bytes, uint64_t to,
+                      bool (*work)(struct space *, uint64_t, uint64_t, uint64_t))
+{
+    for (uint64_t done = 0, piece; done < bytes; done += piece) {
+        if (done > 0)
+            (void)pause_for_others();
+        piece = space_piece(space, from + done, from + bytes) - (from + done);
+        piece = space_piece(space, to + done, to + done + piece) - (to + done);
+        if (!are_alike(space, from + done, piece, to + done) ||
+            !work(space, from + done, piece, to + done))
+            return false;
+    }
+    return true;
+}
+
+/* All tables first, so that a lack of memory changes nothing. */
+bool space_move(struct space *space, uint64_t from, uint64_t bytes, uint64_t to)
+{
+    return in_pieces(space, from, bytes, to, make_tables) &&
+           in_pieces(space, from, bytes, to, move_pages);
+}

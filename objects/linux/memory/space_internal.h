@@ -1,0 +1,34 @@
+/* What the files that implement space.h share: space.c, mappings.c, page_fault.c and fork.c. */
+#ifndef OBJECTS_LINUX_MEMORY_SPACE_INTERNAL_H
+#define OBJECTS_LINUX_MEMORY_SPACE_INTERNAL_H
+
+#include "include/abi_overlap.h"
+#include "objects/linux/memory/space.h"
+#include "objects/linux/memory/tables.h"
+
+/* Programs that stand at fixed addresses stand below the world's own memory or overlap it, all
+ * others above where it may reach one day. */
+#define LOWEST 0x10000ull
+#define ANYWHERE ABI_OWN_END
+#define HIGHEST 0x3fff00000000ull
+
+struct space {
+    struct space *next;
+    struct tables tables;
+    struct regions regions;
+    uint64_t bytes; /* of all regions */
+    uint64_t users; /* processes */
+    uint64_t was_cleared;
+    uint64_t future_locks;
+    uint64_t reserved[2];
+};
+
+/* Merges the region that ends at `at` with the one that begins there, if they are alike. */
+void space_merge_regions(struct space *space, uint64_t at);
+/* Frees the region and its pages. */
+void space_remove_region(struct space *space, struct region *region);
+
+/* Whether it can be freed in one turn. */
+bool space_is_small(const struct space *space);
+
+#endif
