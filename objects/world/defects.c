@@ -7,10 +7,10 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/state.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/network/at_work.h"
 #include "objects/world/health.h"
 

@@ -5,12 +5,12 @@
 
 #include "objects/core/limits.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/world/boot/boot.h"
 #include "objects/world/defects.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/loss.h"
 #include "objects/world/python/python.h"
 #include "objects/world/python/requests.h"
-#include "objects/world/boot/boot.h"
 #include "objects/world/services/places.h"
 
 static bool answer_prctl(int option, const uint64_t arguments[4], int64_t *result)

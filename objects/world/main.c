@@ -9,17 +9,17 @@
 #include "objects/core/gates.h"
 #include "objects/core/history.h"
 #include "objects/core/threads.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/isolation.h"
 #include "objects/linux/entry/registers.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/kmsg.h"
+#include "objects/linux/files/random.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/compaction.h"
 #include "objects/linux/memory/sweep.h"
 #include "objects/linux/memory/vdso.h"
-#include "objects/linux/files/random.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/nice.h"
@@ -27,22 +27,23 @@
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/throttle.h"
 #include "objects/linux/process/turns.h"
+#include "objects/linux/sockets/calls.h"
 #include "objects/network/network.h"
 #include "objects/session/exec.h"
 #include "objects/session/port.h"
 #include "objects/session/viewers.h"
 #include "objects/ssh/port_ssh.h"
 #include "objects/web/port_web.h"
+#include "objects/world/boot/arrival.h"
+#include "objects/world/boot/boot.h"
 #include "objects/world/defects.h"
 #include "objects/world/health.h"
 #include "objects/world/login/ssh_listeners.h"
 #include "objects/world/port/renew.h"
-#include "objects/world/run/run.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
+#include "objects/world/run/run.h"
 #include "objects/world/screen/relay.h"
-#include "objects/world/boot/arrival.h"
-#include "objects/world/boot/boot.h"
 #include "objects/world/services/crash_loops.h"
 #include "objects/world/update/renewal.h"
 
@@ -105,6 +106,7 @@ static uint64_t poll(uint64_t now_ns)
         python_begin_history();
         history_take();
     }
+    sockets_tidy();
     budget_poll();
     uint64_t dropping_due_ns = dropping_poll(now_ns);
     arrival_poll();

@@ -9,10 +9,10 @@
 #include "objects/linux/entry/isolation.h"
 #include "objects/linux/memory/space.h"
 #include "objects/session/port.h"
+#include "objects/world/boot/boot.h"
 #include "objects/world/health.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/python/loss.h"
-#include "objects/world/boot/boot.h"
 
 static bool matches(struct words words)
 {

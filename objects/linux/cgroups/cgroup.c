@@ -7,9 +7,9 @@
 #include "objects/linux/cgroups/interface.h"
 #include "objects/linux/cgroups/limits.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/process/usage.h"
 
 STATE_VARIABLE(struct cgroup, root_cgroup);

@@ -88,4 +88,6 @@ static inline bool cgroup_freezes(const struct process *process)
     return process->cgroup != NULL && process->cgroup->is_frozen;
 }
 
+struct table_use table_use_cgroups(void);
+
 #endif

@@ -9,6 +9,7 @@
 #include "objects/linux/cgroups/limits.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/volume.h"
@@ -43,7 +44,7 @@ static void remove_group(struct cgroup *group)
     cgroup_remove(group);
 }
 
-int64_t cgroupfs_mkdir(const struct place *place, uint32_t mode)
+static int64_t cgroupfs_mkdir(const struct place *place, uint32_t mode)
 {
     int64_t error = place->node != NULL ? -EEXIST : mount_may_write(place->folder_mount);
     if (error == 0)
@@ -67,7 +68,7 @@ int64_t cgroupfs_mkdir(const struct place *place, uint32_t mode)
     return error;
 }
 
-int64_t cgroupfs_rmdir(const struct place *place)
+static int64_t cgroupfs_rmdir(const struct place *place)
 {
     struct cgroup *group = cgroupfs_group(place->node);
     int64_t error = identity_may(identity_current(), place->folder, MAY_WRITE | MAY_EXEC);
@@ -86,6 +87,9 @@ int64_t cgroupfs_rmdir(const struct place *place)
     remove_group(group);
     return 0;
 }
+
+const struct node_operations cgroupfs_operations = {.mkdir = cgroupfs_mkdir,
+                                                    .rmdir = cgroupfs_rmdir};
 
 void cgroupfs_reset(void)
 {

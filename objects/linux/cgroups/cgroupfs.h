@@ -4,7 +4,6 @@
 
 #include "objects/linux/cgroups/cgroup.h"
 
-struct place;
 struct text;
 
 /* What a new mount shows: the root of the caller's cgroup namespace. NULL: there is no memory. */
@@ -12,9 +11,8 @@ struct node *cgroupfs_root(void);
 /* The group of a directory. NULL: the node is NULL or something else, or the group was removed. */
 struct cgroup *cgroupfs_group(const struct node *node);
 
-/* mkdir(2) and rmdir(2) in the directory of a group. 0, or a negative error number. */
-int64_t cgroupfs_mkdir(const struct place *place, uint32_t mode);
-int64_t cgroupfs_rmdir(const struct place *place);
+/* Of the directory of a group. */
+extern const struct node_operations cgroupfs_operations;
 /* For the fuzzer: moves all processes to the root group and removes all others. */
 void cgroupfs_reset(void);
 

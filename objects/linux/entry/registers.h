@@ -20,7 +20,7 @@
 #define FLAGS_OF_PROGRAMS 0x40dd5ull /* that a signal handler or a tracer may change */
 #define FLAGS_ALWAYS 0x202ull
 
-struct task;
+#define CALLS 512 /* numbers from here on are none of Linux's */
 
 /* In the order in which entry.S pops them. */
 struct registers {
@@ -75,18 +75,6 @@ static inline void entry_note_progress(void)
     entry_watch.progress++;
     entry_watch.quiet_until_ns = 0;
 }
-
-/* The current task's x87, SSE and AVX registers become those of a new program. For a task that has
- * not begun, they are loaded into the processor: call entry_go next. (process/handlers.c) */
-void fpu_reset(struct registers *registers);
-/* The x87 control word and MXCSR of the current task's call, which a child inherits; never 0. */
-uint64_t fpu_control_of(struct registers *registers);
-/* Into the processor. 0: they stay. */
-void fpu_load_control(uint64_t control);
-/* Those of any task, in the format of xsave. Returns how many of the bytes the processor uses. */
-size_t fpu_get(const struct task *task, uint8_t image[ENTRY_AREA_BYTES]);
-/* False: the processor would refuse them, or the task has not begun. */
-bool fpu_set(struct task *task, const uint8_t image[ENTRY_AREA_BYTES]);
 
 /* Go on as a program with these registers, of a stack that is not needed any more. */
 _Noreturn void entry_go(struct registers *registers);

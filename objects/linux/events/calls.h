@@ -2,7 +2,8 @@
 #ifndef OBJECTS_LINUX_EVENTS_CALLS_H
 #define OBJECTS_LINUX_EVENTS_CALLS_H
 
-#include "objects/linux/entry/common.h"
+#include <stddef.h>
+#include <stdint.h>
 
 /* inotify.c */
 int64_t linux_inotify_init(void);

@@ -14,16 +14,17 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/events/calls.h"
 #include "objects/linux/events/limits.h"
 #include "objects/linux/events/poll.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/limits.h"
-#include "objects/linux/memory/program_memory.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/time/clock.h"
 
 struct watched {
     struct observer observer; /* first: of the file */

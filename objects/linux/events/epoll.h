@@ -15,4 +15,6 @@ void epolls_forget(struct file *file);
 void epolls_begin_pass(void);
 void epolls_end_pass(void);
 
+struct table_use table_use_epoll_watches(void);
+
 #endif

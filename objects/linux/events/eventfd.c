@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/events/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/lib/text.h"
 

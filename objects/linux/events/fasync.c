@@ -8,7 +8,6 @@
 #include <linux/poll.h>
 #include <stdlib.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"

@@ -11,17 +11,17 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/events/calls.h"
 #include "objects/linux/events/limits.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
+#include "objects/linux/process/shortage.h"
 
 #define NAME_ALIGNED(bytes) (((bytes) + 15) & ~(size_t)15)
 

@@ -19,4 +19,7 @@ void inotify_notify_name(const struct node *folder, const char *name, const stru
 /* The node is no more. */
 void inotify_end_node(const struct node *node);
 
+struct table_use table_use_inotify_instances(void);
+struct table_use table_use_inotify_watches(void);
+
 #endif

@@ -7,11 +7,12 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/events/calls.h"
 #include "objects/linux/events/epoll.h"
 #include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/time/clock.h"
 
 int64_t poll_block(uint64_t mask, size_t mask_bytes)
 {

@@ -8,9 +8,10 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/events/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/time/clock.h"
 #include "objects/linux/time/due.h"
 
 struct timer {

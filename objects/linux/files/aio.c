@@ -10,15 +10,15 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/poll.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/lib/sysctl.h"
+#include "objects/linux/lib/table_use.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/shortage.h"
-#include "objects/linux/lib/sysctl.h"
-#include "objects/linux/lib/table_use.h"
 
 #define AIO_RING_MAGIC 0xa10a10a1
 #define ONE_TIME_FLAGS (RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND)

@@ -3,7 +3,8 @@
 #ifndef OBJECTS_LINUX_FILES_CALLS_H
 #define OBJECTS_LINUX_FILES_CALLS_H
 
-#include "objects/linux/entry/common.h"
+#include <stddef.h>
+#include <stdint.h>
 
 /* splice.c */
 int64_t linux_splice(int from, uint64_t from_at, int to, uint64_t to_at, size_t bytes,
@@ -136,5 +137,7 @@ int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsi
 /* pipes.c */
 int64_t linux_pipe(uint64_t numbers);
 int64_t linux_pipe2(uint64_t numbers, uint32_t flags);
+
+struct table_use table_use_aio_events(void);
 
 #endif

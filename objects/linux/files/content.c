@@ -11,10 +11,11 @@
 
 #include "objects/core/gates.h"
 #include "objects/linux/cgroups/memory.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/kmsg.h"
 #include "objects/linux/files/leases.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"

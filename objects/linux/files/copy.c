@@ -2,8 +2,8 @@
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"

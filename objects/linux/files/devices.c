@@ -9,13 +9,12 @@
 #include "objects/core/console.h"
 #include "objects/core/entropy.h"
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/entry/subsystems.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/kmsg.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/namespaces/pid_namespace.h"
-#include "objects/linux/terminals/terminal.h"
 
 /* Who waits for it goes on at once. */
 static unsigned ready(struct file *file)
@@ -115,7 +114,7 @@ const struct file_kind *device_of(uint32_t number)
     if (number == KMSG_DEVICE)
         return &file_kmsg;
     if (number >> 8 == 5)
-        return number == 0x501 ? &file_terminal : terminal_device(number);
+        return number == 0x501 ? &file_terminal : subsystems.tty_driver(number);
     return number >> 8 == 1 && (number & 255) < 10 ? memory[number & 255] : NULL;
 }
 
@@ -149,8 +148,7 @@ void devices_init(void)
         node->device = devices[i].kind;
         node->device_number = devices[i].number;
     }
-    terminals_init();
-    generated_nodes_init();
+    subsystems.populate_tree();
     (void)tree_make("/dev/fd", S_IFLNK | 0777, "/proc/self/fd", 13);
     (void)tree_make("/dev/stdin", S_IFLNK | 0777, "/proc/self/fd/0", 15);
     (void)tree_make("/dev/stdout", S_IFLNK | 0777, "/proc/self/fd/1", 15);

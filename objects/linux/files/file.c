@@ -13,11 +13,11 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/events/epoll.h"
 #include "objects/linux/events/fasync.h"
 #include "objects/linux/events/inotify.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/ficlone.h"
 #include "objects/linux/files/leases.h"
@@ -25,14 +25,14 @@
 #include "objects/linux/files/locks.h"
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/paging/prefault.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/throttle.h"
-#include "objects/linux/sockets/socket.h"
 
 /* --- Numbers ---------------------------------------------------------------------------------- */
 
@@ -175,14 +175,17 @@ void files_close_for_exit(void)
 
 int64_t linux_close(int number)
 {
-    if (file_or_path_of(number) == NULL)
+    struct file *file = file_or_path_of(number);
+    if (file == NULL)
         return -EBADF;
     if (process_current()->is_builtin)
-        syscall_hooks.close(file_or_path_of(number));
-    struct socket *lingering = socket_hold_if_lingering(file_or_path_of(number));
+        syscall_hooks.close(file);
+    const bool lingers = file->kind->must_linger != NULL && file->kind->must_linger(file);
+    if (lingers)
+        file_hold(file);
     close_number(process_current(), number);
-    if (lingering != NULL)
-        socket_linger(lingering);
+    if (lingers)
+        file->kind->linger(file);
     return 0;
 }
 
@@ -497,9 +500,8 @@ int64_t linux_read(int number, uint64_t to, size_t bytes)
     struct file *file = file_of(number);
     if (file == NULL || !file_allows(file, false))
         return -EBADF;
-    const struct socket *socket = socket_of_file(file);
-    if (socket != NULL && socket->has_low_water && bytes > 0)
-        return linux_recvfrom(number, to, bytes, 0, 0, 0);
+    if (file->kind->read_call != NULL)
+        return file->kind->read_call(file, to, bytes);
     return file_read(file, to, bytes);
 }
 
@@ -537,13 +539,6 @@ int64_t pieces_take(uint64_t at, int64_t count, struct piece **pieces)
     return 0;
 }
 
-/* Whether the pieces belong to one message, which comes or goes at once. */
-static bool is_socket(int number)
-{
-    const struct file *file = file_of(number);
-    return file != NULL && socket_of_file(file) != NULL;
-}
-
 /* What is written to a pipe at once stands there without a gap, whoever else writes. */
 static int64_t write_together(struct file *file, const struct piece *pieces, int count,
                               size_t bytes)
@@ -567,6 +562,8 @@ static int64_t move_pieces(int number, uint64_t at, int count, bool writes)
     struct file *file = file_of(number);
     if (file == NULL || !file_allows(file, writes))
         return -EBADF;
+    if (file->kind->readv_call != NULL)
+        return (writes ? file->kind->writev_call : file->kind->readv_call)(file, at, count);
     int64_t done = 0, error = pieces_take(at, count, &pieces);
     if (error != 0)
         return error;
@@ -596,14 +593,12 @@ static int64_t move_pieces(int number, uint64_t at, int count, bool writes)
 
 int64_t linux_readv(int number, uint64_t pieces, int count)
 {
-    return is_socket(number) ? socket_readv(number, pieces, count)
-                             : move_pieces(number, pieces, count, false);
+    return move_pieces(number, pieces, count, false);
 }
 
 int64_t linux_writev(int number, uint64_t pieces, int count)
 {
-    return is_socket(number) ? socket_writev(number, pieces, count)
-                             : move_pieces(number, pieces, count, true);
+    return move_pieces(number, pieces, count, true);
 }
 
 int64_t linux_fsync(int number)

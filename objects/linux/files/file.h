@@ -1,7 +1,7 @@
 /* Open files: what a program's numbers stand for, whatever is behind them.
  *
- * A kind's functions never wait. Where they return -EAGAIN, the caller waits for `awaited`, unless
- * the program does not want that. */
+ * A kind's `read` and `write` never wait. Where they return -EAGAIN, the caller waits for
+ * `awaited`, unless the program does not want that. */
 #ifndef OBJECTS_LINUX_FILES_FILE_H
 #define OBJECTS_LINUX_FILES_FILE_H
 
@@ -33,6 +33,15 @@ struct file_kind {
     void (*leave)(struct file *file, const struct process *process); /* it closes a number of it */
     void (*end)(struct node *node); /* a node with this kind is freed */
     void (*describe)(const struct file *file, struct text *text); /* more lines of fdinfo */
+
+    /* The rest may be NULL, and may wait. These replace the generic read(2), and (both or neither)
+     * readv(2) and writev(2). Addresses are the program's. */
+    int64_t (*read_call)(struct file *file, uint64_t to, size_t bytes);
+    int64_t (*readv_call)(struct file *file, uint64_t iov, int count);
+    int64_t (*writev_call)(struct file *file, uint64_t iov, int count);
+    /* If the first returns true, close(2) calls the second after it has freed the descriptor. */
+    bool (*must_linger)(const struct file *file);
+    void (*linger)(struct file *file);
 };
 
 struct file {

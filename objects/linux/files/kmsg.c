@@ -12,10 +12,9 @@
 
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
-#include "objects/linux/entry/common.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/lib/limits.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 
 enum {

@@ -5,14 +5,13 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
-#include "objects/linux/entry/common.h"
 #include "objects/linux/events/fasync.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/uses.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/lib/table_use.h"
+#include "objects/linux/process/shortage.h"
 
 struct lease {
     struct file *file;

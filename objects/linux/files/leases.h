@@ -21,4 +21,6 @@ void lease_drop(const struct file *file);
  * told, and it returns -EAGAIN, or, if it `waits`, LEASE_RETRY or -ERESTARTSYS. */
 int64_t leases_break(struct node *node, bool writes, bool waits);
 
+struct table_use table_use_leases(void);
+
 #endif

@@ -39,4 +39,11 @@
 #define PIPE_WHOLE_BYTES 4096u         /* what others write never stands within so much */
 #define AIO_RESULTS_MAX 65536u         /* of one context of io_setup, and by default of all */
 
+#define RANDOM_PIECE_BYTES (128u << 10) /* that getrandom makes before others run */
+
+/* The kernel log takes 32 KiB. Its messages are rare: a process was killed, a call is absent. */
+#define KMSG_RECORDS 128
+#define KMSG_TEXT_BYTES 244
+#define KMSG_WRITE_BYTES_MAX 992 /* as on Linux */
+
 #endif

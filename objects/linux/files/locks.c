@@ -9,15 +9,15 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/program_memory.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/shortage.h"
 
 #define END INT64_MAX
 

@@ -17,4 +17,6 @@ int64_t locks_control(struct file *file, int command, uint64_t at);
 /* /proc/locks, as `fill_part` of procfs/proc.h. */
 int64_t proc_fill_locks(struct text *text, const struct node *node, uint64_t *next);
 
+struct table_use table_use_file_locks(void);
+
 #endif

@@ -5,12 +5,13 @@
 #include <linux/stat.h>
 #include <string.h>
 
-#include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
+#include "objects/linux/files/calls.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/mounts/attach.h"
+#include "objects/linux/process/identity.h"
 
 /* --- Going ------------------------------------------------------------------------------------ */
 
@@ -47,8 +48,8 @@ int64_t linux_unlinkat(int from, uint64_t path, int flags)
         return strcmp(place.name, ".") == 0 ? -EINVAL : -ENOTEMPTY;
     if (place.is_dot)
         return -EISDIR;
-    if (wants_folder && cgroupfs_group(place.folder) != NULL)
-        return cgroupfs_rmdir(&place);
+    if (wants_folder && node_operations_of(place.folder)->rmdir != NULL)
+        return node_operations_of(place.folder)->rmdir(&place);
     error = place_may_remove(&place);
     if (error != 0)
         return error;

@@ -1,7 +1,7 @@
-/* Operations of nodes whose content is generated on demand, like Linux's inode_operations.
+/* Operations of nodes in procfs and cgroupfs, like Linux's inode_operations.
  *
- * The file system that makes such nodes defines the functions below. A node holds only a number,
- * `made`, because state that outlives a live update must hold no pointer to code. */
+ * A node does not point to them, because state that outlives a live update must hold no pointer
+ * to code. syscalls/subsystems.c, which knows all file systems, defines node_operations_of. */
 #ifndef OBJECTS_LINUX_FILES_NODE_OPERATIONS_H
 #define OBJECTS_LINUX_FILES_NODE_OPERATIONS_H
 
@@ -10,6 +10,7 @@
 
 struct file_kind;
 struct node;
+struct place;
 struct spot;
 
 /* A member is NULL where the node behaves like a stored one. */
@@ -26,17 +27,12 @@ struct node_operations {
     int64_t (*follow)(const struct node *link, struct spot *target);
     /* The process that the node stands for in pidfd_send_signal(2); 0: none. */
     int (*process_id)(const struct node *node);
+    /* These replace mkdir(2) and rmdir(2) in this directory. 0, or a negative error number. */
+    int64_t (*mkdir)(const struct place *place, uint32_t mode);
+    int64_t (*rmdir)(const struct place *place);
 };
 
 /* Never NULL. */
 const struct node_operations *node_operations_of(const struct node *node);
-
-/* Adds the generated nodes to the tree, unless they are there. */
-void generated_nodes_init(void);
-/* Adds those that a world of an earlier release lacks. */
-void generated_nodes_update(void);
-/* The root of a new proc for the caller's PID namespace, which is not the first. The caller mounts
- * it. NULL: there is no memory. */
-struct node *generated_nodes_new_proc(void);
 
 #endif

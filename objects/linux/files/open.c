@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/leases.h"
 #include "objects/linux/files/node_operations.h"

@@ -7,11 +7,11 @@
 #include <linux/stat.h>
 #include <string.h>
 
-#include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/acl.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/program_memory.h"
@@ -251,8 +251,9 @@ int64_t linux_mkdirat(int from, uint64_t path, uint32_t mode)
     if (error != 0)
         return error;
     mode = S_IFDIR | (mode & 01777);
-    if (cgroupfs_group(place.folder) != NULL)
-        return cgroupfs_mkdir(&place, folder_mode_for_new(place.folder, mode));
+    if (place.folder != NULL && node_operations_of(place.folder)->mkdir != NULL)
+        return node_operations_of(place.folder)
+            ->mkdir(&place, folder_mode_for_new(place.folder, mode));
     error = may_add(&place, true);
     return error != 0 ? error : add(&place, mode, &node);
 }

@@ -10,13 +10,13 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/limits.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/lib/sysctl.h"
 
 struct pipe {
     size_t capacity, first, bytes;

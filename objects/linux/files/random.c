@@ -7,7 +7,6 @@
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/lib/limits.h"
 #include "objects/linux/process/task.h"
 
 static bool warning_cleared; /* zero in a world of an earlier release */

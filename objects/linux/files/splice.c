@@ -5,8 +5,8 @@
 #include <linux/poll.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/memory/frames.h"

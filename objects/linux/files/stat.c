@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/acl.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/paths.h"
@@ -18,6 +18,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
+#include "objects/linux/time/clock.h"
 
 #define NS_PER_S 1000000000ull
 #define US_PER_S 1000000

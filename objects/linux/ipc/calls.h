@@ -44,4 +44,9 @@ int64_t linux_mq_timedreceive(int number, uint64_t to, size_t room, uint64_t pri
 int64_t linux_mq_notify(int number, uint64_t event);
 int64_t linux_mq_getsetattr(int number, uint64_t new, uint64_t old);
 
+struct table_use table_use_shm_segments(void);
+struct table_use table_use_message_queues(void);
+struct table_use table_use_semaphores(void);
+struct table_use table_use_message_bytes(void);
+
 #endif

@@ -1,5 +1,6 @@
 #include "objects/linux/ipc/ipc_namespace.h"
 
+#include <asm-generic/errno.h>
 #include <stdlib.h>
 
 #include "objects/core/state.h"
@@ -19,13 +20,13 @@ struct ipc_namespace {
 
 STATE_VARIABLE(bool[NAMESPACES_MAX + 1], ipc_numbers_taken);
 
-struct ipc_namespace *ipc_namespace_new(void)
+int64_t ipc_namespace_new(void **content)
 {
     struct ipc_namespace *namespace = malloc(sizeof *namespace);
     struct volume *queues = namespace == NULL ? NULL : volume_new();
     if (queues == NULL) {
         free(namespace);
-        return NULL;
+        return -ENOMEM;
     }
     queues->type = VOLUME_QUEUES;
     queues->mounts = 1;
@@ -33,7 +34,8 @@ struct ipc_namespace *ipc_namespace_new(void)
     while (STATE(ipc_numbers_taken)[namespace->number])
     namespace->number++;
     STATE(ipc_numbers_taken)[namespace->number] = true;
-    return namespace;
+    *content = namespace;
+    return 0;
 }
 
 static void remove_keyed(uint32_t number)
@@ -43,8 +45,9 @@ static void remove_keyed(uint32_t number)
     keyed_queues_remove_all(number);
 }
 
-void ipc_namespace_free(struct ipc_namespace *namespace)
+void ipc_namespace_free(void *content)
 {
+    struct ipc_namespace *namespace = content;
     remove_keyed(namespace->number);
     STATE(ipc_numbers_taken)[namespace->number] = false;
     if (--namespace->queues->mounts == 0)

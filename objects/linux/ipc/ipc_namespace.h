@@ -5,15 +5,14 @@
 
 #include <stdint.h>
 
-struct ipc_namespace;
 struct volume;
 
 #define IPC_NAMESPACE_GONE UINT16_MAX /* of a segment that is still attached; nobody finds it */
 
-/* Returned. NULL: there is no memory. Fewer than NAMESPACES_MAX exist. */
-struct ipc_namespace *ipc_namespace_new(void);
+/* 0 or -ENOMEM. Fewer than NAMESPACES_MAX exist. */
+int64_t ipc_namespace_new(void **content);
 /* With all its objects. */
-void ipc_namespace_free(struct ipc_namespace *namespace);
+void ipc_namespace_free(void *content);
 
 /* Of the caller's namespace: its number, 0 for the first; its POSIX message queues. */
 uint32_t ipc_namespace_number(void);

@@ -3,10 +3,11 @@
 #include <asm-generic/errno.h>
 #include <stdlib.h>
 
+#include "objects/linux/ipc/calls.h"
 #include "objects/linux/ipc/limits.h"
+#include "objects/linux/lib/table_use.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/shortage.h"
-#include "objects/linux/lib/table_use.h"
 
 static size_t letters_bytes;
 

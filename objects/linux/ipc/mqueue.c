@@ -11,18 +11,19 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/ipc/calls.h"
 #include "objects/linux/ipc/ipc_namespace.h"
 #include "objects/linux/ipc/letters.h"
 #include "objects/linux/ipc/limits.h"
-#include "objects/linux/memory/program_memory.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/lib/sysctl.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/time/clock.h"
 
 #define STATE_BYTES 80 /* of the line that is read there */
 

@@ -4,16 +4,15 @@
 #include <stdlib.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/entry/common.h"
 #include "objects/linux/ipc/calls.h"
 #include "objects/linux/ipc/keys.h"
 #include "objects/linux/ipc/letters.h"
-#include "objects/linux/memory/program_memory.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/process/task.h"
 
 struct keyed_queue {

@@ -6,14 +6,15 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/ipc/calls.h"
 #include "objects/linux/ipc/keys.h"
-#include "objects/linux/memory/program_memory.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/shortage.h"
+#include "objects/linux/time/clock.h"
 
 struct semaphore {
     uint16_t value;

@@ -9,20 +9,19 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/entry/common.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/calls.h"
 #include "objects/linux/ipc/keys.h"
+#include "objects/linux/lib/sysctl.h"
+#include "objects/linux/lib/table_use.h"
+#include "objects/linux/lib/text.h"
 #include "objects/linux/memory/mlock.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
-#include "objects/linux/process/shortage.h"
-#include "objects/linux/lib/sysctl.h"
-#include "objects/linux/lib/table_use.h"
-#include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/shortage.h"
 
 /* As linux/shm.h has them, which wants more of a C library than there is. */
 enum { SHM_RDONLY = 010000, SHM_RND = 020000, SHM_REMAP = 040000, SHM_EXEC = 0100000 };

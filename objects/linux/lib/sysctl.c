@@ -3,98 +3,36 @@
 #include <asm-generic/errno.h>
 #include <string.h>
 
-#include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
-#include "objects/linux/events/limits.h"
-#include "objects/linux/files/limits.h"
-#include "objects/linux/ipc/limits.h"
-#include "objects/linux/memory/budget.h"
-#include "objects/linux/memory/frames.h"
-#include "objects/linux/memory/limits.h"
 #include "objects/linux/lib/text.h"
-#include "objects/linux/process/limits.h"
 
-#define SETTINGS_MAX 64
 #define VALUES_MAX 4 /* of one file */
 #define TEXT_BYTES_MAX 256
 
-static const struct {
-    const char *path;
-    uint64_t initial, min, max;
-} settings[] = {
-    [SYSCTL_MAX_MAP_COUNT] = {"sys/vm/max_map_count", REGIONS_MAX, 1024, REGIONS_ALL_MAX},
-    [SYSCTL_FILE_MAX] = {"sys/fs/file-max", 1048576, 0, INT64_MAX},
-    [SYSCTL_NR_OPEN] = {"sys/fs/nr_open", FILES_MAX, FILES_DEFAULT, FILES_MAX},
-    [SYSCTL_AIO_MAX_NR] = {"sys/fs/aio-max-nr", AIO_RESULTS_MAX, 0, INT32_MAX},
-    [SYSCTL_PIPE_MAX_SIZE] = {"sys/fs/pipe-max-size", PIPE_BYTES_MAX, PAGE_BYTES,
-                              PIPE_BYTES_ALLOWED},
-    [SYSCTL_LEASE_BREAK_TIME] = {"sys/fs/lease-break-time", 45, 1, INT32_MAX},
-    [SYSCTL_EPOLL_WATCHES] = {"sys/fs/epoll/max_user_watches", 0, 0, INT32_MAX},
-    [SYSCTL_INOTIFY_EVENTS] = {"sys/fs/inotify/max_queued_events", WATCH_EVENTS_MAX, 0, INT32_MAX},
-    [SYSCTL_INOTIFY_INSTANCES] = {"sys/fs/inotify/max_user_instances", WATCHERS_MAX, 0, INT32_MAX},
-    [SYSCTL_INOTIFY_WATCHES] = {"sys/fs/inotify/max_user_watches", WATCHES_MAX, 0, INT32_MAX},
-    [SYSCTL_MQUEUE_MSG_MAX] = {"sys/fs/mqueue/msg_max", QUEUE_MESSAGES_USUAL, QUEUE_MESSAGES_USUAL,
-                               QUEUE_MESSAGES_MAX},
-    [SYSCTL_MQUEUE_MSGSIZE_MAX] = {"sys/fs/mqueue/msgsize_max", MESSAGE_BYTES_MAX,
-                                   MESSAGE_BYTES_MAX, MESSAGES_ALL_BYTES_MAX / 2},
-    [SYSCTL_MQUEUE_QUEUES_MAX] = {"sys/fs/mqueue/queues_max", QUEUES_MAX, 0, INT32_MAX},
-    [SYSCTL_PID_MAX] = {"sys/kernel/pid_max", PID_MAX + 1, PID_MAX_MIN, PID_MAX + 1},
-    [SYSCTL_THREADS_MAX] = {"sys/kernel/threads-max", 0, THREADS_MAX_MIN, THREADS_PROGRAM_MAX},
-    [SYSCTL_MSGMAX] = {"sys/kernel/msgmax", MESSAGE_BYTES_MAX, 0, MESSAGES_ALL_BYTES_MAX / 2},
-    [SYSCTL_MSGMNB] = {"sys/kernel/msgmnb", MESSAGES_BYTES_USUAL, 0, MESSAGES_ALL_BYTES_MAX},
-    [SYSCTL_MSGMNI] = {"sys/kernel/msgmni", KEYED_MAX, 0, KEYED_MAX},
-    [SYSCTL_SHMMAX] = {"sys/kernel/shmmax", SEGMENT_BYTES_MAX, 0, UINT64_MAX},
-    [SYSCTL_SHMALL] = {"sys/kernel/shmall", SEGMENT_BYTES_MAX, 0, UINT64_MAX},
-    [SYSCTL_SHMMNI] = {"sys/kernel/shmmni", SEGMENTS_MAX, 0, KEYED_MAX},
-    [SYSCTL_SEMMSL] = {"sys/kernel/sem", SEMAPHORES_MAX, 0, SEMAPHORES_MAX},
-    [SYSCTL_SEMMNS] = {"sys/kernel/sem", 1024000000, 0, INT32_MAX},
-    [SYSCTL_SEMOPM] = {"sys/kernel/sem", SEMAPHORE_OPERATIONS_MAX, 0, SEMAPHORE_OPERATIONS_MAX},
-    [SYSCTL_SEMMNI] = {"sys/kernel/sem", KEYED_MAX, 0, KEYED_MAX},
-    [SYSCTL_SWAPPINESS] = {"sys/vm/swappiness", 0, 0, 200},
-    [SYSCTL_VFS_CACHE_PRESSURE] = {"sys/vm/vfs_cache_pressure", 100, 0, INT32_MAX},
-    [SYSCTL_DIRTY_RATIO] = {"sys/vm/dirty_ratio", 20, 0, 100},
-    [SYSCTL_DIRTY_BACKGROUND_RATIO] = {"sys/vm/dirty_background_ratio", 10, 0, 100},
-    [SYSCTL_DIRTY_BYTES] = {"sys/vm/dirty_bytes", 0, 0, INT64_MAX},
-    [SYSCTL_DIRTY_BACKGROUND_BYTES] = {"sys/vm/dirty_background_bytes", 0, 0, INT64_MAX},
-    [SYSCTL_DIRTY_EXPIRE_CENTISECS] = {"sys/vm/dirty_expire_centisecs", 3000, 0, INT32_MAX},
-    [SYSCTL_DIRTY_WRITEBACK_CENTISECS] = {"sys/vm/dirty_writeback_centisecs", 500, 0, INT32_MAX},
-    [SYSCTL_OVERCOMMIT_RATIO] = {"sys/vm/overcommit_ratio", 100, 0, INT32_MAX},
-    [SYSCTL_ZONE_RECLAIM_MODE] = {"sys/vm/zone_reclaim_mode", 0, 0, 7},
-    [SYSCTL_NUMA_BALANCING] = {"sys/kernel/numa_balancing", 0, 0, 1},
-    [SYSCTL_KPTR_RESTRICT] = {"sys/kernel/kptr_restrict", 2, 0, 2},
-};
-
-static_assert(sizeof settings / sizeof *settings <= SETTINGS_MAX, "each has a value");
-
-STATE_VARIABLE(uint64_t[SETTINGS_MAX], sysctl_values);
+STATE_VARIABLE(uint64_t[SYSCTLS_MAX], sysctl_values);
 STATE_VARIABLE(uint64_t, sysctls_written); /* a bit for each */
 
-static uint64_t initial_epoll_watches(void)
+static uint64_t initial_value(const struct sysctl_setting *row)
 {
-    const uint64_t count = abi_info()->memory_bytes / PAGE_BYTES;
-    return count < EPOLL_WATCHES_MIN   ? EPOLL_WATCHES_MIN
-           : count < EPOLL_WATCHES_MAX ? count
-                                       : EPOLL_WATCHES_MAX;
+    return row->compute != NULL ? row->compute() : row->initial;
 }
 
 uint64_t sysctl_get(enum sysctl setting)
 {
     if ((STATE(sysctls_written) >> setting & 1) != 0)
         return STATE(sysctl_values)[setting];
-    if (setting == SYSCTL_THREADS_MAX)
-        return budget_threads_max();
-    return setting == SYSCTL_EPOLL_WATCHES ? initial_epoll_watches() : settings[setting].initial;
+    return initial_value(&sysctl_table[setting]);
 }
 
 const char *sysctl_path(enum sysctl setting)
 {
-    return (size_t)setting < sizeof settings / sizeof *settings ? settings[setting].path : NULL;
+    return (size_t)setting < SYSCTLS_MAX ? sysctl_table[setting].path : NULL;
 }
 
 static bool shares_file(enum sysctl first, unsigned offset)
 {
     const char *path = sysctl_path(first + offset);
-    return offset < VALUES_MAX && path != NULL && strcmp(path, settings[first].path) == 0;
+    return offset < VALUES_MAX && path != NULL && strcmp(path, sysctl_table[first].path) == 0;
 }
 
 void sysctl_read(enum sysctl first, struct text *text)
@@ -114,16 +52,15 @@ static const char *skip_blanks(const char *at, const char *end)
 static const char *parse_value(enum sysctl setting, const char *text, const char *end,
                                uint64_t *value)
 {
-    const uint64_t max =
-        setting == SYSCTL_THREADS_MAX ? budget_threads_max() : settings[setting].max;
+    const struct sysctl_setting *row = &sysctl_table[setting];
+    const uint64_t max = row->max != 0 ? row->max : initial_value(row);
     const char *at = text;
     for (*value = 0; at < end && *at >= '0' && *at <= '9'; at++) {
         if (__builtin_mul_overflow(*value, 10, value) ||
             __builtin_add_overflow(*value, *at - '0', value))
             return NULL;
     }
-    return at == text || *value < settings[setting].min || *value > max ? NULL
-                                                                        : skip_blanks(at, end);
+    return at == text || *value < row->min || *value > max ? NULL : skip_blanks(at, end);
 }
 
 int64_t sysctl_write(enum sysctl first, const char *text, size_t bytes)

@@ -50,6 +50,15 @@ enum sysctl {
     SYSCTL_KPTR_RESTRICT,
 };
 
+#define SYSCTLS_MAX 64
+
+/* procfs/ defines the table, because the defaults and ranges are limits of all other folders. */
+extern const struct sysctl_setting {
+    const char *path;
+    uint64_t initial, min, max; /* max 0: the initial value */
+    unsigned (*compute)(void);  /* replaces `initial` if that depends on the world's size */
+} sysctl_table[SYSCTLS_MAX];
+
 uint64_t sysctl_get(enum sysctl setting);
 
 /* Its file below /proc. Several in a row may share one. NULL: there is no such setting. */

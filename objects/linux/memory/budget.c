@@ -14,7 +14,6 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/sockets/socket.h"
 #include "objects/session/screen.h"
 #include "objects/ssh/ssh_memory.h"
 
@@ -93,7 +92,6 @@ void budget_init(const struct threads_hooks *hooks)
 
 void budget_poll(void)
 {
-    sockets_tidy();
     uint64_t end = ABI_WORLD_BASE + abi_info()->memory_bytes;
     if (end == entry_memory_end + far_bytes || !frames_grow(end))
         return;

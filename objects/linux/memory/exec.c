@@ -7,18 +7,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/calls.h"
 #include "objects/linux/memory/image.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/stack.h"
+#include "objects/linux/process/fpu.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/stops.h"
 

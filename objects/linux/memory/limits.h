@@ -85,4 +85,8 @@ static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_ALL_MAX, "each tree 
 #define SCREENS_BYTES (2u << 20) /* for pictures of sessions' screens: up to 300x90 */
 #define BUDGET_PROGRAMS_MAX 16   /* that `status` names: they fit a screen */
 
+#define STACK_BYTES (8ull << 20) /* the default of RLIMIT_STACK */
+#define STACK_END 0x3fff00000000ull
+#define BREAK_BYTES (1ull << 30) /* up to where `brk` may grow */
+
 #endif

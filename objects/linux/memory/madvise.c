@@ -5,7 +5,6 @@
 #include <linux/mman.h>
 #include <string.h>
 
-#include "objects/linux/entry/common.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/calls.h"
 #include "objects/linux/memory/limits.h"
@@ -15,6 +14,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/paging/prefault.h"
+#include "objects/linux/process/process.h"
 
 /* 0; -EINVAL: it begins within a page, or ends nowhere. */
 static int64_t check_range(uint64_t at, uint64_t bytes)

@@ -4,9 +4,10 @@
 #include <asm-generic/errno.h>
 #include <linux/mempolicy.h>
 
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/memory/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/task.h"
 
 enum {
     MODE_MASK = 7,

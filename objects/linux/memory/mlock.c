@@ -3,12 +3,12 @@
 #include <asm-generic/errno.h>
 #include <linux/mman.h>
 
-#include "objects/linux/entry/common.h"
 #include "objects/linux/memory/calls.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/paging/prefault.h"
+#include "objects/linux/process/process.h"
 
 uint64_t mlock_bytes(const struct space *space, uint64_t at, uint64_t end)
 {

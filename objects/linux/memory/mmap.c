@@ -5,11 +5,11 @@
 #include <linux/stat.h>
 
 #include "include/abi.h"
-#include "objects/linux/entry/common.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/calls.h"
+#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/mlock.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"

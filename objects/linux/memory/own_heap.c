@@ -9,8 +9,8 @@
 #include "objects/core/console.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/limits.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/process/identity.h"
+#include "objects/linux/process/shortage.h"
 
 /* Weak, for tests that link this file beside another allocator. */
 void *arena_malloc(size_t bytes) __asm__("__real_malloc") __attribute__((weak));

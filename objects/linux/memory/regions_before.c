@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "objects/core/state.h"
-#include "objects/linux/entry/common.h"
+#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
 
 struct region_before_7 {

@@ -2,11 +2,11 @@
 
 #include <stddef.h>
 
+#include "objects/linux/lib/table_use.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/regions.h"
 #include "objects/linux/process/shortage.h"
-#include "objects/linux/lib/table_use.h"
 
 /* Stands at the beginning of its frame. */
 struct shelf {

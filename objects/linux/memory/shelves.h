@@ -9,4 +9,6 @@ struct region;
 struct region *shelves_take(void);
 void shelves_give(struct region *region);
 
+struct table_use table_use_mappings(void);
+
 #endif

@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/vdso.h"
+#include "objects/linux/process/process.h"
 
 #define TICKS_A_SECOND 100
 #define SIGNAL_FRAME_BYTES_MAX 3584 /* process/handlers.c, with red zone and alignment */

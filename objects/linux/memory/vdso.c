@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/entry/registers.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/time/calls.h"
 
 /* vdso.ld and vdso.S */
 enum { ENTRIES_AT = 0x800, DIRECT_AT = 0x900, DIRECT_BYTES = 0x80, DIRECT_COUNT = 3 };

@@ -87,4 +87,6 @@ void spot_set(struct spot *kept, struct spot spot);
 int64_t mount_new(struct node *root, const char *source, uint32_t flags, struct mount **made);
 void mount_free_if_unused(struct mount *mount);
 
+struct table_use table_use_mounts(void);
+
 #endif

@@ -6,11 +6,10 @@
 #include <string.h>
 
 #include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/entry/subsystems.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/uses.h"
-#include "objects/linux/ipc/ipc_namespace.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/mounts/calls.h"
@@ -21,7 +20,6 @@
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/terminals/terminal.h"
 
 #define TIME_FLAGS (ST_NOATIME | ST_NODIRATIME | ST_RELATIME)
 #define SHARINGS (MS_SHARED | MS_PRIVATE | MS_SLAVE | MS_UNBINDABLE)
@@ -54,7 +52,7 @@ static bool is_ours(const struct mount *mount)
 static struct node *root_of_type(enum volume_type type)
 {
     if (type == VOLUME_QUEUES)
-        return ipc_namespace_queues()->root;
+        return subsystems.mqueue_volume()->root;
     return type == VOLUME_CGROUPS ? cgroupfs_root() : volume_of_type(type)->root;
 }
 
@@ -124,7 +122,7 @@ static int64_t add(struct mounting *mounting)
     if (type == VOLUME_MEMORY)
         return add_memory(mounting, &options, source, point);
     if (options.is_new_instance || (type == VOLUME_PROC && pid_namespace_current() != NULL)) {
-        root = type == VOLUME_PROC ? generated_nodes_new_proc() : terminals_new_instance();
+        root = type == VOLUME_PROC ? subsystems.new_proc() : subsystems.new_devpts();
         if (root == NULL)
             return -ENOMEM;
     }

@@ -67,4 +67,6 @@ void volume_leave(struct node *node);
 bool volume_lacks_pages(const struct volume *volume);
 bool volume_lacks_nodes(const struct volume *volume);
 
+struct table_use table_use_file_systems(void);
+
 #endif

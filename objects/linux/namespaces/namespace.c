@@ -11,16 +11,16 @@
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
 #include "objects/linux/cgroups/cgroup.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/entry/subsystems.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/ipc/ipc_namespace.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/limits.h"
 #include "objects/linux/namespaces/pid_namespace.h"
-#include "objects/linux/sockets/net_namespace.h"
+#include "objects/linux/namespaces/uname.h"
+#include "objects/linux/process/calls.h"
 
 #define ABSENT CLONE_NEWTIME
 #define NUMBERS_FIRST 4026532000u /* of inodes, behind those of the first namespaces */
@@ -54,13 +54,12 @@ static int64_t fill(struct node *node, const struct process *process)
     case NAMESPACE_PID:
         return pid_namespace_new(node);
     case NAMESPACE_NETWORK:
-        return net_namespace_new(&node->bound);
+        return subsystems.net_namespace.create(&node->bound);
     case NAMESPACE_UTS:
         node->bound = uts_namespace_new();
         break;
     case NAMESPACE_IPC:
-        node->bound = ipc_namespace_new();
-        break;
+        return subsystems.ipc_namespace.create(&node->bound);
     default:
         node->bound = cgroup_of(process);
         cgroup_hold(node->bound);
@@ -80,9 +79,9 @@ static void end(struct node *node)
     else if (node->item == NAMESPACE_PID)
         pid_namespace_free(node->bound);
     else if (node->item == NAMESPACE_NETWORK)
-        net_namespace_free(node->bound);
+        subsystems.net_namespace.destroy(node->bound);
     else if (node->item == NAMESPACE_IPC)
-        ipc_namespace_free(node->bound);
+        subsystems.ipc_namespace.destroy(node->bound);
     else
         free(node->bound);
 }
@@ -247,7 +246,7 @@ int64_t linux_unshare(uint64_t flags)
         error = context == NULL ? -ENOMEM : namespaces_create(task->process, context, flags);
     }
     if (error == 0 && (flags & (CLONE_NEWIPC | CLONE_SYSVSEM)) != 0 && task->process->tasks == 1)
-        semaphores_end(task->process);
+        subsystems.undo_semaphores(task->process);
     if (error == 0 && (flags & CLONE_NEWUSER) != 0) /* root among its own users, and nobody here */
         task->identity.effective = task->identity.permitted = 0;
     return error;

@@ -50,4 +50,6 @@ int64_t namespaces_create(const struct process *process, struct context *context
 int64_t linux_unshare(uint64_t flags);
 int64_t linux_setns(int number, int flags);
 
+struct table_use table_use_namespaces(void);
+
 #endif

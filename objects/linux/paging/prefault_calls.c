@@ -4,7 +4,6 @@
 #include <linux/fcntl.h>
 #include <string.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"

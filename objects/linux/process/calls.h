@@ -3,7 +3,8 @@
 #ifndef OBJECTS_LINUX_PROCESS_CALLS_H
 #define OBJECTS_LINUX_PROCESS_CALLS_H
 
-#include "objects/linux/entry/common.h"
+#include <stddef.h>
+#include <stdint.h>
 
 /* identity.c */
 int64_t linux_setresuid(uint32_t real, uint32_t effective, uint32_t saved);
@@ -52,10 +53,6 @@ int64_t linux_set_tid_address(uint64_t word);
 int64_t linux_exit(int status);
 int64_t linux_exit_group(int status);
 int64_t linux_sched_yield(void);
-
-/* task.c */
-void task_enter(struct thread *thread);
-void task_leave(struct thread *thread);
 
 /* groups.c */
 int64_t linux_getpgid(int id);
@@ -138,8 +135,5 @@ int64_t linux_process_vm_readv(int id, uint64_t own, uint64_t own_count, uint64_
 int64_t linux_process_vm_writev(int id, uint64_t own, uint64_t own_count, uint64_t other,
                                 uint64_t other_count, uint64_t flags);
 int64_t linux_kcmp(int id, int other_id, int what, uint64_t number, uint64_t other_number);
-
-/* tracing/ptrace.c */
-int64_t linux_ptrace(uint64_t request, int id, uint64_t at, uint64_t data);
 
 #endif

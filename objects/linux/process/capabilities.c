@@ -4,11 +4,11 @@
 #include <linux/prctl.h>
 #include <string.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
 
 #define LOCK_BITS                                                                     \
     (SECBIT_NOROOT_LOCKED | SECBIT_NO_SETUID_FIXUP_LOCKED | SECBIT_KEEP_CAPS_LOCKED | \

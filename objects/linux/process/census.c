@@ -1,9 +1,9 @@
 #include "objects/linux/process/census.h"
 
 #include "objects/core/state.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/process/shortage.h"
-#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/process/task.h"
 
 /* Programs leave the others to the world's ports. */

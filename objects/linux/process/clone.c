@@ -5,14 +5,18 @@
 #include <string.h>
 
 #include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
+#include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/census.h"
+#include "objects/linux/process/fpu.h"
+#include "objects/linux/tracing/seccomp.h"
 #include "objects/linux/tracing/stops.h"
 #include "objects/linux/tracing/tracee.h"
 

@@ -3,10 +3,11 @@
 #include <linux/futex.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
+#include "objects/linux/time/clock.h"
 
 #define LISTS 256 /* a thousand threads at most wait: few words share one */
 

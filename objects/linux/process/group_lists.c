@@ -10,8 +10,9 @@
 #include <string.h>
 
 #include "objects/core/state.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/calls.h"
+#include "objects/linux/process/task.h"
 
 #define SLOTS 2048 /* slot 0 is unused */
 

@@ -3,8 +3,9 @@
 #include <asm/siginfo.h>
 #include <asm/signal.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
+#include "objects/linux/process/groups.h"
 
 bool group_is_orphaned(int group)
 {

@@ -3,9 +3,11 @@
 #include <linux/signal.h>
 #include <string.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/calls.h"
+#include "objects/linux/process/fpu.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/process/task.h"
 
 #define RED_ZONE_BYTES 128
 

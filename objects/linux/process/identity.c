@@ -4,11 +4,11 @@
 #include <linux/stat.h>
 #include <string.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/capabilities.h"
 
 #define NOBODY UINT32_MAX /* leaves an id as it is */

@@ -1,11 +1,11 @@
 /* Programs that send signals. */
 #include <asm-generic/errno.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/signal_numbers.h"
 

@@ -3,13 +3,13 @@
 #include <linux/kcmp.h>
 #include <string.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
 
 bool process_may_access(const struct process *process, unsigned by)
 {

@@ -4,10 +4,10 @@
 #include <linux/poll.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
 
 /* The process with this id, or, with PIDFD_THREAD, with a thread that has it. */
 static struct process *find(int id, uint32_t flags)

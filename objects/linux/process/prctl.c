@@ -5,12 +5,13 @@
 #include <linux/sched.h>
 #include <string.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/capabilities.h"
+#include "objects/linux/tracing/seccomp.h"
 
 static int64_t tell_number(uint64_t at, int32_t number)
 {

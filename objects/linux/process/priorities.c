@@ -2,9 +2,9 @@
 #include <asm-generic/errno.h>
 #include <linux/membarrier.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
 
 static int64_t check_task(int id)
 {

@@ -10,20 +10,21 @@
 #include "objects/core/state.h"
 #include "objects/core/table.h"
 #include "objects/linux/cgroups/cgroup.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
+#include "objects/linux/entry/subsystems.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/budget.h"
-#include "objects/linux/memory/space.h"
 #include "objects/linux/lib/sysctl.h"
+#include "objects/linux/memory/budget.h"
+#include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/census.h"
+#include "objects/linux/process/groups.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/usage.h"
-#include "objects/linux/terminals/terminal.h"
 #include "objects/linux/tracing/tracee.h"
 
 static struct process processes[PROCESSES_STATIC];
@@ -409,8 +410,8 @@ void process_finish(struct process *process)
     console_log(line);
     files_close_all(process);
     if (process->id == process->session)
-        terminals_end_session(process->session);
-    semaphores_end(process);
+        subsystems.release_terminal(process->session);
+    subsystems.undo_semaphores(process);
     alarms_end(process);
     timers_end(process);
     signals_drop(&process->pending);

@@ -2,10 +2,10 @@
 #include <asm-generic/errno.h>
 #include <string.h>
 
-#include "objects/linux/syscalls/calls.h"
-#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/lib/sysctl.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
 
 /* What no program can raise, whoever runs it: there is no more. */
 static uint64_t bound_of(unsigned resource)

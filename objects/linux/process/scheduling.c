@@ -7,10 +7,11 @@
 #include <linux/sched.h>
 #include <string.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
+#include "objects/linux/time/clock.h"
 
 enum { NICE_MIN = -20, NICE_MAX = 19, PRIORITY_MAX = 99 };
 

@@ -2,9 +2,11 @@
 #include <asm-generic/errno.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/process/task.h"
+#include "objects/linux/time/clock.h"
 
 /* Others are cleared, by which a program can probe for them. */
 #define ACTION_FLAGS                                                                   \

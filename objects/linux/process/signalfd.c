@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/signal_numbers.h"
 
 /* The scheduler asks, too, for signal-driven I/O. It has no signals. */

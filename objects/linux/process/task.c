@@ -9,7 +9,6 @@
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
 #include "objects/core/table.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
@@ -17,6 +16,7 @@
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/process/fpu.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/nice.h"
 #include "objects/linux/process/shares.h"
@@ -24,6 +24,7 @@
 #include "objects/linux/process/throttle.h"
 #include "objects/linux/process/turns.h"
 #include "objects/linux/process/usage.h"
+#include "objects/linux/tracing/seccomp.h"
 #include "objects/linux/tracing/stops.h"
 #include "objects/linux/tracing/tracee.h"
 

@@ -6,11 +6,12 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/side_table.h"
+#include "objects/linux/time/clock.h"
 
 /* Timing a call costs two kernel calls, so of the fast ones only one in 2^SAMPLE_BITS is timed. */
 #define SAMPLE_BITS 6

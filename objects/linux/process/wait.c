@@ -4,10 +4,10 @@
 #include <linux/wait.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/tracee.h"

@@ -1,9 +1,10 @@
 #include "objects/linux/procfs/footprint.h"
 
-#include "objects/linux/entry/common.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
+#include "objects/linux/process/process.h"
 
 static enum page_kind kind_of_page(const struct region *region, uint64_t at, uint64_t frame)
 {

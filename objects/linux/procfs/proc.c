@@ -9,11 +9,11 @@
 
 #include "objects/core/gates.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/kmsg.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/frames.h"
-#include "objects/linux/files/kmsg.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/frames.h"
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/volume.h"
@@ -329,7 +329,7 @@ static int process_id(const struct node *node)
     return proc_file_of(node) == &folders[PROC_A_PROCESS] ? node->owner : 0;
 }
 
-const struct node_operations *node_operations_of(const struct node *node)
+const struct node_operations *proc_node_operations(const struct node *node)
 {
     static const struct node_operations stored = {0};
     static const struct node_operations folder = {

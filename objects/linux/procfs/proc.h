@@ -150,4 +150,14 @@ int64_t proc_store_core_uses_pid(const struct node *node, const char *text, size
 int64_t proc_fill_coredump_filter(struct text *text, const struct node *node);
 int64_t proc_store_coredump_filter(const struct node *node, const char *text, size_t bytes);
 
+/* Of a node whose `made` is not 0. */
+const struct node_operations *proc_node_operations(const struct node *node);
+/* Adds the generated nodes to the tree, unless they are there. */
+void generated_nodes_init(void);
+/* Adds those that a world of an earlier release lacks. */
+void generated_nodes_update(void);
+/* The root of a new proc for the caller's PID namespace, which is not the first. The caller mounts
+ * it. NULL: there is no memory. */
+struct node *generated_nodes_new_proc(void);
+
 #endif

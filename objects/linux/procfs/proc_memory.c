@@ -5,14 +5,14 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/entry/common.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/lib/text.h"
+#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/oom.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
-#include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/footprint.h"

@@ -4,8 +4,8 @@
 
 #include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/frames.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/frames.h"
 #include "objects/linux/mounts/options.h"
 #include "objects/linux/mounts/peers.h"
 #include "objects/linux/mounts/volume.h"

@@ -4,16 +4,17 @@
 #include <string.h>
 
 #include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/syscalls/calls.h"
-#include "objects/linux/entry/common.h"
+#include "objects/linux/entry/subsystems.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/space.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/procfs/footprint.h"
@@ -336,7 +337,7 @@ static int64_t fill_wchan(struct text *text, const struct node *node)
 {
     const struct task *task = proc_task(node);
     const bool is_shown = blocked_call(task) != NULL && proc_may_look_into(node);
-    text_add(text, "%s", is_shown ? calls_name(task->record.call - 1) : "0");
+    text_add(text, "%s", is_shown ? subsystems.syscall_name(task->record.call - 1) : "0");
     return 0;
 }
 

@@ -30,9 +30,6 @@ int64_t linux_sendmsg(int number, uint64_t message, int flags);
 int64_t linux_recvmsg(int number, uint64_t message, int flags);
 int64_t linux_sendmmsg(int number, uint64_t messages, unsigned count, int flags);
 int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags, uint64_t timeout);
-/* readv and writev of a socket: the pieces are one message. */
-int64_t socket_readv(int number, uint64_t pieces, int count);
-int64_t socket_writev(int number, uint64_t pieces, int count);
 
 /* sockopt.c */
 int64_t linux_setsockopt(int number, int level, int option, uint64_t value, uint32_t bytes);
@@ -40,5 +37,8 @@ int64_t linux_getsockopt(int number, int level, int option, uint64_t value, uint
 
 /* interfaces.c: what ioctl asks of them. */
 int64_t interfaces_control(unsigned netns, uint64_t request, uint64_t argument);
+
+/* In each round of the scheduler: frees sockets that are lost, and notes what is exhausted. */
+void sockets_tidy(void);
 
 #endif

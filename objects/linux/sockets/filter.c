@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "objects/core/state.h"
-#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/lib/bpf.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/udp.h"

@@ -6,20 +6,17 @@
 #include "objects/linux/sockets/ip.h"
 
 /* With unread data the connection is reset instead. */
-struct socket *socket_hold_if_lingering(struct file *file)
+bool socket_must_linger(const struct file *file)
 {
-    struct socket *socket = socket_of_file(file);
-    if (socket == NULL || socket->linger[0] == 0 || socket->linger[1] == 0 || socket->listens ||
-        file->references > 1 || ip_under_way(socket) == 0 || tcp_kind.unread(socket) > 0)
-        return NULL;
-    file_hold(file);
-    return socket;
+    struct socket *socket = file->state;
+    return socket->linger[0] != 0 && socket->linger[1] != 0 && !socket->listens &&
+           file->references == 1 && ip_under_way(socket) != 0 && tcp_kind.unread(socket) == 0;
 }
 
-void socket_linger(struct socket *socket)
+void socket_linger(struct file *file)
 {
     enum { FIN_BYTES = 1 }; /* its acknowledgement alone is no event */
-    struct file *file = socket->file;
+    struct socket *socket = file->state;
     const uint64_t deadline_ns = abi_clock() + (uint32_t)socket->linger[1] * 1000000000ull;
     epolls_forget(file);
     listener_forget(file);

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/entry/common.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
@@ -14,6 +13,7 @@
 #include "objects/linux/sockets/cursor.h"
 #include "objects/linux/sockets/socket.h"
 #include "objects/linux/time/calls.h"
+#include "objects/linux/time/clock.h"
 
 enum { SCM_RIGHTS = 1, SCM_CREDENTIALS = 2 };
 
@@ -405,30 +405,4 @@ int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags,
             return i + 1;
     }
     return count;
-}
-
-int64_t socket_readv(int number, uint64_t told, int count)
-{
-    int64_t error;
-    struct cursor cursor;
-    struct letter letter = {.file_count = 0};
-    struct socket *socket = socket_of_number(number, &error);
-    if (error == 0)
-        error = cursor_of_pieces(&cursor, told, count);
-    if (error != 0 || cursor.bytes == 0)
-        return error;
-    int64_t got = socket_receive(socket, &cursor, 0, &letter);
-    letter_drop_files(&letter);
-    return got;
-}
-
-int64_t socket_writev(int number, uint64_t told, int count)
-{
-    int64_t error;
-    struct cursor cursor;
-    struct letter letter = {.file_count = 0};
-    struct socket *socket = socket_of_number(number, &error);
-    if (error == 0)
-        error = cursor_of_pieces(&cursor, told, count);
-    return error != 0 || cursor.bytes == 0 ? error : socket_send(socket, &cursor, 0, &letter);
 }

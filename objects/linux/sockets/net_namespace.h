@@ -10,7 +10,7 @@
 struct process;
 struct socket;
 
-/* For namespace.c: what the namespace's inode contains, which is returned. -ENOSPC, -ENOMEM. */
+/* What the namespace's inode contains, which is returned. -ENOSPC, -ENOMEM. */
 int64_t net_namespace_new(void **content);
 void net_namespace_free(void *content);
 

@@ -16,9 +16,10 @@
 #include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/calls.h"
+#include "objects/linux/sockets/cursor.h"
 #include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/linux/sockets/net_namespace.h"
@@ -52,6 +53,46 @@ static int64_t socket_write(struct file *file, const void *data, size_t bytes)
 {
     struct socket *socket = file->state;
     return kind_of(socket)->send(socket, data, bytes, NULL);
+}
+
+static int64_t receive_data(struct file *file, struct cursor *cursor)
+{
+    struct letter letter = {.file_count = 0};
+    int64_t got = socket_receive(file->state, cursor, 0, &letter);
+    letter_drop_files(&letter);
+    return got;
+}
+
+/* Not inlined, so that other reads need no stack frame. */
+static __attribute__((noinline)) int64_t read_to_low_water(struct file *file, uint64_t to,
+                                                           size_t bytes)
+{
+    struct cursor cursor;
+    cursor_of_buffer(&cursor, to, bytes);
+    return program_could_have(to, bytes) ? receive_data(file, &cursor) : -EFAULT;
+}
+
+static int64_t socket_read_call(struct file *file, uint64_t to, size_t bytes)
+{
+    const struct socket *socket = file->state;
+    return socket->has_low_water && bytes > 0 ? read_to_low_water(file, to, bytes)
+                                              : file_read(file, to, bytes);
+}
+
+/* All buffers belong to one message. */
+static int64_t socket_readv(struct file *file, uint64_t iov, int count)
+{
+    struct cursor cursor;
+    int64_t error = cursor_of_pieces(&cursor, iov, count);
+    return error != 0 || cursor.bytes == 0 ? error : receive_data(file, &cursor);
+}
+
+static int64_t socket_writev(struct file *file, uint64_t iov, int count)
+{
+    struct cursor cursor;
+    struct letter letter = {.file_count = 0};
+    int64_t error = cursor_of_pieces(&cursor, iov, count);
+    return error != 0 || cursor.bytes == 0 ? error : socket_send(file->state, &cursor, 0, &letter);
 }
 
 static unsigned socket_ready(struct file *file)
@@ -130,7 +171,12 @@ static const struct file_kind socket_kind = {.mode = S_IFSOCK | 0777,
                                              .ready = socket_ready,
                                              .due_ns = socket_due_ns,
                                              .control = socket_control,
-                                             .close = socket_close};
+                                             .close = socket_close,
+                                             .read_call = socket_read_call,
+                                             .readv_call = socket_readv,
+                                             .writev_call = socket_writev,
+                                             .must_linger = socket_must_linger,
+                                             .linger = socket_linger};
 
 struct socket *socket_of_file(const struct file *file)
 {

@@ -178,17 +178,14 @@ const struct socket *sockets_next(const struct socket *previous);
 struct credentials credentials_own(void);
 /* Whether the caller may have one more socket of any kind. */
 bool sockets_admit(void);
-/* In each round of the scheduler: frees sockets that are lost, and notes what is exhausted. */
-void sockets_tidy(void);
 /* Wait for the file, or say how a call with these `flags` ends instead. */
 int64_t socket_wait(struct file *file, const void *what, int flags, uint64_t deadline_ns);
 
 /* -- linger.c -- */
 
-/* Before `close` gives up a descriptor. Unless this is NULL, socket_linger must follow. */
-struct socket *socket_hold_if_lingering(struct file *file);
+bool socket_must_linger(const struct file *file);
 /* Waits until the peer has all data, the time of SO_LINGER is over, or a signal comes. */
-void socket_linger(struct socket *socket);
+void socket_linger(struct file *file);
 
 /* -- transfer.c -- */
 

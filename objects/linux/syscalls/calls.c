@@ -10,6 +10,7 @@
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/kmsg.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/paging/prefault.h"
 #include "objects/linux/process/throttle.h"

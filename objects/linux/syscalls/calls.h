@@ -5,22 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "objects/linux/events/calls.h"
-#include "objects/linux/files/calls.h"
-#include "objects/linux/ipc/calls.h"
-#include "objects/linux/memory/calls.h"
-#include "objects/linux/files/kmsg.h"
-#include "objects/linux/files/random.h"
-#include "objects/linux/namespaces/uname.h"
-#include "objects/linux/mounts/calls.h"
-#include "objects/linux/namespaces/namespace.h"
-#include "objects/linux/process/calls.h"
-#include "objects/linux/sockets/calls.h"
-#include "objects/linux/terminals/terminal.h"
-#include "objects/linux/time/calls.h"
-#include "objects/linux/tracing/seccomp.h"
-
-#define CALLS 512 /* numbers from here on are none of Linux's */
+#include "objects/linux/entry/registers.h"
 
 /* Arguments come in the registers of a C call, so a function that takes fewer, or narrower ones, is
  * called rightly all the same. */

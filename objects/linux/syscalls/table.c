@@ -3,8 +3,22 @@
 #include <asm-generic/errno.h>
 #include <asm/unistd.h>
 
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/events/calls.h"
+#include "objects/linux/files/calls.h"
+#include "objects/linux/files/kmsg.h"
+#include "objects/linux/files/random.h"
+#include "objects/linux/ipc/calls.h"
+#include "objects/linux/memory/calls.h"
+#include "objects/linux/mounts/calls.h"
+#include "objects/linux/namespaces/namespace.h"
+#include "objects/linux/namespaces/uname.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/init.h"
+#include "objects/linux/sockets/calls.h"
+#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/terminals/terminal.h"
+#include "objects/linux/time/calls.h"
+#include "objects/linux/tracing/calls.h"
 
 static int64_t answer_zero(void)
 {

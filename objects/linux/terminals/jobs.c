@@ -2,9 +2,9 @@
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/process/groups.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/terminals/pty.h"
 

@@ -12,13 +12,12 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/terminals/limits.h"
 #include "objects/linux/terminals/pty.h"
 

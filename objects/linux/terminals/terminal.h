@@ -46,4 +46,6 @@ void terminals_init(void);
 /* The root of a new devpts, which the caller mounts. NULL: there is no memory. */
 struct node *terminals_new_instance(void);
 
+struct table_use table_use_terminals(void);
+
 #endif

@@ -4,11 +4,12 @@
 #include <linux/timex.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
+#include "objects/linux/time/calls.h"
+#include "objects/linux/time/clock.h"
 
 #define NS_PER_S 1000000000ull
 #define LONGEST_NS (ABI_NEVER / 4) /* a century and more: longer times count as that */

@@ -7,14 +7,15 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
-#include "objects/linux/syscalls/calls.h"
-#include "objects/linux/memory/program_memory.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/lib/table_use.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
+#include "objects/linux/time/calls.h"
+#include "objects/linux/time/clock.h"
 #include "objects/linux/time/due.h"
 #include "objects/linux/time/limits.h"
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/fpu.h"
 
 #define FXSAVE_BYTES 512
 #define USER_CS 0x33

@@ -9,13 +9,14 @@
 
 #include "objects/core/console.h"
 #include "objects/core/state.h"
-#include "objects/linux/syscalls/calls.h"
-#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/entry/subsystems.h"
 #include "objects/linux/lib/bpf.h"
-#include "objects/linux/process/shortage.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/tracing/calls.h"
 #include "objects/linux/tracing/core.h"
 #include "objects/linux/tracing/limits.h"
 
@@ -92,8 +93,8 @@ static void log_action(const struct task *task, int number, uint32_t action)
         return;
     *word |= 1ull << call % 64;
     (void)snprintf(line, sizeof line, "process %d, %s: seccomp action 0x%x for %s (system call %d)",
-                   task->process->id, task->process->program, action, calls_name((unsigned)number),
-                   number);
+                   task->process->id, task->process->program, action,
+                   subsystems.syscall_name((unsigned)number), number);
     console_log(line);
 }
 

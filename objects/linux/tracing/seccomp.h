@@ -27,6 +27,5 @@ unsigned seccomp_filter_count(const struct task *task);
 
 /* PR_SET_SECCOMP. */
 int64_t seccomp_set_mode(uint64_t mode, uint64_t program);
-int64_t linux_seccomp(uint32_t operation, uint32_t flags, uint64_t argument);
 
 #endif

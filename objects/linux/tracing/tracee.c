@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "objects/core/state.h"
-#include "objects/linux/process/shortage.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/limits.h"

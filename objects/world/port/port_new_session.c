@@ -12,9 +12,9 @@
 #include "objects/session/answer.h"
 #include "objects/session/port.h"
 #include "objects/session/session.h"
-#include "objects/world/run/sessions.h"
-#include "objects/world/port/limits.h"
 #include "objects/world/boot/system.h"
+#include "objects/world/port/limits.h"
+#include "objects/world/run/sessions.h"
 
 struct new_session {
     char *wish; /* NULL: it is answered */

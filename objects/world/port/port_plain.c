@@ -10,11 +10,11 @@
 
 #include "objects/core/gates.h"
 #include "objects/session/port.h"
+#include "objects/world/boot/system.h"
 #include "objects/world/login/file_server.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/run/run.h"
-#include "objects/world/boot/system.h"
 
 struct request {
     struct run *run; /* NULL: over */

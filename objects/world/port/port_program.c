@@ -22,9 +22,9 @@
 
 #include "objects/core/gates.h"
 #include "objects/session/port.h"
+#include "objects/world/boot/system.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/run/run.h"
-#include "objects/world/boot/system.h"
 
 #define SIGNALS_END 65
 

@@ -7,9 +7,9 @@
 #include "objects/core/gates.h"
 #include "objects/linux/files/random.h"
 #include "objects/session/port.h"
+#include "objects/world/boot/arrival.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/renew.h"
-#include "objects/world/boot/arrival.h"
 #include "objects/world/update/renewal.h"
 
 static struct connection *client; /* who is told; NULL: nobody asks */

@@ -4,13 +4,14 @@
 
 #include "include/release.h"
 #include "objects/core/abi_calls.h"
-#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/task.h"
 #include "objects/session/failures.h"
 #include "objects/session/input.h"
 #include "objects/session/notices.h"
 #include "objects/session/session.h"
+#include "objects/world/boot/arrival.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/jobs.h"
 #include "objects/world/python/loss.h"
@@ -18,7 +19,6 @@
 #include "objects/world/python/python.h"
 #include "objects/world/python/seats.h"
 #include "objects/world/python/streams.h"
-#include "objects/world/boot/arrival.h"
 
 #define NS_PER_MS 1000000ull
 

@@ -10,8 +10,8 @@
 #include "objects/core/gates.h"
 #include "objects/core/language.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/task.h"
 #include "objects/session/exec.h"
 #include "objects/session/failures.h"
@@ -21,10 +21,10 @@
 #include "objects/web/provided.h"
 #include "objects/web/socket.h"
 #include "objects/web/state.h"
-#include "objects/world/run/sessions.h"
 #include "objects/world/python/jobs.h"
 #include "objects/world/python/limits.h"
 #include "objects/world/python/python.h"
+#include "objects/world/run/sessions.h"
 #include "objects/world/services/own_text.h"
 
 #define NS_PER_MS 1000000ull

@@ -19,13 +19,13 @@
 #include "objects/session/input.h"
 #include "objects/session/places.h"
 #include "objects/session/session.h"
-#include "objects/world/run/run_start.h"
 #include "objects/world/python/limits.h"
 #include "objects/world/python/loss.h"
 #include "objects/world/python/plants.h"
 #include "objects/world/python/python.h"
 #include "objects/world/python/seats.h"
 #include "objects/world/python/streams.h"
+#include "objects/world/run/run_start.h"
 #include "objects/world/services/own_text.h"
 
 struct job {

@@ -11,9 +11,9 @@
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/terminals/terminal.h"
+#include "objects/world/boot/boot.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/run/run_start.h"
-#include "objects/world/boot/boot.h"
 #include "objects/world/services/utmp.h"
 
 enum { EXITED = 8 }; /* bits, of a status */

@@ -12,9 +12,9 @@
 #include "objects/linux/memory/exec.h"
 #include "objects/linux/process/task.h"
 #include "objects/session/words.h"
+#include "objects/world/boot/arrival.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/run/users.h"
-#include "objects/world/boot/arrival.h"
 #include "objects/world/services/places.h"
 #include "objects/world/services/utmp.h"
 

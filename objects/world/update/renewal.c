@@ -13,11 +13,11 @@
 #include "objects/core/state.h"
 #include "objects/core/threads.h"
 #include "objects/linux/entry/registers.h"
-#include "objects/linux/files/node_operations.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/procfs/proc.h"
 #include "objects/linux/tracing/tracee.h"
 #include "objects/network/network.h"
 

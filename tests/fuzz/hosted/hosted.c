@@ -14,7 +14,6 @@
 #include "objects/core/entropy.h"
 #include "objects/core/history.h"
 #include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/syscalls/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
@@ -30,6 +29,8 @@
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/turns.h"
 #include "objects/linux/procfs/proc.h"
+#include "objects/linux/sockets/calls.h"
+#include "objects/linux/syscalls/calls.h"
 #include "objects/network/network.h"
 #include "objects/session/screen.h"
 #include "objects/ssh/ssh_memory.h"
@@ -207,6 +208,7 @@ static uint64_t poll(uint64_t now_ns)
         (void)threads_take_back();
         threads_let_go_on();
     }
+    sockets_tidy();
     budget_poll();
     while (dropping_is_due())
         (void)dropping_poll(clock_ns);

@@ -8,8 +8,10 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/syscalls/calls.h"
+#include "objects/linux/ipc/calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/task.h"
+#include "objects/linux/syscalls/calls.h"
 #include "tests/fuzz/hosted/blocks.h"
 #include "tests/fuzz/hosted/hosted.h"
 

@@ -1,0 +1,20 @@
+/* The part of futex(2) that other modules need: the key of a waiting task, and its exit. */
+#ifndef OBJECTS_LINUX_PROCESS_FUTEX_H
+#define OBJECTS_LINUX_PROCESS_FUTEX_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct task;
+
+/* A word that threads wait for. */
+struct futex_key {
+    const void *where; /* a file, or a space; NULL: it is none */
+    uint64_t at;
+    bool private;
+};
+
+/* The task ends, or leaves its memory: locks that it held are told, and who waits for its end. */
+void futexes_leave(struct task *task);
+
+#endif

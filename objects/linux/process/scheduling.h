@@ -1,0 +1,20 @@
+/* The scheduling policy and nice value of a task (sched(7)). */
+#ifndef OBJECTS_LINUX_PROCESS_SCHEDULING_H
+#define OBJECTS_LINUX_PROCESS_SCHEDULING_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct identity;
+
+struct scheduling {
+    int16_t nice;
+    uint8_t class;
+    bool resets; /* its children have no advantage of it */
+};
+
+struct scheduling scheduling_of_child(const struct scheduling *parent);
+/* Whether the current task may change how a task of this identity is scheduled. */
+bool scheduling_may_change(const struct identity *theirs);
+
+#endif
