@@ -109,11 +109,11 @@ static uint64_t poll(uint64_t now_ns)
     sockets_tidy();
     budget_poll();
     uint64_t dropping_due_ns = dropping_poll(now_ns);
-    arrival_poll();
+    arrival_poll(python_start_ahead, python_end_ahead);
     throttle_poll(now_ns);
     network_poll(now_ns);
     uint64_t boot_due_ns = earlier(boot_poll(now_ns), crash_loops_poll(now_ns));
-    runs_poll();
+    runs_poll(!boot_holds_programs());
     uint64_t python_due_ns = python_poll(now_ns);
     viewers_poll();
     uint64_t screens_due_ns = screens_poll(now_ns);

@@ -7,7 +7,7 @@ enum {
     STORED_ROOT = 0x104032a0,         /* files/tree.c root */
     STORED_FIRST_MOUNT = 0x104bef80,  /* mounts/mount.c first_mount */
     STORED_ARRIVAL = 0x107429a0,      /* boot/arrival.c arrival */
-    STORED_SYSTEM_STATE = 0x126f4a18, /* port/port_archive.c state */
+    STORED_SYSTEM_STATE = 0x126f4a18, /* boot/system.c rootfs_state */
 };
 
 enum {

@@ -1,7 +1,5 @@
 #include "objects/world/boot/arrival.h"
 
-#include <assert.h>
-#include <linux/stat.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,20 +12,15 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/network/network.h"
 #include "objects/world/boot/boot.h"
-#include "objects/world/python/python.h"
-#include "objects/world/services/limits.h"
+#include "objects/world/boot/limits.h"
 #include "objects/world/services/names.h"
 #include "objects/world/services/own_text.h"
 #include "objects/world/services/places.h"
 #include "objects/world/services/program.h"
 #include "objects/world/services/syslog.h"
-#include "objects/world/services/text_form.h"
 #include "objects/world/tar/tar_reader.h"
 
 extern uintptr_t __stack_chk_guard;
-
-/* NOLINTNEXTLINE(misc-redundant-expression): two bounds that must agree */
-static_assert(OWN_TEXT_BYTES_MAX == TEXT_BYTES_MAX, "services and shells accept the same files");
 
 static struct {
     enum { NO_SETTINGS, MARKED, TO_BOOT, SETTLED } stage; /* TO_BOOT: only in earlier releases */
@@ -113,7 +106,6 @@ static void keep_room(void)
     if (arrival.later == 0)
         world_stop("the world's memory is too small for its system");
     memcpy((void *)arrival.later, SETTINGS_LATER_WORDS, sizeof SETTINGS_LATER_WORDS);
-    python_start_ahead();
 }
 
 /* From the scheduler. All functions that are under way will look for the new guard in their frames. */
@@ -148,7 +140,6 @@ static void leave_others(void)
     arrival.later = 0;
     draw_guard();
     network_draw_ports();
-    python_end_ahead();
 }
 
 /* --- When ------------------------------------------------------------------------------------- */
@@ -171,18 +162,21 @@ void arrival_take_settings(void)
 }
 
 /* Its files have their bytes now. */
-static void leave_cradle(void)
+static void leave_cradle(void (*prestart)(void), void (*resume)(void))
 {
     if (arrival.later == 0 && own_node(SETTING_LATER, false) != NULL) {
         keep_room();
+        prestart();
         return;
     }
-    if (arrival.later != 0)
+    if (arrival.later != 0) {
         leave_others();
+        resume();
+    }
     settle();
 }
 
-void arrival_poll(void)
+void arrival_poll(void (*prestart)(void), void (*resume)(void))
 {
     const volatile struct abi_info *info = abi_info();
     bool lives_again = info->history != arrival.history;
@@ -192,7 +186,7 @@ void arrival_poll(void)
         if (arrival.stage != MARKED)
             names_follow_place();
         else if (lives_again)
-            leave_cradle();
+            leave_cradle(prestart, resume);
     }
 }
 
@@ -209,43 +203,6 @@ uint64_t arrival_cold_point(void)
 bool arrival_has_main(void)
 {
     return arrival.has_main;
-}
-
-/* In place. Returns what is wrong, or NULL. */
-static const char *pack_variables(char *text, unsigned *count)
-{
-    char *kept = text, *rest = text, end = text_line_end(text);
-    for (const char *variable; (variable = text_take_variable(&rest, end)) != NULL; (*count)++) {
-        size_t bytes = strlen(variable) + 1;
-        if (*count == SERVICES_VARIABLES_MAX || bytes > SERVICES_VARIABLE_BYTES_MAX)
-            return SERVICES_VARIABLES_FAULT;
-        memmove(kept, variable, bytes);
-        kept += bytes;
-    }
-    return NULL;
-}
-
-char *arrival_environment(unsigned *count, const char **fault)
-{
-    size_t bytes;
-    const struct node *node = own_node(SERVICES_ENVIRONMENT, true);
-    char *text = own_text_read(SERVICES_ENVIRONMENT, &bytes);
-    *count = 0;
-    if (text != NULL)
-        *fault = text_fault(text, bytes);
-    else if (node == NULL || S_ISCHR(node->mode)) /* a link to /dev/null is an empty file */
-        *fault = NULL;
-    else if (!S_ISREG(node->mode))
-        *fault = "it is not a regular file";
-    else
-        *fault = node->bytes > OWN_TEXT_BYTES_MAX ? TEXT_TOO_LONG : "the world's memory is full";
-    if (text != NULL && *fault == NULL)
-        *fault = pack_variables(text, count);
-    if (*fault == NULL)
-        return text;
-    free(text);
-    *count = 0;
-    return NULL;
 }
 
 bool arrival_upgrade(void)

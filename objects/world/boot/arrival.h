@@ -12,8 +12,10 @@
 /* A system has come whole, or more files for it. */
 void arrival_take_settings(void);
 
-/* In each round of the scheduler, before programs run. */
-void arrival_poll(void);
+/* In each round of the scheduler, before programs run. If the world is to be an image for many
+ * clusters (SETTING_LATER), it calls `prestart` before that image is saved, and `resume` in each
+ * cluster that starts from it. */
+void arrival_poll(void (*prestart)(void), void (*resume)(void));
 
 /* Has the system got its settings? Did they name an image's program? */
 bool arrival_has_settled(void);
@@ -21,11 +23,6 @@ bool arrival_has_main(void);
 
 /* The restore point from which a cold reboot has taken the files; 0: none has. */
 uint64_t arrival_cold_point(void);
-
-/* Variables that all programs of the system shall have: NAME=VALUE with a zero behind each, and
- * `*count` of them. From malloc. NULL: there are none, or their file cannot be used; then `*fault`
- * says why (a constant: do not keep it), and otherwise it is NULL. */
-char *arrival_environment(unsigned *count, const char **fault);
 
 /* The world runs this release's code: give its system this release's `systemctl` (program.h).
  * Does nothing if it has that already, or never got one. False: it keeps the older one. */

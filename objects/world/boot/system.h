@@ -6,6 +6,8 @@
 
 #define SYSTEM_MISSING "this world has no system yet; to bring it: eidolon start DIR"
 
+extern enum rootfs_state { ROOTFS_ABSENT, ROOTFS_UPLOADING, ROOTFS_PRESENT } rootfs_state;
+
 bool system_is_there(void);
 
 #endif

@@ -1,13 +1,9 @@
-/* Bounds of logins and of sessions of programs. Their numbers are those of objects/core/limits.h. */
+/* Bounds of logins and the file server. Their numbers are those of objects/core/limits.h. */
 #ifndef OBJECTS_WORLD_LOGIN_LIMITS_H
 #define OBJECTS_WORLD_LOGIN_LIMITS_H
 
-#include <assert.h>
-
 #include "objects/core/limits.h"
 
-/* From SIGHUP to SIGKILL when a session is ended: an editor saves what it has. */
-#define LOGIN_HANG_UP_MS 2000
 /* Of a request or an answer of sftp, as OpenSSH has it. What is not used costs nothing. */
 #define LOGIN_PACKET_BYTES_MAX SFTP_PACKET_BYTES_MAX
 /* Of /etc/passwd and /etc/group, for names in sftp's listings: who stands behind has a number there. */
@@ -22,7 +18,5 @@
 #define LOGIN_LISTENERS_MAX 16
 /* Closed channels whose last input waits for a program to read it: SSH_WINDOW_BYTES each. */
 #define LOGIN_DRAINING_MAX 64
-
-static_assert(LOGIN_HANG_UP_MS + VIEWER_STALL_MS < SESSION_END_MS, "a session ends in time");
 
 #endif

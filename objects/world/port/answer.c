@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "objects/core/limits.h"
 #include "objects/session/port.h"
 #include "objects/world/port/limits.h"
 

@@ -28,7 +28,6 @@
 #include "objects/linux/files/random.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
-#include "objects/linux/files/random.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/session/port.h"
 #include "objects/world/boot/arrival.h"
@@ -48,13 +47,6 @@ struct request {
     bool is_system;
 };
 
-static enum { NONE, COMES, THERE } state;
-
-bool system_is_there(void)
-{
-    return state == THERE;
-}
-
 static void say_line(struct connection *connection, const char *form, uint64_t number)
 {
     char line[WAY_HEAD_BYTES_MAX];
@@ -72,7 +64,7 @@ static void remove_system(void)
             folder_remove(tree_root(), entry->name);
         entry = next;
     }
-    state = NONE;
+    rootfs_state = ROOTFS_ABSENT;
 }
 
 static void drop_reader(struct request *request)
@@ -101,7 +93,7 @@ static void finish(struct connection *connection, struct request *request)
     if (request->is_system) {
         if (own_node(SETTING_COLD, false) == NULL) /* it would replace links such as /tmp */
             devices_init();
-        state = THERE;
+        rootfs_state = ROOTFS_PRESENT;
         console_log(told);
     }
     arrival_take_settings();
@@ -193,7 +185,7 @@ static void begin(struct connection *connection, uint64_t bytes, bool is_system)
         return;
     }
     if (is_system)
-        state = COMES;
+        rootfs_state = ROOTFS_UPLOADING;
     connection_keep(connection, true);
     connection_expect(connection, WAY_PATIENCE_MS);
 }
@@ -225,7 +217,7 @@ static void begin_system(struct connection *connection, struct words words)
         send_slabinfo(connection);
         return;
     }
-    say_line(connection, "p 1\nh %llu\n", state == THERE);
+    say_line(connection, "p 1\nh %llu\n", rootfs_state == ROOTFS_PRESENT);
     if (bytes == 0)
         say_line(connection, "z %llu\n", random_warning_is_due());
     if (bytes == 0 && arrival_ports() != NULL) {
@@ -242,9 +234,9 @@ static void begin_system(struct connection *connection, struct words words)
         if (python_starts_ahead())
             say_line(connection, "a %llu\n", 1);
     }
-    if (bytes == 0 || state == THERE)
+    if (bytes == 0 || rootfs_state == ROOTFS_PRESENT)
         connection_close(connection);
-    else if (state == COMES)
+    else if (rootfs_state == ROOTFS_UPLOADING)
         connection_refuse(connection, "another client brings the system's files just now");
     else
         begin(connection, bytes, true);
@@ -256,7 +248,7 @@ static void begin_files(struct connection *connection, struct words words)
     uint64_t bytes;
     (void)read_bytes(words, &bytes);
     say_line(connection, "p %llu\n", 1);
-    if (state != THERE)
+    if (rootfs_state != ROOTFS_PRESENT)
         connection_refuse(connection, SYSTEM_MISSING);
     else
         begin(connection, bytes, false);
@@ -266,7 +258,7 @@ static void begin_files(struct connection *connection, struct words words)
 static void begin_tar(struct connection *connection, struct words words)
 {
     (void)words;
-    begin(connection, UINT64_MAX, state != THERE);
+    begin(connection, UINT64_MAX, rootfs_state != ROOTFS_PRESENT);
 }
 
 extern const struct port_service port_system, port_more_files, port_tar;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
+#include "objects/core/limits.h"
 #include "objects/linux/syscalls/calls.h"
 #include "objects/session/answer.h"
 #include "objects/session/port.h"

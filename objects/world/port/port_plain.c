@@ -13,7 +13,7 @@
 #include "objects/world/boot/system.h"
 #include "objects/world/login/file_server.h"
 #include "objects/world/port/answer.h"
-#include "objects/world/port/limits.h"
+#include "objects/world/run/limits.h"
 #include "objects/world/run/run.h"
 
 struct request {

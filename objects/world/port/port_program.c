@@ -24,6 +24,7 @@
 #include "objects/session/port.h"
 #include "objects/world/boot/system.h"
 #include "objects/world/port/limits.h"
+#include "objects/world/run/limits.h"
 #include "objects/world/run/run.h"
 
 #define SIGNALS_END 65

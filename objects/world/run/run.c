@@ -11,8 +11,7 @@
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/terminals/terminal.h"
-#include "objects/world/boot/boot.h"
-#include "objects/world/port/limits.h"
+#include "objects/world/run/limits.h"
 #include "objects/world/run/run_start.h"
 #include "objects/world/services/utmp.h"
 
@@ -305,12 +304,12 @@ static void bring_on(struct run *run)
         forget(run);
 }
 
-void runs_poll(void)
+void runs_poll(bool may_start)
 {
     if (runs_are_due)
         runs_are_due = false;
     for (struct run *run = runs; run < runs + runs_used; run++) {
-        if (!run->used || run->thread != NULL || (run->wish != NULL && boot_holds_programs()))
+        if (!run->used || run->thread != NULL || (run->wish != NULL && !may_start))
             continue;
         if (run->wish != NULL) /* no thread: many begin at once, and each is quick */
             run->thread = thread_create(THREAD_EXEC, gate_run_thread, run, NULL);

@@ -69,8 +69,9 @@ void run_resize(struct run *run, unsigned columns, unsigned rows);
 /* The client has gone. */
 void run_leave(struct run *run);
 
-/* Bring on what all of them have to say. In each round of the scheduler. */
-void runs_poll(void);
+/* Bring on what all of them have to say. In each round of the scheduler. New programs wait until
+ * `may_start` is true. */
+void runs_poll(bool may_start);
 /* A client takes output again, and the round may be past runs_poll: there is to be another one. */
 void runs_note_due(void);
 bool runs_poll_is_due(void);

@@ -12,9 +12,9 @@
 #include "objects/linux/memory/exec.h"
 #include "objects/linux/process/task.h"
 #include "objects/session/words.h"
-#include "objects/world/boot/arrival.h"
-#include "objects/world/port/limits.h"
+#include "objects/world/run/limits.h"
 #include "objects/world/run/users.h"
+#include "objects/world/services/environment.h"
 #include "objects/world/services/places.h"
 #include "objects/world/services/utmp.h"
 
@@ -110,7 +110,7 @@ static bool read_wish(const char *text, const char *end, const struct node *term
     char path[32];
     const char *shell = NULL;
     unsigned words = 0, arguments = 0, variables = 0, of_system;
-    const char *variable = wish->of_system = arrival_environment(&of_system, fault);
+    const char *variable = wish->of_system = environment_read(&of_system, fault);
     for (const char *at = text; (at = next_text(at, end)) != NULL; at += strlen(at) + 1)
         words++;
     const char **memory =

@@ -16,7 +16,7 @@
 #include "objects/session/input.h"
 #include "objects/session/session.h"
 #include "objects/session/viewers.h"
-#include "objects/world/login/limits.h"
+#include "objects/world/run/limits.h"
 #include "objects/world/run/run.h"
 #include "objects/world/run/run_start.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "objects/linux/files/tree.h"
-#include "objects/world/port/limits.h"
+#include "objects/world/run/limits.h"
 
 struct text_file text_file_open(const char *path)
 {

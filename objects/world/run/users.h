@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "objects/world/port/limits.h"
+#include "objects/world/run/limits.h"
 
 struct identity;
 

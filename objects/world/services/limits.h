@@ -3,17 +3,9 @@
 #define OBJECTS_WORLD_SERVICES_LIMITS_H
 
 #define OWN_TEXT_BYTES_MAX (1u << 20) /* of a file that is read whole: a longer one is left alone */
-#define ARRIVAL_PORTS_BYTES_MAX 256   /* of their list: 32, as the command takes them, and more */
 
 #define SYSLOG_MESSAGE_BYTES_MAX 8192 /* the rest is dropped, as by rsyslog */
 #define SYSLOG_ANCESTORS_MAX 32       /* of a sender, among which its keeper is looked for */
-
-#define BOOT_PREPARE_S 60       /* clients wait no longer for a manager that may be broken */
-#define BOOT_STOP_S 300         /* for all services to stop; one has 90 s unless its unit says */
-#define BOOT_TERMINATE_S 10     /* from SIGTERM to SIGKILL, as container engines have it */
-#define BOOT_KILL_S 10          /* Python may keep starting programs */
-#define BOOT_STEADY_S 60        /* a process 1 that ran so long did not end at once */
-#define BOOT_QUICK_DEATHS_MAX 3 /* in a row: then the system stays halted */
 
 #define FAILURES_NAMED_MAX 16 /* with the next: `status` reads an answer of 4 KiB */
 #define FAILURE_NAME_BYTES_MAX 127
