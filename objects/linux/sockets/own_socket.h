@@ -25,7 +25,8 @@ struct socket *own_socket_accept(struct socket *listener);
 
 /* Whether a receive or an accept would return something. Writes no memory. */
 bool own_socket_is_readable(const struct socket *socket);
-/* As recv(2) and send(2) on a non-blocking socket. */
+/* As recv(2) and send(2) on a non-blocking socket. A Unix socket discards the bytes that it
+ * receives if `buffer` is NULL. */
 int64_t own_socket_receive(struct socket *socket, void *buffer, size_t bytes);
 int64_t own_socket_peek(struct socket *socket, void *buffer, size_t bytes);
 int64_t own_socket_send(struct socket *socket, const void *data, size_t bytes);

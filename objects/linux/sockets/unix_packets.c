@@ -358,7 +358,8 @@ static int64_t take_stream(struct end *end, uint8_t *buffer, size_t bytes, bool 
             break;
         size_t left = packet->bytes - packet->taken - skip;
         size_t got = left < bytes - done ? left : bytes - done;
-        memcpy(buffer + done, packet->data + packet->taken + skip, got);
+        if (buffer != NULL)
+            memcpy(buffer + done, packet->data + packet->taken + skip, got);
         done += got;
         if (asks)
             tell_sender(packet, letter);

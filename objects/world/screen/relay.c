@@ -199,7 +199,7 @@ static void carry_output(struct screen_relay *relay)
             STATE(screens_are_starved) = true;
             break;
         }
-        (void)own_socket_receive(relay->socket, piece, written);
+        (void)own_socket_receive(relay->socket, NULL, written);
         has_written = true;
     }
     if (has_written && relay->viewer != NULL && relay->ops->flush != NULL)
