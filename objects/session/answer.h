@@ -1,5 +1,5 @@
-/* The form in which the world's port answers a client that is a command: `o LENGTH\n` and that many
- * bytes of output, again and again, then `x 0\n` (it ended well) or `x 1\n`. */
+/* Framing of the replies that WORLD_PORT sends to the `eidolon` command: any number of `o
+ * LENGTH\n`, each followed by that much output, then `x 0\n` (success) or `x 1\n`. */
 #ifndef OBJECTS_ANSWER_H
 #define OBJECTS_ANSWER_H
 
@@ -10,15 +10,15 @@ struct connection;
 
 enum { ANSWER_OUTPUT_BYTES_MAX = 4096 };
 
-/* Output, at most ANSWER_OUTPUT_BYTES_MAX, whole or, if the connection does not take it now, not at all and false. It waits for
- * connection_send or the end. */
+/* Queue a frame of at most ANSWER_OUTPUT_BYTES_MAX, to be sent by connection_send or at the end.
+ * False: it does not fit now, and nothing was queued. */
 bool answer_output(struct connection *connection, const char *text, size_t bytes);
-/* The end; the connection closes behind it. False: not now. */
+/* Queue the final frame and close the connection. False: try again later. */
 bool answer_end(struct connection *connection, int status);
-/* For a client that has asked for them: standard error as `e LENGTH`, and the whole exit status. */
+/* For clients that asked for them: standard error as `e LENGTH`, and the full exit status. */
 bool answer_errors(struct connection *connection, const char *text, size_t bytes);
 bool answer_status(struct connection *connection, int status);
-/* It is refused, for this reason: to be closed by the caller. */
+/* Queue an error message and `x 1`. The caller closes the connection. */
 void answer_refusal(struct connection *connection, const char *reason);
 
 #endif

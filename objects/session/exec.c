@@ -1,5 +1,5 @@
-/* An exec's life: free -> its source arrives -> it waits for a place -> it runs -> it is over -> free. It belongs to its
- * client: when that goes, threads that run the program have no exec any more. */
+/* States of an exec: free -> receiving source -> waiting for a thread -> running -> finished ->
+ * free. The client owns it: on disconnect, the program's threads lose their exec. */
 #include "objects/session/exec.h"
 
 #include <string.h>
@@ -249,7 +249,7 @@ static void run_own(void *exec)
     bool seen = run(exec);
     thread->sent = false;
     if (seen)
-        session_end(thread->session); /* returns when threads of it go on */
+        session_end(thread->session); /* returns if other threads still run */
 }
 
 GATE(026, run_own);

@@ -1,14 +1,14 @@
-/* Programs that clients send whole, to be run in a session's names: `exec` and `run`.
+/* Remote execution (`exec`, `run`): a client sends source code to run in a session's namespace.
  *
- * A program has input, output, standard error apart, and an exit status. It has a thread of its own
- * beside its session, or a session of its own: that is named after it, shows what it prints too, and
- * ends with it. When its client goes it runs on: its input has ended, and what it prints is its
- * session's; a session of its own then stays, for those who look later. What carries source, input
- * and output implements struct exec_way; plain TCP does in port_exec.c.
+ * A program has stdin, stdout, stderr and an exit status. It runs in an extra thread of a session,
+ * or in a session of its own, which is named after it, also shows its output, and ends with it. If
+ * the client disconnects, the program keeps running: stdin is at EOF, output goes to the session,
+ * and its own session remains for later inspection. A transport implements struct exec_way;
+ * port_exec.c does for plain TCP.
  *
- * Bounds: as many programs run at once as there are threads and sessions for them; one whose client
- * keeps it waiting gives way to another (places.h). EXEC_SOURCE_BYTES_MAX of source each. A program that
- * prints more than its client takes waits. */
+ * Limits: each program needs a free thread or session, and one that is blocked on its client can be
+ * evicted (places.h). Source is at most EXEC_SOURCE_BYTES_MAX. A program blocks if it prints faster
+ * than its client reads. */
 #ifndef OBJECTS_EXEC_H
 #define OBJECTS_EXEC_H
 
@@ -23,77 +23,73 @@ struct session;
 enum exec_stream { EXEC_OUTPUT, EXEC_ERRORS };
 
 struct exec_way {
-    /* The program begins in a session of its own, of that name. */
+    /* Report the name of the program's own session, when it starts. */
     void (*named)(void *client, const char *session);
-    /* Take a piece of output whole, at most EXEC_OUTPUT_BYTES. False: not now, and exec_ready
-     * follows. */
+    /* Send up to EXEC_OUTPUT_BYTES, all or nothing. After false, call exec_ready to retry. */
     bool (*write)(void *client, enum exec_stream stream, const char *text, size_t bytes);
-    /* Take input, at most `bytes`, and return how much it was. 0: none has come, and exec_arrived
-     * follows; or *ended, and none will. NULL: the program's input is empty. */
+    /* Read up to `bytes` of input and return the count. 0: EOF if *ended, else call exec_arrived
+     * when there is some. NULL: stdin is empty. */
     size_t (*read)(void *client, char *input, size_t bytes, bool *ended);
-    /* The program waits for input. NULL: the client sends it without being asked. */
+    /* Request input from the client. NULL: the client sends it unasked. */
     void (*ask)(void *client);
-    /* The program ended with this exit status (0: well), and all its output was taken. False: not
-     * now, and exec_ready follows. After true nothing more is called. */
+    /* Report the exit status, after all output. After false, call exec_ready to retry. No callback
+     * follows true. */
     bool (*ended)(void *client, int status);
-    /* It does not run, for this reason. Nothing more is called. */
+    /* Report why the program was refused or evicted. No callback follows. */
     void (*refused)(void *client, const char *reason);
 };
 
-/* A program of `bytes` bytes comes for the session. NULL, and a sentence for the user in *refusal:
- * it cannot. */
+/* Prepare to receive `bytes` of source for the session. On failure, returns NULL and a message for
+ * the user in *refusal. */
 struct exec *exec_open(struct session *session, size_t bytes, const struct exec_way *way,
                        void *client, const char **refusal);
 
-/* The same for a session of its own, named `name`, or `name-2` and so on. Its source waits in session
- * `main`. */
+/* Like exec_open, for a new session called `name`, or `name-2` and so on. The exec belongs to
+ * session `main` until it starts. */
 struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_way *way, void *client,
                            const char **refusal);
 
-/* How much of the source is still to come, and the next piece of it. With the last one the program
- * begins. */
+/* Return how much source is missing; append a piece of it. The last piece starts the program. */
 size_t exec_missing(const struct exec *exec);
 void exec_feed(struct exec *exec, const char *source, size_t bytes);
 
-/* Interrupt the program, as Ctrl-C does; from its very beginning on. */
+/* Interrupt the program, as Ctrl-C does. Works as soon as it has a thread. */
 void exec_interrupt(struct exec *exec);
-/* The client takes output again. */
+/* Report that the client accepts output again. */
 void exec_ready(struct exec *exec);
-/* Input has come, or its end. */
+/* Report new input or EOF. */
 void exec_arrived(struct exec *exec);
-/* The client has closed its end: perhaps it listens, perhaps it has gone. What the program prints from
- * now on is its session's, too. */
+/* Report a half-close. The client may be gone, so further output also goes to the session. */
 void exec_doubt(struct exec *exec);
-/* The client has gone. A source that is not whole is forgotten. */
+/* Report that the client has disconnected. Incomplete source is discarded. */
 void exec_leave(struct exec *exec);
 
 /* --- For the program (of the running thread) -------------------------------------------------- */
 
-/* `exec` is the running thread's (struct thread); it has none any more when the client goes. */
+/* Write output. `exec` is the current thread's (struct thread), which loses it on disconnect. */
 void exec_write(struct exec *exec, enum exec_stream stream, const char *text, size_t bytes);
-/* For a language that is never held up: so much exec_write takes now. 0: park for the exec. */
+/* Return how much exec_write accepts without blocking. On 0, park on `exec`. */
 size_t exec_room(struct exec *exec, enum exec_stream stream);
-/* Does exec_write say it to the session, too? */
+/* Does exec_write also copy output to the session? */
 bool exec_is_shown(const struct exec *exec);
-/* Last words about a program that cannot say any itself, from anywhere. False: they find no room. */
+/* Queue a final error message for a program that cannot print, from any thread. False: no room. */
 bool exec_offer_last(struct exec *exec, const char *text, size_t bytes);
-/* Take input that is there, at most `bytes`, and return how much it was; `text`: each line ends by a
- * newline alone, however the client ends it. 0: it has *ended, or there is none yet: park for the exec,
- * then look whether the thread still has it. */
+/* Read up to `bytes` of input without blocking, and return the count. `text` turns CR and CRLF into
+ * LF. 0: EOF if *ended; else park on `exec`, then check that the thread still has it. */
 size_t exec_take_input(struct exec *exec, char *input, size_t bytes, bool text, bool *ended);
-/* Is there input, or its end? */
+/* Is input or EOF pending? */
 bool exec_input_waits(struct exec *exec);
-/* Does its client send any? */
+/* Does the client provide stdin? */
 bool exec_has_input(const struct exec *exec);
-/* The exec of a thread that the running one starts: all threads of a session of its own print to its
- * client. */
+/* Return the exec that a new thread inherits from the current one, or NULL. If a program has its
+ * own session, all its threads print to its client. */
 struct exec *exec_of_threads(void);
 
 /* --- For the session and its language --------------------------------------------------------- */
 
-/* The session ends: sources that are not whole are refused. None runs. */
+/* Refuse the pending execs of a session that ends. None may be running. */
 void execs_end(struct session *session);
-/* The session's exec behind `previous` (NULL: the first); NULL at the end. */
+/* Return the session's exec after `previous` (NULL: the first), or NULL at the end. */
 struct exec *execs_next(const struct session *session, const struct exec *previous);
 
 /* Send what programs have printed. */

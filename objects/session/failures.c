@@ -84,7 +84,7 @@ static void add(const struct thread *thread, const char *text, size_t bytes)
 {
     struct failure *failure = of_thread(thread);
     if (failure == NULL)
-        return; /* others took its place while it was told */
+        return; /* the record was evicted meanwhile */
     if (bytes > FAILURE_BYTES_MAX) {
         text += bytes - FAILURE_BYTES_MAX;
         bytes = FAILURE_BYTES_MAX;

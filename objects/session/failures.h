@@ -1,9 +1,8 @@
-/* What programs ended by: the last exception of each thread, with its traceback, for those who look
- * later (port_sessions.c).
+/* The last uncaught exception of each thread, with its traceback, kept for port_sessions.c.
  *
- * Bounds: FAILURES_SESSION_MAX of a session, FAILURES_MAX of all together, the last
- * FAILURE_BYTES_MAX of each. Where there is no room the oldest gives way, of all that of the session
- * that has most. */
+ * Limits: FAILURES_SESSION_MAX per session, FAILURES_MAX in total, and the last FAILURE_BYTES_MAX
+ * of each. A session at its limit loses its oldest record; if the table is full, the session with
+ * the most records does. */
 #ifndef OBJECTS_FAILURES_H
 #define OBJECTS_FAILURES_H
 
@@ -17,21 +16,20 @@ struct thread;
 
 struct failure {
     const struct session *session; /* NULL: free */
-    uint32_t thread;               /* its number */
-    uint32_t order;                /* later ones have a larger one; the time may go back */
+    uint32_t thread;               /* thread number */
+    uint32_t order;                /* sequence number, since the clock may step back */
     uint64_t at_ns;                /* since 1970 */
     size_t bytes;
-    char text[FAILURE_BYTES_MAX]; /* as it was told */
+    char text[FAILURE_BYTES_MAX]; /* as printed */
 };
 
-/* What a thread of a session has ended by, in place of an earlier one. */
+/* Record the exception of a session's thread, replacing its previous one. */
 void failure_keep(const struct thread *thread, const char *text, size_t bytes);
 
-/* The session's failures, the oldest first: the one behind `previous` (NULL: the first); NULL at
- * the end. */
+/* Return the session's next failure by age after `previous` (NULL: the oldest), or NULL. */
 const struct failure *failures_next(const struct session *session, const struct failure *previous);
 
-/* The session has ended. */
+/* Drop the records of a session that has ended. */
 void failures_forget(const struct session *session);
 
 #endif

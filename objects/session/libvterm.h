@@ -1,5 +1,5 @@
-/* Included before each source of libvterm for the world, which has no heap of the C library, no
- * standard error, and no end of its own: what libvterm holds for impossible ends the picture. */
+/* Included before each libvterm source in the world's build. libvterm must not use malloc, stderr
+ * or exit there: its fatal errors only abort the current picture (picture.h). */
 #ifndef OBJECTS_LIBVTERM_H
 #define OBJECTS_LIBVTERM_H
 

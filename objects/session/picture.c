@@ -384,8 +384,8 @@ static void put_page(struct text *text)
     put(text, "\x1b[?7h", 5);
 }
 
-/* The cursor may stand behind the last column: what is written next begins a new line. Only writing
- * tells, so the screen is not as it was afterwards. */
+/* Is a wrap pending, with the cursor past the last column? Only a write reveals that, so this
+ * modifies the screen. */
 static bool cursor_is_behind(VTermPos cursor)
 {
     VTermPos after;
@@ -524,8 +524,7 @@ static bool compose(const char **picture, size_t *bytes, bool *flows)
     vterm_screen_set_callbacks(own.screen, &none, NULL);
     struct text modes = {.at = own.modes, .room = sizeof own.modes};
     put_modes(&modes);
-    (void)vterm_input_write(own.terminal, "\x1b[?5l",
-                            5); /* of a reversed screen the cells are told */
+    (void)vterm_input_write(own.terminal, "\x1b[?5l", 5); /* read the cells without reverse video */
     /* The alternate screen is lost when the ordinary one behind it comes back: it is put first, and
      * then moved behind it. */
     if (mode_is_set(1047)) {

@@ -122,7 +122,7 @@ uint64_t places_poll(uint64_t now_ns)
     if (sought == 0)
         return due_ns;
     round++;
-    while ((place = next_seeker(round)) != NULL) { /* anew each time: others may have left */
+    while ((place = next_seeker(round)) != NULL) { /* rescan: others may have left */
         place->round = round;
         look_for_thread(place, now_ns);
     }

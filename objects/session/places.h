@@ -1,11 +1,12 @@
-/* Threads for what clients have the world do: run programs, take files and give them.
+/* Admission control for client requests that need a thread; exec.c is its only caller. A place is
+ * one client's claim to a thread.
  *
- * When none is left for who comes, the client that has kept its thread waiting longest gives way: for
- * input, or to take output. Who comes waits until that thread has ended. So no number of clients that
- * wait, or went away without a word, keeps others out. Work that needs nobody never gives way: who finds
- * nothing else for PLACE_WAIT_MS is refused.
+ * If no thread is free, the client that has blocked its thread longest, on input or output, is
+ * evicted, and the new one waits for that thread to exit. So idle or dead clients cannot lock
+ * others out. A thread that is not waiting for its client is never evicted; if there are only such
+ * threads for PLACE_WAIT_MS, the request is refused.
  *
- * Bounds: threads.h has the number of threads; users of this module may have less. */
+ * Limits: threads.h sets the number of threads; callers may allow fewer. */
 #ifndef OBJECTS_PLACES_H
 #define OBJECTS_PLACES_H
 
@@ -18,36 +19,35 @@ struct place;
 
 struct place_user {
     enum thread_kind kind; /* of its threads */
-    /* Make the thread, which parks for `event` while it waits for its client: fill in both. False:
-     * there is none; `alike`: only another place of this user helps. */
+    /* Create the thread. Set `thread`, and `event`, on which it parks to wait for its client.
+     * False: none is free; set `alike` if only evicting a place with the same `user` helps. */
     bool (*begin)(struct place *place);
-    /* It cannot be. Nothing more is called. */
+    /* Report that no thread became free. No callback follows. */
     void (*refused)(struct place *place);
-    /* The client gives way: tell it, and leave the place. Its thread is interrupted then. */
+    /* Evict the client: notify it and call place_leave. Its thread is then interrupted. */
     void (*give_way)(struct place *place);
 };
 
-/* Embedded in what the user keeps of a client. */
+/* Embedded in the caller's per-client state. */
 struct place {
-    const struct place_user *user; /* NULL: it is none */
+    const struct place_user *user; /* NULL: unused */
     struct place *next;
-    struct thread *thread; /* NULL: it is sought */
+    struct thread *thread; /* NULL: waiting for one */
     const void *event;
-    uint64_t heard_ns; /* when the client last did something */
-    uint64_t until_ns; /* it is sought */
-    uint32_t round;    /* in which it was last looked after */
+    uint64_t heard_ns; /* the client's last activity */
+    uint64_t until_ns; /* deadline for getting a thread */
+    uint32_t round;    /* last round of places_poll that tried it */
     bool alike;
 };
 
-/* A client comes: `begin` is called now, or later, or `refused`. */
+/* Request a thread. Either `begin` succeeds, now or later, or `refused` is called. */
 void place_seek(struct place *place, const struct place_user *user);
-/* Its client did something. */
+/* Record client activity. */
 void place_heard(struct place *place);
-/* The client has gone, or its work is done. No effect when that was said before. */
+/* Release the place when the client has gone or is done. Idempotent. */
 void place_leave(struct place *place);
 
-/* Give places that have become free to those who wait for them. Returns when it needs to be called
- * again. */
+/* Give free threads to waiting clients. Returns the time of the next poll. */
 uint64_t places_poll(uint64_t now_ns);
 
 #endif

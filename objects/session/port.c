@@ -1,6 +1,5 @@
-/* A connection's life: no first line yet -> a service has it -> closing -> free. Callbacks of lwIP
- * only record what happened; connections are closed in port_poll, never inside a callback of their
- * own. */
+/* States of a connection: awaiting the first line -> served -> closing -> free. lwIP callbacks only
+ * record events: a connection is closed in port_poll, never in its own callback. */
 #include "objects/session/port.h"
 #include "objects/network/keepalive.h"
 
@@ -310,7 +309,7 @@ static void look_for_first_line(struct connection *connection, bool late)
     }
 }
 
-/* --- What TCP tells --------------------------------------------------------------------------- */
+/* --- TCP callbacks ---------------------------------------------------------------------------- */
 
 /* Room behind the data of a buffer of the pool. */
 static size_t room_behind(const struct pbuf *buffer)

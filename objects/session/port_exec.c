@@ -1,19 +1,17 @@
-/* Programs by plain TCP: `exec NAME BYTES`, and BYTES of source, which is run in the names of the
- * session. Output and end are told as answer.h says. After the source, byte 0x03 interrupts the
+/* Remote execution over plain TCP: `exec NAME BYTES` is followed by BYTES of source, which runs in
+ * the session's namespace. answer.h defines the reply. After the source, byte 0x03 interrupts the
  * program.
  *
- * `exec /run/NAME BYTES` gives the program a session of its own. A world that does not know it
- * refuses the name and runs nothing; one that does answers `run 1` at once and, when the program
- * begins, `session NAME`: the name may have got a number. A client that closes its end has gone
- * then, while others may listen still.
+ * `exec /run/NAME BYTES` gives the program its own session. An older world rejects the name and
+ * runs nothing. Otherwise the reply is `run 1` at once, and `session NAME` when the program starts;
+ * the name may have gained a number. Unlike above, a half-close counts as a disconnect.
  *
- * `exec /with-input/NAME BYTES` and `exec /run-with-input/NAME BYTES` are the same for clients that
- * have input for the program. They are answered `input 1` first, and also the former have gone when
- * they close their end. When the program reads, the world says `i MOST`, once; the client sends
- * `i BYTES` and so many bytes, at most MOST, as soon as it has some, or `i 0` when there are none any
- * more. So a client takes nothing from its own input of which a program wants nothing.
+ * `exec /with-input/NAME BYTES` and `exec /run-with-input/NAME BYTES` add stdin. Both first reply
+ * `input 1`, and treat a half-close as a disconnect. When the program reads, the world sends `i
+ * MOST` once. As soon as the client has input, it sends `i BYTES` and that many bytes, at most
+ * MOST, or `i 0` at EOF. So it never reads its own stdin unless the program asks.
  *
- * `exec /run-as-command/NAME BYTES` is as `/run-with-input/`, with standard error apart and the whole
+ * `exec /run-as-command/NAME BYTES` is like `/run-with-input/`, with separate stderr and the full
  * exit status. */
 #include <stdio.h>
 #include <string.h>
@@ -120,7 +118,7 @@ static const struct exec_way feeding = {.named = named,
                                         .ended = ended,
                                         .refused = refused};
 
-/* --- What the connection tells ---------------------------------------------------------------- */
+/* --- Connection callbacks --------------------------------------------------------------------- */
 
 static void take_source(struct connection *connection, struct exec *exec)
 {

@@ -1,19 +1,19 @@
-/* Looking after sessions by plain TCP: what `eidolon session` says to the world.
+/* Session management over plain TCP: the server side of `eidolon session`.
  *
  * The first line is `exec /sessions/list 0`, `exec /sessions/show/NAME 0` or
- * `exec /sessions/end/NAME 0`: a world that does not know it refuses the name and does nothing. One
- * that does says `sessions 1`, then answers as answer.h has it. Its output is lines, each with BYTES
- * of text behind it and a newline:
+ * `exec /sessions/end/NAME 0`. An older world rejects the name and does nothing. Otherwise the
+ * reply is `sessions 1`, then frames as in answer.h. They carry these lines, each followed by BYTES
+ * of text and a newline:
  *
- *   session NAME VIEWERS THREADS SINCE BYTES     what it runs; nothing: it waits at its prompt
- *   thread NUMBER SINCE BYTES                    what another thread of it runs
- *   failure THREAD SINCE BYTES                   the exception that the thread told last
- *   output BYTES                                 what the session said last, as it was said
+ *   session NAME VIEWERS THREADS SINCE BYTES     what it runs; empty at the prompt
+ *   thread NUMBER SINCE BYTES                    what a background thread runs
+ *   failure THREAD SINCE BYTES                   the thread's last exception
+ *   output BYTES                                 recent output, verbatim
  *
- * SINCE: seconds since 1970. `list` has the first line for each session, and of its last failure one
- * line of text; `show` has all of one session.
+ * SINCE is in seconds since 1970. `list` returns each `session` record, with one line of the last
+ * failure; `show` returns all records of one session.
  *
- * It needs no thread of the world: it works when all are taken. */
+ * The service needs no thread, so it works when all are in use. */
 #include <stdio.h>
 #include <string.h>
 
@@ -37,7 +37,7 @@ struct request {
     uint64_t deadline_ns;
 };
 
-/* --- What is told ----------------------------------------------------------------------------- */
+/* --- Replies ---------------------------------------------------------------------------------- */
 
 /* An answer, gathered: TCP takes only so many pieces. All of it fits what a connection takes at first
  * (port.c); if the network has no memory for it, the client sees that the end is missing. */

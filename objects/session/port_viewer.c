@@ -1,10 +1,9 @@
-/* Viewers by plain TCP: `session NAME` and `terminal NAME [COLSxROWS]`. The connection has all that
- * a viewer needs, so this only says which function is which.
+/* Viewers over plain TCP: `session NAME` and `terminal NAME [COLSxROWS]`. A thin adapter between
+ * port.h and viewer.h.
  *
- * A terminal's window may change. What it is shown begins with ESC [ ? 7000 l, which terminals
- * ignore: it tells a client that amid the keys it may say the size anew, as byte 0xff, COLSxROWS
- * and a newline. No text in UTF-8 has that byte; where nothing of this form follows, it is a
- * key. */
+ * Output to a terminal starts with ESC [ ? 7000 l, which terminals ignore. It announces that the
+ * client may send window sizes in band: byte 0xff, COLSxROWS and a newline. UTF-8 never contains
+ * that byte; if anything else follows it, it is ordinary input. */
 #include <assert.h>
 #include <stdint.h>
 #include <string.h>
@@ -21,7 +20,7 @@ static_assert(sizeof(struct viewer) <= PORT_STATE_BYTES, "a viewer fits beside i
 #define SIZE_BYTES_MAX 12 /* the mark, 9999x9999, the newline */
 #define SIZE_INCOMPLETE SIZE_MAX
 
-/* --- Sizes amid the keys ---------------------------------------------------------------------- */
+/* --- In-band window sizes --------------------------------------------------------------------- */
 
 /* The length of the size that begins with the mark at `from`; 0: it is a key. */
 static size_t size_at(const struct connection *connection, size_t from, unsigned *columns,
@@ -101,7 +100,7 @@ KEPT(034)
 static const struct viewer_way plain = {
     .typed = typed, .take = take, .show = show, .send = send_shown, .end = end};
 
-/* --- What the connection tells ---------------------------------------------------------------- */
+/* --- Connection callbacks --------------------------------------------------------------------- */
 
 static void arrived(struct connection *connection)
 {

@@ -135,8 +135,7 @@ uint64_t screen_replay(const struct screen *screen, unsigned lines)
     uint64_t start = screen_start(screen);
     unsigned found;
     uint64_t line_start = last_lines(screen, start, lines, &found);
-    /* What is kept may begin amid a line, or amid an escape sequence: begin with the first whole
-     * line. */
+    /* The ring may start inside a line or an escape sequence: skip to the first whole line. */
     return found < lines && (start == 0 || found == 0) ? start : line_start;
 }
 

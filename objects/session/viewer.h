@@ -1,14 +1,13 @@
-/* A viewer: somebody at a session. Keys in, bytes out, and a size.
+/* A viewer: a client attached to a session, with input, output and a window size.
  *
- * This is what a way into the world implements (struct viewer_way) and calls. Plain TCP does:
- * port_viewer.c, 150 lines. Nothing here knows what carries the bytes.
+ * A transport (TCP, SSH, WebSocket) implements struct viewer_way and calls the functions below.
+ * port_viewer.c is the example.
  *
- * Back-pressure. Keys stay with the way in until the session takes them; how many it lets a client
- * send ahead is its own bound. Output stays with the session until the way in takes it. A viewer
- * that falls behind by more than the session keeps holds up whoever prints, for VIEWER_LAG_MS in
- * all until it has caught up; then it is ended. Time in which nothing left the world, as its gate
- * was shut, is not counted, and a resume begins the count anew. A language may instead leave it
- * behind (viewers.h): it is shown the screen anew when it takes output again. */
+ * Back-pressure: the transport buffers input, up to its own limit, until the session consumes it.
+ * The session buffers output until the transport accepts it. A viewer that lags by more than that
+ * buffer blocks writers; after a total of VIEWER_LAG_MS without catching up, it is disconnected.
+ * Time with the gate shut does not count, and a resume of the world resets the total. A language
+ * may instead skip a slow viewer (viewers.h), whose screen is redrawn when it is ready again. */
 #ifndef OBJECTS_VIEWER_H
 #define OBJECTS_VIEWER_H
 
@@ -24,62 +23,58 @@ struct viewer;
 #define KEY_INTERRUPT 0x03 /* Ctrl-C: interrupts what runs in the session */
 
 struct viewer_way {
-    /* Copy keys that were typed and not taken yet, from the `from`th on; returns how many of
-     * `bytes` there are. */
+    /* Copy up to `bytes` of unread input from offset `from`, and return the count. */
     size_t (*typed)(const struct viewer *viewer, size_t from, char *keys, size_t bytes);
-    /* The session has taken the first `bytes` of them: the client may type so much more. */
+    /* Consume `bytes` of input, so that the client can send more. */
     void (*take)(struct viewer *viewer, size_t bytes);
-    /* Take output; returns how much. Less than `bytes`: no more for now, and viewer_ready
-     * follows. */
+    /* Queue output and return the count. After a short write, call viewer_ready to get more. */
     size_t (*show)(struct viewer *viewer, const char *text, size_t bytes);
-    /* No more output comes at the moment: send what was taken. */
+    /* Flush the queued output. */
     void (*send)(struct viewer *viewer);
-    /* It is over: the session has ended, the viewer fell behind, or all that it typed has been
-     * answered after viewer_typed_last. The viewer is detached already. Send what was taken, then
-     * close. May be called from within any call below. */
+    /* Flush and close: the session has ended, the viewer lagged, or all its input was answered
+     * after viewer_typed_last. It is already detached. May be called from any function below. */
     void (*end)(struct viewer *viewer);
 };
 
-/* Embedded in what the way in keeps for a client. */
+/* Embedded in the transport's per-client state. */
 struct viewer {
     const struct viewer_way *way;
-    bool terminal;          /* takes keys, escape sequences and a size; else lines of text */
+    bool terminal;          /* uses keys, escape sequences and a size; false: line mode */
     unsigned columns, rows; /* of a terminal; 0: not known */
 
-    /* The rest belongs to viewer.c and its neighbours. */
+    /* The rest is private to this directory. */
     struct session *session; /* NULL: detached */
     struct viewer *next;
-    uint64_t shown;    /* up to this position of the session's output */
-    bool paints;       /* the picture of what was said before is not shown whole yet */
-    bool left_behind;  /* nobody waits for it, and it is shown nothing, until it is ready again */
+    uint64_t shown;    /* position in the session's output sent so far */
+    bool paints;       /* the picture (screen.h) is still being sent */
+    bool left_behind;  /* too slow: skipped until viewer_ready */
     uint32_t revision; /* of that picture */
-    size_t painted;    /* so much of it is shown */
+    size_t painted;    /* bytes of it sent */
     uint64_t lag_left_ns;
     bool typed_last;
-    bool discards;  /* up to the next newline: the line is too long */
-    bool returned;  /* the last key was a carriage return: a newline behind it is a part of it */
+    bool discards;  /* dropping an overlong line, up to the next newline */
+    bool returned;  /* the last key was CR: drop a following LF */
     bool line_runs; /* a line that it typed is being run */
-    uint8_t escape; /* of the filter for lines of text */
+    uint8_t escape; /* state of the escape sequence filter in line mode */
     unsigned skip_count;
     struct {
         uint64_t from, to;
     } skips[VIEWER_SKIPS_MAX];
 };
 
-/* Begin: `way`, `terminal` and the size are set. The viewer is shown the last of what the session
- * said, then what it says. */
+/* Attach a viewer whose `way`, `terminal` and size are set. It gets recent, then live output. */
 void viewer_attach(struct viewer *viewer, struct session *session);
 
-/* Keys have come. */
+/* Report new input. */
 void viewer_typed(struct viewer *viewer);
-/* None will come any more; the client still listens. */
+/* Report EOF on input; the client still reads. */
 void viewer_typed_last(struct viewer *viewer);
-/* Output is taken again. */
+/* Report that the transport accepts output again. */
 void viewer_ready(struct viewer *viewer);
-/* The client's window has another size. */
+/* Report a new window size. */
 void viewer_resize(struct viewer *viewer, unsigned columns, unsigned rows);
 
-/* The client has gone. No effect when it is detached already. */
+/* Detach a client that has gone. Idempotent. */
 void viewer_detach(struct viewer *viewer);
 
 #endif

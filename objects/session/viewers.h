@@ -1,4 +1,4 @@
-/* All viewers of a session, as the session sees them. */
+/* The session's interface to its viewers; viewer.h is the transport's. */
 #ifndef OBJECTS_VIEWERS_H
 #define OBJECTS_VIEWERS_H
 
@@ -10,42 +10,40 @@
 
 /* --- Output (viewer_output.c) ----------------------------------------------------------------- */
 
-/* Let viewers catch up before `bytes` more are said: holds the running thread up, within each one's
- * allowance. */
+/* Block until `bytes` can be written without overrunning a viewer, or its lag allowance ends. */
 void viewers_make_room(struct session *session, size_t bytes);
-/* For a language that is never held up. So much can be said now without a loss for any viewer but
- * those left behind; when it has grown, a poll follows. */
+/* For a language that cannot block: return how much can be written without overrunning a viewer,
+ * except those `left_behind`. A poll follows when this grows. */
 size_t viewers_room(struct session *session);
-/* Likewise, but at least `least` or 0. Viewers that leave less are waited for VIEWER_STALL_MS, then
- * left behind. `*stall_ns` is the caller's to keep: until when they are; 0: none is. */
+/* Like viewers_room, but returns 0 if below `least`. After VIEWER_STALL_MS, the viewers at fault
+ * become `left_behind`. The caller keeps that deadline in `*stall_ns` (0: none). */
 size_t viewers_find_room(struct session *session, size_t least, uint64_t *stall_ns);
-/* Has each viewer taken all that was said? */
+/* Has every viewer accepted all output? */
 bool viewers_have_all(const struct session *session);
-/* The session has said something: it is shown at the next poll. */
+/* Schedule new output to be sent at the next poll. */
 void viewers_note_output(void);
-/* [from, to) is not shown to the viewer: it typed that itself. */
+/* Hide the output [from, to) from the viewer: it is the echo of its own input. */
 void viewer_skip(struct viewer *viewer, uint64_t from, uint64_t to);
-/* Show the viewer what it takes now. */
+/* Send the viewer as much output as it accepts. */
 void viewer_show(struct viewer *viewer);
 
 /* --- Input (viewer_input.c) ------------------------------------------------------------------- */
 
-/* The session begins to run something: an interrupt that came before, behind what it runs,
- * counts. */
+/* Deliver any Ctrl-C that was typed ahead, after the line that now starts to run. */
 void viewers_look_for_interrupts(struct session *session);
 
 /* --- All of them (viewer.c) ------------------------------------------------------------------- */
 
-/* The attached viewer behind `previous` (NULL: the first) of the session (NULL: of any). */
+/* Return the viewer after `previous` (NULL: the first) of the session (NULL: of any). */
 struct viewer *viewers_next(const struct session *session, const struct viewer *previous);
-/* The session waits for input: what its viewers typed has been run. */
+/* Record that the typed line has finished, and the session waits for input. */
 void viewers_line_ended(struct session *session);
-/* The session ends: show its viewers what they take, and end them. */
+/* Flush and disconnect the viewers of a session that ends. */
 void viewers_end(struct session *session);
-/* Detach the viewer and tell its way in. */
+/* Detach the viewer and call its `end` callback. */
 void viewer_end(struct viewer *viewer);
 
-/* Show what is due, end who is over. */
+/* Send pending output, and disconnect finished viewers. */
 void viewers_poll(void);
 bool viewers_poll_is_due(void);
 

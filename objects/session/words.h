@@ -1,4 +1,4 @@
-/* The words of a connection's first line. Pure. */
+/* Tokeniser for a connection's first line. No state, no I/O. */
 #ifndef OBJECTS_WORDS_H
 #define OBJECTS_WORDS_H
 
@@ -10,23 +10,23 @@ struct words {
 };
 
 struct word {
-    const char *text; /* in the line */
+    const char *text; /* points into the line */
     size_t bytes;
 };
 
-/* A line without its newline; a carriage return at its end is not a part of it. */
+/* Start on a line, given without its LF. A trailing CR is dropped. */
 struct words words_of(const char *line, size_t bytes);
 
-/* The next word; false: there is none. */
+/* Consume the next word. False: there is none. */
 bool words_take(struct words *words, struct word *word);
 bool words_end(struct words *words);
 
 bool word_is(struct word word, const char *text);
-/* Take `text` off the word's beginning; false: it begins otherwise. */
+/* Strip the prefix `text` from the word. False: it has no such prefix. */
 bool word_skip(struct word *word, const char *text);
-/* At most nine digits. */
+/* Parse a decimal number of at most nine digits. */
 bool word_number(struct word word, size_t *number);
-/* COLSxROWS */
+/* Parse COLSxROWS. */
 bool word_size(struct word word, unsigned *columns, unsigned *rows);
 
 #endif
