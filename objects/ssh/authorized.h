@@ -1,6 +1,6 @@
-/* Who may enter by ssh: the cluster's owner, and whose key stands in a list, in OpenSSH's format.
- * objects/world/login/ssh_keys.c has the lists and their rules. Why a line does not count is told
- * to whoever comes with its key. */
+/* SSH authorisation: accepts the cluster's owner, and keys in OpenSSH authorized_keys files.
+ * objects/world/login/ssh_keys.c implements it. If a line is ignored, a client that offers its key
+ * gets the reason. */
 #ifndef OBJECTS_SSH_AUTHORIZED_H
 #define OBJECTS_SSH_AUTHORIZED_H
 
@@ -10,19 +10,18 @@
 
 struct ssh_grant;
 
-/* May who has this key enter under that name? `key_blob` is a public key as SSH writes it (RFC 4253,
- * 6.6). Says nothing of whether the client has the private one. *grant is zeros, and becomes what
- * the key opens. */
+/* May this public key (wire format, RFC 4253, 6.6) log in under that name? Does not check that the
+ * client has the private key. Fills the zeroed *grant with the key's permissions. */
 bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes,
                     struct ssh_grant *grant);
 
-/* Where keys have to stand, as lines for who has none that may enter. */
+/* Banner for clients without an accepted key: explains where to install one. */
 extern const char authorized_how[];
 
 #define AUTHORIZED_SENTENCE_BYTES_MAX 240
 
-/* Of a key that may not enter: does it stand in a line that does not count? The sentence that says
- * so, for its owner; borrowed until the next call. NULL: it does not. */
+/* If a rejected key is on an ignored line, return the reason, valid until the next call; else
+ * NULL. */
 const char *authorized_why_not(const uint8_t *key_blob, size_t key_bytes);
 
 #endif

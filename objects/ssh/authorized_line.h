@@ -1,8 +1,6 @@
-/* One line of a list of authorised keys, in OpenSSH's format:
+/* Parser for one line of OpenSSH's authorized_keys. No state, no I/O.
  *
- *   [OPTIONS] TYPE BASE64 [COMMENT]
- *
- * Pure. */
+ *   [OPTIONS] TYPE BASE64 [COMMENT] */
 #ifndef OBJECTS_SSH_AUTHORIZED_LINE_H
 #define OBJECTS_SSH_AUTHORIZED_LINE_H
 
@@ -13,14 +11,13 @@
 
 struct ssh_grant;
 
-/* Decode the line, without its newline. OK: *key_bytes of the key stand in `key`, which has room for
- * all that a line of `bytes` can hold (three quarters). EMPTY: nothing, or a comment. Else *why is a
- * constant that says why the line does not count:
- * UNSUPPORTED: it has options, or a key for which no signatures are checked. The key is there too, as
- * far as it could be found (*key_bytes 0: it could not); INVALID: no key.
- * With a `grant`, which is zeros, options that can be enforced are taken into it: `command`,
- * `restrict`, `pty`, `port-forwarding`, `agent-forwarding`, `permitopen`, `permitlisten`, and those
- * that forbid something. Others are UNSUPPORTED. */
+/* Parse a line, given without its newline. `key` needs room for three quarters of `bytes`.
+ * OK: `key` holds *key_bytes. EMPTY: a blank line or a comment. Otherwise *why is a static message.
+ * INVALID: there is no key. UNSUPPORTED: an option or the key's type is not supported; the key is
+ * still returned if it was found (else *key_bytes is 0).
+ * Options are supported only with a zeroed `grant`, which receives them: `command`, `restrict`,
+ * `pty`, `port-forwarding`, `agent-forwarding`, `permitopen`, `permitlisten`, and those that forbid
+ * a feature. */
 MUST_CHECK enum status authorized_line_parse_options(const char *line, size_t bytes, uint8_t *key,
                                                      size_t *key_bytes, struct ssh_grant *grant,
                                                      const char **why);

@@ -1,4 +1,4 @@
-/* The input of a channel that its service has not taken yet: a ring as large as its window. */
+/* A channel's unread input: a ring buffer as large as its window. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,11 +1,11 @@
-/* What the parts of the SSH engine share. For them, and for tests that look inside.
+/* Internals of the SSH engine, shared by its files and by white-box tests.
  *
- *   transport.c     greeting, packets (cipher.h); hands each message to the part it belongs to
- *   key_exchange.c  which keys packets have
- *   login.c         who the client is
- *   ssh_channels.c  what it is there for; channel_input.c buffers what the client sends
- *   forwarding.c    remote forwards, and which forwards its key permits
- *   settings.c      what it says of a channel before that: terminal and environment */
+ *   transport.c      version exchange, packets (cipher.h), message dispatch
+ *   key_exchange.c   key exchange
+ *   login.c          user authentication
+ *   ssh_channels.c   channels; channel_input.c buffers their input
+ *   forwarding.c     remote forwards, and which forwards a key permits
+ *   settings.c       terminal and environment requests */
 #ifndef OBJECTS_SSH_ENGINE_H
 #define OBJECTS_SSH_ENGINE_H
 
@@ -55,8 +55,8 @@ enum message {
  * are sent) -> NONE (theirs has come). A client that asks first takes us from NONE to AGREED. */
 enum exchange { EXCHANGE_NONE, EXCHANGE_ASKED, EXCHANGE_AGREED, EXCHANGE_REPLIED };
 
-#define SSH_PACKET_HEAD_BYTES 5u /* length, and that of the padding */
-/* In front of the packet that comes: a signature is of the session's id and what stands behind it. */
+#define SSH_PACKET_HEAD_BYTES 5u /* packet_length and padding_length */
+/* Headroom before an incoming packet, to prepend the session ID when verifying a signature. */
 #define SSH_INPUT_START (4u + HASH_DIGEST_BYTES_MAX)
 
 struct direction {
@@ -68,26 +68,25 @@ struct direction {
 
 struct ssh_channel {
     struct ssh *ssh;
-    const struct ssh_service
-        *service;                    /* NULL: not asked for yet, or it has done with the channel */
-    uint32_t number, peer;           /* as we and as the client call it */
-    uint32_t room, packet_bytes_max; /* what the client takes, in all and at once */
-    uint32_t window;                 /* what the client may send */
-    uint32_t taken;                  /* by the service, and not told the client yet */
+    const struct ssh_service *service; /* NULL: not requested yet, or finished */
+    uint32_t number, peer;             /* our channel number, and the client's */
+    uint32_t room, packet_bytes_max;   /* the client's window and maximum packet size */
+    uint32_t window;                   /* our receive window */
+    uint32_t taken;                    /* bytes consumed since the last WINDOW_ADJUST */
     bool is_way;
-    bool opening; /* a way that does not lead anywhere yet */
-    bool started; /* its service was asked for */
+    bool opening; /* a forward that is not confirmed yet */
+    bool started; /* a service was requested */
     bool terminal;
     bool input_ended;
-    bool ends_output, output_ended; /* asked for, and sent */
+    bool ends_output, output_ended; /* EOF is requested; it is sent */
     bool closes, close_sent;
     bool has_status;
-    bool refuses;    /* the reason is to be told; it stands in `input`, which takes no more */
-    char signal[16]; /* that is told in place of the status; empty: none */
+    bool refuses;    /* an error message is pending in `input`, which accepts no more data */
+    char signal[16]; /* reported instead of `status`, unless empty */
     bool offered;    /* we opened it: while `opening`, the client has not answered */
     bool has_agent;
-    uint64_t wanted; /* the round in which it found no room; 0: it has had some since */
-    uint64_t served; /* when it last wrote */
+    uint64_t wanted; /* `rounds` when it found no room; 0: it is not waiting */
+    uint64_t served; /* `turns` at its last write */
     unsigned columns, rows, port, status;
     size_t input_from, input_bytes; /* in the ring */
     size_t variables_bytes, modes_bytes;
@@ -103,41 +102,41 @@ struct ssh {
     void *owner;
     uint8_t host_key[64]; /* Ed25519: seed, public key */
     char login[SSH_LOGIN_BYTES_MAX + 1];
-    char greeting[256]; /* of the client */
+    char greeting[256]; /* the client's version line */
     size_t greeting_bytes;
     uint8_t session_id[HASH_DIGEST_BYTES_MAX];
     size_t session_id_bytes; /* 0: no keys were exchanged yet */
 
     enum exchange exchange;
-    unsigned method; /* of the exchange */
-    bool strict; /* counts begin anew with each key; nothing else comes amid the first exchange */
-    bool skips_guess;                       /* the client has guessed the method, and wrongly */
-    bool asks_ext_info;                     /* the client wants to know our extensions */
+    unsigned method;  /* key exchange method */
+    bool strict;      /* OpenSSH's strict KEX: keys reset `sequence`; no extras in the first KEX */
+    bool skips_guess; /* ignore the client's wrongly guessed KEX packet */
+    bool asks_ext_info;                     /* the client sent "ext-info-c" (RFC 8308) */
     uint8_t cookie[16];                     /* of our KEXINIT: the rest of it is always the same */
-    struct hash hash;                       /* of the exchange so far */
-    enum cipher_kind cipher_in, cipher_out; /* agreed on */
+    struct hash hash;                       /* running exchange hash */
+    enum cipher_kind cipher_in, cipher_out; /* negotiated */
     struct cipher next_in;
 
     bool greeted, login_begun, logged_in, told_how;
     unsigned tries;
     bool may_forward_agent; /* false, too, if older code has read the key's options */
     struct ssh_channel *channels[SSH_CHANNELS_MAX];
-    uint64_t turns;  /* counts what channels wrote */
-    uint64_t rounds; /* counts when output left */
+    uint64_t turns;  /* counts channel writes */
+    uint64_t rounds; /* counts calls of ssh_sent */
 
     struct direction in, out;
     bool over;
     struct wire_writer writer; /* of the packet that is being written */
     size_t held_bytes;
     size_t output_bytes;
-    size_t input_bytes;  /* of the packet that comes */
-    size_t packet_bytes; /* its length as it says; 0: not known yet */
-    uint8_t *long_input; /* for a packet that has no room in `input`; NULL: there is none */
+    size_t input_bytes;  /* received of the current packet */
+    size_t packet_bytes; /* its packet_length; 0: not known yet */
+    uint8_t *long_input; /* buffer for a packet too large for `input`, or NULL */
     alignas(16) uint8_t input[SSH_INPUT_START + SSH_INPUT_BYTES];
     uint8_t output[SSH_OUTPUT_BYTES];
-    /* Messages that wait until an exchange of keys is over, each with its length in front. */
+    /* Length-prefixed messages, deferred until the key exchange ends. */
     uint8_t held[SSH_HELD_BYTES];
-    struct ssh_grant grant; /* once it has logged in */
+    struct ssh_grant grant; /* valid after authentication */
 };
 
 static_assert(SSH_OUTPUT_BYTES >= 4 * SSH_REPLY_BYTES_MAX, "most of it is for channels' output");
@@ -149,13 +148,12 @@ static_assert((SSH_WINDOW_BYTES & (SSH_WINDOW_BYTES - 1)) == 0, "the ring wraps 
 
 /* --- transport.c ------------------------------------------------------------------------------ */
 
-/* Write a message: begin, wire_put_..., end. One that may not leave amid an exchange of keys is
- * held. */
+/* Write a message: begin, wire_put_..., end. It is deferred if a key exchange forbids it. */
 struct wire_writer *message_begin(struct ssh *ssh, enum message message);
 void message_end(struct ssh *ssh);
-/* Is there room for what a channel has to say now? */
+/* Return the space in the output buffer that channels may use now. */
 size_t output_room(const struct ssh *ssh);
-/* The client broke the protocol. */
+/* Disconnect because of a protocol error. */
 void ssh_fail(struct ssh *ssh, const char *sentence);
 
 /* --- key_exchange.c --------------------------------------------------------------------------- */
@@ -171,16 +169,16 @@ void exchange_take_new_keys(struct ssh *ssh);
 /* --- login.c ---------------------------------------------------------------------------------- */
 
 void login_take_service(struct ssh *ssh, struct wire_reader *reader);
-/* `payload` is the whole message, in its place in `input`. */
+/* `payload` is the whole message, still in the input buffer (see SSH_INPUT_START). */
 void login_take_request(struct ssh *ssh, struct wire_text payload);
 
 /* --- ssh_channels.c --------------------------------------------------------------------------- */
 
 void channels_take_open(struct ssh *ssh, struct wire_reader *reader);
 void channels_take_message(struct ssh *ssh, enum message message, struct wire_reader *reader);
-/* Say what is due and has room: windows, ends. */
+/* Send pending window adjustments, exit statuses, EOFs and closes, as space allows. */
 void channels_tend(struct ssh *ssh);
-/* Output is taken again. */
+/* Call each open channel's `writable`. */
 void channels_tell_writable(struct ssh *ssh);
 void channels_forget(struct ssh *ssh);
 
@@ -191,13 +189,13 @@ void forwarding_take_global(struct ssh *ssh, struct wire_reader *reader);
 bool forwarding_is_permitted(const struct ssh_grant *grant, char kind, struct wire_text host,
                              uint32_t port);
 
-/* --- settings.c: each takes the rest of a request; false: it is refused ----------------------- */
+/* --- settings.c: each parses the rest of a request; false: it is refused ---------------------- */
 
 bool settings_take_terminal(struct ssh_channel *channel, struct wire_reader *reader);
 bool settings_take_variable(struct ssh_channel *channel, struct wire_reader *reader);
 void settings_take_size(struct ssh_channel *channel, struct wire_reader *reader);
 
-/* channel_input.c: the client has sent `data`. */
+/* channel_input.c: buffer `data` from the client. */
 void channel_take_data(struct ssh_channel *channel, struct wire_text data);
 void channel_free_input(struct ssh_channel *channel);
 

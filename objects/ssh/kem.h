@@ -1,9 +1,8 @@
-/* Key encapsulation that quantum computers do not break: the server's half of what SSH exchanges
- * beside X25519. Pure: no state, no allocation; randomness is libsodium's `randombytes_buf`.
- * They take up to 48 KiB of stack.
+/* Post-quantum key encapsulation (KEM): the server's side of SSH's hybrid key exchanges. No state,
+ * no allocation; randomness comes from libsodium's `randombytes_buf`. Uses up to 48 KiB of stack.
  *
- * Both take whatever a client sends as its public key. The secret is as good as the client's key:
- * one that is no honest key harms its own connection only, as X25519 is mixed in. */
+ * Both functions accept untrusted public keys. A bad key weakens only the secret of that client's
+ * connection, and X25519 is mixed in. */
 #ifndef OBJECTS_SSH_KEM_H
 #define OBJECTS_SSH_KEM_H
 

@@ -1,6 +1,5 @@
-/* The two files of dropbear that are its key encapsulation, by themselves: what they take of the
- * rest of dropbear, given by libsodium. Included ahead of each of them (objects/ssh/libraries.mk),
- * and by those who call them. */
+/* Shim that builds Dropbear's two KEM files alone, with libsodium in place of the rest of Dropbear.
+ * Included before each of them (objects/ssh/libraries.mk), and by their callers. */
 #ifndef OBJECTS_SSH_KEM_LIBRARY_H
 #define OBJECTS_SSH_KEM_LIBRARY_H
 
@@ -11,7 +10,7 @@
 
 #include <sodium.h>
 
-/* Dropbear's own headers count as included. */
+/* Suppress Dropbear's own headers. */
 #define DROPBEAR_COMPAT_H_
 #define DROPBEAR_DBUTIL_H_
 #define DROPBEAR_INCLUDES_H_
@@ -30,14 +29,14 @@
 #define sha512_process(state, data, bytes) crypto_hash_sha512_update(state, data, bytes)
 #define sha512_done(state, digest) crypto_hash_sha512_final(state, digest)
 
-/* Names that dropbear gives functions of its own. */
+/* Rename Dropbear's functions that clash with libsodium's. */
 #define crypto_hash_sha512 kem_hash_sha512
 #define randombytes kem_randombytes
 
 /* Random bytes (kem.c). */
 void kem_draw(void *buffer, size_t bytes);
 
-/* Return 0, except as said. The keys are made and opened in tests only. */
+/* These return 0 unless noted. Only tests generate keys and decapsulate. */
 int crypto_kem_sntrup761_keypair(unsigned char *public_key, unsigned char *private_key);
 int crypto_kem_sntrup761_enc(unsigned char *cipher, unsigned char *secret,
                              const unsigned char *public_key);

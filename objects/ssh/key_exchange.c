@@ -1,5 +1,5 @@
-/* Exchange of keys (RFC 4253, sections 7 and 8; RFC 8731), X25519 alone or with a key encapsulation
- * that quantum computers do not break: its secret and that of X25519 are hashed together. */
+/* Key exchange (RFC 4253, sections 7 and 8; RFC 8731): X25519, alone or in a hybrid with a
+ * post-quantum KEM, where both secrets are hashed together. */
 #include <sodium.h>
 #include <string.h>
 
@@ -269,7 +269,7 @@ static void derive_key(const struct ssh *ssh, char letter, const struct secret *
 
 static_assert(CIPHER_KEY_BYTES % 32 == 0 && CIPHER_KEY_BYTES % 64 == 0, "whole digests fit");
 
-/* All that a direction needs, by its letters: first counter, key, key of the tags. */
+/* Derive one direction's IV, encryption key and MAC key, labelled by `letters`. */
 static void derive_cipher(const struct ssh *ssh, enum cipher_kind kind, const char letters[3],
                           const struct secret *secret, const uint8_t *exchange_hash,
                           struct cipher *cipher)

@@ -1,6 +1,6 @@
-/* Login (RFC 4252) by public key. Nobody is asked for a password. A client that has tried all its
- * keys may ask for questions to answer (keyboard-interactive), and is told what is wrong instead:
- * the protocol's own refusal has no words. */
+/* User authentication (RFC 4252), by public key only. USERAUTH_FAILURE carries no text, so
+ * keyboard-interactive is offered too: a client that falls back to it gets a banner that explains
+ * the failure. */
 #include <stdio.h>
 #include <string.h>
 

@@ -8,8 +8,8 @@
 
 #define KEY_BYTES 32u
 
-/* One of the two that the kernel tells. NULL: it tells none. The kernel may tell another one while
- * it is read, when the cluster has started with new keys: no client is in amid its login then. */
+/* Return a key that the kernel provides, or NULL if it is unset. It can change while being read, if
+ * the cluster restarts with new keys, but no login is in progress then. */
 static const uint8_t *told_key(const volatile uint8_t key[KEY_BYTES])
 {
     const uint8_t *bytes = (const uint8_t *)(uintptr_t)key;

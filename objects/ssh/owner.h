@@ -1,4 +1,4 @@
-/* The two keys for ssh that the kernel tells: the world's own, and that of the cluster's owner. */
+/* The two SSH keys that the kernel provides: the host key, and the cluster owner's public key. */
 #ifndef OBJECTS_SSH_OWNER_H
 #define OBJECTS_SSH_OWNER_H
 
@@ -6,11 +6,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The 32 bytes of the Ed25519 seed by which clients know the world. NULL: this cluster has no keys
- * yet, and nobody may enter. */
+/* Return the host key's 32-byte Ed25519 seed. NULL: there are no keys yet; nobody can log in. */
 const uint8_t *owner_host_seed(void);
 
-/* Is this public key, as SSH writes it (RFC 4253, 6.6), the owner's? */
+/* Is this public key (wire format, RFC 4253, 6.6) the owner's? */
 bool owner_has_key(const uint8_t *key_blob, size_t key_bytes);
 
 #endif

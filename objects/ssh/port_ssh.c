@@ -19,7 +19,7 @@ struct client {
     uint32_t list;       /* unused: the state's form has it */
     unsigned programs;   /* that run for it */
     bool due;            /* there is something to carry */
-    bool over;           /* it was told so; it is to close the connection */
+    bool over;           /* disconnected; waiting for the client to close */
 };
 
 static struct client *clients;
@@ -140,7 +140,7 @@ void port_ssh_keep(const struct ssh_channel *channel, bool runs)
     keep_or_not(client);
 }
 
-/* --- What the connection tells ---------------------------------------------------------------- */
+/* --- Connection callbacks --------------------------------------------------------------------- */
 
 static void expired(struct connection *connection)
 {
@@ -219,7 +219,7 @@ static void bound_strangers(void)
         ssh_refuse(oldest->ssh, "too many clients log in at once, and this one took longest");
 }
 
-/* A client for which nothing is kept is told why. It closes then, as in await_end. */
+/* Reject a client that has no engine state, then wait for it to close (await_end). */
 static void refuse(struct connection *connection, const char *sentence)
 {
     uint8_t text[SSH_REFUSAL_BYTES];

@@ -1,4 +1,4 @@
-/* What a client says of a channel before its service begins: its terminal, and its environment. */
+/* Channel requests that set the terminal and the environment (RFC 4254, 6.2, 6.4 and 6.7). */
 #include <string.h>
 
 #include "objects/ssh/engine.h"

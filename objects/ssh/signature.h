@@ -1,12 +1,12 @@
-/* Signatures by which SSH's clients prove who they are. Pure: no state, no allocation.
+/* Signature verification for SSH public key authentication. No state, no allocation.
  *
  * Algorithms: ssh-ed25519, ecdsa-sha2-nistp256, -nistp384 and -nistp521, rsa-sha2-256 and -512, and
- * of security keys sk-ssh-ed25519@openssh.com and sk-ecdsa-sha2-nistp256@openssh.com, which have to
- * say that they were touched. RSA keys have 2048 to 16384 bits: the most that ssh-keygen makes.
+ * for FIDO keys sk-ssh-ed25519@openssh.com and sk-ecdsa-sha2-nistp256@openssh.com, which must
+ * assert user presence. RSA keys have 2048 to 16384 bits, ssh-keygen's maximum.
  *
- * Ed25519 is libsodium's, the rest BearSSL's. Takes up to 16 KiB of stack. A check costs, under
- * emulation, 0.3 ms (Ed25519), 2 ms (P-256), 30 and 60 ms (P-384, P-521), 1 to 65 ms (RSA, by size);
- * so only keys that may enter are worth one. */
+ * Ed25519 is libsodium's, the rest BearSSL's. Uses up to 16 KiB of stack. Under emulation a check
+ * costs 0.3 ms (Ed25519), 2 ms (P-256), 30 and 60 ms (P-384, P-521), or 1 to 65 ms (RSA, by size),
+ * so verify only authorised keys. */
 #ifndef OBJECTS_SSH_SIGNATURE_H
 #define OBJECTS_SSH_SIGNATURE_H
 
@@ -16,21 +16,21 @@
 
 struct wire_writer;
 
-/* Their names, as a list. */
+/* Write the supported algorithms as a name-list. */
 void signature_put_algorithms(struct wire_writer *writer);
 
 bool signature_algorithm_known(const char *algorithm, size_t bytes);
 
-/* Is `signature`, as SSH writes one (its algorithm in front), that of `message` by `algorithm` and
- * the key? All of these come from a client: whatever is malformed is not valid. */
+/* Verify `signature` (wire format, algorithm name first) over `message`. All arguments are
+ * untrusted; malformed ones return false. */
 bool signature_valid(const uint8_t *key_blob, size_t key_bytes, const char *algorithm,
                      size_t algorithm_bytes, const uint8_t *signature, size_t signature_bytes,
                      const uint8_t *message, size_t message_bytes);
 
-/* A key's type is its algorithm, except that `ssh-rsa` is both of RSA. */
+/* Key types are named like their algorithms, except that `ssh-rsa` covers both RSA algorithms. */
 bool signature_key_type_known(const char *type, size_t bytes);
 
-/* Is it a whole key, of a type and size for which signatures are checked? */
+/* Is the key well-formed, and of a supported type and size? */
 bool signature_key_valid(const uint8_t *key_blob, size_t key_bytes);
 
 #endif

@@ -1,16 +1,16 @@
-/* SSH 2, the server's side (RFC 4250 to 4254): bytes in, bytes out. No I/O, no clock.
+/* The SSH-2 server engine (RFC 4250 to 4254). It has no I/O and no clock; port_ssh.c drives it.
  *
- * Owns one client's connection: the exchange of keys, the login by public key, and channels with
- * their windows. Keys are exchanged anew when either side asks, also amid output. What a channel is
- * for is a service's (struct ssh_service): a shell, a command, files, a way to a port.
+ * A struct ssh is one connection: key exchange, public key authentication, and channels with flow
+ * control. Either side may rekey, even during output. A service (struct ssh_service) implements
+ * each channel type: shell, command, SFTP, port forward.
  *
- * Bounds: a client can send no more than a channel's window (SSH_WINDOW_BYTES) ahead; one that takes
- * no output is not listened to. Output for a channel waits with its service. A client that breaks
- * the protocol is told so in a sentence, and it is over.
+ * Limits: a client can send one window (SSH_WINDOW_BYTES) ahead per channel, and is not read from
+ * while it accepts no output. Services buffer their own output. A protocol error disconnects the
+ * client with a message.
  *
- * A connection is plain memory and goes on where the world does. Nonces count packets, so no two
- * texts may ever leave under one count: the world's gate sees to that, as nothing leaves of a history
- * that can be lost. */
+ * A connection is plain world memory, so it survives failover. Nonces are packet counters, and must
+ * never be used for two different packets. The gate ensures that: nothing is sent from an epoch
+ * that can still be lost. */
 #ifndef OBJECTS_SSH_SSH_H
 #define OBJECTS_SSH_SSH_H
 
@@ -23,36 +23,36 @@
 struct ssh;
 struct ssh_channel;
 
-/* What serves a channel. All are called from within ssh_receive, ssh_sent or ssh_forget. */
+/* Callbacks of a channel type. All are called from ssh_receive, ssh_sent or ssh_forget. */
 struct ssh_service {
-    /* The channel is this service's from now on. `text`, borrowed: a command, or the host that a way
-     * leads to. */
+    /* Start serving the channel. `text` (borrowed) is the command, or a forward's target host. */
     void (*begin)(struct ssh_channel *channel, const char *text, size_t bytes);
-    /* Input has come, or its end. */
+    /* Called on new input or EOF. */
     void (*arrived)(struct ssh_channel *channel);
-    /* More output is taken again. */
+    /* Called when the channel accepts output again. */
     void (*writable)(struct ssh_channel *channel);
-    /* The terminal has another size. May be NULL. */
+    /* Called on "window-change". May be NULL. */
     void (*resized)(struct ssh_channel *channel);
-    /* What runs is to be interrupted. May be NULL. */
+    /* Interrupt the running program. May be NULL. */
     void (*interrupted)(struct ssh_channel *channel);
-    /* The client has closed the channel, or has gone. */
+    /* Called when the client closes the channel or disconnects. */
     void (*gone)(struct ssh_channel *channel);
-    /* In place of `interrupted`: what runs is to get the signal of this name, as "TERM". False: it
-     * does not. May be NULL. */
+    /* Deliver the named signal, such as "TERM"; false if that fails. Optional; overrides
+     * `interrupted`. */
     bool (*signalled)(struct ssh_channel *channel, const char *name, size_t bytes);
 };
 
-/* What a login opens (authorized.h). Zeros: the session of its name, and all that there is. */
+/* The permissions of a login (authorized.h). All zero: the session of that name, unrestricted. */
 struct ssh_grant {
-    /* Not NULL: the name is that of a user of a system, whose shell this is. Only users' channels
-     * take variables of the environment. */
+    /* The shell service if the login name is a Unix user's, else NULL. Only users' channels accept
+     * environment variables. */
     const struct ssh_service *user_shell;
     bool no_terminal, no_ways;
-    bool no_world_port; /* no way leads to WORLD_PORT and WEB_PORT, where everybody is root */
-    bool has_command;   /* which runs in place of whatever the client asks for */
-    /* Behind the command's zero stand the key's permits, up to an empty one or the end. Each is its
-     * kind, HOST:PORT and a zero; either part may be `*`. If there are any of a kind, one must match. */
+    bool no_world_port; /* no forwards to WORLD_PORT and WEB_PORT, which give root access */
+    bool has_command;   /* a forced command replaces whatever the client requests */
+    /* The command's NUL is followed by the key's permitopen and permitlisten rules, up to an empty
+     * one or the end. Each is a kind byte, HOST:PORT (either may be `*`) and a NUL. If a kind has
+     * rules, one must match. */
     char command[SSH_COMMAND_BYTES_MAX + 1];
     bool no_agent;
 };
@@ -65,74 +65,74 @@ struct ssh_address {
     uint16_t port;
 };
 
-/* Who listens for a client's remote forwards. */
+/* Callbacks for remote forwards (`ssh -R`). */
 struct ssh_listening {
-    /* A port of 0 becomes the chosen one. Returns why not, as a short sentence; NULL: it listens. */
+    /* Listen; port 0 is replaced by the chosen one. Returns NULL, or a short error message. */
     const char *(*listen)(struct ssh *ssh, struct ssh_address *address);
     /* False: there is no such forward. */
     bool (*cancel)(struct ssh *ssh, const struct ssh_address *address);
-    /* The client has gone. */
+    /* Close the listeners of a client that has disconnected. */
     void (*forget)(struct ssh *ssh);
 };
 
-/* What the engine asks for. `owner` is that of ssh_begin. */
+/* Services and callbacks that the engine needs. `owner` is the argument of ssh_begin. */
 struct ssh_host {
     const struct ssh_service *shell, *command, *way;
-    const struct ssh_service *files; /* NULL: there is none */
-    /* Memory for a channel, or for a while; NULL: none is left. `sure`: others may have to go for
-     * it; else it is a client's further channel. */
+    const struct ssh_service *files; /* SFTP; may be NULL */
+    /* Allocate a channel or a temporary buffer; NULL if out of memory. `sure` allows evicting other
+     * clients; it is false for a client's additional channels. */
     void *(*reserve)(void *owner, size_t bytes, bool sure);
     void (*release)(void *memory);
-    /* There is output, or it is over. Only to be noted. */
+    /* Called when output is pending or the connection has ended. Must only set a flag. */
     void (*due)(void *owner);
     const struct ssh_listening *listeners; /* NULL: there are no remote forwards */
 };
 
-/* --- For who carries the bytes ---------------------------------------------------------------- */
+/* --- For the I/O layer ------------------------------------------------------------------------ */
 
 size_t ssh_memory_bytes(void);
 
-/* A client has come. `memory` has ssh_memory_bytes(), aligned to 16; the seed of the host's key is
- * copied. */
+/* Start a connection in `memory`: ssh_memory_bytes(), aligned to 16. Copies the host key seed. */
 struct ssh *ssh_begin(void *memory, const struct ssh_host *host, const uint8_t host_seed[32],
                       void *owner);
 
-/* All that is said to a client for which nothing is kept: why. `text` has SSH_REFUSAL_BYTES. Returns
- * how many of them are to be sent. */
+/* Reject a client without allocating state: write the version line and a DISCONNECT message to
+ * `text`. Returns the length. */
 #define SSH_REFUSAL_BYTES 320u
 size_t ssh_write_refusal(uint8_t text[SSH_REFUSAL_BYTES], const char *sentence);
 
-/* Bytes have come. Returns how many were taken. Less: output has to leave first, or it is over. */
+/* Process input and return the count consumed. A short count means that output must be sent first,
+ * or that the connection has ended. */
 size_t ssh_receive(struct ssh *ssh, const void *data, size_t bytes);
 
-/* What waits to be sent, and how much of it was. */
+/* Return the pending output; report how much of it was sent. */
 const uint8_t *ssh_output(const struct ssh *ssh, size_t *bytes);
 void ssh_sent(struct ssh *ssh, size_t bytes);
 
-/* Tell the client why it is over. No effect when it is. */
+/* Disconnect with this message, unless the connection has already ended. */
 void ssh_refuse(struct ssh *ssh, const char *sentence);
-/* To be closed once the output was sent. */
+/* If true, send the remaining output and close. */
 bool ssh_is_over(const struct ssh *ssh);
 bool ssh_is_logged_in(const struct ssh *ssh);
 
-/* The client has gone: services are told, keys are wiped. */
+/* Destroy the connection: call each service's `gone`, and wipe the keys. */
 void ssh_forget(struct ssh *ssh);
 
 /* --- For services ----------------------------------------------------------------------------- */
 
-/* The user who has logged in. NULL: the name is a session's. */
+/* Return the authenticated user, or NULL if the login name is a session's. */
 const char *ssh_user(const struct ssh *ssh);
 
 /* Open a channel to the client, for a connection from `origin` to its remote forward `bound`, or to
- * its agent if `bound` is NULL. The service's `begin` is not called: `writable` follows if the client
- * accepts, else `gone`. NULL: there is no room now. No other client has to go for it. */
+ * its agent if `bound` is NULL. `begin` is not called: `writable` follows if the client accepts,
+ * else `gone`. Returns NULL if there is no room now; never evicts a client. */
 struct ssh_channel *ssh_channel_offer(struct ssh *ssh, const struct ssh_service *service,
                                       const struct ssh_address *bound,
                                       const struct ssh_address *origin);
 /* The channel's connection, if the client forwards its agent for this channel; else NULL. */
 struct ssh *ssh_channel_agent(const struct ssh_channel *channel);
 
-/* What the service keeps of a channel, zero when it begins; and back. */
+/* Convert between a channel and its service's private state, which is initially zero. */
 #define SSH_STATE_BYTES 256
 void *ssh_channel_state(struct ssh_channel *channel);
 struct ssh_channel *ssh_channel_of_state(const void *state);
@@ -140,52 +140,51 @@ struct ssh_channel *ssh_channel_of_state(const void *state);
 void *ssh_channel_owner(const struct ssh_channel *channel);
 /* The name under which the client has logged in. */
 const char *ssh_channel_login(const struct ssh_channel *channel);
-/* From a service's `begin`, before it has done anything: another one begins in its place. */
+/* Pass the channel to another service. Only as the first action of `begin`. */
 void ssh_channel_hand_over(struct ssh_channel *channel, const struct ssh_service *service,
                            const char *text, size_t bytes);
 const struct ssh_grant *ssh_channel_grant(const struct ssh_channel *channel);
-/* Of a user: TERM, and what the client sent of LANG, LC_..., COLORTERM and GIT_PROTOCOL; each as
- * NAME=VALUE with a zero behind it. */
+/* Return a user's environment as NUL-terminated NAME=VALUE strings: TERM, and any of LANG, LC_...,
+ * COLORTERM and GIT_PROTOCOL that the client sent. */
 const char *ssh_channel_variables(const struct ssh_channel *channel, size_t *bytes);
-/* Those of the client's terminal, as it wrote them (RFC 4254, 8). */
+/* Return the client's encoded terminal modes (RFC 4254, 8). */
 const uint8_t *ssh_channel_modes(const struct ssh_channel *channel, size_t *bytes);
-/* False: there is no terminal at the client's end. */
+/* Get the window size. False: the channel has no terminal ("pty-req"). */
 bool ssh_channel_terminal(const struct ssh_channel *channel, unsigned *columns, unsigned *rows);
-/* Of a way. */
+/* Return the target port of a "direct-tcpip" channel. */
 unsigned ssh_channel_port(const struct ssh_channel *channel);
 
-/* A way is open. Before that, it neither brings nor takes anything. */
+/* Confirm a "direct-tcpip" channel. No data flows before that. */
 void ssh_channel_accept(struct ssh_channel *channel);
-/* What was asked for is not done, for this reason. Nothing more is called. */
+/* Reject the client's request with this message. No callback follows. */
 void ssh_channel_refuse(struct ssh_channel *channel, const char *reason);
 
-/* Copy input that was not taken yet, from the `from`th byte on; returns how much of `bytes` there
- * is. */
+/* Copy up to `bytes` of unread input from offset `from`, and return the count. */
 size_t ssh_channel_peek(const struct ssh_channel *channel, size_t from, void *buffer, size_t bytes);
 size_t ssh_channel_unread(const struct ssh_channel *channel);
-/* The first `bytes` are done with: the client may send so much more. */
+/* Consume `bytes` of input, which reopens the window. */
 void ssh_channel_take(struct ssh_channel *channel, size_t bytes);
-/* Bulk data arrives: enlarge the window, unless memory is short or the world has enough such
- * channels, whose rings come from its heap. With its packets' overhead the window fits the widest one of TCP. */
+/* Enlarge the window for bulk data, unless the heap is short or SSH_WIDE_CHANNELS_MAX is reached.
+ * With packet overhead, it fits in the largest TCP window. */
 #define SSH_WIDE_WINDOW_BYTES (304u * 1024u)
 #define SSH_WIDE_CHANNELS_MAX 4
 void ssh_channel_widen(struct ssh_channel *channel);
-/* No more input comes. */
+/* Has the client sent EOF? */
 bool ssh_channel_input_ended(const struct ssh_channel *channel);
 
 enum ssh_stream { SSH_OUTPUT, SSH_ERRORS };
 
-/* Take output; returns how much. Less than `bytes`: `writable` follows. */
+/* Queue output and return the count. After a short write, `writable` follows. */
 size_t ssh_channel_write(struct ssh_channel *channel, enum ssh_stream stream, const void *data,
                          size_t bytes);
-/* How much ssh_channel_write takes now, if it comes next; it may take more. */
+/* Return a lower bound on what an immediate ssh_channel_write accepts. */
 size_t ssh_channel_room(struct ssh_channel *channel);
 
-/* No more output comes; input still may. */
+/* Send EOF. Input can still arrive. */
 void ssh_channel_end_output(struct ssh_channel *channel);
-/* It is over, with this exit status of a shell or command. Nothing more is called. */
+/* Close the channel, with the exit status of its shell or command. No callback follows. */
 void ssh_channel_close(struct ssh_channel *channel, unsigned status);
-/* ... or by the signal of this name, as "TERM". */
+/* Like ssh_channel_close, but reports death by the named signal, such as "TERM". */
 void ssh_channel_close_by_signal(struct ssh_channel *channel, const char *name);
 
 #endif

@@ -1,8 +1,7 @@
-/* Channels (RFC 4254): windows both ways, and which service a channel asks for.
+/* Channels (RFC 4254): flow control, and dispatch to services.
  *
- * What a channel has to say besides output is kept as a state of the channel (`taken`,
- * `ends_output`, `closes`) and said by channels_tend when there is room: so nothing of it can pile
- * up. */
+ * Control messages are not queued, so they cannot pile up. They are kept as channel state (`taken`,
+ * `ends_output`, `closes`), and channels_tend sends them when there is room. */
 #include <stdio.h>
 #include <string.h>
 
@@ -178,8 +177,7 @@ static const struct ssh_service *service_for(const struct ssh *ssh, struct wire_
     return wire_is(kind, "subsystem") && wire_is(*text, "sftp") ? host->files : NULL;
 }
 
-/* Who was told that the channel is closed has forgotten it: some clients end the connection when they
- * hear of it again. */
+/* Never reply after CHANNEL_CLOSE: some clients have freed the channel, and would disconnect. */
 static void answer(struct ssh_channel *channel, bool wanted, bool good)
 {
     if (!wanted || channel->close_sent)

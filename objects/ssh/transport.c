@@ -1,4 +1,4 @@
-/* Packets (RFC 4253, section 6), and which part each message belongs to. */
+/* The binary packet protocol (RFC 4253, section 6), and message dispatch. */
 #include <sodium.h>
 #include <string.h>
 

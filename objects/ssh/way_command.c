@@ -1,7 +1,7 @@
-/* `ssh NAME@... SOURCE`: a program that runs in the session's names (objects/session/exec.h), with
- * what the client sends as its input, standard error apart, and its exit status. At a terminal (`ssh
- * -t`) both outputs are one, input is lines (typed_lines.h), and Ctrl-C interrupts the program. A
- * client that goes leaves it running. */
+/* `ssh NAME@... SOURCE`: runs a program in the session's namespace (objects/session/exec.h), with
+ * stdin, stdout, stderr and exit status. With a terminal (`ssh -t`), stderr is merged into stdout,
+ * input is line-buffered (typed_lines.h), and Ctrl-C interrupts. The program survives a
+ * disconnect. */
 #include <string.h>
 
 #include "objects/core/gates.h"
@@ -87,7 +87,7 @@ KEPT(045)
 static const struct exec_way way = {
     .write = write_output, .read = read_input, .ended = ended, .refused = refused};
 
-/* --- What the channel tells ------------------------------------------------------------------- */
+/* --- Channel callbacks ------------------------------------------------------------------------ */
 
 static void begin(struct ssh_channel *channel, const char *text, size_t bytes)
 {

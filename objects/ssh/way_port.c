@@ -1,5 +1,5 @@
-/* `ssh -L PORT:localhost:PORT`: a way to a port of the world, and to nowhere else. It is carried by
- * a connection of the kind that programs have (objects/network/stream.h). */
+/* `ssh -L PORT:localhost:PORT`: local forwarding ("direct-tcpip"), only to the world's own ports.
+ * It uses the same stream sockets as programs do (objects/network/stream.h). */
 #include <stdio.h>
 #include <string.h>
 
@@ -16,7 +16,7 @@ struct way {
     struct way *next;
     bool open;
     bool ended_there; /* the stream brings no more */
-    bool ended_here;  /* it was told that the client sends no more */
+    bool ended_here;  /* the client's EOF was passed on, or the target stopped reading */
 };
 
 static struct way *ways;

@@ -1,5 +1,5 @@
-/* `ssh NAME@...`: a viewer of the session (objects/session/viewer.h). Without a terminal at the
- * client's end it is one of lines, as for `ssh NAME@... < program.py`. */
+/* `ssh NAME@...`: attaches to the session as a viewer (objects/session/viewer.h). Without a
+ * terminal it uses line mode, as for `ssh NAME@... < program.py`. */
 #include <assert.h>
 #include <string.h>
 
@@ -43,7 +43,7 @@ KEPT(043)
 static const struct viewer_way way = {
     .typed = typed, .take = take, .show = show, .send = send_shown, .end = end};
 
-/* --- What the channel tells ------------------------------------------------------------------- */
+/* --- Channel callbacks ------------------------------------------------------------------------ */
 
 static void begin(struct ssh_channel *channel, const char *text, size_t bytes)
 {

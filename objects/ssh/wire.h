@@ -1,7 +1,7 @@
-/* The data types of SSH's protocols (RFC 4251, section 5), read and written in place. Pure.
+/* Encoding and decoding of SSH's data types (RFC 4251, section 5), in place.
  *
- * Readers and writers fail softly: what is missing reads as nothing, what has no room is left out,
- * and a mark stays that is looked at once, when all is read or written. */
+ * Errors are sticky: a read past the end returns an empty value, a write that does not fit is
+ * dropped, and each sets a flag that the caller checks once, at the end. */
 #ifndef OBJECTS_SSH_WIRE_H
 #define OBJECTS_SSH_WIRE_H
 
@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Bytes in somebody else's memory. */
+/* A borrowed byte string. */
 struct wire_text {
     const uint8_t *at;
     size_t bytes;
@@ -17,12 +17,12 @@ struct wire_text {
 
 struct wire_reader {
     const uint8_t *at, *end;
-    bool bad; /* something was missing */
+    bool bad; /* a read went past the end */
 };
 
 struct wire_writer {
     uint8_t *at, *end;
-    bool full; /* something had no room */
+    bool full; /* a write did not fit */
 };
 
 uint32_t wire_load(const uint8_t *at);
@@ -37,15 +37,15 @@ struct wire_text wire_take_text(struct wire_reader *reader);
 void wire_put_byte(struct wire_writer *writer, uint8_t byte);
 void wire_put_number(struct wire_writer *writer, uint32_t number);
 void wire_put_bytes(struct wire_writer *writer, const void *data, size_t bytes);
-/* With its length in front. */
+/* Write a length-prefixed `string`. */
 void wire_put_text(struct wire_writer *writer, const void *text, size_t bytes);
 void wire_put_word(struct wire_writer *writer, const char *word);
-/* A list of names with commas, empty at first; and one name more at its end. */
+/* Start an empty, comma-separated `name-list`; append a name to it. */
 uint8_t *wire_begin_list(struct wire_writer *writer);
 void wire_put_name(struct wire_writer *writer, uint8_t *list, const char *name);
 
 bool wire_is(struct wire_text text, const char *word);
-/* The next name of a list with commas, which is taken off it; false: it is empty. */
+/* Remove the first name from a name-list. False: the list is empty. */
 bool wire_next_name(struct wire_text *list, struct wire_text *name);
 bool wire_list_has(struct wire_text list, const char *name);
 
