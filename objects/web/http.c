@@ -18,7 +18,7 @@ static bool same_letters(const char *text, const char *word, size_t bytes)
     return true;
 }
 
-/* `word` is in small letters. */
+/* `word` must be in lower case. */
 static bool is_name(struct http_text text, const char *word)
 {
     return text.bytes == strlen(word) && same_letters(text.at, word, text.bytes);

@@ -178,7 +178,7 @@ static bool take_request(struct connection *connection)
     return true;
 }
 
-/* --- What the connection tells ---------------------------------------------------------------- */
+/* --- Connection callbacks --------------------------------------------------------------------- */
 
 static void drop_content(struct client *client)
 {

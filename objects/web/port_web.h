@@ -1,13 +1,13 @@
-/* Port WEB_PORT of the world: the desktop in a browser.
+/* The desktop's HTTP server, on WEB_PORT.
  *
- *   /?link=KEY     exchanges a link for a cookie (access.h) and leads to /
- *   /ws            the desktop's WebSocket (browsers.h)
- *   /terminal?...  a terminal's (way_terminal.c)
- *   /screen?user=NAME   a screen's page and its WebSocket; it takes `link`, too
- *   anything else  a file of the page (provided.h)
+ *   /?link=KEY          exchanges a link for a cookie (access.h) and redirects to /
+ *   /ws                 the desktop's WebSocket (browsers.h)
+ *   /terminal?...       a terminal's WebSocket (way_terminal.c)
+ *   /screen?user=NAME   a screen's page and its WebSocket; also accepts `link`
+ *   anything else       a static file (provided.h)
  *
- * Connections are the world's port's (objects/session/port.h) and bounded with them; one without a
- * request gives way after WEB_IDLE_MS. */
+ * Connections count towards the limit of objects/session/port.h. One without a request is closed
+ * after WEB_IDLE_MS. */
 #ifndef OBJECTS_WEB_PORT_WEB_H
 #define OBJECTS_WEB_PORT_WEB_H
 
@@ -16,7 +16,7 @@
 /* For port_services. */
 extern const struct port_service port_web;
 
-/* Open the port, unless it is open. False: a program has it, or there is no room for one more. */
+/* Start listening; idempotent. False: a program has bound the port, or no listener is free. */
 bool port_web_open(void);
 
 #endif

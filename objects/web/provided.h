@@ -1,5 +1,5 @@
-/* What objects/world/python/ provides for this room: the page's files, the program that serves
- * browsers, and news of what pages may show. */
+/* What objects/world/python/ implements for the web server: static files, the program that serves
+ * browsers, and a change counter. */
 #ifndef OBJECTS_WEB_PROVIDED_H
 #define OBJECTS_WEB_PROVIDED_H
 
@@ -9,15 +9,15 @@
 
 #include "objects/web/http.h"
 
-/* A file of the page, compressed. */
+/* A static file, compressed with gzip. */
 struct asset {
     char type[48];
-    char tag[48];  /* changes with the content */
+    char tag[48];  /* ETag */
     void *content; /* never NULL */
     uint64_t bytes;
 };
 
-/* False: the page has no such file. Else its content stays until asset_close. */
+/* Open a file; its content is valid until asset_close. False: there is no such file. */
 bool asset_open(struct http_text path, struct asset *asset);
 /* Returns less than `bytes` only if the file has become shorter. */
 size_t asset_read(void *content, uint64_t at, void *to, size_t bytes);
@@ -26,7 +26,7 @@ void asset_close(void *content);
 /* The source of the program (browsers.h). */
 extern const char browsers_program[];
 
-/* A number that changes when something may have changed that pages show. Asked often: cheap. */
+/* Return a counter that changes when displayed data may have changed. Must be cheap. */
 uint32_t browsers_news(void);
 
 #endif

@@ -1,7 +1,7 @@
-/* A browser's WebSocket, for the ways that stand on it.
+/* WebSocket connections. A handler (struct socket_way) serves each URL path.
  *
- * What a browser sends stays in its connection until the way has room for it. What is sent goes to
- * TCP at once, whole, or not at all. Pings are answered, the world sends none: an idle page costs
+ * Input stays in the TCP connection until the handler has room. A message is queued to TCP at once
+ * and whole, or not at all. The server answers pings but sends none, so an idle page costs
  * nothing. */
 #ifndef OBJECTS_WEB_SOCKET_H
 #define OBJECTS_WEB_SOCKET_H
@@ -16,45 +16,45 @@
 struct socket;
 
 struct socket_way {
-    const char *path; /* that browsers open */
+    const char *path; /* URL path */
     size_t state_bytes;
     uint32_t message_bytes_max;
-    /* It is there. To refuse it: socket_close. */
+    /* Called after the handshake. Call socket_close to refuse. */
     void (*begin)(struct socket *socket, struct http_text query);
-    /* How many bytes of messages it takes now. Once it takes more after 0: socket_resume. */
+    /* Return how much payload `take` accepts now. After 0, call socket_resume to get more. */
     size_t (*room)(const struct socket *socket);
     void (*take)(struct socket *socket, const struct websocket_piece *piece);
-    /* socket_send_message takes more. */
+    /* Called when socket_send_message has room again. */
     void (*writable)(struct socket *socket);
-    /* Forget it. */
+    /* Release the state of a closed socket. */
     void (*gone)(struct socket *socket);
 };
 
-/* The way's state_bytes, zero when it begins; and back. */
+/* Convert between a socket and its handler's state_bytes of state, initially zero. */
 void *socket_state(const struct socket *socket);
 struct socket *socket_of_state(const void *state);
 
-/* A whole message. False: not now, and `writable` follows. */
+/* Queue a whole message. False: there is no room, and `writable` follows. */
 bool socket_send_message(struct socket *socket, enum websocket_kind kind, const void *data,
                          size_t bytes);
-/* The largest message that would be taken now. */
+/* Return the size of the largest message that fits now. */
 size_t socket_room(const struct socket *socket);
-/* Let what was sent leave. */
+/* Transmit the queued messages. */
 void socket_flush(struct socket *socket);
 void socket_resume(struct socket *socket);
-/* End it, with a code that the page understands and a sentence of at most 100 bytes for its log. */
+/* Close with a status code that the page knows, and a reason of at most 100 bytes for its log. */
 void socket_close(struct socket *socket, unsigned code, const char *sentence);
 
 /* --- For the port ----------------------------------------------------------------------------- */
 
-/* Answer the request that asks for it, and begin. NULL: it was refused, and the connection closes. */
+/* Complete the handshake and start the handler. NULL: it failed, and the connection closes. */
 struct socket *socket_begin(struct connection *connection, const struct socket_way *way,
                             const struct http_request *request);
 void socket_arrived(struct socket *socket);
 void socket_writable(struct socket *socket);
 void socket_forget(struct socket *socket);
 
-/* Carry on those that were resumed. */
+/* Process the input of sockets marked by socket_resume. */
 void sockets_poll(void);
 bool sockets_poll_is_due(void);
 

@@ -1,5 +1,5 @@
-/* All that this room keeps beside its connections. It stands behind one pointer, so that a world
- * which gets the desktop while it runs needs no room for it among its variables. */
+/* The web server's global state. It is reached through one pointer, so that a live update can add
+ * the desktop to a world without space among its static variables. */
 #ifndef OBJECTS_WEB_STATE_H
 #define OBJECTS_WEB_STATE_H
 
@@ -22,9 +22,9 @@ struct web_cookie {
     uint64_t used_ns; /* 0: free */
 };
 
-/* What the program has to hear of a browser; free when it has heard that it has gone. */
+/* A browser's slot, with its pending events. Freed when the program gets BROWSER_GONE. */
 struct web_place {
-    struct browser *browser; /* NULL: gone */
+    struct browser *browser; /* NULL: disconnected */
     bool used, came, waits, ready;
 };
 
@@ -37,13 +37,13 @@ struct web {
 
     /* way_browser.c */
     struct web_place places[WEB_BROWSERS_MAX];
-    unsigned last_place; /* that was looked at: each has its turn */
+    unsigned last_place; /* round-robin cursor */
     bool poked, program_runs;
-    struct browser *given;            /* whose message the program has in hands */
-    uint64_t waits_from_ns, pause_ns; /* the program waits: since when, and how long at least */
+    struct browser *given;            /* whose message the program is handling */
+    uint64_t waits_from_ns, pause_ns; /* start and minimum length of the program's wait */
     uint32_t news_seen;
 
-    /* access.c; of both lists the oldest gives way */
+    /* access.c; a full table evicts its oldest entry */
     struct web_link links[WEB_LINKS_MAX];
     struct web_cookie cookies[WEB_COOKIES_MAX];
     char cookie_name[ACCESS_NAME_BYTES];
@@ -51,8 +51,8 @@ struct web {
     uint64_t reserved[16];
 };
 
-/* Zeros at first, and there for ever; set by the world's program. NULL: the world has no desktop,
- * and nothing of this room may be called. */
+/* Set by the world's program; initially zeroed, never freed. NULL: the world has no desktop, and
+ * nothing in objects/web may be called. */
 extern struct web *web;
 
 #endif

@@ -1,5 +1,5 @@
-/* `/ws`: the desktop's own WebSocket (browsers.h). A message is gathered whole, then waits for the
- * program. */
+/* `/ws`: the desktop's WebSocket (browsers.h). Each message is reassembled, then held until the
+ * program reads it. */
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
@@ -178,7 +178,7 @@ bool browsers_send(unsigned number, const char *text, size_t bytes)
     if (place == NULL || place->browser == NULL)
         return false;
     struct socket *socket = socket_of_state(place->browser);
-    /* Who waits goes on waiting when something shorter still finds room. */
+    /* `waits` stays set even if a later, shorter message fits. */
     if (!socket_send_message(socket, WEBSOCKET_TEXT, text, bytes)) {
         place->waits = true;
         return false;
@@ -187,7 +187,7 @@ bool browsers_send(unsigned number, const char *text, size_t bytes)
     return true;
 }
 
-/* --- What the socket tells -------------------------------------------------------------------- */
+/* --- Socket callbacks ------------------------------------------------------------------------- */
 
 static void begin(struct socket *socket, struct http_text query)
 {

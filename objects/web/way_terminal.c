@@ -1,6 +1,5 @@
 /* `/terminal?session=NAME&columns=C&rows=R`: a viewer of the session (objects/session/viewer.h).
- * Binary messages are keys and output; a text message COLSxROWS says that the window has another
- * size. */
+ * Binary messages carry input and output; a text message COLSxROWS resizes the window. */
 #include <string.h>
 
 #include "objects/core/gates.h"
@@ -62,7 +61,7 @@ KEPT(172)
 static const struct viewer_way way = {
     .typed = typed, .take = take, .show = show, .send = send_shown, .end = end};
 
-/* --- What the socket tells -------------------------------------------------------------------- */
+/* --- Socket callbacks ------------------------------------------------------------------------- */
 
 static unsigned take_side(struct http_text text, unsigned usual)
 {

@@ -1,10 +1,10 @@
-/* What stands on a browser's WebSockets: terminals, screens, and the desktop's own. */
+/* The WebSocket handlers: terminal, screen and desktop. */
 #ifndef OBJECTS_WEB_WAYS_H
 #define OBJECTS_WEB_WAYS_H
 
 #include "objects/web/socket.h"
 
-/* Codes of socket_close beside those of websocket.h; the page knows them. */
+/* Close codes that the page knows, in addition to those of websocket.h. */
 enum {
     WEB_CLOSED_AGAIN = 1012,
     WEB_CLOSED_REFUSED = 1013,
