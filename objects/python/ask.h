@@ -1,4 +1,4 @@
-/* The way to the personality (objects/world/python/requests.h). */
+/* Requests to the Linux layer, through prctl (objects/world/python/requests.h). */
 #ifndef OBJECTS_PYTHON_ASK_H
 #define OBJECTS_PYTHON_ASK_H
 
@@ -8,7 +8,7 @@
 
 #include "objects/world/python/requests.h"
 
-/* -1 and errno if it fails. */
+/* Returns -1 and sets errno on failure. */
 static inline long ask(enum python_request request, uint64_t number, const void *buffer,
                        size_t bytes)
 {

@@ -13,13 +13,13 @@
 
 #include <Python.h>
 
-/* contain_crashes(recover): from now on, in this process. Before there are threads.
- * recover(signal, frames) gets the innermost frames as (code, line), the innermost first. The
- * thread ends when it returns. */
+/* contain_crashes(recover): install the signal handlers, before any thread starts. recover(signal,
+ * frames) gets the innermost frames as (code, line), the innermost first. The thread ends when it
+ * returns. */
 PyObject *crashes_contain(PyObject *module, PyObject *recover);
 /* release_frames(): drops the variables of the frames that the calling thread has abandoned. */
 PyObject *crashes_release_frames(PyObject *module, PyObject *none);
-/* forget_crashes(): the calling thread works again, so its next crash is not one in a row. */
+/* forget_crashes(): reset the calling thread's count of consecutive crashes. */
 PyObject *crashes_forget(PyObject *module, PyObject *none);
 
 #endif

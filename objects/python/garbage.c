@@ -130,8 +130,8 @@ static void cut_oldest(void)
     end_slice(follow_data, SLICE_WEIGHT_MAX);
 }
 
-/* While STATE->collecting keeps all others away. The slice passes for new objects, and the young ones
- * stand aside. Returns whether `watched` is among what has survived. */
+/* Collect the slice as generation 0, with the young generation set aside. The caller sets
+ * STATE->collecting to exclude other collections. Returns whether `watched` survived. */
 static bool collect_slice(const PyGC_Head *watched)
 {
     static PyGC_Head aside;
@@ -208,7 +208,7 @@ static int collect_whole(void *none)
     return 0;
 }
 
-/* Amid an allocation nothing can be collected: it is, at the next step of Python. */
+/* Collecting inside an allocation is unsafe, so it is deferred to a pending call. */
 static void *note(void *given, size_t bytes)
 {
     unseen_bytes += bytes;

@@ -201,7 +201,7 @@ const char *hashes_find(void)
     return are_all ? obstacle : "object";
 }
 
-/* --- Anew ------------------------------------------------------------------------------------- */
+/* --- Rehashing -------------------------------------------------------------------------------- */
 
 static void put_index(PyDictKeysObject *table, Py_hash_t hash, Py_ssize_t index)
 {

@@ -1,20 +1,20 @@
-/* Another seed of hashes for an interpreter that has started.
+/* Changes the hash seed (PYTHONHASHSEED) of a running interpreter, for ahead.h.
  *
- * Texts and bytes remember their hashes, and dicts and sets are ordered by them. So all of these are
- * found, hashed anew and ordered anew, where they stand. The interpreter has one thread meanwhile. */
+ * str and bytes objects cache their hashes, and the tables of dicts and sets depend on them. So all
+ * of these are found and rehashed in place. The interpreter must have only one thread. */
 #ifndef OBJECTS_PYTHON_HASHES_H
 #define OBJECTS_PYTHON_HASHES_H
 
 #include <stdbool.h>
 
-/* Before CPython makes its first object: only so are all found. False: there is no memory. */
+/* Track allocations. Call before CPython creates its first object. False: out of memory. */
 bool hashes_watch(void);
 
-/* Finds them. Returns NULL, or the name of a type whose objects would keep a hash of the former
- * seed: then hashes_renew must not follow. */
+/* Find the objects to rehash. Returns NULL, or the name of a type whose objects would keep a stale
+ * hash; then hashes_renew must not be called. */
 const char *hashes_find(void);
 
-/* Next after hashes_find: no Python runs between them. */
+/* Reseed and rehash. No Python code may run between hashes_find and this call. */
 void hashes_renew(void);
 
 #endif

@@ -1,37 +1,38 @@
-/* Ctrl-C for any thread, out of any wait; and signals that a session has for itself.
+/* Per-session signals, and Ctrl-C for any thread, even a blocked one.
  *
- * CPython looks for signals in its main thread only, so here each thread is the main one while it has
- * the lock (main.c). A signal of the personality marks the thread that it is sent to. That thread
- * calls the function of `install` at its next step, but only while it is *exposed*: while it runs a
- * user's code, and not what reads, compiles and tells for it.
+ * CPython handles signals only in its main thread, so whichever thread holds the GIL is made the
+ * main one (main.c). A signal from the Linux layer becomes pending (a *mark*) in its target thread.
+ * That thread calls the handler of `install` at its next step, but only while *exposed*: while it
+ * runs user code, rather than ours that reads, compiles and reports.
  *
- * Promises:
- * - A mark that comes just before a wait ends that wait, too: it is signalled again until it is seen.
- * - C code that goes through a `range`, as `sum` does, looks for marks and gives the lock away.
- * - A thread that is to end raises at every step until it is not exposed any more. */
+ * Guarantees:
+ * - A signal just before a blocking call still interrupts it: it is resent until it is handled.
+ * - C code that iterates over a `range`, such as `sum`, checks for signals and yields the GIL.
+ * - A thread being terminated raises at every step until it is no longer exposed. */
 #ifndef OBJECTS_PYTHON_INTERRUPTS_H
 #define OBJECTS_PYTHON_INTERRUPTS_H
 
 #include <Python.h>
 
-/* install(handle): handle(number, frame) is called for each signal of a session, SIGINT for Ctrl-C.
- * From now on no signal of others ends the process, but SIGKILL. Once, in the first thread. */
+/* install(handle): call handle(number, frame) for each signal of a session, SIGINT for Ctrl-C.
+ * Other processes' SIGTERM, SIGHUP and the like are then ignored. Call once, in the first
+ * thread. */
 PyObject *interrupts_install(PyObject *module, PyObject *handle);
 
-/* exposed(function, *arguments): call it so; `sheltered`: call it not so. Marks wait meanwhile. */
+/* exposed(function, *arguments): call it with signals enabled. `sheltered` leaves them pending. */
 PyObject *interrupts_call_exposed(PyObject *module, PyObject *const *arguments, Py_ssize_t count);
 PyObject *interrupts_call_sheltered(PyObject *module, PyObject *const *arguments, Py_ssize_t count);
 
-/* forget_interrupts(): marks of the calling thread were meant for what has ended. */
+/* forget_interrupts(): discard the calling thread's pending signals, whose target has ended. */
 PyObject *interrupts_forget(PyObject *module, PyObject *none);
 
-/* send(thread, number): a signal of its session for the thread with this native id. */
+/* send(thread, number): send a session signal to the thread with this native ID. */
 PyObject *interrupts_send(PyObject *module, PyObject *arguments);
 
-/* The calling thread has just got the lock. */
+/* Check for pending signals. Called right after the thread takes the GIL. */
 void interrupts_look(void);
 
-/* The calling thread has crashed, and runs our own code from now on. */
+/* Defer signals in the calling thread, which has crashed and now runs our own code. */
 void interrupts_shelter(void);
 
 #endif

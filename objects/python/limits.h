@@ -2,16 +2,15 @@
 #ifndef OBJECTS_PYTHON_LIMITS_H
 #define OBJECTS_PYTHON_LIMITS_H
 
-#define LOCK_TURN_NS \
-    1000000               /* for which a thread that computes waits before it asks for the lock */
-#define LOCK_PASSES_MAX 8 /* in a row, by those that wait often: else two could keep it for ever */
-#define RANGE_STEPS_A_LOOK 1024 /* for signals and the lock: some 20 us of a `sum` */
+#define LOCK_TURN_NS 1000000 /* a CPU-bound thread's wait before it requests the GIL */
+#define LOCK_PASSES_MAX 8 /* overtakes in a row: else two I/O-bound threads could starve the rest */
+#define RANGE_STEPS_A_LOOK 1024 /* between signal and GIL checks: about 20 us of a `sum` */
 
-/* Slices of old objects (garbage.h). An object weighs one, and one more for so many entries. */
+/* Slices (garbage.h). An object weighs 1, plus 1 per this many entries. */
 #define SLICE_ENTRIES_A_WEIGHT 4
-#define SLICE_WEIGHT_MAX 3000   /* takes less than CPython's own look at young objects */
-#define SLICE_OBJECTS_FOR_ONE 2 /* that has grown old: garbage stays about as much as what lives */
-#define SLICE_SESSION_WEIGHT_MAX 20000 /* around the names of one that has ended: some 3 ms */
+#define SLICE_WEIGHT_MAX 3000          /* faster than CPython's young collection */
+#define SLICE_OBJECTS_FOR_ONE 2        /* per promotion: keeps garbage near the size of live data */
+#define SLICE_SESSION_WEIGHT_MAX 20000 /* for an ended session's namespace: about 3 ms */
 
 /* Crashes (crashes.h). */
 #define CRASH_HANDLER_STACK_BYTES (64u << 10) /* a few signal frames, and taking the GIL */
@@ -19,19 +18,19 @@
 #define CRASH_STACK_GRANT_BYTES (64u << 10) /* of the guard; a collection needs a few KiB */
 #define CRASH_STACK_SLACK_BYTES (64u << 10) /* glibc and thread-local variables take less */
 #define CRASH_CALM_OBJECTS 10000 /* more than a recursion allocates in a page of its stack */
-#define CRASH_PROBE_BYTES 2048   /* too large for the cache that needs no lock */
+#define CRASH_PROBE_BYTES 2048   /* too large for malloc's lock-free tcache */
 #define CRASH_PROBE_S 3          /* no other thread holds the lock of malloc so long */
 #define CRASHES_IN_ROW_MAX 4     /* destructors of a crashed program may crash, too */
 #define CRASH_FRAMES_MAX 200     /* in a traceback */
 
-#define HASHES_BLOCKS_MAX (1u << 18) /* addresses that objects have during a start: 4 times more */
+#define HASHES_BLOCKS_MAX (1u << 18) /* object addresses during startup, with a 4x margin */
 
-/* Whole collections. */
-#define WHOLE_LOOK_BYTES (256 << 10)     /* are allocated between two looks at free memory */
-#define WHOLE_GROWTH_BYTES_MIN (1 << 20) /* an arena: less is not worth one */
-#define WHOLE_ROOM_BYTES_MIN (2 << 20)   /* with less the next program would hardly begin */
-#define WHOLE_OBJECTS_MIN 10000          /* that have grown old: fewer are not worth one */
-#define WHOLE_OBJECTS_MAX 50000 /* of more it takes over 8 ms, which a scan of 20 ms would feel */
-#define WHOLE_CALM_TIMES 10 /* who is refused memory again and again takes a tenth of the time */
+/* Full collections. */
+#define WHOLE_LOOK_BYTES (256 << 10)     /* allocated between checks of free memory */
+#define WHOLE_GROWTH_BYTES_MIN (1 << 20) /* one arena: less is not worth a collection */
+#define WHOLE_ROOM_BYTES_MIN (2 << 20)   /* with less free, the next program could hardly start */
+#define WHOLE_OBJECTS_MIN 10000          /* promotions: fewer are not worth a collection */
+#define WHOLE_OBJECTS_MAX 50000 /* more take over 8 ms, which disturbs a 20 ms control loop */
+#define WHOLE_CALM_TIMES 10     /* repeated allocation failures cost a tenth of the time */
 
 #endif

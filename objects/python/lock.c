@@ -1,6 +1,6 @@
-/* The linker leads CPython's calls for its two condition variables here (cpython.mk). The lock's mutex
- * guards the queue. No call of the system is made under it: there its holder could lose the processor,
- * and a scan would wait for that one's next turn. */
+/* The linker redirects CPython's calls on the GIL's two condition variables here (cpython.mk). The
+ * GIL's mutex guards the queue. No system call is made under it: the holder could be preempted
+ * there, and a control loop would wait for its next time slice. */
 #define Py_BUILD_CORE
 #include "objects/python/lock.h"
 
@@ -40,7 +40,7 @@ static unsigned passes;           /* of rank 3 by rank 2, since one of rank 3 ha
 static _Atomic uint32_t takes;    /* of the lock. Wraps */
 static _Atomic bool has_sleepers; /* who gave it up on request, and wait for the next take */
 static _Atomic unsigned first_count;
-static pthread_key_t first_key; /* tells when such a thread ends */
+static pthread_key_t first_key; /* its destructor detects a priority thread's exit */
 static __thread struct waiter own;
 static __thread bool comes_first, was_asked, has_waited;
 static __thread volatile sig_atomic_t is_to_stand;

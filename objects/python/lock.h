@@ -1,40 +1,40 @@
-/* Who gets the interpreter's lock next.
+/* Priority scheduling of the GIL.
  *
- * CPython lets all who wait for it race. Here they stand in a queue, in three ranks:
+ * CPython lets all waiters race. Here they queue in three ranks:
  *
- *   1  threads that come first: scans of a plant
- *   2  those that have waited for something else, and will soon again
- *   3  those from whom it was taken while they computed
+ *   1  priority threads: the cycles (scans) of control loops
+ *   2  I/O-bound threads, which released the GIL to block
+ *   3  CPU-bound threads, which were preempted
  *
- * Only the head of the queue asks the holder to give it up: at once, or after a turn of 1 ms if it
- * was taken from it. So scans that never return leave others their share.
+ * Only the head of the queue asks the holder to drop the GIL: at once, or after 1 ms if it was
+ * itself preempted. So a scan that never returns cannot starve others.
  *
- * Promises:
- * - A thread of rank 1 waits only for the holder's next step, whatever other processes compute: it
- *   lets the personality run the holder first.
- * - Rank 2 passes rank 3 only so often in a row. */
+ * Guarantees:
+ * - Rank 1 waits only for the holder's next step, however busy other processes are: it has the
+ *   Linux layer run the holder first (priority inheritance).
+ * - Rank 2 overtakes rank 3 at most LOCK_PASSES_MAX times in a row. */
 #ifndef OBJECTS_PYTHON_LOCK_H
 #define OBJECTS_PYTHON_LOCK_H
 
 #include <Python.h>
 #include <stdbool.h>
 
-/* From now on it is so; before, and in forks, as CPython has it. Before there are threads. */
+/* Enable the queue, before any thread starts. Forked children revert to CPython's behaviour. */
 void lock_install(void);
 
-/* come_first(): the calling thread does from now on, for the lock and for the processor. */
+/* come_first(): give the calling thread priority for the GIL and the CPU. */
 PyObject *lock_come_first(PyObject *module, PyObject *none);
-/* Does one live that does? */
+/* Does a priority thread exist? */
 bool lock_has_first(void);
-/* Would it hold somebody up to keep the lock for long: such a one, or one that waits? */
+/* Would holding the GIL for long delay a priority thread or a waiter? */
 bool lock_is_wanted(void);
 
-/* Is the calling thread in the midst of taking or giving the lock? Also in a signal handler. */
+/* Is the calling thread in the middle of taking or dropping the GIL? Async-signal-safe. */
 bool lock_is_changing_hands(void);
 
-/* The calling thread had given the lock away by itself, and is about to ask for it. */
+/* Called before a thread retakes the GIL that it released voluntarily. */
 void lock_note_return(void);
-/* It has just got the lock. Never returns if PYTHON_SIGNAL_STAND has come for it. */
+/* Called right after taking the GIL. Never returns if the thread got PYTHON_SIGNAL_STAND. */
 void lock_note_taken(void);
 
 #endif

@@ -1,7 +1,7 @@
-/* The world's interpreter. With PYTHON_SERVES it is that of all sessions; else it is `python3`.
+/* The world's interpreter. With PYTHON_SERVES it serves all sessions; else it acts as `python3`.
  *
- * The linker leads three of CPython's own calls here, four to lock.c and one to crashes.c
- * (cpython.mk). That is all that is changed. */
+ * The linker (--wrap, cpython.mk) redirects three of CPython's calls here, four to lock.c and one
+ * to crashes.c. CPython is otherwise unchanged. */
 #define Py_BUILD_CORE
 #include <Python.h>
 
@@ -54,8 +54,8 @@ void __wrap_PyEval_RestoreThread(PyThreadState *thread)
     __real_PyEval_RestoreThread(thread);
 }
 
-/* Where long work in C looks for signals any code may run, so other threads can, too: amid a regular
- * expression, or a power of large numbers. */
+/* Any code may run where C code checks for signals, so it is safe to yield the GIL there: during a
+ * regular expression match, for example, or a power of large numbers. */
 int __wrap_PyErr_CheckSignals(void)
 {
     if (serves && _Py_atomic_load_relaxed(&PyInterpreterState_Main()->ceval.gil_drop_request))

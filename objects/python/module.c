@@ -184,7 +184,7 @@ static PyObject *find_number(PyObject *path, bool of_folder)
     return PyLong_FromUnsignedLong(is_there ? facts.st_ino : 0);
 }
 
-/* Of the folder to which the path leads; 0: to none. */
+/* Return the inode number of the directory at `path`, or 0 if there is none. */
 static PyObject *number_of(PyObject *module, PyObject *path)
 {
     (void)module;
@@ -208,7 +208,7 @@ static PyObject *watch(PyObject *module, PyObject *arguments)
     if (!PyArg_ParseTuple(arguments, "iO&I", &file, PyUnicode_FSConverter, &path, &events))
         return NULL;
     file = file < 0 ? inotify_init1(IN_CLOEXEC | IN_NONBLOCK) : file;
-    if (file >= 0) /* what has gone meanwhile is seen by the watch of its folder */
+    if (file >= 0) /* if the path has vanished, its directory's watch reports that */
         (void)inotify_add_watch(file, PyBytes_AS_STRING(path), events);
     Py_DECREF(path);
     return PyLong_FromLong(file);

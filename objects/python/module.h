@@ -1,12 +1,12 @@
-/* The module `_world`: the personality's requests, contexts and interrupts, for our modules.
+/* The extension module `_world`: Linux layer requests, contexts and interrupts for our modules.
  *
- *   ask(request, number=0, buffer=b"", bytes=len(buffer))    returns the answer, or raises OSError
- *   wait(...)                    the same for those that wait: other threads run meanwhile
- *   write_output, write_errors, show (bytes)                  all of them, however long that takes
- *   gathering(print)             a `print` that writes each line in one piece
- *   number_of(path)              of a folder's node; 0: it is none
+ *   ask(request, number=0, buffer=b"", bytes=len(buffer))   returns the result, or raises OSError
+ *   wait(...)                                  like ask, but releases the GIL to block
+ *   write_output, write_errors, show (bytes)   write everything, blocking if necessary
+ *   gathering(print)                           a `print` that writes each line in one piece
+ *   number_of(path)                            a directory's inode number; 0: not a directory
  *
- * Its constants are the requests, the facts (FACT_...) and the kinds of jobs (JOB_...). */
+ * Its constants are the requests, the values to query (FACT_...) and the job kinds (JOB_...). */
 #ifndef OBJECTS_PYTHON_MODULE_H
 #define OBJECTS_PYTHON_MODULE_H
 
@@ -14,7 +14,7 @@
 
 PyObject *module_make(void);
 
-/* The calling thread has crashed, perhaps in `print`: writes what that has gathered. */
+/* Flush the `print` buffer of the calling thread, which has crashed. */
 void module_abandon_print(void);
 
 #endif
