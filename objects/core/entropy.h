@@ -1,5 +1,5 @@
-/* Randomness for cryptography in the world: libsodium's `randombytes_buf`, drawn from the kernel at
- * each call. The world keeps none in store, so no two resumes of one image draw the same. */
+/* The world's cryptographic randomness: the backend of libsodium's `randombytes_buf`. Each call
+ * asks the kernel. There is no pool, so two resumes of one image never get the same bytes. */
 #ifndef OBJECTS_ENTROPY_H
 #define OBJECTS_ENTROPY_H
 
@@ -9,10 +9,10 @@
  * One kernel call for any size; the key is wiped. */
 void entropy_fill(void *buffer, size_t bytes);
 
-/* Once, at the world's birth, before anything draws. */
+/* Call once at first boot, before any use. */
 void entropy_init(void);
 
-/* New code for a running world: where libsodium's functions stand now (objects/core/gates.h). */
+/* After a live update: sets libsodium's function pointers again (objects/core/gates.h). */
 void entropy_take_over(void);
 
 #endif

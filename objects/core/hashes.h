@@ -1,8 +1,7 @@
-/* Hashes of data that comes in pieces, for the world's protocols.
+/* Incremental hashing for the world's protocols.
  *
- * SHA-256 and SHA-512 are libsodium's, SHA-1 and MD5 lwIP's. The last two are for protocols that ask
- * for them, such as WebSocket; neither protects anything. A struct hash is plain memory and may be
- * copied. */
+ * SHA-256 and SHA-512 come from libsodium, SHA-1 and MD5 from lwIP. The last two are only for
+ * protocols that require them, such as WebSocket, not for security. A struct hash may be copied. */
 #ifndef OBJECTS_HASHES_H
 #define OBJECTS_HASHES_H
 
@@ -21,7 +20,7 @@ struct hash {
 
 void hash_begin(struct hash *hash, enum hash_kind kind);
 void hash_add(struct hash *hash, const void *data, size_t bytes);
-/* The digest of what was added so far; more may follow. Returns its bytes. */
+/* Computes the digest so far, and returns its length. More data may follow. */
 size_t hash_digest(const struct hash *hash, uint8_t digest[HASH_DIGEST_BYTES_MAX]);
 
 size_t hash_digest_bytes(enum hash_kind kind);

@@ -1,10 +1,10 @@
-/* What a language provides to sessions. Python does (objects/world/python/jobs.c), and so do Linux
- * programs with their terminals (objects/world/run/sessions.c). Each session has one language.
+/* The operation table of a session's backend, its "language": Python (objects/world/python/jobs.c)
+ * or a Linux program on a terminal (objects/world/run/sessions.c). Each session has one.
  *
- * A session has a thread of its own in which its language talks with whoever watches: it reads keys
- * and lines (objects/session/input.h), runs them, and writes (objects/session/session.h). Programs
- * that clients send whole (objects/session/exec.h) run in threads of their own. A language waits by
- * thread_park (objects/core/threads.h) only. */
+ * In the session's own thread, the language reads keys and lines (objects/session/input.h), runs
+ * them, and writes output (objects/session/session.h). Whole programs sent by clients
+ * (objects/session/exec.h) run in separate threads. A language may block only in thread_park
+ * (objects/core/threads.h). */
 #ifndef OBJECTS_LANGUAGE_H
 #define OBJECTS_LANGUAGE_H
 
@@ -17,49 +17,47 @@ struct thread;
 struct language {
     const char *name;
 
-    /* Serve the session for as long as it lives. In the session's own thread; ends by session_end
-     * only. */
+    /* The main loop of the session's thread. Only session_end ends it. */
     void (*converse)(struct session *session);
 
-    /* Run a program in the session's names, in the running thread; that may be the session's own,
-     * before it converses. `source` is taken. Returns the
-     * exit status, 0: it ended well. What goes wrong is told by exec_write. A language that leaves the
-     * thread `running` when new code comes is called again without a source. */
+    /* Runs a program with the session's variables, in the calling thread, which may be the
+     * session's own before `converse`. Takes ownership of `source`, reports errors with exec_write,
+     * and returns the exit status. If the thread is still `running` at a live update, this is
+     * called again without a source. */
     int (*run)(struct session *session, char *source, size_t bytes);
 
-    /* Memory for a source that arrives piece by piece; NULL: there is none. */
+    /* Allocates a buffer for incoming source code. NULL: no memory. */
     char *(*new_source)(size_t bytes);
     void (*free_source)(char *source);
 
-    /* Interrupt what runs in the thread, out of any wait, as Ctrl-C does. */
+    /* Interrupts the thread's code, even if it is blocked, as Ctrl-C does. */
     void (*interrupt)(struct thread *thread);
 
-    /* May the running code be held up? */
+    /* Whether the running code may block. */
     bool (*may_wait)(void);
 
-    /* Would anybody miss the session's names? Not those that each session has. */
+    /* Whether the session has state worth keeping, beyond the predefined variables. */
     bool (*has_names)(struct session *session);
 
-    /* The session ends: forget all that was kept for it, its LANGUAGE_SESSION_BYTES too. From its
-     * own thread, or while that waits for a line and will not run again. */
+    /* Frees an ending session's state, and resets its LANGUAGE_SESSION_BYTES. Called from its
+     * thread, or while that waits for a line and will not run again. */
     void (*forget)(struct session *session);
 
-    /* --- For programs that run outside of the session's threads. Each may be NULL. Such a language
-     * is never busy and runs no exec: of the above it needs converse, may_wait, has_names and forget. */
+    /* Optional operations, for programs that run outside the session's threads. Such a language is
+     * never busy and runs no exec: it needs only converse, may_wait, has_names and forget above. */
 
-    /* The session has another size. */
+    /* The terminal size has changed. */
     void (*resized)(struct session *session);
 
-    /* Somebody asks what runs: bring `runs` of the session's thread up to date. */
+    /* Updates `runs` of the session's thread, for a status query. */
     void (*look)(struct session *session);
 
-    /* The session is to end; said again and again. True: something of it still runs. */
+    /* Called repeatedly to end the session. True: part of it still runs. */
     bool (*stop)(struct session *session);
 };
 
-/* What a language keeps in the session itself (session_language_state): what changes with each line
- * stands beside the session's own counters, so that an epoch writes one page for both. Zero when a
- * session is made for the first time. */
+/* The size of a language's private data in the session (session_language_state), zeroed at first
+ * creation. It lies next to the session's counters, so that an input line dirties only one page. */
 #define LANGUAGE_SESSION_BYTES 320
 
 #endif

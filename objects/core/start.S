@@ -1,4 +1,4 @@
-/* Entry of the world at its birth, and the switch between its threads. */
+/* The world's entry point at first boot, and its context switch. */
 /* Offsets of struct abi_info, and its address; main.c asserts them. */
 #define ABI_INFO_ADDRESS_VALUE 0x10000000
 #define INFO_STACK_BASE 24
@@ -17,7 +17,7 @@ world_start:
     ud2
     .size world_start, . - world_start
 
-/* void thread_switch_stacks(uintptr_t *save, uintptr_t load): keeps what the calling convention says is kept. */
+/* void thread_switch_stacks(uintptr_t *save, uintptr_t load): swaps callee-saved registers. */
     .section .text.thread_switch_stacks, "ax"
     .globl thread_switch_stacks
     .type thread_switch_stacks, @function

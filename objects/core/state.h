@@ -42,13 +42,13 @@ struct state_memory;
 
 /* From `prepare`: reserve one block of the heap. False: there is no memory. */
 bool state_reserve(struct state_memory *memory, size_t bytes);
-/* From `apply`: the next reserved block, as zeros. Returned; `free` releases it. A conversion takes
+/* From `apply`: returns the next reserved block, zeroed; `free` releases it. A conversion takes
  * exactly the blocks that it has reserved, in the same order. */
 void *state_take(struct state_memory *memory);
 
 /* Both functions run while no thread does, and must not wait. */
 struct state_conversion {
-    unsigned form;    /* worlds of an earlier form need it */
+    unsigned form;    /* the layout version; older worlds need the conversion */
     const char *name; /* of the structure */
     /* Reserves what `apply` needs and changes nothing else. False: the update is refused. It runs
      * before any `apply`. NULL: nothing is needed. */
@@ -75,12 +75,12 @@ struct state_code {
     size_t slot_count;
     const struct state_conversion *conversions;
     size_t conversion_count;
-    /* Zeros that are never released, aligned to STATE_ALIGNMENT. NULL: there is no memory. */
+    /* Returns zeroed, permanent memory, aligned to STATE_ALIGNMENT, or NULL. */
     void *(*allocate)(uint64_t bytes);
 };
 
-/* Makes state of `form` that of `code`: creates the variables that it lacks, then applies the
- * conversions in the order of their forms. A new world has the form of its code.
+/* Upgrades the state from layout version `form` to that of `code`: creates missing variables, then
+ * applies the conversions in version order. A new world has its code's version.
  * False: there is no memory, and nothing has changed. */
 bool state_adopt(const struct state_code *code, unsigned form);
 

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-/* Zeros, aligned to 8 bytes. NULL: there is no memory. */
+/* Allocates a zeroed entry, aligned to 8 bytes. NULL: no memory. */
 static inline void *table_new_entry(unsigned index, size_t bytes)
 {
     uint64_t *block = calloc(1, sizeof *block + bytes);
@@ -18,7 +18,7 @@ static inline void *table_new_entry(unsigned index, size_t bytes)
     return block + 1;
 }
 
-/* Of an entry of the static `array`, or one from table_new_entry. */
+/* The index of an entry, in the static `array` or from table_new_entry. */
 #define TABLE_INDEX(array, entry)                            \
     ((uintptr_t)(entry) - (uintptr_t)(array) < sizeof(array) \
          ? (unsigned)((entry) - (array))                     \
