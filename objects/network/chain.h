@@ -1,7 +1,7 @@
-/* Received data that nobody has read yet: a chain of lwIP's buffers, or NULL.
+/* A TCP receive queue: a chain of lwIP's pbufs, or NULL if empty.
  *
- * It may exceed 64 KiB. lwIP's `tot_len` then wraps, so use these functions instead of its own. Each
- * takes time in proportion to the buffers that it passes. */
+ * It may exceed 64 KiB. lwIP's `tot_len` then wraps, so use these functions instead of its own.
+ * Each is linear in the buffers that it visits. */
 #ifndef OBJECTS_NETWORK_CHAIN_H
 #define OBJECTS_NETWORK_CHAIN_H
 

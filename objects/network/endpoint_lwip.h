@@ -1,4 +1,4 @@
-/* Addresses and outcomes, as lwIP has them. For streams and mailboxes only. */
+/* Converts addresses and errors between endpoint.h and lwIP. For socket code only. */
 #ifndef OBJECTS_ENDPOINT_LWIP_H
 #define OBJECTS_ENDPOINT_LWIP_H
 
@@ -31,7 +31,7 @@ static inline struct endpoint endpoint_of(const ip_addr_t *address, u16_t port)
     return endpoint;
 }
 
-/* Of an address in a packet. */
+/* `address` points into a packet. */
 static inline struct endpoint endpoint_at(bool six, const uint8_t *address, unsigned port)
 {
     struct endpoint endpoint = {.port = (uint16_t)port,
@@ -62,7 +62,7 @@ static inline enum network_status network_status_of(err_t error)
     }
 }
 
-/* Something changed with `what`, a stream or a mailbox: who waits for it looks again. */
+/* Wakes the threads that wait for a change of the socket `what`. */
 static inline void network_event(const void *what)
 {
     threads_wake_all(what);

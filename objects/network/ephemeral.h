@@ -10,8 +10,8 @@
 uint16_t ephemeral_tcp_port(uint16_t *last);
 uint16_t ephemeral_udp_port(uint16_t *last);
 
-/* For a connection that has its addresses but found no free port: one that only sockets with other
- * peers have. So one program's sockets do not keep others from connecting. 0: there is none. */
+/* For a connection that has its addresses but found no free port: returns one that is used only
+ * with other peers, or 0. So one program's sockets do not keep others from connecting. */
 struct tcp_pcb;
 uint16_t ephemeral_shared_port(const struct tcp_pcb *pcb);
 

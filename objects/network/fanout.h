@@ -1,7 +1,7 @@
-/* Packets of which several mailboxes get a copy: broadcast, multicast and ICMP.
+/* Delivers broadcast, multicast and ICMP packets to every matching datagram socket.
  *
- * lwIP would give a broadcast to one socket only, and knows no groups. So whole datagrams are taken
- * before lwIP sees them, and reassembled ones of IPv4 through its raw interface. */
+ * lwIP would give a broadcast to one socket only, and knows no groups. So unfragmented datagrams
+ * are intercepted before lwIP, and reassembled IPv4 ones through its raw API. */
 #ifndef OBJECTS_NETWORK_FANOUT_H
 #define OBJECTS_NETWORK_FANOUT_H
 
@@ -9,7 +9,7 @@
 
 struct pbuf;
 
-/* Registers with lwIP, unless that is done. */
+/* Registers with lwIP. Idempotent. */
 void fanout_start(void);
 
 /* `packet` is borrowed, begins with its IP header and is not verified yet. True: it is a whole UDP

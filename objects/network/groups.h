@@ -1,10 +1,10 @@
-/* Multicast groups that mailboxes have joined, each with a source filter (RFC 3678).
+/* Multicast memberships of datagram sockets, each with a source filter (RFC 3678).
  *
- * Owns the memberships. The node reports them to the network (subscription.h); sources are filtered
- * here. Each interface is always in its all-hosts group.
+ * The node reports them to the network (subscription.h); sources are filtered here. Each interface
+ * is always in its all-hosts group.
  *
- * Bounds: GROUPS_* in objects/core/limits.h, and FRAME_FILTER_GROUPS_MAX different groups on the
- * wire. Ordinary users leave an eighth of both totals. */
+ * Limits: GROUPS_* in objects/core/limits.h, and FRAME_FILTER_GROUPS_MAX distinct groups on the
+ * NIC. An eighth of both totals is reserved for root. */
 #ifndef OBJECTS_NETWORK_GROUPS_H
 #define OBJECTS_NETWORK_GROUPS_H
 
@@ -26,19 +26,19 @@ enum group_change {
 
 struct group_request {
     enum group_change change;
-    struct endpoint group, source; /* ports do not count */
-    unsigned link;                 /* 0: the wire to join, any to leave */
+    struct endpoint group, source; /* ports are ignored */
+    unsigned link;                 /* 0: the NIC when joining, any when leaving */
 };
 
-/* IN_USE: it is a member already; NO_HOST: it is none, or the source is already as requested;
- * INVALID: the request does not fit the membership's filter mode; FULL. */
+/* IN_USE: already a member; NO_HOST: not a member, or the source is already as requested; INVALID:
+ * the request does not fit the membership's filter mode; FULL. */
 enum network_status groups_change(const struct mailbox *mailbox,
                                   const struct group_request *request);
 void groups_leave_all(const struct mailbox *mailbox);
 
 /* Whether any membership wants what `source` sends to `group` on `link`. */
 bool groups_want(const struct endpoint *group, const struct endpoint *source, unsigned link);
-/* Whether the mailbox gets it. `otherwise`: the answer if it is no member of that group. */
+/* Whether the socket's source filter passes it. Returns `otherwise` for a non-member. */
 bool groups_admit(const struct mailbox *mailbox, bool otherwise, const struct endpoint *group,
                   const struct endpoint *source, unsigned link);
 
@@ -48,10 +48,10 @@ bool groups_has_any(const struct mailbox *mailbox);
  * that has; 0: there is none. Begin with an address of zeros. */
 unsigned groups_next(unsigned link, struct endpoint *group);
 
-/* Adds the groups of the wire to a filter that is all zeros. */
+/* Adds the NIC's groups to a zeroed filter. */
 void groups_list(struct frame_filter *filter);
 
-/* Of all mailboxes. */
+/* The total over all sockets. */
 unsigned groups_membership_count(void);
 
 #endif

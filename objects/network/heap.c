@@ -1,8 +1,8 @@
-/* Free pieces stand in lists by their size, 16 lists for each doubling, and a bit for each list says
- * whether it has any (Masmano, Ripoll, Crespo and Real, "TLSF", ECRTS 2004).
+/* A TLSF allocator (Masmano, Ripoll, Crespo and Real, ECRTS 2004): 16 free lists per power of two,
+ * and a bitmap of the non-empty lists.
  *
- * 1. Pieces lie without gaps from the start of the heap to its last piece, which is empty and in use.
- * 2. No two neighbours are free. */
+ * 1. Blocks are contiguous. The last is a sentinel: empty and in use.
+ * 2. No two adjacent blocks are free. */
 #include "objects/network/heap.h"
 #include "objects/core/state.h"
 

@@ -1,22 +1,22 @@
-/* lwIP's heap: what is under way, and what programs have not read yet.
+/* lwIP's heap, for data in flight and unread data.
  *
- * It finds room, and takes it back, in a fixed number of steps, however many pieces are in use: with
- * thousands of connections there are thousands. Free neighbours are always put together.
+ * Allocating and freeing are O(1), as thousands of connections mean thousands of blocks. Adjacent
+ * free blocks are always coalesced.
  *
- * When only the reserve of its static NETWORK_HEAP_BYTES is left, pieces come from malloc, up to
+ * When only the reserve of its static NETWORK_HEAP_BYTES is left, blocks come from malloc, up to
  * pools_heap_bytes_max. Called by lwIP's mem.c (lwip/lwipopts.h) and by pools.c. */
 #ifndef OBJECTS_NETWORK_HEAP_H
 #define OBJECTS_NETWORK_HEAP_H
 
 #include <stddef.h>
 
-/* NULL: there is no room for so much in one piece. */
+/* As malloc(3). NULL: no free block is large enough. */
 void *heap_take(size_t bytes);
-/* Likewise for `count` times as much, all zeros. */
+/* As calloc(3). */
 void *heap_take_zeros(size_t count, size_t bytes);
 void heap_give_back(void *memory);
 
-/* In bytes, with what each piece costs besides. */
+/* Bytes in use, including per-block overhead. */
 size_t heap_used(void);
 /* Less than NETWORK_HEAP_RESERVE_BYTES only if the heap could not grow. */
 size_t heap_static_left(void);

@@ -1,14 +1,13 @@
-/* IPv6 on the world's interface (ipv6/link.c).
+/* IPv6 autoconfiguration and neighbour discovery on the world's interface (ipv6/link.c).
  *
- * Owns the interface's addresses, and the clock of lwIP's neighbours, routers and pieces. All
- * addresses end in the same 64 bits, made of the hardware address (RFC 4291, appendix A): that is how
- * the node knows them (drivers/world_ipv6.h). Nobody is asked whether he has one of them.
+ * Owns the addresses, and lwIP's neighbour, router and reassembly timers. All addresses share one
+ * interface identifier, derived from the MAC address (RFC 4291, appendix A), by which the node
+ * recognises them (drivers/world_ipv6.h). There is no duplicate address detection.
  *
- * Promises:
- * - Each address is announced when it is new and at each resume, and routers are asked then, once.
- * - IDLE: ticks run only while an answer or a piece is awaited. No lifetime wakes the world.
- * - The node keeps back advertisements that say nothing new. So what is about to end by its lifetime
- *   when the world is awake lasts IPV6_GRACE_S more, in which routers are asked.
+ * - Each address is announced when new and at each resume; routers are then solicited once.
+ * - IDLE: timers run only while a reply or a fragment is awaited. No lifetime wakes the world.
+ * - The node filters out unchanged router advertisements. So an entry that is about to expire when
+ *   the world is awake lasts IPV6_GRACE_S longer, while routers are solicited.
  *
  * Called by network.c and place.c. */
 #ifndef OBJECTS_NETWORK_IPV6_H
@@ -22,21 +21,21 @@
 struct heads;
 struct netif;
 
-/* Give an interface the function by which it sends, or take it out (network_leave). */
+/* Set or clear (network_leave) an interface's IPv6 output function. */
 void ipv6_take_over(struct netif *netif, bool is_loop);
 void ipv6_leave(struct netif *netif);
 
-/* At birth and at each resume, when `interface` has its hardware address. */
+/* Call at first boot and at each resume, once `interface` has its MAC address. */
 void ipv6_resume(struct netif *interface);
 
-/* This may be another network: neighbours, routers and pieces are forgotten, and addresses end unless
+/* The network may have changed: drops neighbours, routers and fragments. Addresses expire unless
  * they are advertised again. */
 void ipv6_leave_others(struct netif *interface);
 
-/* Whether it is an address of IPv6 that the interface has. */
+/* Whether `address` is one of the interface's IPv6 addresses. */
 bool ipv6_is_own(struct netif *interface, const ip_addr_t *address);
 
-/* Before lwIP gets a packet of IPv6 from the wire; false: it must not. And behind that. */
+/* Call before and after lwIP processes an IPv6 packet from the NIC. False: drop it. */
 bool ipv6_admit(struct netif *interface, const struct heads *heads);
 void ipv6_digest(struct netif *interface, const struct heads *heads);
 

@@ -1,7 +1,7 @@
-/* When idle TCP connections need ticks for a keepalive probe, which lwIP then sends.
+/* Schedules the keepalive probes of idle TCP connections; lwIP sends them.
  *
- * A peer is given up only after all probes were sent, each with its whole interval. So a pause of
- * the world, or a full queue, ends no connection. Times are slow ticks of TCP. */
+ * A connection times out only after all probes were sent, each with its whole interval. So a pause
+ * of the world, or a full queue, ends none. Times are in TCP's slow ticks. */
 #ifndef OBJECTS_NETWORK_KEEPALIVE_H
 #define OBJECTS_NETWORK_KEEPALIVE_H
 

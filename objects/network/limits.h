@@ -5,15 +5,15 @@
 
 #include "objects/core/limits.h"
 
-/* Of the world's memory. An idle socket takes about 1.5 KiB. */
+/* World memory per allowed socket. An idle one takes about 1.5 KiB. */
 #define TCP_WORLD_BYTES_PER_SOCKET (16u << 10)
 #define TCP_SOCKETS_MAX 49152u /* leaves a quarter of all sockets to the other kinds */
 #define TCP_HASH_BUCKETS 16384u
 
-/* Sockets share this part of the world's memory for their data. */
+/* Socket data may use the world's memory divided by this. */
 #define NETWORK_SHARED_PARTS 8u
 #define NETWORK_SHARED_BYTES_MAX (256u << 20) /* a world can be much larger than a node's RAM */
-/* Below this, unread data counts against its local sender. It is more than two windows. */
+/* With less than this free, unread data is charged to its local sender. It exceeds two windows. */
 #define NETWORK_SHORT_BYTES (1u << 20)
 
 /* A socket that holds no more than this can send even if the shared memory is used up. */

@@ -1,4 +1,4 @@
-/* What mailboxes send: UDP and ICMP, to one host or to many. */
+/* The send path of UDP and ICMP sockets: unicast, broadcast and multicast. */
 #include <lwip/inet_chksum.h>
 
 #include "objects/core/abi_calls.h"

@@ -32,7 +32,7 @@ struct mib {
 };
 
 struct mib *mib_counters(void);
-/* TCP sends a segment of so many bytes, with its head. `pcb` NULL: of no connection. */
+/* Counts a sent segment; `bytes` includes the header. `pcb` may be NULL. */
 void mib_note_segment(const struct tcp_pcb *pcb, const struct tcp_hdr *head, unsigned bytes);
 
 /* How many connections are ESTABLISHED or in CLOSE-WAIT, and in TIME-WAIT. */

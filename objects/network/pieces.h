@@ -1,8 +1,7 @@
-/* Datagrams that are longer than a frame come and go in pieces (fragments), which lwIP puts
- * together. lwipopts.h has the bounds on what waits for its missing pieces.
+/* Checks and counts IP fragments. lwIP reassembles them, within the limits of lwipopts.h.
  *
- * TCP cuts its own segments, so none of it comes in pieces rightly. And the kernel, which keeps
- * strangers from some ports, sees whole headers only. */
+ * TCP fragments are refused: TCP sizes its own segments, and the kernel's port filter sees only
+ * whole headers. */
 #ifndef OBJECTS_PIECES_H
 #define OBJECTS_PIECES_H
 
@@ -11,10 +10,10 @@
 
 struct abi_frame_slot;
 
-/* Is the frame a piece of IPv4 that no datagram can have, or one of another protocol than UDP and ICMP? */
+/* Whether the frame is an IPv4 fragment that is malformed, or neither UDP nor ICMP. */
 bool pieces_refuse(const struct abi_frame_slot *slot);
 
-/* In how many frames a datagram with `bytes` bytes of data leaves; by IPv6, at most. */
+/* The frames needed for a UDP payload of `bytes`; an upper bound for IPv6. */
 unsigned pieces_of(size_t bytes, bool six);
 
 #endif

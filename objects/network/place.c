@@ -41,8 +41,8 @@ static void forget_connection(struct tcp_pcb *pcb)
         failed(owner, ERR_RST);
 }
 
-/* Those with others, and where `all` is set those within the world that go by its address. What an
- * owner does then may end more of them, so each search begins anew. */
+/* Drops external connections and, with `all`, local ones that use the world's address. A callback
+ * may drop others, so the scan restarts each time. */
 static void forget_connections(struct netif *interface, bool all)
 {
     struct tcp_pcb *pcb = tcp_active_pcbs;

@@ -1,18 +1,18 @@
-/* The world's place on the network: its address, as the kernel tells it at each resume, and what ends
- * when that is another one, or when the world lives a second time (objects/core/history.h).
+/* Applies the IP configuration that the kernel supplies at each resume, and drops connections after
+ * an address change or a restore (objects/core/history.h).
  *
- * A connection that ends here ends for its owner, who learns that it was reset. Its peer learns
- * nothing: it may be talking to the world's other history. Called by network.c alone. */
+ * The owner of a dropped connection sees a reset. No RST is sent, as the peer may still be talking
+ * to the original world. Called only by network.c. */
 #ifndef OBJECTS_PLACE_H
 #define OBJECTS_PLACE_H
 
 struct netif;
 
-/* Give `interface` the address, the gateway and the resolver that the kernel tells. If any of it has
- * changed, neighbours are asked anew; connections over an address that is no more end. */
+/* Applies the kernel's address, gateway and resolver. Any change flushes the ARP cache. Connections
+ * that use a removed address are dropped. */
 void place_notice(struct netif *interface);
 
-/* End all connections with others, and forget what of their datagrams has come. */
+/* Drops all external connections, neighbours and partly reassembled datagrams. */
 void place_leave_others(struct netif *interface);
 
 /* End all connections with an address in the bridge's subnet, which now names other hosts. */

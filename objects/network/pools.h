@@ -1,5 +1,5 @@
-/* How lwIP's memory grows with the world. The static pools of connections, segments and received
- * frames continue in the heap (heap.h). `pool` is a memp_t. */
+/* Extends lwIP's static pools of connections, segments and received frames into the heap (heap.h),
+ * so that they scale with the world. `pool` is a memp_t. */
 #ifndef OBJECTS_NETWORK_POOLS_H
 #define OBJECTS_NETWORK_POOLS_H
 
@@ -18,7 +18,7 @@ size_t pools_static_slot(unsigned pool, const void *element);
 size_t pools_used(unsigned pool);
 size_t pools_limit(unsigned pool);
 
-/* How much of the heap sockets share, and its size with what each of them is guaranteed. */
+/* The heap bytes that sockets share, and the total including per-socket guarantees. */
 size_t pools_shared_bytes(void);
 size_t pools_heap_bytes_max(void);
 

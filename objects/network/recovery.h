@@ -1,4 +1,4 @@
-/* What connections do after a takeover, so that their peers go on at once. Called by network.c. */
+/* Speeds up TCP loss recovery after a failover. Called by network.c. */
 #ifndef OBJECTS_NETWORK_RECOVERY_H
 #define OBJECTS_NETWORK_RECOVERY_H
 
@@ -8,19 +8,19 @@ struct abi_frame_slot;
 struct heads;
 struct tcp_pcb;
 
-/* Once, at birth. */
+/* Call once, at first boot. */
 void recovery_init(void);
 
-/* The peer may believe in a silence of a second or more before it retransmits, and what we had under
- * way may be lost with the node. Duplicate ACKs make it retransmit at once; our own unacknowledged
- * data goes out again. Dead peers answer with a reset. */
+/* Segments in flight may be lost with the old leader, and a peer's timeout takes a second or more.
+ * So this sends duplicate ACKs to trigger fast retransmit, and resends our unacknowledged data.
+ * Peers that have dropped the connection answer with a reset. */
 void recovery_begin(void);
 
 /* The recovering connection that a packet is for, or NULL. */
 struct tcp_pcb *recovery_connection(const struct heads *heads);
 
-/* After lwIP has taken that packet, which may have ended the connection. It had come to `before`.
- * `next`: the frame that is taken next, or NULL. */
+/* Call after lwIP has processed that packet, which may have ended the connection. `before`: the
+ * earlier rcv_nxt. `next`: the next frame, or NULL. */
 void recovery_continue(const struct heads *heads, uint32_t before,
                        const struct abi_frame_slot *next);
 

@@ -1,6 +1,6 @@
-/* lwIP's DNS client. Nothing asks it for a name: programs ask the resolver themselves, as on Linux.
- * Its variables and its gate belong to the form of the state (objects/world/update/README.md),
- * which keeps them here. */
+/* lwIP's DNS client. It is unused: programs query the name server themselves, as on Linux. It
+ * remains because its variables and gate are in the state layout
+ * (objects/world/update/README.md). */
 #ifndef OBJECTS_RESOLVER_H
 #define OBJECTS_RESOLVER_H
 
@@ -9,13 +9,13 @@
 
 #include "objects/network/endpoint.h"
 
-/* The resolver's address; 0.0.0.0: none. */
+/* Sets the name server; 0.0.0.0: none. */
 void resolver_set(const uint8_t address[4]);
 
-/* For network.c: lwIP is given this packet next. It tells nobody why an answer has no address. */
+/* For network.c, before lwIP gets the packet: detects SERVFAIL, which lwIP does not report. */
 void resolver_hear(const uint8_t *packet, size_t bytes);
 
-/* For network.c: run what is due, and tell when there is more (world clock). */
+/* For network.c: run the timer, and return its next deadline (world clock). */
 void resolver_poll(uint64_t now_ns);
 uint64_t resolver_due_ns(void);
 

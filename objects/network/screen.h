@@ -1,4 +1,4 @@
-/* Lets the owner of a mailbox or a stream inspect each packet for it: for socket filters. */
+/* The hook for socket filters (SO_ATTACH_FILTER): a socket's owner inspects each packet. */
 #ifndef OBJECTS_NETWORK_SCREEN_H
 #define OBJECTS_NETWORK_SCREEN_H
 
@@ -8,7 +8,7 @@
 struct pbuf;
 
 struct screened {
-    const uint8_t *data; /* from the transport header on; for raw ICMP of IPv4, from `head` on */
+    const uint8_t *data; /* starts at the transport header; for raw ICMPv4, at `head` */
     size_t bytes;
     const uint8_t *head; /* the fixed part of the IP header; NULL: there is none */
     unsigned link;

@@ -1,7 +1,7 @@
 /* Keeps the node's filter for broadcast and multicast (include/frame_filter.h) up to date.
  *
- * A mailbox subscribes with its port, unless its address is a unicast one. A client, whose port was
- * chosen at random, subscribes only if it has joined a group or may broadcast. */
+ * A datagram socket subscribes with its port, unless it is bound to a unicast address. One with an
+ * ephemeral port subscribes only if it has joined a group or set SO_BROADCAST. */
 #ifndef OBJECTS_NETWORK_SUBSCRIPTION_H
 #define OBJECTS_NETWORK_SUBSCRIPTION_H
 
@@ -11,7 +11,7 @@
 
 /* A port, an address or a membership has changed. O(1). */
 void subscription_note_change(void);
-/* The node may be another one, which knows nothing. */
+/* The world may now run on a node that lacks the filter. */
 void subscription_note_resume(void);
 
 /* Whether subscription_write has to be called. O(1). */

@@ -26,7 +26,7 @@
 #define ARP_TICKS_MAX 400  /* more than an entry's life */
 #define PIECES_TICK_NS (IP_TMR_INTERVAL * NS_PER_MS)
 
-static bool tcp_runs;             /* its ticks do; else they stand still */
+static bool tcp_runs;             /* TCP's timers are ticking */
 static uint64_t tcp_due_ns;       /* next TCP tick, or question to a silent peer */
 static uint64_t tcp_last_ns;      /* up to when TCP's time has been counted */
 static uint64_t arp_last_ns;      /* ... and ARP's, */
@@ -117,7 +117,7 @@ static void end_silent_closings(void)
     for (struct tcp_pcb *pcb = ticks_first_busy(); pcb != NULL; pcb = tcp_index_next(pcb)) {
         if (pcb->state == CLOSING && tcp_ticks - pcb->tmr > 2 * STREAM_LINGER_TICKS) {
             tcp_abort(pcb);
-            return; /* the list has changed; the next tick goes on */
+            return; /* the list has changed; the next tick continues */
         }
     }
 }

@@ -1,35 +1,34 @@
-/* lwIP's time inside the world.
+/* Runs lwIP's TCP, ARP and reassembly timers on demand, like a tickless kernel.
  *
- * Owns the clocks of TCP, of ARP and of datagrams that wait for their missing pieces. A tick runs
- * only while something needs it (IDLE): an idle connection, a listening socket or an ARP entry needs
- * none, and what was missed is made up for from the world's clock. Called by network.c alone. */
+ * Idle connections, listeners and ARP entries need no ticks (IDLE). Skipped ticks are accounted for
+ * from the world's clock. Called only by network.c. */
 #ifndef OBJECTS_TICKS_H
 #define OBJECTS_TICKS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Once, at birth. Times are the world's clock. */
+/* Call once, at first boot. Times are on the world's clock. */
 void ticks_start(uint64_t now_ns);
 
-/* Count the time in which nothing ticked: before frames are taken in, so that ages are true. */
+/* Accounts for skipped ticks. Call before processing frames, so that ages are right. */
 void ticks_catch_up(uint64_t now_ns);
 
-/* Run what is due. */
+/* Runs the timers that are due. */
 void ticks_run(uint64_t now_ns);
 
-/* Look at what needs ticks now. Returns when ticks_run has to be called next; ABI_NEVER. */
+/* Reschedules the timers. Returns the next deadline for ticks_run, or ABI_NEVER. */
 uint64_t ticks_plan(uint64_t now_ns);
 
 /* The first of all connections that are not idle, or NULL; tcp_index_next gives the others. */
 struct tcp_pcb;
 struct tcp_pcb *ticks_first_busy(void);
 
-/* An ARP question has left, which is repeated until an answer came: then `open` is false. */
+/* `open`: an ARP request was sent, and needs retry ticks. False: the reply has arrived. */
 void ticks_question(bool open);
 
-/* Forget the closed connection that has rested longest, if that is `ticks` slow ticks of TCP at least.
- * False: there is none. */
+/* Frees the oldest TIME-WAIT connection, if it is at least `ticks` slow ticks old. False: none
+ * is. */
 bool ticks_end_rest(uint32_t ticks);
 
 #endif

@@ -30,7 +30,7 @@ enum tunable {
 unsigned tunable_get(enum tunable tunable);
 bool tunable_is_default(enum tunable tunable);
 bool tunable_accepts(enum tunable tunable, long value);
-/* `value` is one that it accepts. */
+/* `value` must pass tunable_accepts. */
 void tunable_set(enum tunable tunable, unsigned value);
 
 #endif

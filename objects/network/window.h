@@ -1,12 +1,12 @@
-/* TCP windows: how much a peer may send ahead, and how much may be written ahead of a peer.
+/* Sizes TCP receive windows and send buffers (autotuning).
  *
- * Buffers are few beside what all connections could hold. A sender whose data finds none retransmits
- * it, and delays others. So a program's connection begins with its share of the free buffers: 63 KiB
- * while few are in use, and at least two segments.
+ * Buffers are overcommitted. A sender whose data finds none retransmits, and delays others. So a
+ * program's connection starts with its share of the free buffers: 63 KiB while few are in use, and
+ * at least two segments.
  *
- * A commit lies between two windows, so bulk transfers need more. A window grows up to TCP_WND, but
+ * Each round trip includes a commit, so bulk transfers need more. A window grows up to TCP_WND, but
  * only while its data is read and nearly all buffers are free, and for 18 connections at a time.
- * One that has received no bulk data for a second loses its place to another.
+ * One that has received no bulk data for a second loses its slot to another.
  *
  * Called by streams, by the world's own ports, and by network.c. */
 #ifndef OBJECTS_NETWORK_WINDOW_H
@@ -18,25 +18,25 @@ struct abi_frame_slot;
 struct heads;
 struct tcp_pcb;
 
-/* For programs' connections that come to it from now on. */
+/* Applies the initial window to future connections of a program's listener. */
 void window_watch(struct tcp_pcb *listener);
 
-/* A program has read `bytes`, and `unread` more wait for it. */
+/* Updates the window after a program has read `bytes`; `unread` remain queued. */
 void window_move(struct tcp_pcb *connection, size_t bytes, size_t unread);
 
-/* The peer may send `bytes` more. */
+/* Opens the receive window by `bytes`. */
 void window_open(struct tcp_pcb *connection, size_t bytes);
 
 /* For the world's own ports, whose windows have one of two sizes: take the larger if possible. */
 void window_widen(struct tcp_pcb *connection);
-/* What such a connection has received and nobody has read. */
+/* The unread bytes of such a connection. */
 size_t window_unread(const struct tcp_pcb *connection);
 
 /* The connection has ended. */
 void window_release(const struct tcp_pcb *connection);
 
-/* The bytes that may be written now. With those not acknowledged yet they are `buffer_bytes`, or
- * more if they can all be sent at once. */
+/* The free send buffer: `buffer_bytes` minus unacknowledged data, or more if it can all be sent at
+ * once. */
 size_t window_room(const struct tcp_pcb *connection, size_t buffer_bytes);
 
 /* lwIP is about to take the packet `heads`, and then `next`. If both are bulk data of one connection,

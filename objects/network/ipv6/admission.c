@@ -1,4 +1,4 @@
-/* Which packets of IPv6 lwIP gets from the wire: those that programs need, and that it can bear. */
+/* The IPv6 input filter: passes only packets that programs need and lwIP handles safely. */
 #include <string.h>
 
 #include <lwip/icmp6.h>

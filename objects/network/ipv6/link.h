@@ -1,4 +1,4 @@
-/* What the files of IPv6 share: link.c has addresses and time, admission.c what may come in. */
+/* The interface between link.c (addresses and timers) and admission.c (the input filter). */
 #ifndef OBJECTS_NETWORK_IPV6_LINK_H
 #define OBJECTS_NETWORK_IPV6_LINK_H
 
@@ -6,13 +6,13 @@
 
 struct netif;
 
-/* Something came that may need ticks. Lifetimes that it tells count from now. */
+/* A packet has arrived that may need timers. Its lifetimes count from now. */
 void link_note_news(struct netif *interface);
 
-/* A router's advertisement has been taken in. */
+/* Call after lwIP has processed a router advertisement. */
 void link_note_advertisement(struct netif *interface);
 
-/* What is left now of a lifetime of lwIP's, which lags behind; 1 at least, if it was. */
+/* Corrects one of lwIP's lifetimes, which are aged lazily. A nonzero one stays at least 1. */
 uint32_t link_seconds_left(uint32_t seconds);
 
 #endif

@@ -1,6 +1,5 @@
-/* The addresses, routes and neighbours of a world that has both IPv4 and IPv6, as they are now: for
- * programs that ask, and for the choice of the address from which something leaves. Nothing here
- * changes anything. Ports of endpoints are 0. `netns` is the network namespace that asks. */
+/* Read-only queries of IPv4 and IPv6 addresses, routes and neighbours, for programs and for source
+ * address selection. Ports of endpoints are 0. `netns` is the caller's network namespace. */
 #ifndef OBJECTS_NETWORK_IPV6_ROUTES_H
 #define OBJECTS_NETWORK_IPV6_ROUTES_H
 
@@ -22,14 +21,14 @@ struct own_address {
     struct endpoint address;
     uint8_t link, prefix_bits;
     bool is_advertised;
-    uint32_t preferred_s, valid_s; /* that are left */
+    uint32_t preferred_s, valid_s; /* remaining lifetimes */
 };
 
 struct route {
-    struct endpoint target, gateway, source; /* gateway, source: any where it has none */
+    struct endpoint target, gateway, source; /* gateway, source: the wildcard if absent */
     uint8_t link, prefix_bits;
     bool is_advertised;
-    unsigned packet_bytes_max; /* told by routes_find only */
+    unsigned packet_bytes_max; /* the MTU; set by routes_find only */
 };
 
 struct neighbour {
@@ -38,21 +37,21 @@ struct neighbour {
     bool is_router, is_stale;
 };
 
-/* Each returns how many there are. Those of IPv4 come first, in the order of their links. */
+/* Each fills `all` and returns the count. IPv4 entries come first, ordered by interface. */
 unsigned routes_addresses(unsigned netns, struct own_address all[ROUTES_ADDRESSES_MAX]);
 unsigned routes_list(unsigned netns, struct route all[ROUTES_MAX]);
 unsigned routes_neighbours(unsigned netns, struct neighbour all[ROUTES_NEIGHBOURS_MAX]);
 
-/* Whether what is sent there stays in the namespace. */
+/* Whether the address is local to the namespace. */
 bool routes_is_own(unsigned netns, const struct endpoint *address);
 
 /* As bridge_contains (../netns/bridge.h). */
 bool routes_is_on_bridge(const struct endpoint *address);
 
-/* Whether it goes to all on a link, by IPv4. */
+/* Whether it is an IPv4 broadcast address. */
 bool routes_is_broadcast(const struct endpoint *address);
 
-/* Whether it is that, or a multicast group. */
+/* Whether it is a broadcast or multicast address. */
 bool routes_is_for_many(const struct endpoint *address);
 
 /* The link that an address belongs to. */
@@ -61,7 +60,7 @@ unsigned routes_link_of(const struct endpoint *address);
 /* The world's address on LINK_LOOP. */
 struct endpoint routes_loopback(enum endpoint_version version);
 
-/* The way to one address. False: there is none, or no address to send from. */
+/* Looks up the route to `target`. False: no route, or no source address. */
 bool routes_find(unsigned netns, const struct endpoint *target, struct route *found);
 
 #endif

@@ -1,5 +1,5 @@
-/* Included before each source of the world's lwIP, which then counts in mib.h and shows its
- * segments to stream.h. */
+/* Included before each source file of the world's lwIP: redirects its statistics to mib.h, and
+ * installs the segment hooks of stream.h. */
 #ifndef OBJECTS_NETWORK_LWIP_COUNTING_H
 #define OBJECTS_NETWORK_LWIP_COUNTING_H
 

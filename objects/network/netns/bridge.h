@@ -17,7 +17,7 @@ struct netif;
 struct network_counts;
 struct pbuf;
 
-/* Brings the bridge up for good. False: the world's address, gateway or resolver is in its
+/* Starts the bridge permanently. False: the world's address, gateway or resolver is in its
  * subnet. */
 bool bridge_start(void);
 /* The world may have moved. A started bridge is down while that conflict lasts. True: it has gone
@@ -32,7 +32,7 @@ bool bridge_contains(const struct ip_addr *address);
 /* Whether the packet has an address that must not appear on the wire while the bridge is up. */
 bool bridge_bars_from_wire(const struct heads *heads);
 
-/* Makes the port of a namespace other than the first as new: no packets, counters of zero. */
+/* Clears the packets and counters of a namespace's port. Not for NETNS_FIRST. */
 void bridge_reset_port(unsigned netns);
 struct netif *bridge_netif(unsigned netns);
 const struct network_counts *bridge_counts(unsigned netns);
@@ -41,7 +41,7 @@ const struct network_counts *bridge_counts(unsigned netns);
 bool bridge_has_packets(void);
 /* Gives them to lwIP, which may queue new ones. */
 void bridge_deliver(void);
-/* lwIP begins to process one of them. True: the packet has been taken. */
+/* Called as lwIP begins to process one. True: the packet was consumed. */
 bool bridge_take_packet(struct pbuf *packet, const struct heads *heads);
 /* For at_work.c: calls `visit` for each port that is not in lwIP's list. */
 void bridge_visit_ports(void (*visit)(struct netif *netif));

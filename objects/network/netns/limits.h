@@ -2,11 +2,11 @@
 #ifndef OBJECTS_NETWORK_NETNS_LIMITS_H
 #define OBJECTS_NETWORK_NETNS_LIMITS_H
 
-/* Besides the first. Each takes one of lwIP's interface indexes, which have 8 bits. */
+/* Excluding NETNS_FIRST. Each takes one of lwIP's 8-bit interface indexes. */
 #define NETNS_MAX 223u
-/* Of all namespaces together. Each takes one of the world's connections or 1,024 UDP sockets. */
+/* The total over all namespaces. Each takes one of the world's connections or 1,024 UDP sockets. */
 #define PUBLISHED_PORTS_MAX 256u
-/* That one translated UDP port remembers, in 3 KiB. A new peer replaces the oldest. */
+/* Peers that one NAT port remembers, in 3 KiB. A new one replaces the oldest. */
 #define UDP_NAT_PEERS_MAX 256u
 
 #endif

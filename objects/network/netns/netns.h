@@ -17,12 +17,12 @@
 #include "objects/network/netns/limits.h"
 
 #define NETNS_FIRST 0u
-/* Stands for all bridge addresses that no namespace has. It finishes the closed connections of
- * former members, and resets all others. The numbers of namespaces follow it. */
+/* A pseudo-namespace that owns all unassigned bridge addresses. It finishes the closed connections
+ * of former members, and resets all others. Real namespaces have higher numbers. */
 #define NETNS_ABSENT (UINT8_MAX - NETNS_MAX)
-#define NETNS_OUTSIDE (UINT8_MAX + 1u) /* beyond the wire */
+#define NETNS_OUTSIDE (UINT8_MAX + 1u) /* the external network */
 
-/* Of a pcb's netif_idx, or a packet's if_idx. */
+/* Maps a pcb's netif_idx, or a packet's if_idx, to its namespace. */
 static inline unsigned netns_of_index(unsigned index)
 {
     return index < NETNS_ABSENT ? NETNS_FIRST : index;
@@ -47,11 +47,11 @@ unsigned netns_host(unsigned netns);
 void netns_set_loopback(unsigned netns, bool is_up);
 bool netns_loopback_is_up(unsigned netns);
 
-/* Who has `target` as seen from `netns`: a namespace, NETNS_ABSENT or NETNS_OUTSIDE. This does not
- * say that there is a route. */
+/* Returns the owner of `target` as seen from `netns`: a namespace, NETNS_ABSENT or NETNS_OUTSIDE.
+ * There may be no route to it. */
 unsigned netns_of_target(unsigned netns, const struct endpoint *target);
 
-/* Without the first. */
+/* Excludes NETNS_FIRST. */
 unsigned netns_count(void);
 
 #endif

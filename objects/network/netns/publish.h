@@ -1,5 +1,5 @@
-/* Published ports: IPv4 ports of the world that lead into a namespace. Each holds a bound pcb of
- * the first namespace, so that nobody else gets its port. */
+/* Published ports: IPv4 port forwards from the world into a namespace, as `docker run -p`. Each
+ * reserves its port with a bound pcb of the first namespace. */
 #ifndef OBJECTS_NETWORK_NETNS_PUBLISH_H
 #define OBJECTS_NETWORK_NETNS_PUBLISH_H
 
@@ -13,13 +13,13 @@ struct tcp_pcb_listen;
  * IN_USE; FULL. */
 enum network_status publish_add(unsigned netns, const struct bridge_publish *request);
 
-/* Connections that came through the ports go on. */
+/* Established connections stay open. */
 void publish_remove_all(unsigned netns);
 
-/* The listener in a namespace that this address and TCP port of the world lead to, or NULL. */
+/* Returns the listener that this address and TCP port are forwarded to, or NULL. */
 struct tcp_pcb_listen *publish_find_listener(const struct ip_addr *address, uint16_t port);
 
-/* Of all namespaces. */
+/* The total over all namespaces. */
 unsigned publish_count(void);
 
 #endif

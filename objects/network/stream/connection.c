@@ -1,4 +1,4 @@
-/* A stream's connection, from its beginning to its end, and what lwIP tells of it. */
+/* The life cycle of a TCP connection, and its lwIP callbacks. */
 #include <lwip/mem.h>
 #include <lwip/pbuf.h>
 
@@ -103,7 +103,7 @@ void stream_free(struct stream *stream)
     mem_free(stream);
 }
 
-/* --- What lwIP tells -------------------------------------------------------------------------- */
+/* --- lwIP callbacks --------------------------------------------------------------------------- */
 
 /* The connection is no more: it failed, or its peer has got everything and it was closed in both
  * directions. */

@@ -1,4 +1,4 @@
-/* What streams read and write, and the memory that this takes. */
+/* TCP reads and writes, and their memory accounting. */
 #include <lwip/pbuf.h>
 
 #include "objects/network/chain.h"

@@ -1,4 +1,4 @@
-/* What a stream has carried, and how its connection is doing. */
+/* Per-connection statistics, for TCP_INFO. */
 #include "objects/core/abi_calls.h"
 #include "objects/network/network.h"
 #include "objects/network/stream/inside.h"

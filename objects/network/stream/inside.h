@@ -1,4 +1,4 @@
-/* What the files of this folder share; all others use ../stream.h. */
+/* Internals of TCP sockets. Code outside this directory uses ../stream.h. */
 #ifndef OBJECTS_STREAM_INSIDE_H
 #define OBJECTS_STREAM_INSIDE_H
 
@@ -16,9 +16,9 @@
  * FAILED        stream_connect: CONNECTING
  * OPEN          stream_close
  *
- * 1. `connection` is NULL when lwIP has freed it, or when both ends have ended and lwIP does the
+ * 1. `connection` is NULL when lwIP has freed it, or when both sides sent FIN and lwIP does the
  *    rest alone.
- * 2. A stream is freed by its owner's stream_close, or, if its peer has not got all yet, when lwIP
+ * 2. A stream is freed by its owner's stream_close, or, if its peer still lacks data, when lwIP
  *    has done with its connection.
  * 3. A stream that waits for stream_accept is in its listener's queue, and nobody else knows it.
  * 4. While it is CONNECTING, `short_end`, `ticks` and `opened_ns` belong to syn_timer.c. */
@@ -27,29 +27,29 @@ enum stream_state { STREAM_NEW, STREAM_LISTENING, STREAM_CONNECTING, STREAM_FAIL
 
 struct stream {
     enum stream_state state;
-    enum network_status failure; /* nobody was told yet */
+    enum network_status failure; /* the pending error */
     struct tcp_pcb *connection;
     struct pbuf *unread;
-    struct endpoint local, remote; /* of a connection that was open once */
+    struct endpoint local, remote; /* set once connected */
     bool has_remote;
     bool peer_ended, reading_ended, writing_ended;
     bool resets_at_close, as_linux;
     bool no_delay, corks, acknowledges_at_once;
-    u32_t short_end; /* of the last short piece that was sent */
-    u32_t room_max;  /* for what was written and has not arrived; 0: as lwIP has it */
-    bool closed;     /* by its owner */
-    unsigned ticks;  /* since it was closed, or since its peer took something then */
+    u32_t short_end;                /* the sequence number after the last partial segment sent */
+    u32_t room_max;                 /* send buffer size; 0: lwIP's default */
+    bool closed;                    /* by its owner */
+    unsigned ticks;                 /* since the close, or the last ACK */
     struct stream *listener, *next; /* while it waits for stream_accept */
-    struct stream *first, *last; /* of those that wait for it; `last` counts if there is a first */
-    unsigned defer_s;            /* for which they may be silent before they are accepted */
-    uint64_t opened_ns;          /* if its listener wants to know */
+    struct stream *first, *last;    /* the accept queue; `last` is valid only with `first` */
+    unsigned defer_s;               /* TCP_DEFER_ACCEPT */
+    uint64_t opened_ns;             /* set only if its listener defers */
     bool shares_port;
     bool has_annex;
-    uint16_t segment_bytes_max; /* 0: none, as the next */
+    uint16_t segment_bytes_max; /* 0: no limit, also in the next member */
     uint32_t user_timeout_ms;
-    struct stream *sharer;        /* the next in the ring of those that listen at its port */
-    void (*watcher)(void *owner); /* unused: the state's form has it */
-    void *owner;                  /* of stream_set_owner; it counts only with an annex */
+    struct stream *sharer;        /* the next in the ring of SO_REUSEPORT listeners */
+    void (*watcher)(void *owner); /* unused, but part of the state layout */
+    void *owner;                  /* from stream_set_owner; valid only if `has_annex` */
 };
 
 /* Windows are in bytes. */
@@ -61,22 +61,22 @@ struct cubic {
     uint64_t acknowledged_ns;
 };
 
-/* What few streams need. */
+/* Rarely used state, allocated on demand. */
 struct stream_extras {
     uint32_t unsent_bytes_max, window_bytes_max, end_wait_s; /* as enum stream_option says */
-    uint32_t urgent_end;    /* the sequence number behind the urgent byte, while `sends_urgent` */
-    uint64_t urgent_offset; /* of the peer's urgent byte in all that came, if `has_urgent` */
+    uint32_t urgent_end;    /* the sequence number after the urgent byte, while `sends_urgent` */
+    uint64_t urgent_offset; /* stream offset of the peer's urgent byte, if `has_urgent` */
     bool sends_urgent, has_urgent, urgent_is_taken, uses_cubic;
     struct cubic cubic;
     uint64_t reserved[2];
 };
 
-/* It follows the stream in its memory, unless an earlier release has made that. */
+/* Follows struct stream in the same allocation, unless an earlier release created the stream. */
 struct stream_annex {
     const void *screener;
     uint64_t bytes_received, bytes_acknowledged;
     uint64_t received_ns, written_ns, acknowledged_ns; /* the last time */
-    uint64_t timed_ns;                                 /* a round trip began; 0: none is timed */
+    uint64_t timed_ns;                                 /* start of the RTT sample; 0: none */
     uint32_t rtt_us, rtt_variation_us, rtt_us_min;
     uint8_t netns;
     bool is_translated; /* `local` is not the connection's own end (namespace.c) */
@@ -86,7 +86,7 @@ struct stream_annex {
 
 /* --- options.c --- */
 
-/* NULL: it has none; of the second, it cannot get any. */
+/* Return the extras, or NULL. The second tries to allocate missing ones. */
 struct stream_extras *stream_extras(const struct stream *stream);
 struct stream_extras *stream_add_extras(struct stream *stream);
 
@@ -109,15 +109,15 @@ void stream_count_acknowledged(struct stream *stream, size_t bytes);
 
 /* NULL: there is no memory. */
 struct stream *stream_make(struct tcp_pcb *connection);
-/* From now on lwIP tells the stream what happens to its connection. */
+/* Installs the stream's lwIP callbacks. */
 void stream_take_calls(struct stream *stream);
 /* NULL: the connection is not a program's. */
 struct stream *stream_of(const struct tcp_pcb *connection);
-/* Its connection has been made. */
+/* Call when the connection is established. */
 void stream_open(struct stream *stream);
-/* Apply user_timeout_ms while something is under way. */
+/* Enforces user_timeout_ms while data is unacknowledged. */
 void stream_watch_progress(struct stream *stream);
-/* Something came for the owner: data, a peer, the end, a failure. */
+/* Wakes waiters for data, a new connection, a FIN or an error. */
 void stream_note_arrival(const struct stream *stream);
 /* Its connection, if it has one, is left to lwIP. */
 void stream_free(struct stream *stream);
@@ -126,7 +126,7 @@ void stream_free(struct stream *stream);
 
 unsigned stream_netns(const struct stream *stream);
 bool stream_is_translated(const struct stream *stream);
-/* After stream_open, of a connection that came to `listener`. */
+/* Call after stream_open, for a connection that arrived at `listener`. */
 void stream_inherit_netns(struct stream *stream, const struct stream *listener);
 /* As tcp_connect, from the world's address and a free port. After an error the caller restores the
  * local address. */
@@ -143,18 +143,18 @@ void stream_end_syn_timer(struct tcp_pcb *connection);
 /* --- listener.c --- */
 
 void stream_share_port(struct stream *stream, bool shares_port);
-/* Who gets the next peer that connects to `local`; NULL: no program. */
+/* The listener that gets the next connection to `local`; NULL: no program listens. */
 const struct stream *stream_listener(unsigned netns, const struct endpoint *local);
-/* Would stream_accept give one now? */
+/* Whether stream_accept would succeed now. */
 bool stream_has_peer(const struct stream *listener);
-/* Reset the peers that wait, and leave the port. `connection` must not be used after that. */
+/* Resets queued connections, and releases the port. `connection` is invalid afterwards. */
 void stream_end_listening(struct stream *listener);
 
 /* --- data.c --- */
 
-/* Unread data was freed: its sender, if that is in the world, may have waited for this. */
+/* Wakes a sender within the world after unread data was freed. */
 void stream_wake_sender(const struct stream *stream);
-/* Send what waits. `all`: a short piece, too, that would wait for an earlier one. */
+/* Sends queued data. `all`: bypass Nagle's algorithm. */
 void stream_push(struct stream *stream, bool all);
 
 #endif

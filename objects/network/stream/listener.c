@@ -1,4 +1,4 @@
-/* Ports of streams, those that listen there, and the peers that wait for them. */
+/* Binding, listening and the accept queue of TCP sockets. */
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/network/endpoint_lwip.h"

@@ -1,4 +1,4 @@
-/* A stream's options, and what it tells of itself. */
+/* TCP socket options, and queries of state and addresses. */
 #include <lwip/mem.h>
 
 #include "objects/network/endpoint_lwip.h"

@@ -1,4 +1,4 @@
-/* Segments that a stream's owner refuses (../screen.h). */
+/* Socket filters for TCP (../screen.h). */
 #include "objects/core/state.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/heads.h"
