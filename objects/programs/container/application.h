@@ -1,6 +1,6 @@
-/* The verbs that change the application. One runs at a time. Each holds signals back until it only
- * waits, so neither an interrupt nor a lost client leaves a change half done. They return the exit
- * code, and one that failed can be repeated. */
+/* The subcommands that change the Compose application. One runs at a time. Each blocks signals
+ * until it only waits, so neither an interrupt nor a lost client leaves a change half done. They
+ * return the exit code, and can be repeated after a failure. */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_APPLICATION_H
 #define OBJECTS_PROGRAMS_CONTAINER_APPLICATION_H
 
@@ -10,7 +10,7 @@
 
 /* Before `up` sends files: checks the world, and removes what an earlier one has left. */
 int application_prepare(void);
-/* Makes the incoming specs the application. Services that `kept` names stay without one.
+/* Installs the incoming specs. Services in `kept` stay even without an incoming spec.
  * `undo` is the restore point to remember until an update succeeds, or empty. */
 int application_apply(int64_t timeout_s, const char *undo, const struct list *kept);
 /* Removes the containers of the `chosen` services, or all if that is empty. Their specs stay, and

@@ -7,10 +7,10 @@
 
 #include "objects/programs/container/spec.h"
 
-/* Adds those of the `installed` services to `users` that mount a file which is going to change, and
- * also to `direct` if they mount it by its own name. */
+/* Adds to `users` each `installed` service that mounts a file about to change, and to `direct` too
+ * if it mounts the file itself. */
 void edits_find_users(const struct specs *installed, struct list *users, struct list *direct);
-/* After those have stopped. Names the files that change, and the conflicts. */
+/* Call once those have stopped. Prints the changed files and the conflicts. */
 void edits_apply(const struct specs *installed, const struct list *stopped);
 
 #endif

@@ -1,4 +1,4 @@
-/* Further programs in a running container: shells and health checks. */
+/* Runs shells and health checks in a running container, like `docker exec`. */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_ENTER_H
 #define OBJECTS_PROGRAMS_CONTAINER_ENTER_H
 

@@ -1,4 +1,4 @@
-/* Files of the store, and paths in trees whose symbolic links are not trusted. Failures die. */
+/* File helpers for the store, and path resolution among untrusted symlinks. Errors are fatal. */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_FILES_H
 #define OBJECTS_PROGRAMS_CONTAINER_FILES_H
 
@@ -8,9 +8,9 @@
 #include "objects/programs/systemctl/pool.h"
 
 bool file_exists(const char *path);
-/* In place, so that a bind mount shows it. */
+/* Writes in place, so that a bind mount shows it. */
 void file_overwrite(const char *path, const char *text);
-/* Atomically. */
+/* Replaces the file atomically. */
 void file_replace(const char *path, const char *text);
 void file_move(const char *from, const char *to);
 /* Waits for a record lock on it, which lasts until the process ends. */
@@ -22,19 +22,19 @@ int directory_open(const char *path);
 /* All but `.` and `..`. A missing directory has none. */
 struct list directory_names(const char *path);
 bool directory_is_empty(const char *path);
-/* To any depth. Nobody else changes it meanwhile. */
+/* Empties it recursively. It must not change concurrently. */
 void directory_clear(const char *path);
-/* Likewise a file of any kind, which may be missing. */
+/* As `rm -rf`, under the same condition. */
 void tree_remove(const char *path);
 
-/* `path` as a process with the root `root` would resolve it: absolute, without symbolic links. What
- * is missing is made: directories, and the last name as `type`, S_IFDIR or S_IFREG. */
+/* Resolves `path` as if chrooted to `root`, to an absolute path without symbolic links. Creates
+ * missing directories, and the last component as `type`: S_IFDIR or S_IFREG. */
 const char *tree_resolve(int root, const char *path, mode_t type);
 /* An O_PATH descriptor for such a result. It dies if a link has appeared since. */
 int tree_open(int root, const char *resolved);
-/* Likewise for a directory. -1: there is none, or the path has a link. */
+/* Opens a resolved directory. -1: it is missing, or the path has a link. */
 int tree_open_directory(int root, const char *resolved);
-/* As stat(2) for such a process. False: nothing is there. */
+/* As stat(2), chrooted to `root`. False: it does not exist. */
 bool tree_stat(int root, const char *path, struct stat *facts);
 
 #endif

@@ -1,4 +1,4 @@
-/* The last steps of a process that is in a container's namespaces. */
+/* Sets up and executes a process that has entered a container's namespaces. */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_LAUNCH_H
 #define OBJECTS_PROGRAMS_CONTAINER_LAUNCH_H
 

@@ -2,20 +2,20 @@
 #ifndef OBJECTS_PROGRAMS_CONTAINER_LIMITS_H
 #define OBJECTS_PROGRAMS_CONTAINER_LIMITS_H
 
-#define LINKS_MAX 40 /* on the way to a mount point, as Linux has it */
+#define LINKS_MAX 40 /* symlinks followed to a mount point, as on Linux */
 
-/* As Docker has them. */
+/* Docker's defaults. */
 #define SHM_BYTES (64 << 20)
 #define STOP_GRACE_MS 10000
 #define RESTART_PAUSE_MS 100 /* doubles with each exit in a row */
 #define RESTART_PAUSE_MS_MAX 60000
-#define RESTART_STEADY_MS 10000 /* a program that ran so long begins a new row */
+#define RESTART_STEADY_MS 10000 /* a run this long resets the backoff */
 #define CHECK_INTERVAL_MS 30000
 #define CHECK_TIMEOUT_MS 30000
 #define CHECK_RETRIES 3
 #define CHECK_OUTPUT_BYTES 4096
 
-/* A file's times are meant for real processors. */
+/* A Compose file's durations assume real processors. */
 #define EMULATION_FACTOR 10
 #define EMULATION_EXTRA_MS_MAX \
     120000 /* a database's first start fits; a failure still shows soon */
@@ -26,8 +26,8 @@
 /* While `up` waits. */
 #define ROLLOUT_POLL_MS 100
 #define ROLLOUT_CHECK_PAUSE_MS 500 /* or twice the check's duration, which leaves time to start */
-#define ROLLOUT_SETTLE_MS 2000     /* that a service without a check must have run */
-#define ROLLOUT_LISTEN_MS 20000    /* ... and may take to listen on a published port */
+#define ROLLOUT_SETTLE_MS 2000     /* minimum uptime of a service without a health check */
+#define ROLLOUT_LISTEN_MS 20000    /* its time to listen on a published port */
 #define ROLLOUT_RESTARTS_MAX 7 /* 13 s of pauses, for a program that exits until another is up */
 #define ROLLOUT_SETUP_MS_MAX \
     60000                     /* for a healthy server to listen; a worker of its image never does */

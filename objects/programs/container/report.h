@@ -1,4 +1,4 @@
-/* What the command is told, on standard output (include/container_store.h). */
+/* Reports for the `eidolon` command, on standard output (include/container_store.h). */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_REPORT_H
 #define OBJECTS_PROGRAMS_CONTAINER_REPORT_H
 
@@ -8,7 +8,7 @@
 /* `checks`: each health check runs once. Otherwise, or without one, the health is `-`. */
 void report_services(bool checks);
 void report_store(void);
-/* A file of the store, as it is, but no more than `bytes_max` of it. */
+/* Prints up to `bytes_max` of a file in the store. */
 void report_file(const char *path, size_t bytes_max);
 
 #endif

@@ -24,7 +24,7 @@ struct spec_port {
 
 /* Dies if there is no such service. */
 struct spec spec_load(const char *name);
-/* Those of the services, or those that `up` has brought; in the order of their start. */
+/* Load the installed specs, or those uploaded by `up`, in start order. */
 struct specs specs_installed(void);
 struct specs specs_incoming(void);
 /* NULL: none has this name. */
@@ -36,12 +36,12 @@ int64_t spec_number(const struct spec *spec, const char *key, int64_t otherwise)
 bool spec_has(const struct spec *spec, const char *key);
 /* The value number `index`, from 0. NULL: there are fewer. */
 const char *spec_at(const struct spec *spec, const char *key, size_t index);
-/* Likewise, but empty then. */
+/* As spec_at, but returns "" instead of NULL. */
 const char *spec_field(const struct spec *spec, const char *key, size_t index);
 struct list spec_list(const struct spec *spec, const char *key);
 bool spec_port(const struct spec *spec, size_t index, struct spec_port *port);
 
-/* Of a file in the service's directory. */
+/* The path of `file` in the service's directory. */
 const char *spec_path(const struct spec *spec, const char *file);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a container is doing. Its supervisor writes that, and holds the service's lock.
+/* A container's state file. Its supervisor writes it, and holds the service's lock.
  *
  *   CREATED -> STARTING -> RUNNING -> EXITED    its program ended, and the policy leaves it so
  *                            ^ v   -> STOPPED   its unit was stopped

@@ -4,16 +4,16 @@
 
 #include "objects/programs/container/spec.h"
 
-/* Moves the copies and binds that have come, and their records, to their places. */
+/* Moves uploaded copies and binds, and their records, into place. */
 void store_take_incoming(void);
 /* Builds the service's next root file system, and its volumes, while `old`, if any, runs. */
 void store_build(const struct spec *old, const struct spec *spec);
-/* The service has stopped: its root file system goes, and the next one, if any, takes its place. */
+/* Removes a stopped service's root file system, and installs the next one, if any. */
 void store_switch(const struct spec *spec);
-/* Removes what is half made or replaced, and what no service refers to. Volumes stay. */
+/* Removes incomplete, replaced and unreferenced files. Volumes stay. */
 void store_collect(void);
-/* Those that only these services mount, unless they are external. Names what goes, and what stays.
- * Binds are no volumes. */
+/* Removes the volumes that only these services mount, but no external ones or bind mounts. Prints
+ * which are removed and which are kept. */
 void store_remove_volumes(const struct list *services);
 
 #endif

@@ -16,9 +16,9 @@ void unit_enable(const struct spec *spec, bool starts);
 
 /* Returns when the supervisor has a process, which may not have run yet. */
 void unit_start(const struct spec *spec);
-/* All at once. Returns when they have stopped. */
+/* Stops them in parallel, and waits. */
 void units_stop(const struct list *services);
-/* Its last lines, on standard error. */
+/* Prints the log's last lines to standard error. */
 void unit_print_log(const struct spec *spec);
 
 #endif
