@@ -13,15 +13,15 @@ enum account_kind { ACCOUNT_USER, ACCOUNT_GROUP };
 struct account {
     const char *name; /* NULL: there is no such entry */
     uint32_t id;
-    uint32_t group;           /* of a user, as are */
-    const char *home, *shell; /* ... these */
+    uint32_t group;           /* users only */
+    const char *home, *shell; /* users only */
 };
 
-/* Decimal digits alone, below (uid_t)-1, which setuid(2) and chown(2) take for no id. */
+/* Parses a decimal id below (uid_t)-1, which means "no id" to setuid(2) and chown(2). */
 bool account_read_id(const char *text, uint32_t *id);
 
-/* The first entry called `name`, or with `id` if `name` is NULL. A missing file has none.
- * Returns NULL, or a sentence: the file cannot be read, or the entry of that name is malformed. */
+/* Finds the first entry with `name`, or with `id` if `name` is NULL. A missing file has none.
+ * Returns NULL, or an error message: the file is unreadable, or that name's entry is malformed. */
 const char *account_find(enum account_kind kind, const char *name, uint32_t id,
                          struct account *account);
 

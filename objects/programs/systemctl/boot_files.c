@@ -16,7 +16,7 @@
 #define DIVERSIONS "/var/lib/dpkg/diversions"
 #define POLICY "/usr/sbin/policy-rc.d"
 
-/* dpkg tells /bin from /usr/bin, and Debian's releases differ in which they use. */
+/* dpkg distinguishes /bin from /usr/bin, and Debian's releases differ in which they use. */
 static const char *const diverted[] = {"/bin/systemctl", "/bin/journalctl", "/usr/bin/systemctl",
                                        "/usr/bin/journalctl"};
 

@@ -3,7 +3,7 @@
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_BOOT_FILES_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_BOOT_FILES_H
 
-/* Write a file that all may read, or a link; directories above it are made. */
+/* Create a world-readable file or a symlink, and its parent directories. */
 void boot_files_write(const char *path, const char *text);
 void boot_files_link(const char *path, const char *target);
 

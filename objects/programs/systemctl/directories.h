@@ -5,15 +5,15 @@
 
 #include "objects/programs/systemctl/user.h"
 
-/* Create them. All but the last kind become the user's; one that had another owner changes it with
- * all that is in it. Returns NULL, or a sentence why the service cannot start. */
+/* Create them. The user owns all but the last kind; a different owner is changed recursively.
+ * Returns NULL, or why the service cannot start. */
 const char *directories_make(const struct unit *unit, const struct user *user);
 
 /* Remove those of RuntimeDirectory= with all that is in them, unless RuntimeDirectoryPreserve= keeps
  * them. `may_restart`: this stop may be a part of a restart. */
 void directories_remove(const struct unit *unit, bool may_restart);
 
-/* Add RUNTIME_DIRECTORY= and its like. */
+/* Add RUNTIME_DIRECTORY= and the related variables. */
 void directories_add_variables(const struct unit *unit, struct list *environment);
 
 #endif

@@ -3,15 +3,15 @@
  * files that a service has left never pass to another one.
  *
  * SERVICES_STATE/users/ID is a symbolic link whose text is the name. Creating one is atomic, so
- * keepers that allocate at the same time need no lock. */
+ * concurrent supervisors need no lock. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_DYNAMIC_IDS_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_DYNAMIC_IDS_H
 
 #include <stdint.h>
 
-/* `*id` becomes the name's, or 0 if it has none. Both return NULL, or why they cannot tell. */
+/* Sets `*id` to the name's id, or 0 if it has none. Both return NULL, or an error message. */
 const char *dynamic_id_find(const char *name, uint32_t *id);
-/* A name without one gets one. */
+/* Also allocates an id if the name has none. */
 const char *dynamic_id_take(const char *name, uint32_t *id);
 
 #endif

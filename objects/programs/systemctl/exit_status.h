@@ -1,5 +1,5 @@
-/* How a process ended, in the words of unit files (systemd.exec(5), "Process exit codes").
- * `status`: of waitpid(2). */
+/* Exit statuses in unit file notation (systemd.exec(5), "Process exit codes").
+ * `status` comes from waitpid(2). */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_EXIT_STATUS_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_EXIT_STATUS_H
 

@@ -13,7 +13,7 @@ static struct {
     pid_t id, parent;
 } all[FAMILY_MAX];
 
-/* Any process can take a keeper's name. */
+/* Any process can take a supervisor's name. */
 static bool is_keeper(const char *directory, const char *facts)
 {
     if (strstr(facts, " (" SERVICES_KEEPER ") ") == NULL)

@@ -1,5 +1,5 @@
-/* The processes of a service: all below its keeper, which adopts those that are left alone. Another
- * keeper that one of them has started is none of them, nor is what stands below that. */
+/* The processes of a service: all descendants of its supervisor, which adopts orphans. A nested
+ * supervisor and its descendants are excluded. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_FAMILY_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_FAMILY_H
 
@@ -7,10 +7,10 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-/* Those that have not ended, parents before their children. Good until the next call. */
+/* Lists the live ones, parents first. Valid until the next call. */
 const pid_t *family_of(pid_t keeper, size_t *count);
 bool family_has(pid_t keeper, pid_t process);
-/* Returns how many there are; signal 0 only counts. */
+/* Signals all, and returns their count; signal 0 only counts. */
 size_t family_signal(pid_t keeper, int number);
 
 #endif

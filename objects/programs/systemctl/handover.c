@@ -35,7 +35,7 @@ void handover_give(void)
         (void)waitpid(process, NULL, 0);
 }
 
-/* The older keeper's pipe is about to lose its reader. */
+/* The old supervisor's pipe is about to lose its reader. */
 static bool leave_output(void)
 {
     int nothing = open("/dev/null", O_RDWR);

@@ -192,7 +192,7 @@ int job_start(const char *name)
 
 /* --- Stopping ----------------------------------------------------------------------------------- */
 
-/* The services with a keeper that name `name` behind `key`. */
+/* The supervised services whose setting `key` lists `name`. */
 static struct list that_name(const char *name, const char *key)
 {
     struct list names = record_names(), found = {0};
@@ -231,7 +231,7 @@ int job_stop(const char *name)
         return refuse(&unit);
     const bool ran = record_read(unit.name).keeper != 0;
     stop_with_parts(unit.name, &stopped);
-    /* A keeper cannot tell a stop from a restart. */
+    /* A supervisor cannot distinguish a stop from a restart. */
     for (size_t i = ran ? 0 : 1; i < stopped.count; i++) {
         struct unit part = unit_read(stopped.items[i]);
         if (strcmp(unit_value(&part, "RuntimeDirectoryPreserve", ""), "restart") == 0)

@@ -30,7 +30,7 @@ static struct {
     struct record record;
     int signals, output[2], notices, executed;
     pid_t command;        /* that is waited for, beside the main process; 0: none */
-    int command_status;   /* as waitpid tells it */
+    int command_status;   /* a wait status */
     bool main_ended;      /* since this start began */
     uint64_t extended_ms; /* the service has asked for time until then */
     unsigned long long invocation[2];
@@ -70,7 +70,7 @@ static uint64_t begin_step(void)
     return ms == 0 || ms == NEVER ? NEVER : now_ms() + ms;
 }
 
-/* As much as a pipe holds: who says things without a pause does not keep the keeper from others. */
+/* Reads at most a pipe's capacity, so that constant output cannot starve other events. */
 static void take_output(void)
 {
     static char piece[LOG_PIECE_BYTES];
@@ -534,7 +534,7 @@ static void keep(bool has_ever_started)
 
 /* --- The process -------------------------------------------------------------------------------- */
 
-/* Returns the name of the unit that now has this keeper, or NULL. */
+/* Returns the name of the unit that this process now supervises, or NULL. */
 static const char *claim(bool takes_over)
 {
     if (takes_over)

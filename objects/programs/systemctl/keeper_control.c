@@ -1,4 +1,4 @@
-/* How systemctl creates and ends a keeper (keeper.h). */
+/* Starts and stops a service's supervisor (keeper.h). */
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>

@@ -209,7 +209,7 @@ static _Noreturn void run(const struct launch *launch, const struct user *user,
     give_up("run", words.items[0]);
 }
 
-/* As fork(2), but the child has left the keeper's name when it returns: under that name it would be
+/* As fork(2), but the child has shed the supervisor's name on return: under that name it would be
  * no member of the service's family, and a stop would miss it. */
 static pid_t fork_member(void)
 {

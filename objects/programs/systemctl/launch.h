@@ -1,4 +1,4 @@
-/* One command of a service becomes a process: with its user, variables, folder and limits
+/* Spawns one command of a service with its user, environment, working directory and limits
  * (systemd.exec(5)). Sandboxing, such as ProtectSystem=, is not applied. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_LAUNCH_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_LAUNCH_H
@@ -9,32 +9,32 @@
 
 #define LAUNCH_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-/* The exit code of a process that could not become what it should; its output says why. */
+/* The exit code if setup or exec fails; the output says why. */
 enum { LAUNCH_FAILED = 203 };
 
 struct launch {
     const struct unit *unit;
-    const char *key;                      /* as ExecStart */
+    const char *key;                      /* such as ExecStart */
     const char *line;                     /* one of its commands */
     pid_t main;                           /* for $MAINPID; 0: there is none */
     int output;                           /* descriptor */
-    void (*report)(const char *sentence); /* gets warnings, and why nothing runs */
-    struct list variables;                /* that only the keeper knows */
+    void (*report)(const char *sentence); /* receives warnings and errors */
+    struct list variables;                /* added by the supervisor */
     int failure; /* a pipe that gets a byte if the program is not executed; 0: none */
 };
 
-/* Returns the process, or 0: it cannot have its user, its variables or a process; reported. */
+/* Returns the pid, or 0 after reporting an error with the user, the environment or fork. */
 pid_t launch_command(const struct launch *launch);
-/* Does a dash before the command say that it may fail? */
+/* Whether the command has the prefix `-`: it may fail. */
 bool launch_may_fail(const char *line);
-/* Does a plus or an exclamation mark before it say that it runs as root? */
+/* Whether it has the prefix `+` or `!`: it runs as root. */
 bool launch_stays_root(const char *line);
 
-/* Before a service's first command: report what of its unit is ignored, and make its directories.
- * `output` becomes its user's, so that /dev/stdout can be opened. False: it cannot start; reported. */
+/* Before a service's first command: reports ignored settings, creates its directories, and chowns
+ * `output` to its user, so that /dev/stdout can be opened. False: an error was reported. */
 bool launch_prepare(const struct unit *unit, int output, void (*report)(const char *sentence));
 
-/* This process is left with the descriptors below `first` only, and with the signals of a new one. */
+/* Closes descriptors from `first` up, resets signal handling, and calls setsid(2). */
 void launch_leave_caller(int first);
 
 #endif

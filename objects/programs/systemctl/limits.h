@@ -1,11 +1,11 @@
-/* Bounds and places of services, each with its reason. */
+/* Limits and defaults of the service manager, each with its reason. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_LIMITS_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_LIMITS_H
 
-#define POOL_BYTES (16u << 20)  /* all that a run reads and makes; untouched, it costs nothing */
-#define UNIT_NAME_BYTES_MAX 200 /* with what is put behind it, it is a file's name */
-#define JOB_UNITS_MAX 512       /* started at once: a world has no more processes */
-#define FAMILY_MAX 4096         /* processes that are looked through; more than a world has */
+#define POOL_BYTES (16u << 20)  /* the arena of one run; untouched pages cost nothing */
+#define UNIT_NAME_BYTES_MAX 200 /* must fit a file name, with a suffix */
+#define JOB_UNITS_MAX 512       /* started at once */
+#define FAMILY_MAX 4096         /* processes scanned; a world has no more */
 
 /* A file's length is bounded in text_form.h. */
 #define UNIT_SETTINGS_MAX 16384u /* of a unit with its drop-ins: each look-up reads them all */
@@ -13,23 +13,23 @@
 #define WARNINGS_MAX 8u          /* about one unit or its variables: more would fill the log */
 #define UNSUPPORTED_MAX 128u     /* settings that one warning names: a sandboxed unit has 40 */
 
-#define NOTICE_BYTES_MAX 4096u /* of sd_notify(3), as systemd has it */
-#define NOTICES_AT_ONCE 64     /* then the keeper looks at its other work */
+#define NOTICE_BYTES_MAX 4096u /* per sd_notify(3) message, as in systemd */
+#define NOTICES_AT_ONCE 64     /* then the supervisor handles its other events */
 
-#define GROUPS_MAX 32         /* of a process, as a world has it */
+#define GROUPS_MAX 32         /* per process: the world's limit */
 #define DYNAMIC_ID_MIN 61184u /* the range of DynamicUser=, as systemd.exec(5) has it */
 #define DYNAMIC_ID_MAX 65519u
 
 #define LOG_PIECE_BYTES 16384u
 #define STATUS_LINES 10
 
-#define TIMEOUT_MS 90000u     /* for a start or a stop, unless the unit says; as systemd has it */
-#define PID_FILE_MS 50u       /* between looks for it, while a service starts */
-#define RESTART_MS 100u       /* before the next start, unless the unit says; likewise */
-#define STEADY_MS 10000u      /* who ran so long did not end at once */
-#define QUICK_ENDS_FREE 5u    /* in a row; behind each further one the pause is twice as long, */
-#define RESTART_MS_MAX 60000u /* ... up to this */
-#define QUICK_FAILURES_MAX 8u /* in a row, by itself: then one without `Restart=` is left alone */
+#define TIMEOUT_MS 90000u     /* default start and stop timeout, as in systemd */
+#define PID_FILE_MS 50u       /* PIDFile= polling interval during a start */
+#define RESTART_MS 100u       /* default RestartSec=, as in systemd */
+#define STEADY_MS 10000u      /* a shorter run counts as a quick exit */
+#define QUICK_ENDS_FREE 5u    /* quick exits in a row before the delay starts to double */
+#define RESTART_MS_MAX 60000u /* the longest restart delay */
+#define QUICK_FAILURES_MAX 8u /* in a row; then a unit without `Restart=` stays down */
 
 #define BOOT_AWAIT_S 300u /* `eidolon world reboot` waits no longer for services to start */
 

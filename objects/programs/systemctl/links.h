@@ -1,5 +1,5 @@
-/* Which units are enabled or masked: links in SERVICES_UNITS, as systemd and Debian's own tools make
- * them. Each returns the exit code of systemctl, and says what went wrong. `name`: of unit_name. */
+/* Enables and masks units by symlinks in SERVICES_UNITS, as systemd and Debian's tools do. Each
+ * function prints errors and returns systemctl's exit code. `name` comes from unit_name. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_LINKS_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_LINKS_H
 

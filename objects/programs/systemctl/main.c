@@ -1,4 +1,4 @@
-/* `systemctl` and `journalctl` of a world: what was typed, and who does it. */
+/* The built-in `systemctl` and `journalctl`: argument parsing and dispatch. */
 #include <fnmatch.h>
 #include <getopt.h>
 #include <stdio.h>
@@ -365,7 +365,7 @@ int main(int count, char **words)
     init_dispatch(count, words);
     asked.signal = words_signal("TERM");
     opterr = 0;
-    /* Letters such as -p and -t mean something else to journalctl. */
+    /* Options such as -p and -t mean something else to journalctl. */
     const char *letters =
         strcmp(called, "journalctl") == 0 ? "qu:n:o:halxeb" : "qp:P:s:u:n:t:o:halxeb";
     for (int letter; (letter = getopt_long(count, words, letters, options, NULL)) > 0;)

@@ -1,5 +1,5 @@
-/* Messages of a service to its keeper (sd_notify(3)). Any process can send one, so the keeper
- * checks the sender. */
+/* Messages from a service to its supervisor (sd_notify(3)). Any process can send one, so the
+ * supervisor checks the sender. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_NOTIFY_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_NOTIFY_H
 
@@ -16,7 +16,7 @@ struct notice {
     uint64_t extend_ms; /* EXTEND_TIMEOUT_USEC=, or 0 */
 };
 
-/* Whose messages count: `main`, `exec` or `all`. NULL: nobody's, and there is no socket. */
+/* The effective NotifyAccess=: `main`, `exec` or `all`. NULL: none, and there is no socket. */
 const char *notify_access(const struct unit *unit);
 
 /* The socket of the unit `name`, or -1. */

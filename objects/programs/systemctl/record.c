@@ -66,7 +66,7 @@ struct record record_read(const char *name)
             record.phase = PHASE_EXITED;
         return record;
     }
-    /* The keeper first: what one wrote last that has gone is there by then. */
+    /* Check the supervisor first: if it has exited, its last write is then visible. */
     int locks = open(record_path(name, SERVICES_LOCK), O_RDONLY | O_CLOEXEC);
     const bool is_refused = locks < 0 && errno == EACCES;
     pid_t keeper = locks < 0 ? 0 : find_keeper(locks), writer = 0;
@@ -108,7 +108,7 @@ const char *record_result(const struct record *record)
 {
     static const char *const names[] = {"success", "exit-code", "success",       "signal",
                                         "timeout", "protocol",  "exec-condition"};
-    /* Keepers of earlier releases store only that it failed. */
+    /* Supervisors of earlier releases store only that it failed. */
     return names[record->failed && record->end == END_WELL ? END_CODE : record->end];
 }
 
@@ -132,7 +132,7 @@ void record_await_start(const char *name)
     int locks = open(record_path(name, SERVICES_LOCK), O_RDONLY | O_CLOEXEC);
     if (locks < 0)
         return;
-    /* The lock is free for a moment when a successor takes over. */
+    /* The lock is briefly free when a successor takes over. */
     static const off_t order[] = {LOCK_START, LOCK_HANDOVER, LOCK_START};
     for (size_t i = 0; i < sizeof order / sizeof *order; i++) {
         (void)lock(locks, F_SETLKW, F_RDLCK, order[i]);
@@ -184,8 +184,8 @@ void record_write(const char *name, struct record *record, enum phase phase)
             (void)rename(next, record_path(name, "state"));
         close(file);
     }
-    /* Who waits for a start that has failed waits until its processes have gone, and of one that is
-     * over until its keeper has. */
+    /* The start lock stays held until the processes of a failed start have exited or, if the
+     * service has finished, until its supervisor has. */
     if (record_is_active(record) || phase == PHASE_PAUSES)
         (void)lock(own_locks, F_SETLK, F_UNLCK, LOCK_START);
 }

@@ -1,6 +1,6 @@
-/* Starts the system's own systemd as a container manager would, and asks it questions. All that is
- * set for it stands in /run, so each boot has the settings of the present release, and /etc
- * overrides them. A function that returns an int returns an exit code. */
+/* Starts the distribution's systemd as a container manager would, and queries it. Our settings are
+ * all in /run, so each boot gets those of the current release, and /etc overrides them. An int
+ * result is an exit code. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_SYSTEMD_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_SYSTEMD_H
 
@@ -17,7 +17,7 @@ bool systemd_runs(void);
 /* Run one of its programs to the end. `words` end with NULL; `output` is a descriptor. */
 int systemd_call(const char *const *words, int output);
 
-/* Become `systemctl is-system-running --wait`. */
+/* Executes `systemctl is-system-running --wait`. */
 int systemd_await(void);
 /* Print a unit's messages from the journal. */
 int systemd_print_log(const char *name);

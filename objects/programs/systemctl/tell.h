@@ -1,36 +1,36 @@
-/* What people and scripts ask about services, in systemd's words and with its exit codes. `name`: of
- * unit_name. */
+/* The query subcommands (status, show, cat, list-units, ...), with systemd's wording and exit
+ * codes. `name` comes from unit_name. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_TELL_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_TELL_H
 
 #include "objects/programs/systemctl/pool.h"
 
 enum { TELL_NOT_ACTIVE = 3 };
-/* As `eidolon log --service` ends for a name that is none. */
+/* The exit code of `eidolon log --service` for an unknown service. */
 enum { TELL_NO_SUCH_SERVICE = 6 };
 
-/* Which units a list has. An empty member selects all. */
+/* A filter for unit listings. An empty member selects all. */
 struct selection {
     struct list patterns, types, states;
     bool with_inactive;
 };
 
-/* With the last `lines` of its log. */
+/* Prints the status, and the last `lines` of the log. */
 int tell_status(const char *name, size_t lines);
 int tell_is_active(const char *name);
 int tell_is_failed(const char *name);
 int tell_is_enabled(const char *name);
 int tell_files(const char *name);
-/* All properties if none is wanted; `bare`: values without their names. Fails if a wanted one is
- * not known. */
+/* Prints the `wanted` properties, or all if that is empty. `bare`: values only. Fails on an unknown
+ * property. */
 int tell_properties(const char *name, const struct list *wanted, bool bare);
-/* Its last lines; SIZE_MAX: all. */
+/* Prints the last `lines`; SIZE_MAX: all. */
 int tell_log(const char *name, size_t lines);
 
 int tell_units(const struct selection *selection);
 /* Fails if there are patterns, and none matches. */
 int tell_unit_files(const struct selection *selection);
-/* `waits`: until the services of the birth have started. */
+/* `is-system-running`. `waits`: until the boot's services have started. */
 int tell_system(bool waits);
 
 #endif

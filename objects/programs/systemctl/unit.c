@@ -75,7 +75,7 @@ static int compare_texts(const void *one, const void *other)
     return strcmp(*(char *const *)one, *(char *const *)other);
 }
 
-/* The names that match in any of the folders, in their order. */
+/* The sorted names that match in any unit directory. */
 static struct list names_like(const char *pattern)
 {
     struct list names = {0};
@@ -297,7 +297,7 @@ static const char *id_in(const char *path)
     return text;
 }
 
-/* NULL: the letter is no specifier that depends on the machine alone. */
+/* NULL: not a specifier that depends only on the machine. */
 static const char *specified_by_machine(char letter)
 {
     static const char *const fixed[] = {"%%",    "t/run", "S/var/lib", "C/var/cache", "L/var/log",
@@ -325,7 +325,7 @@ static const char *specified_by_machine(char letter)
     }
 }
 
-/* NULL: the letter is no specifier. */
+/* NULL: not a specifier. */
 static const char *specified(const struct unit *unit, char letter)
 {
     const char *stem = stem_of(unit->name), *instance = instance_of(unit->name);

@@ -5,7 +5,7 @@
 
 #include "objects/programs/systemctl/unit.h"
 
-/* Sentences about all lines that are ignored. */
+/* Warnings about all ignored lines. */
 struct list unit_warnings(const struct unit *unit);
 
 /* Why the service must not start, or NULL. */

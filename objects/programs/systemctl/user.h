@@ -1,7 +1,7 @@
-/* Who a service runs as: User=, Group=, SupplementaryGroups= and DynamicUser= (systemd.exec(5)).
+/* A service's credentials: User=, Group=, SupplementaryGroups=, DynamicUser= (systemd.exec(5)).
  *
- * A service is root only if its unit names no user, or names root. Whatever else cannot be resolved
- * or applied keeps it from running. */
+ * A service runs as root only if its unit names no user, or root. If a setting cannot be resolved
+ * or applied, it does not run. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_USER_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_USER_H
 
@@ -19,7 +19,7 @@ struct user {
     bool is_dynamic; /* the unit says DynamicUser=yes */
 };
 
-/* Returns NULL, or a sentence why the unit cannot have its user. May allocate a dynamic id. */
+/* Resolves the user, and may allocate a dynamic id. Returns NULL, or an error message. */
 const char *user_of(const struct unit *unit, struct user *user);
 
 /* Does the unit ask for another user than root? Allocates nothing. */
@@ -28,7 +28,7 @@ bool user_is_asked_for(const struct unit *unit);
 /* Apply CapabilityBoundingSet= to this process, before user_become. False, with errno: it failed. */
 bool user_bound_capabilities(const struct unit *unit);
 
-/* This process becomes the user. False, with errno: it may still be root, and must not go on. */
+/* Switches to the user. False, with errno: the process may still be root, and must not continue. */
 bool user_become(const struct unit *unit, const struct user *user);
 
 #endif
