@@ -206,10 +206,11 @@ static void begin(struct socket *socket, struct http_text query)
     wake();
 }
 
+/* One byte more than fits, so that a fragment behind a full buffer is read and refused. */
 static size_t room(const struct socket *socket)
 {
     const struct browser *browser = socket_state(socket);
-    return browser->whole ? 0 : sizeof browser->message - browser->bytes;
+    return browser->whole ? 0 : sizeof browser->message - browser->bytes + 1;
 }
 
 static void take_message(struct socket *socket, const struct websocket_piece *piece)

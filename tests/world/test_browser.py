@@ -107,6 +107,12 @@ class Terminal(BrowserTest):
 
 
 class Messages(BrowserTest):
+    def test_fragments_that_are_too_long_together_end_their_socket(self):
+        socket = self.open("/ws")
+        socket.send(TEXT, b" " * 20000, last=False)
+        socket.send(0, b" " * 13000)
+        self.assertEqual(socket.close_code(), TOO_LONG)
+
     def test_messages_that_come_together_are_answered_one_by_one(self):
         self.enter()
         socket = self.open("/ws")
