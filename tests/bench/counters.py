@@ -11,11 +11,7 @@ PORT = 8001
 WORLD_SERVER = f"""
 import select, socket, _thread
 
-def serve():
-    listener = socket.socket()
-    listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    listener.bind(("0.0.0.0", {PORT}))
-    listener.listen(8)
+def serve(listener):
     poll = select.poll()
     poll.register(listener, select.POLLIN)
     clients = dict()
@@ -40,7 +36,7 @@ def answer(connection):
     return data
 
 root.counter = 0
-_thread.start_new_thread(serve, ())
+_thread.start_new_thread(serve, (socket.create_server(("", {PORT}), backlog=8),))
 """
 
 
