@@ -1,4 +1,4 @@
-/* What is known of files, in the forms of sftp: attributes, and lines as `ls -l` has them. */
+/* File metadata in SFTP's encodings: ATTRS, and `ls -l` lines (longname). */
 #ifndef OBJECTS_PROGRAMS_FILE_SERVER_FACTS_H
 #define OBJECTS_PROGRAMS_FILE_SERVER_FACTS_H
 
@@ -7,12 +7,12 @@
 
 enum { HAS_SIZE = 1, HAS_OWNER = 2, HAS_RIGHTS = 4, HAS_TIMES = 8 };
 
-/* What a client wants to set. */
+/* The attributes that a client sets. */
 struct wanted {
     uint32_t has;
     uint64_t bytes;
     uint32_t user, group, rights;
-    int64_t times[2][2]; /* of access and change, as utimensat takes them */
+    int64_t times[2][2]; /* atime and mtime, for utimensat(2) */
 };
 
 uint64_t facts_take_long(struct wire_reader *reader);
@@ -24,9 +24,9 @@ void facts_put(struct wire_writer *writer, const struct stat *facts);
 enum { FACTS_LINE_BYTES_MORE = 160 };
 void facts_put_line(struct wire_writer *writer, const struct stat *facts, const char *name);
 
-/* The name of a user, or of a group; no bytes: it has none. Borrowed for good. */
+/* Returns a user's or group's name, empty if unknown. It stays valid. */
 struct wire_text facts_name_of(uint32_t id, bool is_group);
-/* The home of a user, likewise. */
+/* Returns a user's home directory, on the same terms. */
 struct wire_text facts_home_of(struct wire_text name);
 
 #endif

@@ -1,23 +1,21 @@
-/* What `eidolon put` and `get` say, on the system's files.
+/* The server side of `eidolon put` and `get`.
  *
- * The first line is `exec /files 1`: a world that does not know it refuses the name and does
- * nothing. One that does answers `files 1`. Then the client may send one request after another,
- * without waiting for the answers, which come in that order:
+ * The first line is `exec /files 1`. A world without this protocol refuses the name and does
+ * nothing; others answer `files 1`. Requests may then be pipelined, and are answered in order:
  *
- *   folder PATH_BYTES               make the folder, and those above it
- *   put PATH_BYTES BYTES [RIGHTS]   BYTES follow: the file is made, or replaced, when all are there
- *   look PATH_BYTES                 what is there?
- *   list PATH_BYTES                 ... and what is in it?
- *   get PATH_BYTES                  the file as it is now
+ *   `folder PATH_BYTES`              create the directory and its parents
+ *   `put PATH_BYTES BYTES [RIGHTS]`  BYTES follow; creates or replaces the file once complete
+ *   `look PATH_BYTES`                stat the path
+ *   `list PATH_BYTES`                stat it and list its entries
+ *   `get PATH_BYTES`                 read the file
  *
- * each a line, with a path of so many bytes behind it. Answers are lines too: `is KIND BYTES
- * NAME_BYTES RIGHTS` with a name of so many bytes behind it, and for `get` the file; `no STATUS`;
- * and `ok` at the end of each answer that is not `no`. KIND: folder, bytes, other. Whatever else
- * comes ends the connection.
+ * Each is a line, followed by the path. Answers are lines too: `is KIND BYTES NAME_BYTES RIGHTS`,
+ * followed by the name and, for `get`, the content; `no STATUS`; and `ok`, which ends each answer
+ * other than `no`. KIND is `folder`, `bytes` or `other`. Any other input closes the connection.
  *
- * Paths count from the root. The rights of `put` are for a file that is new: one that is replaced
- * keeps its owner and its rights, and a link to it stays. In a listing a link to a file is that
- * file; one to a folder is `other`, as it may lead in a circle. */
+ * Paths are relative to the root. RIGHTS is the mode of a new file: a replaced file keeps its owner
+ * and mode, and a link to it stays. A listing follows links to files; a link to a directory is
+ * `other`, as it may form a cycle. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -148,7 +146,7 @@ static int64_t make_folder(struct file_request *request)
     return is_there ? 0 : error;
 }
 
-/* A file without a name, in the folder of `place`. */
+/* Opens an unnamed file in the directory of `place`. */
 static int64_t begin_file(struct file_request *request, char place[PATH_MAX])
 {
     struct stat before = {0};
@@ -243,8 +241,8 @@ static int64_t list(struct file_request *request)
     return count;
 }
 
-/* A short file is read before its length is told, as those of /proc have none. A long one that is cut
- * meanwhile ends the connection: its length was promised. */
+/* A short file is read before its length is sent, as /proc files report none. If a long file is
+ * truncated meanwhile, the connection closes: its length was already sent. */
 static int64_t send_file(int64_t file)
 {
     struct stat facts = {0};

@@ -6,7 +6,7 @@
  *   E                   leave it
  *
  * The sink sends a status first, and one for each record and content. A status is a zero byte, or
- * WARNING or FATAL and a line. After a warning the transfer goes on with the next file.
+ * WARNING or FATAL and a line. After a warning the transfer continues with the next file.
  * Recursion is bounded by LOGIN_SCP_DEPTH_MAX. */
 #include <stdio.h>
 #include <string.h>
@@ -113,7 +113,7 @@ static bool hear_status(void)
 
 /* --- The current path ------------------------------------------------------------------------- */
 
-/* False: it would be too long, which the client is told. */
+/* False: the path would be too long; the client gets an error. */
 static bool append(const char *name)
 {
     size_t at = strlen(path);

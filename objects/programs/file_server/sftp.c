@@ -1,6 +1,6 @@
-/* Version 3 of SFTP (draft-ietf-secsh-filexfer-02) with OpenSSH's extensions, on the system's files.
+/* An SFTP server: version 3 (draft-ietf-secsh-filexfer-02) with OpenSSH's extensions.
  *
- * A handle is the number of an open file. One request is answered at a time. */
+ * A handle is a file descriptor. One request is answered at a time. */
 #include <asm/statfs.h>
 #include <linux/fs.h>
 #include <stdio.h>
@@ -283,7 +283,7 @@ static int64_t look_at_room_of_handle(void)
     return answer_room(CALL(fstatfs, take_handle(), &room), &room);
 }
 
-/* --- Folders and names ------------------------------------------------------------------------ */
+/* --- Directories and names -------------------------------------------------------------------- */
 
 static int64_t open_folder(void)
 {

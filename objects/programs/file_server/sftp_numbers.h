@@ -32,7 +32,7 @@ enum {
     SFTP_EXTENDED_REPLY = 201,
 };
 
-/* How a request ended. */
+/* Status codes (SSH_FX_*). */
 enum sftp_code {
     SFTP_DONE,
     SFTP_END,
@@ -43,7 +43,7 @@ enum sftp_code {
     SFTP_UNSUPPORTED = 8,
 };
 
-/* How a file is opened. */
+/* Open flags (SSH_FXF_*). */
 enum {
     OPEN_READ = 1,
     OPEN_WRITE = 2,

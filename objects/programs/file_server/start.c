@@ -1,4 +1,4 @@
-/* What ties the server to Linux: its beginning, and its calls. The fuzzer stands in for this file. */
+/* The server's entry point and raw system calls. The fuzzer replaces this file. */
 #include <string.h>
 
 #include "objects/programs/file_server/system.h"

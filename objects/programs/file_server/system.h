@@ -1,12 +1,12 @@
-/* What the server of files (../file_server.h) has in place of a C library's calls.
+/* System call wrappers that replace the C library in the file server (../file_server.h).
  *
- * It is a Linux program: nothing here is the personality's. Calls return what Linux does: a negative
- * error number if they fail. Its client is at its standard input and output. */
+ * The server is an ordinary Linux program, not part of the Linux layer. Calls return -errno on
+ * failure. The client is on standard input and output. */
 #ifndef OBJECTS_PROGRAMS_FILE_SERVER_SYSTEM_H
 #define OBJECTS_PROGRAMS_FILE_SERVER_SYSTEM_H
 
 #include <sys/cdefs.h>
-#undef __unused /* the C library's word is a member of Linux's structures */
+#undef __unused /* the C library's macro collides with a member of Linux's structures */
 
 #include <asm-generic/errno.h>
 #include <asm/stat.h>
@@ -28,26 +28,26 @@ _Noreturn void system_exit(int status);
 /* From now on an exit status of 0 becomes 1. */
 void system_note_failure(void);
 
-/* Take digits of `base` (8 or 10) and the character `end` off the text. False: they are not there,
- * or there are more than 18. */
+/* Consumes digits of `base` (8 or 10) and the character `end`. False: either is missing, or there
+ * are more than 18 digits. */
 bool text_take_number(const char **text, unsigned base, char end, uint64_t *number);
 
-/* Up to `bytes`, less only at the end. */
+/* Reads `bytes`; fewer only at end of file. */
 int64_t system_read(int64_t file, void *to, size_t bytes);
-/* All of it: 0, or the error. */
+/* Writes everything. Returns 0 or -errno. */
 int64_t system_write(int64_t file, const void *from, size_t bytes);
 
-/* The path without links and dots. Its last name need not be there. */
+/* As realpath(3), but the last component need not exist. */
 int64_t system_resolve(const char *path, char resolved[PATH_MAX]);
 
-/* Calls `visit` for the next names of an open folder, `.` and `..` among them. Returns how many: at
- * most FOLDER_NAMES_MAX, of FOLDER_PIECE_BYTES together; 0 at its end. */
+/* Calls `visit` for the next entries of an open directory, including `.` and `..`. Returns their
+ * count: at most FOLDER_NAMES_MAX, from FOLDER_PIECE_BYTES in total; 0 at the end. */
 enum { FOLDER_PIECE_BYTES = 8192, FOLDER_NAMES_MAX = FOLDER_PIECE_BYTES / 24 };
 int64_t system_list(int64_t folder, void (*visit)(void *context, int64_t folder, const char *name),
                     void *context);
 
-/* All of it, from and to the client. When that has gone the program ends. What is said leaves when the
- * program waits for the client, or ends. */
+/* Read or write exactly `bytes`, and exit if the client has disconnected. Output is buffered until
+ * the program waits for input or exits. */
 void client_hear(void *to, size_t bytes);
 void client_say(const void *from, size_t bytes);
 
