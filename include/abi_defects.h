@@ -37,7 +37,7 @@ struct abi_watch {
 #define ABI_UNDO_ADDRESS (ABI_INFO_ADDRESS + 2048) /* in the ABI page */
 
 struct abi_undo {
-    uint64_t count; /* of undone epochs since birth */
+    uint64_t count; /* of undone epochs since creation */
     uint8_t note[ABI_UNDO_NOTE_BYTES];
 };
 

@@ -19,7 +19,7 @@
 
 /* rdi = 1: the world starts programs only by ABI_CALL_LEAVE, and never its own code. So whatever
  * runs after that call is a program, wherever it jumps, and so is all code outside the world's own.
- * rdi = 0, as at birth: registers that point to the world's own code and stack are its own.
+ * rdi = 0, the default: registers that point to the world's own code and stack are its own.
  * Returns the node's ABI_ISOLATION_*; -ABI_EINVAL: another value; -ABI_ENOSYS: an older kernel. */
 #define ABI_CALL_ISOLATE 20
 

@@ -1,38 +1,36 @@
-/* The agent of a node: what the cluster's owner may ask the host on which the node runs.
+/* The protocol of the agent, the daemon that manages a node on its host.
  *
- * One process on each host (`eidolon node run`) owns the node's QEMU, its log and its management
- * port, and listens on TCP port AGENT_PORT for the owner, and for who may only look. Requests and answers
- * are those of crypto/owner_link.h. A line that does not begin with `agent ` goes to the node's management port
- * as it is (include/management.h), and its answer comes back. All of them are answered soon: what
- * takes longer is asked for, and then looked at.
+ * The agent (`eidolon node run`) owns the node's QEMU, log and management port. It listens on TCP
+ * port AGENT_PORT for the owner and a read-only monitor (crypto/owner_link.h). Lines that do not
+ * begin with `agent ` are relayed to the management port (include/management.h). All replies are
+ * prompt: the client starts a long operation, and then polls.
  *
  * Everything after ` reason ` in a line is free text to its end.
  *
  *   agent status      the lines below
- *   agent start       start the node, if it is down. It is started again whenever it ends, and when
- *                     the host starts, until one of the next three
- *   agent stop        end the node in order; it stays down, also when the host starts
- *   agent leave       the same, but let it give the world to another node first; answered when it is
- *                     down, after COMMAND_LEAVE_MS and some at most
- *   agent kill        as if its plug were pulled
- *   agent log FROM    a piece of the node's log from byte FROM on:
- *                     `log next N end 0|1` and, unless it is empty, `data BASE64`. N: from where the
- *                     next piece is; end 1: there is none yet
- *   agent events MS   what happened to the node from that time on (ms since 1970), oldest first: lines
- *                     `event TIME LEVEL KIND sentence` (cluster-sim/command/state/event_file.h), then
- *                     `events next MS end 0|1`. MS: from when the next ones are; end 1: there are none
+ *   agent start       start the node if it is down. It is restarted whenever it exits or the host
+ *                     boots, until one of the next three
+ *   agent stop        stop the node gracefully; it stays down, even if the host reboots
+ *   agent leave       the same, after a leadership transfer; replies when the node is down, at
+ *                     most a little after COMMAND_LEAVE_MS
+ *   agent kill        stop it as a power failure would
+ *   agent log FROM    a chunk of the node's log at offset FROM: `log next N end 0|1` and, unless
+ *                     it is empty, `data BASE64`. N: the next offset; end 1: no more data yet
+ *   agent events MS   the node's events since MS (ms since 1970), oldest first: lines
+ *                     `event TIME LEVEL KIND sentence` (cluster-sim/command/state/event_file.h),
+ *                     then `events next MS end 0|1`. MS: where to continue; end 1: no more
  *   agent monitor HEX|none
- *                     whoever holds this public key (Ed25519) may look from now on, and nobody else:
- *                     ask `status`, `agent status`, `agent events` and `agent log`.
+ *                     replace the monitor's public key (Ed25519). It may send `status`,
+ *                     `agent status`, `agent events` and `agent log`.
  *                     `error STALE` for the last 64 keys that were replaced (since release 0.9)
- *   agent backup      a backup of the world was made just now: for those who ask when the last one was
- *   agent disk FROM   AGENT_DISK_PIECE_BYTES of the node's disk image from byte FROM on, less at its
+ *   agent backup      record the current time as that of the last backup
+ *   agent disk FROM   AGENT_DISK_PIECE_BYTES of the node's disk image at offset FROM, less at its
  *                     end: `disk bytes N of N` and, unless it is empty, `data BASE64`
  *   agent uncache FROM
  *                     drop 1 GiB of that image from the host's page cache (since release 0.9)
- *   agent lose-disk   make the disk of the node blank, which is down
- *   agent resize MIB  give the node, which is down, memory and a disk for a world of so much; a disk
- *                     that cannot grow becomes blank (cluster-sim/command/verbs/resize.h)
+ *   agent lose-disk   erase the stopped node's disk
+ *   agent resize MIB  resize the stopped node's memory and disk for a world of MIB; a disk that
+ *                     cannot grow is erased (cluster-sim/command/verbs/resize.h)
  *   agent set-sizes SIZE PROGRAMS MEMORY DISK
  *                     the same with each size in MiB, as DIR/cluster has them (since release 0.7)
  *   agent has-sizes SIZE PROGRAMS MEMORY DISK
@@ -41,33 +39,32 @@
  *                     `error STALE` unless this is the digest of the node's encryption key
  *                     (cluster-sim/command/state/disk.h; since release 0.9)
  *   agent kernel FROM BASE64
- *                     a piece of another kernel, from its byte FROM on; the first one is from 0
+ *                     upload a chunk of a new kernel at offset FROM, starting with 0
  *   agent kernel done HEX
- *                     it is whole, and this is its BLAKE2b (16 bytes): the node has it from its next
- *                     start on
+ *                     finish the upload; HEX is its BLAKE2b (16 bytes). The next start uses it
  *   agent bundle FROM BASE64, agent bundle done
- *                     the same with a bundle of the node (cluster-sim/command/disks/bundle.h), which is down:
- *                     another disk with all that belongs to it, which waits then
- *   agent bundle take the node begins with what waits, in place of all that it had
- *   agent bundle drop what waits is removed. Neither minds if nothing does
- *   agent raw BASE64  these bytes to the management port; answered when that has answered a ping
- *                     after them
+ *                     upload and stage a bundle (cluster-sim/command/disks/bundle.h) for the
+ *                     stopped node: a new disk and the files that belong to it
+ *   agent bundle take replace all of the node's state with the staged bundle
+ *   agent bundle drop delete the staged bundle. Both succeed if there is none
+ *   agent raw BASE64  write these bytes to the management port; replies once the port has
+ *                     answered a subsequent ping
  *
  * Lines of `agent status`:
  *   agent release A.B.C
  *   space size N free N sparse N
  *                     bytes of the disk image's file system, and by which the image can still grow
- *   backup last_ms N  when the last one was made (ms since 1970), if the host knows of one
- *   bundle waits      if one does: the node does not start then
+ *   backup last_ms N  the time of the last backup (ms since 1970), if known
+ *   bundle waits      a bundle is staged, so the node does not start
  *   qemu state running|stopped|failed pid N reason TEXT
- *                     stopped: somebody said so; failed: it does not start, or ended and is not back
- *                     yet. pid: 0 unless it runs */
+ *                     stopped: on request; failed: it does not start, or has exited and not yet
+ *                     restarted. pid: 0 unless it runs */
 #ifndef EIDOLON_AGENT_H
 #define EIDOLON_AGENT_H
 
 #define AGENT_PORT 7010
 
-/* Of a log, in one piece: with its line and in base64 it fits an answer. */
+/* The size of a log chunk. In base64 and with its header line, it fits one reply. */
 #define AGENT_LOG_PIECE_BYTES 11520
 
 #define AGENT_DISK_PIECE_BYTES 8192

@@ -1,8 +1,8 @@
-/* Lets a node's blank disk be one that may start the cluster, as those that `eidolon create` makes.
+/* The boot module that lets a blank disk bootstrap a cluster, like a disk from `eidolon create`.
  *
- * The boot loader hands it over as the second module, when a person has chosen the first start at a
- * medium of `eidolon image`. It names the incarnations that `create` drew, so a disk that is made of
- * it twice is an older copy of itself to those who have seen it (NO-AMNESIA in docs/design.md).
+ * The boot loader passes it as the second module when the user selects the first start on a medium
+ * from `eidolon image`. It holds the incarnations that `create` generated. So if a disk is
+ * initialized from it twice, peers detect a stale copy (NO-AMNESIA in docs/design.md).
  * Fixed size, little-endian. */
 #ifndef EIDOLON_BOOT_FIRST_H
 #define EIDOLON_BOOT_FIRST_H
@@ -36,8 +36,8 @@ static inline uint64_t boot_first_checksum(const struct boot_first *first)
     return hash64(BOOT_FIRST_MAGIC, first, offsetof(struct boot_first, checksum));
 }
 
-/* Take it out of the `length` bytes of `module`. CORRUPT, UNKNOWN_VERSION: it is something else.
- * FOREIGN: it is another cluster's, or lacks one of the nodes. *first is untouched then. */
+/* Parse the `length` bytes of `module`. CORRUPT, UNKNOWN_VERSION: wrong format. FOREIGN: it is
+ * another cluster's, or lacks a node. *first is unchanged on error. */
 static inline enum status boot_first_read(const void *module, size_t length,
                                           const struct boot_config *boot, struct boot_first *first)
 {

@@ -1,8 +1,8 @@
-/* What a cluster's world needs to be entered by ssh, behind the boot configuration of each node.
+/* The world's ssh keys. They follow the boot configuration in each node's boot module.
  *
- * Drawn by `eidolon create`, the same for all nodes; a cluster that is older gets it at its next
- * start as a whole. The kernel tells it to the world (struct abi_info). A kernel older than this
- * reads the boot configuration and nothing behind it. Fixed size, little-endian. */
+ * `eidolon create` generates them, the same for all nodes; an older cluster gets them at its next
+ * full start. The kernel passes them to the world (struct abi_info). Older kernels ignore them.
+ * Fixed size, little-endian. */
 #ifndef EIDOLON_BOOT_SSH_H
 #define EIDOLON_BOOT_SSH_H
 
@@ -22,7 +22,7 @@ struct boot_ssh {
     uint64_t magic;
     uint32_t version;
     uint32_t bytes;        /* sizeof(struct boot_ssh) */
-    uint8_t host_seed[32]; /* Ed25519 seed of the key by which clients know the world */
+    uint8_t host_seed[32]; /* Ed25519 seed of the world's ssh host key */
     uint8_t owner_key[32]; /* Ed25519 public key of the cluster's owner */
     uint64_t checksum;     /* hash64(BOOT_SSH_MAGIC, everything before this field) */
 };
@@ -35,9 +35,8 @@ static inline uint64_t boot_ssh_checksum(const struct boot_ssh *ssh)
     return hash64(BOOT_SSH_MAGIC, ssh, offsetof(struct boot_ssh, checksum));
 }
 
-/* Find it in the `length` bytes of a boot module, whose configuration was checked. NOT_FOUND: the
- * module ends with the configuration. UNKNOWN_VERSION, CORRUPT: something else stands there; *ssh is
- * untouched. */
+/* Parse it from the `length` bytes of a boot module with a validated configuration. NOT_FOUND: the
+ * module ends before it. UNKNOWN_VERSION, CORRUPT: wrong format; *ssh is unchanged. */
 static inline enum status boot_ssh_find(const void *module, size_t length, struct boot_ssh *ssh)
 {
     struct boot_ssh found;

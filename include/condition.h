@@ -12,7 +12,7 @@
 
 enum { CONDITION_TEXT_BYTES = 160 }; /* what is wrong; the advice follows it in a line of the log */
 
-/* How the world's notice (struct abi_notice) begins that names services in a crash loop. */
+/* The prefix of the world's notice (struct abi_notice) that lists services in a crash loop. */
 #define CONDITION_CRASH_LOOP_NOTICE "- crash-loop "
 #define CONDITION_WORLD_FULL_NOTICE "- full"
 

@@ -1,5 +1,5 @@
-/* Where a Compose application stands in a world, and what the command and the container runtime
- * tell each other. The command brings the runtime with each `up`.
+/* The layout of a Compose application in a world, and the protocol between the command and the
+ * container runtime. The command uploads the runtime with each `up`.
  *
  * Below CONTAINER_STORE, which only root can enter:
  *

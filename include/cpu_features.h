@@ -103,7 +103,7 @@ static inline uint32_t cpu_features_word(uint32_t leaf, uint32_t subleaf, unsign
     return leaf <= last[0] ? words[word] : 0;
 }
 
-/* Those of the processor that runs the caller. */
+/* The features of the current processor. */
 static inline uint64_t cpu_features_read(void)
 {
     uint64_t features = 0;

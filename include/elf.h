@@ -1,5 +1,5 @@
-/* The parts of ELF64 that a world's program has (ELF-64 Object File Format, version 1.5): read by the
- * kernel at a birth, and by a world that takes newer code. */
+/* The subset of ELF64 that a world's executable uses (ELF-64 Object File Format, version 1.5). Read
+ * by the kernel at first boot, and by the world in a live update. */
 #ifndef EIDOLON_ELF_H
 #define EIDOLON_ELF_H
 
@@ -19,6 +19,6 @@ struct elf_program {
     uint64_t offset, address, physical, file_bytes, memory_bytes, alignment;
 };
 
-enum { ELF_LOAD = 1 }; /* of a program's type */
+enum { ELF_LOAD = 1 }; /* PT_LOAD */
 
 #endif

@@ -1,26 +1,25 @@
-/* Events: what a person wants to know the next morning, as marked lines of a node's log.
+/* Events: marked lines of a node's log that matter to the operator.
  *
- * A line of the log is `SECONDS.MILLIS LEVEL text` (kernel/log.h). That of an event has as its text
+ * A log line is `SECONDS.MILLIS LEVEL text` (kernel/log.h). An event's text is
  *
  *   event TIME KIND sentence
  *
- * TIME: the time of day, in ms since 1970 (UTC), as most nodes have it; 0: nobody knew it. KIND: one
- * of the words below, which stay as they are; more may come. So the log itself tells what happened
- * when, whoever reads it and whatever has started anew since. Nodes of older releases mark
- * nothing. Nothing that a world, a peer or a user writes can begin a line's text.
+ * TIME is the wall-clock time of the majority of nodes, in ms since 1970 (UTC); 0: unknown. So the
+ * log alone dates each event, even across restarts. KIND is one of the stable words below; more may
+ * be added. Older releases mark no events. Input from a world, a peer or a user never begins a
+ * line's text, so it cannot forge one.
  *
- *   start      a node has started           takeover   the world goes on where its node fell silent
+ *   start      a node has started           `takeover` a failover
  *   move       a planned move               node       another node is lost, or back
- *   majority   too few hear each other      disk       slow, silent, refusing, blank, damaged, well
- *   clock      a host's clock is wrong      world      the world was stopped, or begins anew
+ *   majority   quorum is lost               disk       slow, silent, refusing, blank, damaged, ok
+ *   clock      a host's clock is wrong      world      the world was stopped, or restarts
  *   defect     the world survived a defect of its own code
  *   python     a program of the world's Python has crashed, or that Python has ended
  *   history    a restore point was dropped or lost
  *   service    a service of the world is in a crash loop, or no longer
  *   network    a lost gateway, an address conflict, a flapping link
  *
- * Events that the host has to tell (cluster-sim/command/state/event_file.h) have the same form
- * and further kinds. */
+ * The host's events (cluster-sim/command/state/event_file.h) have the same form and more kinds. */
 #ifndef EIDOLON_EVENT_H
 #define EIDOLON_EVENT_H
 

@@ -1,4 +1,4 @@
-/* Which broadcast and multicast datagrams a world wants, as it tells its node.
+/* The receive filter for broadcast and multicast datagrams, which a world sends to its node.
  *
  * The world puts this frame into its transmit ring at each change and each resume. So it takes
  * effect with the commit, and before any later frame leaves. It never reaches the network: a node

@@ -1,4 +1,4 @@
-/* Reads at boot for which an unreadable sector is one more kind of damaged block. */
+/* Boot-time reads that treat an unreadable sector as a corrupt block. */
 #ifndef EIDOLON_MACHINE_READ_H
 #define EIDOLON_MACHINE_READ_H
 
@@ -6,7 +6,7 @@
 
 #include "include/machine.h"
 
-/* A block that is filled with this is not blank, and verifies as nothing. */
+/* A block filled with this byte is not blank, and fails all verification. */
 enum { MACHINE_UNREADABLE_BYTE = 0xff };
 
 /* As block_read, of whole blocks. Each one that cannot be read is filled with

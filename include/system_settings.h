@@ -1,24 +1,24 @@
-/* What the command tells a world of Linux programs with its system: small files in one folder of the
- * archive, which the world takes and removes. Each may be missing. */
+/* Settings that the command passes to a world with its root file system. Each is an optional small
+ * file in one directory of the archive, which the world reads and removes. */
 #ifndef EIDOLON_SYSTEM_SETTINGS_H
 #define EIDOLON_SYSTEM_SETTINGS_H
 
 #define SETTINGS_FOLDER "/.eidolon"
 
-#define SETTING_NAME SETTINGS_FOLDER "/name"           /* of the host; also for a world that runs */
-#define SETTING_ZONE_NAME SETTINGS_FOLDER "/zone-name" /* as Europe/Paris */
-#define SETTING_ZONE SETTINGS_FOLDER "/zone"           /* that one's rules: tzfile(5) */
+#define SETTING_NAME SETTINGS_FOLDER "/name"               /* hostname; also for a running world */
+#define SETTING_ZONE_NAME SETTINGS_FOLDER "/zone-name"     /* as Europe/Paris */
+#define SETTING_ZONE SETTINGS_FOLDER "/zone"               /* its rules: tzfile(5) */
 #define SETTING_ENVIRONMENT SETTINGS_FOLDER "/environment" /* NAME=VALUE a line */
 #define SETTING_MAIN SETTINGS_FOLDER "/main"   /* the unit of an image's program: it alone starts */
-#define SETTING_PORTS SETTINGS_FOLDER "/ports" /* for `start` to forward; blanks between them */
-/* A cold reboot: the number of the restore point that has the old world. The system is this world's
- * own already, so only SETTING_PORTS counts, and whether SETTING_MAIN exists. */
+#define SETTING_PORTS SETTINGS_FOLDER "/ports" /* for `start` to forward; space-separated */
+/* A cold reboot: the number of the restore point with the old world. The root file system is
+ * already configured, so only SETTING_PORTS and the existence of SETTING_MAIN matter. */
 #define SETTING_COLD SETTINGS_FOLDER "/cold"
-/* The files have marks in place of their bytes until the world lives in another history. */
+/* The files hold placeholders instead of their content until abi_info.history changes. */
 #define SETTING_MARKED SETTINGS_FOLDER "/marked"
-/* With marks: many clusters will begin from that next history. In it the world's Python starts ahead, and
- * it keeps room for their settings, a tar with zeros behind it. Until it is written into the world's
- * image, the room begins a page and has these words, then zeros. */
+/* With SETTING_MARKED: the next history is a template for many clusters. The world prestarts its
+ * Python there, and reserves a buffer for their settings, a zero-padded tar. Until that is written
+ * into the world's image, the page-aligned buffer holds these words, then zeros. */
 #define SETTING_LATER SETTINGS_FOLDER "/later"
 #define SETTINGS_LATER_WORDS "Here a cluster's settings will stand."
 #define SETTINGS_LATER_BYTES (64u << 10) /* a time zone has 4 KiB at most */
