@@ -1,5 +1,5 @@
 /* From the loader to C in the higher half. Both kinds of loader enter with 32-bit protected mode, paging off, and ebx = physical
- * address of what they tell: PVH's hvm_start_info or Multiboot2's information (kernel/boot_info.h).
+ * address of PVH's hvm_start_info or Multiboot2's information (kernel/boot_info.h).
  *
  * The tables made here map the first 4 GiB at 0 and at DIRECT_MAP_BASE, the first one at KERNEL_VIRTUAL_BASE, all of it writable
  * and executable. They live until memory_init has made the real ones. */

@@ -7,7 +7,7 @@
 #include "include/check.h"
 #include "kernel/paging.h"
 
-/* A list of them has the largest first, and ends with one without frames. */
+/* An array of these has the largest first, and ends with an empty one. */
 struct frame_piece {
     uint64_t physical;
     uint32_t first, count;

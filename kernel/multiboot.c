@@ -88,7 +88,7 @@ static bool take_display(const uint8_t *content, size_t bytes, struct boot_info 
     return true;
 }
 
-/* The new root tells more than the old one. */
+/* Prefer the new RSDP, which has more fields than the old one. */
 static bool take_acpi_root(uint32_t type, const uint8_t *content, size_t bytes,
                            struct boot_info *info)
 {

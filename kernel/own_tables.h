@@ -31,7 +31,7 @@ void own_tables_map_flush_page(struct own_tables *tables, uint64_t physical);
 
 /* The entry of `page`. NULL: its table is not cached. */
 volatile uint64_t *own_tables_find(const struct own_tables *tables, uint32_t page);
-/* Likewise, but makes the table. That may drop all cached ones, which is noted in `stale`. */
+/* As own_tables_find, but creates the table. That may empty the cache, as recorded in `stale`. */
 volatile uint64_t *own_tables_make(struct own_tables *tables, uint32_t page, struct stale *stale);
 
 #endif

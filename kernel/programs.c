@@ -37,7 +37,7 @@ static void show(const struct space_view *view, uint64_t address, uint64_t entry
     space_show(spaces, view, address, world_memory_frame_of(user_page_of(entry)), write, execute);
 }
 
-/* Programs go on with the pages beside: those that have a frame come along. */
+/* Fault-around: also map the resident neighbouring pages. */
 static void show_around(const struct heap_pages *heap, const struct space_view *view,
                         uint32_t table, uint64_t address)
 {
@@ -57,7 +57,7 @@ static void show_around(const struct heap_pages *heap, const struct space_view *
     }
 }
 
-/* Make the page resident, and writable if need be. False: a miss, or the world cannot go on. */
+/* Make the page resident, and writable if need be. False: a miss, or the world cannot continue. */
 static bool touch(struct user_access *access, uint32_t page, bool write)
 {
     if (write && !spaces_have_room(world_memory_spaces())) {
@@ -121,8 +121,8 @@ static bool probe(struct user_access *access, const struct user_exit *exit)
 
 /* --- Instructions that are done here. True: it is done, or is repeated after a miss. --- */
 
-/* Ring 3 has no counter of the node, but programs ask for it from their first instructions on. It is
- * the world's clock, which no takeover sets back. */
+/* Emulate RDTSC, which is disabled in ring 3 but which programs use from startup. It returns the
+ * world's clock, which is monotonic across failovers. */
 static bool tell_counter(struct node *node, struct user_registers *registers)
 {
     static const uint8_t rdtsc[2] = {0x0f, 0x31}, rdtscp[3] = {0x0f, 0x01, 0xf9};
@@ -211,8 +211,8 @@ static void stop_in_handler(struct node *node, const struct user_registers *regi
     node_world_faulted(node, reason);
 }
 
-/* Tell the handler what happened, and go on there as from `skipped` bytes behind rip. If the world
- * has to wait first, the instruction is repeated. False: the handler has not taken the last fault. */
+/* Deliver the fault to the handler, with rip advanced by `skipped` bytes. If the world has to wait
+ * first, the instruction is repeated. False: the handler has not consumed the last fault. */
 static bool try_to_tell(struct node *node, struct user_registers *registers,
                         const struct user_exit *exit, unsigned skipped)
 {
@@ -455,7 +455,7 @@ static bool carry_out(struct user_registers *registers, uint64_t number,
     }
 }
 
-/* Ring 3 goes on as a program. Returns its rax, as each call returns something there. */
+/* Resume ring 3 as a program. Returns its rax, as every call's result overwrites that register. */
 static uint64_t leave(struct node *node, struct user_registers *registers, uint64_t at)
 {
     struct user_access access = user_access_begin(node, registers, USER_MISS_WAITS);

@@ -1,9 +1,8 @@
-/* What the kernel does for programs that a world runs beside its own code (include/abi.h, version 2):
- * it fills the processor's tables from the world's, and leads what they cannot go on with to the
- * world's handlers.
+/* Kernel support for a world's programs (include/abi.h, version 2). It fills shadow page tables
+ * from the world's tables, and forwards other traps to the world's handlers.
  *
- * Each trap costs a bounded number of steps, whatever stands in the world's memory. Called by
- * kernel/loop.c alone, for worlds of ABI_VERSION_PROGRAMS or later. */
+ * Each trap takes bounded time, whatever the world's memory contains. Called only by kernel/loop.c,
+ * for worlds of ABI_VERSION_PROGRAMS or later. */
 #ifndef EIDOLON_KERNEL_PROGRAMS_H
 #define EIDOLON_KERNEL_PROGRAMS_H
 
@@ -13,17 +12,17 @@
 #include "kernel/user.h"
 #include "replicate/node/node.h"
 
-/* The calls that concern programs alone. False: `number` is another one. */
+/* Handle an ABI call that concerns programs. False: `number` is not such a call. */
 bool programs_call(struct node *node, struct user_registers *registers, uint64_t number,
                    const uint64_t arguments[4], uint64_t *result);
 
-/* An exception of ring 3. True: it is dealt with, or comes again after the world has waited. False: it is
- * one of the world's own code, as in any world. */
+/* Handle a ring 3 exception. True: it is resolved, or recurs after the world has waited. False: it
+ * is an ordinary fault of the world's own code. */
 bool programs_handle(struct node *node, struct user_registers *registers,
                      const struct user_exit *exit);
 
-/* When the world's turn has to end for its next tick; UINT64_MAX: it wants none. One that is due while
- * the world's own code runs is looked for again soon. */
+/* When to preempt the world for its next timer tick; UINT64_MAX: never. A tick that is due while
+ * the world's own code runs is retried soon. */
 uint64_t programs_tick_due_ns(const struct user_registers *registers, uint64_t now_ns);
 /* Ring 3 has run for `took_ns`: its tick or its watchdog may be due. */
 void programs_count_time(struct node *node, struct user_registers *registers, uint64_t took_ns);

@@ -196,7 +196,7 @@ static struct space *find_space(struct spaces *spaces, uint64_t root, uint32_t t
     struct space *found = space_of(spaces, root);
     while (spaces->free_tables < tables + (found == NULL ? TABLES_FIXED : 0)) {
         struct space *victim = oldest(spaces, found);
-        if (victim == NULL) { /* it fills all tables itself, and begins anew */
+        if (victim == NULL) { /* this space uses all tables: empty it */
             victim = found;
             found = NULL;
         }
@@ -375,8 +375,8 @@ void space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
         note_shown(spaces, view, address, frame, physical);
     }
     *entry = now;
-    /* A write that the processor takes for forbidden makes it look again. To tell it would cost an
-     * emulated one a part of its translations. */
+    /* Granting write access needs no invalidation, as the processor rereads the entry on a denied
+     * write. Invalidating would cost an emulator some of its translations. */
     bool misleads = (old & ENTRY_PRESENT) != 0 && (old | ENTRY_WRITABLE) != now;
     if (misleads) {
         note_stale(spaces, &spaces->spaces[view->space], address);

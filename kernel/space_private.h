@@ -1,18 +1,17 @@
 /* The state behind kernel/space.h.
  *
  * Invariants (spaces_check):
- *  1. A table belongs to one space, or stands in the list of free ones. A space has those that were
- *     made for it, in a list; they go back together.
- *  2. A present entry of a last table is in one of its `groups`, and `shown` of its frame names
- *     that entry, or is SHOWN_OFTEN or SHOWN_REMOVED.
- *  3. Each entry that is writable has a record in its frame's list. A record whose space was dropped
- *     (its `life` is over), or whose entry leads elsewhere now, means nothing.
- *  4. What the processor may believe of the space that it uses is in the entries or in `stale`,
- *     or it is that a page cannot be written to.
- *  5. The three tables on the way to address 0 exist twice. A closed one has the entries of its open
- *     twin, except that it leads to the next closed one, and has none for the world's own memory.
- *  6. Only in an overlapping space does a closed table have entries in that place, and the open
- *     root an entry for the window, which leads to the second closed table. */
+ *   1. A table is in the free list, or in the list of one space, whose tables are freed together.
+ *   2. A present entry of a last-level table is in one of its `groups`, and `shown` of its frame
+ *      names that entry, or is SHOWN_OFTEN or SHOWN_REMOVED.
+ *   3. Each writable entry has a record in its frame's list. A record is ignored if its space was
+ *      dropped (`life` differs), or its entry now maps another frame.
+ *   4. Each TLB entry of the current space matches the tables, is listed in `stale`, or only lacks
+ *      write permission.
+ *   5. The three tables on the path to address 0 exist twice. A closed one has the entries of its
+ *      open twin, except that it leads to the next closed one, and omits the world's own memory.
+ *   6. Only in an overlapping space does a closed table have entries in that range, and the open
+ *      root an entry for the window, which leads to the second closed table. */
 #ifndef EIDOLON_KERNEL_SPACE_PRIVATE_H
 #define EIDOLON_KERNEL_SPACE_PRIVATE_H
 
@@ -38,14 +37,14 @@ static_assert(SPACE_TABLES_MIN >= TABLES_LEAST + 1, "each instruction comes to i
 
 struct space {
     uint64_t root;                         /* in the world; meaningless if `first` is NONE */
-    uint64_t used;                         /* the higher, the later it was entered */
-    uint32_t life;                         /* grows when it is dropped */
+    uint64_t used;                         /* LRU stamp of the last entry into it */
+    uint32_t life;                         /* generation: grows when it is dropped */
     uint32_t first;                        /* its tables; NONE: there is no such space */
     uint32_t open[LEVELS], closed[LEVELS]; /* on the way to address 0, the root first */
     bool overlaps;
 };
 
-/* A place where a page can be written to. */
+/* The reverse mapping of one writable entry. */
 struct record {
     uint64_t address, physical;
     uint32_t space, life;
@@ -53,14 +52,14 @@ struct record {
     uint32_t next;
 };
 
-/* What a last table maps. */
+/* What a last-level table maps. */
 struct table_use {
     uint64_t address; /* of its first entry */
     uint32_t space;
     uint32_t groups; /* a bit for each GROUP_ENTRIES that may be present; 0 for all other tables */
 };
 
-/* Where a frame may be shown: one of these, or at the entry table * ENTRIES + number alone. */
+/* Values of `shown`. Any other value is the frame's only entry: table * ENTRIES + index. */
 enum { SHOWN_NOWHERE, SHOWN_OFTEN, SHOWN_REMOVED };
 
 struct spaces {

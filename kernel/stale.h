@@ -1,6 +1,6 @@
-/* Addresses at which the processor may still believe what was true before: those of pages that lost
- * a right since ring 3 ran last. Past some, all are looked up anew: under emulation one costs 0.2 us,
- * and a processor that knows none some 50 us afterwards. */
+/* Pending TLB invalidations: pages that lost a permission since ring 3 last ran. On overflow the
+ * whole TLB is flushed. Under emulation, one invalidation costs 0.2 us, and refilling an empty TLB
+ * about 50 us. */
 #ifndef EIDOLON_KERNEL_STALE_H
 #define EIDOLON_KERNEL_STALE_H
 
@@ -11,7 +11,7 @@ enum { STALE_ADDRESSES_MAX = 64 };
 
 struct stale {
     uint64_t addresses[STALE_ADDRESSES_MAX];
-    uint32_t count; /* one more than fit: all */
+    uint32_t count; /* STALE_ADDRESSES_MAX + 1: flush all */
 };
 
 static inline void stale_add(struct stale *stale, uint64_t address)

@@ -1,4 +1,4 @@
-/* The way into ring 3 and back. One world runs at a time on one processor, so the way back is kept in plain variables. */
+/* Ring 3 entry and exit. One world runs on one processor, so the return state is in globals. */
 #include "kernel/fpu_image.h"
 #include "kernel/layout.h"
 

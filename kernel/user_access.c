@@ -15,7 +15,7 @@ static bool takes_miss(const struct user_access *access)
     return node_world_takes_miss(access->node, user_is_foreign(registers), registers->rip);
 }
 
-/* Most faults are writes to resident pages, so the world's wish is read only for a miss. */
+/* Most faults are writes to resident pages, so takes_miss is called only for a miss. */
 bool user_access_touch(struct user_access *access, uint32_t page, bool write)
 {
     const bool may_tell = access->at_miss == USER_MISS_MAY_TELL &&

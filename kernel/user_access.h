@@ -14,14 +14,14 @@
 
 enum user_miss {
     USER_MISS_WAITS,    /* the world waits for the page */
-    USER_MISS_MAY_TELL, /* likewise, unless its handler takes the miss */
+    USER_MISS_MAY_TELL, /* it waits, unless its handler takes the miss */
     USER_MISS_GIVES_UP, /* the node is not asked; the outcome is NODE_TOUCH_WAITS */
 };
 
 struct user_access {
     struct node *node;
     const struct user_registers *registers;
-    struct heap_pages heap; /* all that a space may show */
+    struct heap_pages heap; /* the pages that a space may map */
     enum user_miss at_miss;
     enum node_touch outcome;
     uint32_t missed_page; /* with NODE_TOUCH_MISS and NODE_TOUCH_LOST */
@@ -72,7 +72,7 @@ bool user_access_touch(struct user_access *access, uint32_t page, bool write);
 uint64_t user_access_entry(struct user_access *access, struct user_target target, uint32_t *table);
 /* False: ring 3 cannot read all of that, or there was a miss. */
 bool user_access_read(struct user_access *access, uint64_t address, void *data, size_t bytes);
-/* Likewise for the world's own memory, even while a program runs. */
+/* As user_access_read, for the world's own memory, even while a program runs. */
 bool user_access_read_own(struct user_access *access, uint64_t address, void *data, size_t bytes);
 /* The last byte of the instruction that has just trapped, or 0. Never waits, so it has to be called
  * before anything that may evict a page. */

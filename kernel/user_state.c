@@ -1,5 +1,4 @@
-/* What ring 3's registers say of it, and how it is led elsewhere: no instruction of the processor, so that tests and the
- * simulator have this, too. */
+/* Inspects and redirects ring 3's saved registers. Portable, so tests and the simulator link it. */
 #include <stdio.h>
 
 #include "include/abi.h"

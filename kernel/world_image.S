@@ -1,4 +1,4 @@
-# The program that a world is born of. LINUX_IMAGE is the path of its ELF file, given by the Makefile.
+# The executable of a new world. LINUX_IMAGE is the path of its ELF file, given by the Makefile.
 
 	.section .rodata.world_image, "a", @progbits
 	.balign 4096
