@@ -152,7 +152,7 @@ static bool take_constant(const struct table *code, uint32_t *at, uint8_t *value
            (first == CODE_BYTE || first == CODE_ZERO || first == CODE_ONE);
 }
 
-/* What a machine wants to be told to switch itself off is the value of the name _S5_. */
+/* The AML object _S5_ holds the values that power the machine off. */
 static bool find_end(const struct table *code, uint8_t end[2])
 {
     uint32_t name;

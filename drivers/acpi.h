@@ -1,8 +1,7 @@
-/* What the firmware's ACPI tables tell of power and time (ACPI Specification 6.4, 4.8 and 5.2).
+/* Parses the ACPI tables for power management and the PM timer (ACPI 6.4, 4.8 and 5.2).
  *
- * Firmware is not trusted: each table's length, checksum and place are checked before it is read,
- * and what is not there is done without. No code of the tables is executed: of the language that
- * they hold only the one constant that switches the machine off is looked for. */
+ * Firmware is not trusted: each table's length, checksum and address are checked before use.
+ * Missing features are tolerated. AML is never executed, only searched for the power-off value. */
 #ifndef EIDOLON_DRIVERS_ACPI_H
 #define EIDOLON_DRIVERS_ACPI_H
 
@@ -12,24 +11,24 @@
 enum {
     ACPI_ROOT_BYTES = 36,
     ACPI_TIMER_HZ = 3579545,
-    ACPI_TIMER_MASK = 0xffffff, /* of its bits as many count everywhere */
+    ACPI_TIMER_MASK = 0xffffff, /* every PM timer has at least 24 bits */
 };
 
-/* Ports; 0: the machine has none. */
+/* I/O ports from the FADT; 0: absent. */
 struct acpi_power {
     uint16_t timer;
-    uint16_t events[2];   /* status, and behind it what is enabled */
-    uint16_t controls[2]; /* the second halves are optional */
-    uint16_t mode;        /* takes `enable`, and the firmware hands power over */
+    uint16_t events[2];   /* PM1a and PM1b event blocks: status, then enable */
+    uint16_t controls[2]; /* PM1a and PM1b control blocks; PM1b is optional */
+    uint16_t mode;        /* SMI_CMD: writing `enable` selects ACPI mode */
     uint8_t enable;
-    uint8_t event_bytes; /* of both parts of `events` */
-    bool button;         /* it is told by `events` */
+    uint8_t event_bytes; /* size of one event block */
+    bool button;         /* `events` reports the power button */
     bool can_end;        /* `end` is known */
-    uint8_t end[2];      /* what `controls` take for "off" */
+    uint8_t end[2];      /* SLP_TYP values for S5 (power off) */
 };
 
-/* Read the tables that hang from `root`, the copy that the boot loader made (zeros: none).
- * False: there are none, or they are damaged; *power is all zero then. During boot only. */
+/* Parse the tables below `root`, the boot loader's copy of the RSDP (zeros: none). Returns false
+ * and zeroes *power if they are missing or corrupt. During boot only. */
 bool acpi_read(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_power *power);
 
 #endif

@@ -1,9 +1,8 @@
-/* A SATA disk behind an AHCI controller: AHCI 1.3.1, ATA8-ACS. One command at a time, as the disk
- * itself does it, so an error is always that command's.
+/* The SATA disk driver: AHCI 1.3.1, ATA8-ACS. It issues one command at a time, so an error always
+ * belongs to that command.
  *
- * The controller writes what the disk answered into our memory (`received`): so nothing is read
- * from it to learn whether the disk is done. FLUSH CACHE EXT covers every write that was completed
- * before it. */
+ * The controller writes the disk's response to memory (`received`), so polling for it needs no
+ * register read. FLUSH CACHE EXT covers every write that completed before it. */
 #include "drivers/disk_kind.h"
 
 #include <assert.h>
@@ -96,7 +95,7 @@ enum {
     DISK_DEADLINE_MS = 15000, /* for a disk to turn and to answer */
     DETECT_MS = 20,           /* a disk shows itself within 10 */
     RESET_MS = 2,
-    ISSUED_READS = 1000, /* the answer is in memory a moment before the command counts as done */
+    ISSUED_READS = 1000, /* the response reaches memory just before the command completes */
 };
 
 /* 4.2.2 and 4.2.3 */
@@ -254,8 +253,8 @@ static void stop(void)
     (void)register_read(port, PORT_STATUS); /* what it has written arrives before the answer */
 }
 
-/* 10.4.2: whatever firmware left there, the disk begins anew. Its link never sleeps from now on: that
- * would look as if the disk had been pulled (3.3.5). */
+/* 10.4.2: reset the port, whatever state firmware left. Link power management is disabled, as it
+ * would look like a removed disk (3.3.5). */
 static enum status reset_disk(void)
 {
     clear_bits(port, PORT_CONTROL, PORT_CONTROL_LINK_SLEEPS);
@@ -407,7 +406,7 @@ static void put(unsigned slot, const struct disk_transfer *transfer)
           transfer->bytes, (unsigned)(transfer->bytes / sector_bytes));
 }
 
-/* 6.2.2.1: behind a command that has failed the port stands still until it is started again. */
+/* 6.2.2.1: a failed command halts the port until it is restarted. */
 static void start_again(void)
 {
     clear_bits(port, PORT_CONTROL, PORT_CONTROL_START);

@@ -1,5 +1,5 @@
-/* What a kind of network card does for drivers/card.c: functions as in card.h, for one card at a
- * time. It passes frames for all addresses, as the world's is not the card's own. */
+/* The NIC driver interface below drivers/card.c, like Linux's net_device_ops; see card.h. A driver
+ * runs one NIC at a time, in promiscuous mode, as the world has its own MAC address. */
 #ifndef EIDOLON_DRIVERS_CARD_KIND_H
 #define EIDOLON_DRIVERS_CARD_KIND_H
 
@@ -12,14 +12,13 @@
 struct card_kind {
     const char *name;
 
-    /* How many cards of this kind PCI shows. */
+    /* The number of matching PCI devices. */
     unsigned (*count)(void);
-    /* Start the n-th (from 0), or the same one anew. The log says why it cannot be used. */
+    /* Start or restart the n-th NIC (from 0). Logs the reason for a failure. */
     enum status (*start)(unsigned n);
-    /* The started card touches no memory of ours any more when this returns. */
+    /* Stop the NIC. It does no DMA after this returns. */
     void (*stop)(void);
-    /* The started card's own hardware address, 6 bytes, and whether it has a link now. Where a card
-     * does not tell, the address is zeros, and the link is there. */
+    /* The MAC address (6 bytes) and link state. If the NIC reports none: zeros, and up. */
     void (*address)(uint8_t *mac);
     bool (*has_link)(void);
 
@@ -30,7 +29,7 @@ struct card_kind {
     void (*flush)(void);
 };
 
-/* Why a node restarts whose card does not come back from a reset. */
+/* The restart reason when a NIC reset fails. */
 static const char card_stays_broken[] =
     "the network card cannot be set up again after a reset; if this comes back, give the node "
     "another one";

@@ -1,8 +1,7 @@
-/* What is the same for every kind of disk: who asked for what, in which order it is told, waiting,
- * and which of several disks is the node's.
+/* The driver-independent block layer: request queues, completion order, waiting, disk selection.
  *
- * A slot is FREE, or its transfer WAITS for room in the device, or is WITH_DEVICE, or it is DONE and
- * its owner has not been told. One for a bounce buffer goes from WITH_DEVICE to FREE. */
+ * A slot is FREE, WAITS for room in the device's queue, is WITH_DEVICE, or is DONE and awaits its
+ * callback. A bounce buffer's slot goes directly from WITH_DEVICE to FREE. */
 #include "drivers/disk.h"
 
 #include <string.h>

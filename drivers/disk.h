@@ -1,57 +1,54 @@
-/* The node's disk, of whatever kind it is: drivers/disk_kind.h has what a kind does, drivers/disk.c
- * what is the same for all.
+/* The generic block layer. Drivers implement drivers/disk_kind.h. Called by the kernel.
  *
- * Owns the requests under way, their order and the waiting. Requests as in include/machine.h.
- * Completions are told by disk_poll, never from inside another function. Called by the kernel.
+ * It queues and orders requests (include/machine.h). Completion callbacks run only in disk_poll.
  *
- * Bounds: BLOCK_REQUESTS_MAX. What a device does not take at once waits here. Writes and flushes
- * pass submitted reads, which never get more than half of the device's queue.
+ * Bounds: BLOCK_REQUESTS_MAX. Requests wait here while the device's queue is full. Writes and
+ * flushes overtake submitted reads, which never get more than half of that queue.
  *
- * A disk that asks for a reset gets it with the whole node, which restarts at once, as after a power
- * cut: what was under way may be done or not, and what was done but not flushed may be lost. Only
- * what the next boot reads counts. One that breaks the rules is reset and given up: each request ends
- * with an error, and the node goes on as well as it can. */
+ * If a disk requests a reset, the node restarts at once, as after a power failure: pending requests
+ * may or may not be done, and unflushed writes may be lost. Only what the next boot reads counts. A
+ * misbehaving disk is reset and disabled: all requests fail, but the node keeps running. */
 #ifndef EIDOLON_DRIVERS_DISK_H
 #define EIDOLON_DRIVERS_DISK_H
 
 #include "include/boot_config.h"
 #include "include/machine.h"
 
-/* Find this node's disk among all that PCI shows, and start it. After pci_start; once. Which one:
- * drivers/disk_content.h. `boot` is borrowed for the call. If all hold data of others the node
- * restarts with a sentence; none of them is written.
- * NOT_FOUND: no disk.  UNSUPPORTED: it lacks something that is needed, and the log says what.
+/* Find this node's disk (drivers/disk_content.h) and start it. Call once, after pci_start. `boot`
+ * is borrowed for the call. If all disks hold foreign data, none is written, and the node restarts
+ * with a message.
+ * NOT_FOUND: no disk. UNSUPPORTED: it lacks a required feature, which is logged.
  * INVALID, IO_ERROR: the device is broken. */
 enum status disk_start(const struct boot_config *boot) MUST_CHECK;
 
-/* How much of it is used: a multiple of MACHINE_BLOCK_BYTES (disk_content_used_bytes). 0 before
+/* The usable size (disk_content_used_bytes), a multiple of MACHINE_BLOCK_BYTES. 0 before
  * disk_start. */
 uint64_t disk_bytes(void);
 
-/* Take `request` until its `done`. FULL: BLOCK_REQUESTS_MAX are under way, but for those that
- * are kept for the functions below; or it is a read, and DISK_READS_MAX are.
- * INVALID: offset or size is not on the disk, not a multiple
- * of MACHINE_BLOCK_BYTES, or too large.  IO_ERROR: the device was given up. */
+/* Queue `request`, which is borrowed until its `done` is called.
+ * FULL: BLOCK_REQUESTS_MAX are pending, less those reserved for the functions below; or it is a
+ * read, and DISK_READS_MAX are. INVALID: the range is outside the disk, not aligned to
+ * MACHINE_BLOCK_BYTES, or too large. IO_ERROR: the device is disabled. */
 enum status disk_submit(struct block_request *request) MUST_CHECK;
 
 /* Read and wait, at most BLOCK_SYNC_DEADLINE_MS. Completions of other requests meanwhile are kept for
  * disk_poll. INVALID as above.  IO_ERROR: the device failed, or did not answer in time. */
 enum status disk_read(uint64_t offset, void *buffer, size_t bytes) MUST_CHECK;
 
-/* Read, and wait DISK_FETCH_WAIT_US at most. BUSY: it is not there yet, or DISK_FETCHES_MAX
- * others are waited for: ask for the same again soon, within DISK_FETCHED_MS of its arrival.
- * Otherwise as disk_read. What was written meanwhile is read anew. */
+/* As disk_read, but waits at most DISK_FETCH_WAIT_US. BUSY: the data has not arrived, or
+ * DISK_FETCHES_MAX other reads are pending. Repeat the call within DISK_FETCHED_MS of its arrival.
+ * Data that was overwritten meanwhile is read again. */
 enum status disk_fetch(uint64_t offset, void *buffer, size_t bytes) MUST_CHECK;
 
-/* Write, flush, and wait for both, each at most BLOCK_SYNC_DEADLINE_MS. Otherwise as disk_read.
- * IO_ERROR: what stands there now is not known. */
+/* Write and flush, waiting at most BLOCK_SYNC_DEADLINE_MS for each. Otherwise as disk_read. After
+ * IO_ERROR the range's content is unknown. */
 enum status disk_write(uint64_t offset, const void *buffer, size_t bytes) MUST_CHECK;
 
 /* As block_retry of include/machine.h. */
 enum status disk_retry(void) MUST_CHECK;
 
-/* Call `done` of every completed request. By the loop after every wake. True: more were completed
- * meanwhile; do not halt. */
+/* Call `done` of every completed request. The loop calls this after each wake-up. True: more have
+ * completed meanwhile; do not halt. */
 bool disk_poll(void);
 
 #endif

@@ -1,26 +1,26 @@
-/* Whose data stand on a disk? A machine may have several, and some that were somebody's before.
+/* Classifies a disk by its content. A machine may have several, some with foreign data.
  *
- * Only what is recognised as Eidolon's, or is blank, is ever written to: no list of foreign formats
- * is complete. */
+ * Only disks that are blank or recognised as Eidolon's are ever written, because no list of foreign
+ * formats is complete. */
 #ifndef EIDOLON_DRIVERS_DISK_CONTENT_H
 #define EIDOLON_DRIVERS_DISK_CONTENT_H
 
 #include "include/boot_config.h"
 #include "include/status.h"
 
-/* The lower, the rather it is this node's disk. */
+/* In order of preference. */
 enum disk_content {
-    DISK_OF_NODE, /* of this node of this cluster */
-    DISK_BLANK,   /* zeros in front and at the end, and large enough for the world */
-    DISK_DOUBTFUL, /* of another node or cluster, damaged, or too small: the node says what is wrong */
+    DISK_OF_NODE,  /* of this node of this cluster */
+    DISK_BLANK,    /* zeros in front and at the end, and large enough for the world */
+    DISK_DOUBTFUL, /* another node's or cluster's, damaged, or too small; the node reports which */
     DISK_UNREADABLE,
     DISK_OF_OTHERS, /* never to be written */
 };
 
-/* Reads of a disk, as disk_read. */
+/* Reads a disk, as disk_read. */
 typedef enum status disk_reader(uint64_t offset, void *buffer, size_t bytes);
 
-/* Look at a disk of `bytes` bytes. Some reads; the disk stays as it is. */
+/* Classify a disk of `bytes` bytes. Read-only. */
 enum disk_content disk_content_look(const struct boot_config *boot, uint64_t bytes,
                                     disk_reader *read);
 

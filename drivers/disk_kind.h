@@ -1,8 +1,8 @@
-/* What a kind of disk does for drivers/disk.c: it moves one piece of memory at a time, and says when
- * that is done. It knows nothing of requests, and never waits once it has started.
+/* The disk driver interface below drivers/disk.c. A driver transfers contiguous buffers and reports
+ * completions. It knows nothing of requests, and never blocks after `start`.
  *
- * A kind has one disk at a time. Nothing that a device says is trusted: it may name any slot, and
- * disk.c looks whether it was given that one. */
+ * A driver runs one disk at a time. Devices are not trusted: disk.c validates each completed slot
+ * number. */
 #ifndef EIDOLON_DRIVERS_DISK_KIND_H
 #define EIDOLON_DRIVERS_DISK_KIND_H
 
@@ -16,11 +16,11 @@ enum disk_command { DISK_READ, DISK_WRITE, DISK_FLUSH };
 struct disk_transfer {
     enum disk_command command;
     uint64_t offset;  /* bytes from the start of the disk, a multiple of MACHINE_BLOCK_BYTES */
-    uint64_t address; /* physical, a multiple of 4; the memory is in one piece */
+    uint64_t address; /* physical and contiguous; a multiple of 4 */
     size_t bytes;     /* a multiple of MACHINE_BLOCK_BYTES; 0: a flush */
 };
 
-/* What a started disk takes. */
+/* The capacity and limits of a started disk. */
 struct disk_shape {
     uint64_t bytes;
     unsigned transfers_max;    /* at a time: 1 to BLOCK_REQUESTS_MAX */
@@ -30,26 +30,24 @@ struct disk_shape {
 struct disk_kind {
     const char *name;
 
-    /* Start the n-th disk (from 0) of this kind, which is as after a reset then; whichever was
-     * started before is stopped. May wait. NOT_FOUND: there are not so many. Otherwise the log says
-     * why it cannot be used, unless it is no disk (EMPTY). */
+    /* Stop the previous disk, then reset and start the n-th (from 0). May block. NOT_FOUND: `n` is
+     * too large. EMPTY: the device is not a disk. Other failures are logged. */
     enum status (*start)(unsigned n, struct disk_shape *shape);
 
-    /* The started disk touches no memory of ours any more when this returns. */
+    /* Stop the disk. It does no DMA after this returns. */
     void (*stop)(void);
 
-    /* Give it a transfer under the number `slot` (< BLOCK_REQUESTS_MAX, not with it). `transfer` is
-     * borrowed for the call. */
+    /* Submit `transfer` (borrowed for the call) under an unused `slot` < BLOCK_REQUESTS_MAX. */
     void (*put)(unsigned slot, const struct disk_transfer *transfer);
 
-    /* Take back one that is done; *outcome: OK or IO_ERROR. A disk that asks for a reset restarts the
-     * node here (disk_wants_reset). EMPTY: none.  CORRUPT: it broke the rules, or is gone. */
+    /* Reap one completion; *outcome is OK or IO_ERROR. Restarts the node if the disk requests a
+     * reset (disk_wants_reset). EMPTY: none. CORRUPT: the device misbehaved, or is gone. */
     enum status (*take)(unsigned *slot, enum status *outcome);
 };
 
 extern const struct disk_kind virtio_blk_kind, nvme_kind, ahci_kind;
 
-/* Why a node restarts whose disk asks for a reset. */
+/* The restart reason when a disk requests a reset. */
 static const char disk_wants_reset[] =
     "the disk asks for a reset, and what it holds must be read anew";
 

@@ -1,7 +1,7 @@
-/* Text on the machine's own screen, for whoever stands before it: lines from top to bottom, then
- * from the top again. The line after the newest is kept empty, so that one sees where it ends.
+/* A text console on the machine's screen. It wraps to the top instead of scrolling, and a blank
+ * line follows the newest one.
  *
- * Needs what the boot loader told of the screen; a machine without one shows nothing. */
+ * It needs the boot loader's display mode, and does nothing without one. */
 #ifndef EIDOLON_DRIVERS_DISPLAY_H
 #define EIDOLON_DRIVERS_DISPLAY_H
 
@@ -21,7 +21,7 @@ struct display_mode {
     uint32_t width, height; /* in characters or in pixels */
 };
 
-/* Make the screen empty. A mode that cannot be is none. After memory_init. */
+/* Clear the screen. An invalid mode counts as DISPLAY_NONE. After memory_init. */
 void display_start(const struct display_mode *mode);
 
 /* Show `bytes` bytes of printable ASCII as a line of its own, folded where it is too long.

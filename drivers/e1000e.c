@@ -1,8 +1,8 @@
-/* An Intel 82574 network card (Linux and QEMU call it e1000e), by its datasheet. Legacy entries,
- * one queue each way, ordinary frames.
+/* The Intel 82574 NIC driver (e1000e in Linux and QEMU), from its datasheet. Legacy descriptors,
+ * one queue each way, no jumbo frames.
  *
- * A ring's entries from `taken` up to `put` are the card's. One entry stays free, as a full ring
- * looks like an empty one. */
+ * The NIC owns a ring's descriptors from `taken` up to `put`. One stays free, as a full ring would
+ * look empty. */
 #include "drivers/card_kind.h"
 
 #include <assert.h>

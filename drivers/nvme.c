@@ -1,9 +1,9 @@
-/* An NVMe controller with its first namespace: NVM Express Base Specification 1.4. One pair of
- * queues for transfers, one for setting up.
+/* The NVMe driver, for a controller's first namespace: NVM Express Base Specification 1.4. One I/O
+ * queue pair and the admin queue pair.
  *
- * An entry in a completion queue is new when its phase bit differs from that of the round before:
- * so nothing is read from the device to learn of it. Flush (6.8) covers every write that was
- * completed before it was given, with a volatile write cache and without. */
+ * A completion entry is new when its phase bit has flipped, so polling needs no register read.
+ * Flush (6.8) covers every write that completed before its submission, with or without a volatile
+ * write cache. */
 #include "drivers/disk_kind.h"
 
 #include <assert.h>
@@ -241,7 +241,7 @@ static enum status identify(uint32_t what, uint32_t namespace_id)
 
 static enum status create_queues(void)
 {
-    /* 7.6.1: first it is told how many pairs there will be, less one. */
+    /* 7.6.1: first set the number of queue pairs, minus one. */
     if (admin_do((struct command){.code = ADMIN_SET_FEATURE, .words = {FEATURE_QUEUES}}) !=
         STATUS_OK) {
         return STATUS_IO_ERROR;
@@ -401,7 +401,7 @@ static void put(unsigned slot, const struct disk_transfer *transfer)
     queue_put(&transfers, &command);
 }
 
-/* Nothing tells of a device that has failed as a whole, or was pulled: it has to be asked. */
+/* A failed or removed controller signals nothing, so its status must be polled. */
 static enum status look_at_status(void)
 {
     uint64_t now_ns = timer_now_ns();

@@ -1,6 +1,6 @@
-/* Packets of the world that are longer than this node's wire takes leave in pieces (RFC 791, 3.2;
- * RFC 8200, 4.5). The world knows ordinary wires only, as it may go on where the wire is another
- * one. TCP needs none of this: segment_size.h sees to that. */
+/* IP fragmentation of the world's packets that exceed this node's MTU (RFC 791, 3.2; RFC 8200,
+ * 4.5). The world assumes the standard MTU, as it may resume on another link. TCP uses MSS clamping
+ * instead (segment_size.h). */
 #ifndef EIDOLON_DRIVERS_PACKET_PIECES_H
 #define EIDOLON_DRIVERS_PACKET_PIECES_H
 
@@ -8,16 +8,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Is the frame a packet of IP, all of it inside, that may be cut? */
+/* Whether the frame holds a complete IP packet that may be fragmented. */
 bool packet_may_be_cut(const uint8_t *frame, size_t bytes);
 
-/* Make the next piece of such a packet of IPv4 in `piece`, for a wire that takes packets of `packet_bytes_max`
- * bytes (76 at least). `done`: bytes of its content that have left; 0 at first. Returns the piece's
- * bytes as a frame; 0: there is none left. */
+/* Write the next IPv4 fragment to `piece`, for an MTU of `packet_bytes_max` (at least 76). `done`
+ * counts the payload bytes sent, from 0. Returns the frame's size, or 0 at the end. */
 size_t packet_next_piece(const uint8_t *frame, unsigned packet_bytes_max, size_t *done,
                          uint8_t *piece);
 
-/* Likewise of IPv6, where a whole packet has no number yet: it gets `number`. */
+/* The same for IPv6. `number` is the identification, if the packet has no fragment header yet. */
 size_t packet_next_piece6(const uint8_t *frame, unsigned packet_bytes_max, uint32_t number,
                           size_t *done, uint8_t *piece);
 

@@ -1,5 +1,5 @@
-/* Registers of 32 bits in a window of pci.h. Functions of their own, so that a test can be the
- * device. A window is as large as its driver has checked. */
+/* 32-bit MMIO access to a PCI BAR (pci.h), like Linux's readl and writel. Not inline, so that tests
+ * can emulate the device. The driver checks the BAR's size. */
 #ifndef EIDOLON_DRIVERS_REGISTERS_H
 #define EIDOLON_DRIVERS_REGISTERS_H
 

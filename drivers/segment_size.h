@@ -1,17 +1,15 @@
-/* What the two sides of a TCP connection of the world tell each other about segments, lowered to
- * what this node's wire takes: the world believes in an ordinary wire wherever it runs.
+/* TCP MSS clamping to this node's MTU. The world assumes the standard MTU wherever it runs.
  *
- * It is told when a connection begins. One that began where the wire takes more, and comes here
- * with the world, loses what is larger. */
+ * The MSS is exchanged only at connection setup. A connection that began on a link with a larger
+ * MTU, and moves here with the world, loses its oversized segments. */
 #ifndef EIDOLON_DRIVERS_SEGMENT_SIZE_H
 #define EIDOLON_DRIVERS_SEGMENT_SIZE_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* In an Ethernet frame that begins a TCP connection (SYN), lower the largest segment
- * that its sender takes (RFC 9293, 3.7.1) to what fits a packet of `packet_bytes_max`. Any other
- * frame, and a malformed one, stays as it is. */
+/* Lower the MSS option (RFC 9293, 3.7.1) of a SYN to fit an MTU of `packet_bytes_max`. Other
+ * Ethernet frames, and malformed ones, are unchanged. */
 void segment_size_limit(uint8_t *frame, size_t bytes, unsigned packet_bytes_max);
 
 #endif

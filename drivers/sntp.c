@@ -6,7 +6,7 @@
 enum {
     LEAP_VERSION_MODE = 0,
     STRATUM = 1,
-    REFERENCE = 12, /* of stratum 0: four letters that say why there is no time */
+    REFERENCE = 12, /* at stratum 0: the four-character kiss code */
     ORIGIN = 24,
     RECEIVED = 32,
     SENT = 40,

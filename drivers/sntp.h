@@ -1,7 +1,7 @@
-/* One question to a time server and its answer (RFC 5905, client mode). Bytes in, bytes out.
+/* Encodes SNTP requests and parses replies (RFC 5905, client mode). No I/O.
  *
- * The question carries a random number in the place of our own time, so it tells nobody what our
- * clock shows, and an answer that does not repeat it is nobody's. */
+ * The transmit timestamp is a random number. That hides our clock, and a reply that does not echo
+ * it is ignored. */
 #ifndef EIDOLON_DRIVERS_SNTP_H
 #define EIDOLON_DRIVERS_SNTP_H
 
@@ -10,7 +10,7 @@
 
 enum { SNTP_BYTES = 48, SNTP_PORT = 123 };
 
-/* The server's clock, in ns since 1970 UTC: when the question came, and when the answer left. */
+/* The server's receive and transmit timestamps, in ns since 1970 UTC. */
 struct sntp_times {
     uint64_t received_ns, sent_ns;
 };
@@ -18,12 +18,11 @@ struct sntp_times {
 void sntp_question(uint8_t packet[SNTP_BYTES], uint64_t number);
 
 enum sntp_outcome {
-    SNTP_NOTHING, /* it answers another question, its server is not synchronised, or its times cannot
-                     be */
+    SNTP_NOTHING, /* a reply to another request, an unsynchronised server, or invalid times */
     SNTP_TIMES,
-    /* 7.4: the server says that ... */
-    SNTP_DENIED,    /* ... it gives this client no time: never ask it again */
-    SNTP_TOO_OFTEN, /* ... it is asked too often: ask more rarely, each time that it says so */
+    /* Kiss-o'-Death packets (7.4): */
+    SNTP_DENIED,    /* access denied: never query this server again */
+    SNTP_TOO_OFTEN, /* rate exceeded: back off further each time */
 };
 
 /* `out` is untouched unless the outcome is SNTP_TIMES. */

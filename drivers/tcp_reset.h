@@ -1,4 +1,4 @@
-/* The answer of a closed port, made without a TCP stack. */
+/* Builds the RST of a closed port, without a TCP stack. */
 #ifndef EIDOLON_DRIVERS_TCP_RESET_H
 #define EIDOLON_DRIVERS_TCP_RESET_H
 
@@ -7,12 +7,10 @@
 
 enum { TCP_RESET_FRAME_BYTES = 54 };
 
-/* In an Ethernet frame of `bytes` bytes: the port that a new TCP connection over IPv4 asks for.
- * 0: the frame begins none, or is malformed. */
+/* The destination port of a TCP SYN over IPv4; 0 for any other or malformed Ethernet frame. */
 uint16_t tcp_reset_port_asked(const uint8_t *frame, size_t bytes);
 
-/* Refuse the connection that `frame` asks for (tcp_reset_port_asked said so), as RFC 9293, 3.10.7.1
- * has it: to where it came from, from where it went. */
+/* Build the RST (RFC 9293, 3.10.7.1) for a SYN that tcp_reset_port_asked has accepted. */
 void tcp_reset_make(const uint8_t *frame, uint8_t answer[TCP_RESET_FRAME_BYTES]);
 
 #endif

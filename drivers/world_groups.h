@@ -22,9 +22,9 @@ struct world_groups {
     uint8_t fragmented[10]; /* identification, source and destination */
 };
 
-/* In whose name reports are sent, and how. All is borrowed. */
+/* The source addresses and send function for membership reports. All are borrowed. */
 struct world_groups_sender {
-    const uint8_t *hardware; /* the world's own, of which its link-local address is made */
+    const uint8_t *hardware; /* the world's MAC address, which gives its link-local address */
     const uint8_t *address;  /* of IPv4 */
     void (*send)(const uint8_t *frame, size_t bytes); /* which fills in the Ethernet source */
 };
@@ -38,8 +38,8 @@ int world_groups_set(struct world_groups *groups, const uint8_t *frame, size_t b
 void world_groups_report(const struct world_groups *groups,
                          const struct world_groups_sender *sender);
 
-/* For any frame from the wire that has its Ethernet header: whether the world has asked for it; and
- * the answers, if it is a query. */
+/* For a received frame with a complete Ethernet header: whether it passes the world's filter; and
+ * reply to it if it is a membership query. */
 bool world_groups_pass(struct world_groups *groups, const uint8_t *frame, size_t bytes);
 void world_groups_answer(const struct world_groups *groups, const uint8_t *frame, size_t bytes,
                          const struct world_groups_sender *sender);
