@@ -1,11 +1,11 @@
-/* A message of the channel: struct owner_message, then text. A request is one message. An answer is
- * one or several, each but the last with `more`; no other answer comes between them.
+/* Each channel message is a struct owner_message and text. A request is one message. A reply is one
+ * or more, all but the last with `more` set. Replies are not interleaved.
  *
  * Invariants:
- *   1. `open` holds the numbers of requests without an answer, the same on both sides but for what
- *      is on its way.
- *   2. Output has room for an answer to each open request. An owner that keeps to OWNER_REQUESTS_MAX
- *      cannot break that, as a request is open there until its answer has come. */
+ *   1. `open` holds the numbers of pending requests. Both sides agree on it, except for messages in
+ *      flight.
+ *   2. The output has room for a reply to each pending request. A client that respects
+ *      OWNER_REQUESTS_MAX cannot break that, as it counts a request until the reply arrives. */
 #include "crypto/owner_link.h"
 
 #include <string.h>
@@ -36,7 +36,7 @@ struct owner_link {
     unsigned open_count;
     uint32_t coming; /* the request whose answer is in `text`, as far as it came */
     size_t text_bytes;
-    bool given; /* `text` was given out: start anew */
+    bool given; /* `text` was delivered: reset it */
     char text[OWNER_ANSWER_BYTES_MAX + 1];
     uint8_t message[CHANNEL_HEADER_BYTES_MAX]; /* the one that is made; here to spare the stack */
     size_t output_bytes;

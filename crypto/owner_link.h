@@ -1,18 +1,18 @@
-/* What the cluster's owner asks of a node over a network: one end of one connection, without I/O.
+/* The remote management protocol between a cluster's owner (client) and a node (server). This is
+ * one end of one connection, without I/O.
  *
- * The owner's side opens the connection and asks; the node's side answers. Beneath is a channel
- * (crypto/channel.h) between the owner's key and the node's identity, both pinned, so either side
- * knows who speaks before it takes a word, and nobody else can read, alter or repeat one.
+ * It runs over a channel (crypto/channel.h) between the owner's key and the node's identity, both
+ * pinned. That gives mutual authentication, confidentiality, integrity and replay protection.
  *
- * A request is one line of printable ASCII. An answer is lines of it, of which the last one is `ok`
- * or `error NAME sentence`, as on the management port (include/management.h). Answers may come in
- * another order than their requests, of which OWNER_REQUESTS_MAX may be open.
+ * A request is one line of printable ASCII. A reply is one or more lines, the last being `ok` or
+ * `error NAME sentence`, as on the management port (include/management.h). Up to OWNER_REQUESTS_MAX
+ * requests may be pending, and replies may come out of order.
  *
- * Besides the owner's there may be a monitor's key, which may only look: the node's side has a link of
- * its own for it, and decides what it answers there.
+ * An optional monitor key has read-only access. The server uses a separate link for it, and decides
+ * which requests to allow.
  *
- * Whatever breaks a rule ends this connection and touches nothing else. Bounded: no allocation
- * after owner_link_init. The caller moves the bytes and keeps the time. Not callable from a trap. */
+ * A protocol violation closes only this connection. Nothing is allocated after owner_link_init. The
+ * caller does the I/O and enforces deadlines. Not callable from a trap. */
 #ifndef EIDOLON_CRYPTO_OWNER_LINK_H
 #define EIDOLON_CRYPTO_OWNER_LINK_H
 
@@ -32,72 +32,72 @@ struct owner_link_config {
     uint8_t peer_public_key[IDENTITY_PUBLIC_BYTES]; /* pinned */
     uint8_t cluster_id[16];
     uint8_t node; /* 1..MACHINE_PEERS_MAX */
-    bool monitor; /* the owner's side holds a key that may only look */
+    bool monitor; /* the client has the read-only monitor key */
 };
 
 enum owner_event_kind {
     OWNER_NOTHING, /* all input is used up; more is needed */
-    OWNER_CAME_UP, /* the other side is who it should be */
+    OWNER_CAME_UP, /* the peer is authenticated */
     OWNER_REQUEST, /* NODE_SIDE */
     OWNER_ANSWER,  /* OWNER_SIDE */
 };
 
-/* `text` ends with a zero byte and holds until the next call of owner_link_input. */
+/* `text` is NUL-terminated, and valid until the next owner_link_input. */
 struct owner_event {
     enum owner_event_kind kind;
     uint32_t number;    /* of the request */
-    uint32_t within_ms; /* so soon the owner wants an answer */
+    uint32_t within_ms; /* the client's timeout for the reply */
     const char *text;
     size_t bytes;
 };
 
 struct owner_link;
 
-/* NODE_SIDE: does who begins a connection with these bytes come with a monitor's key? Whether that is
- * true the handshake shows. */
+/* NODE_SIDE: whether a connection's first bytes claim the monitor key. The handshake verifies
+ * it. */
 enum { OWNER_LINK_FRONT_BYTES = 8 };
 bool owner_link_is_monitors(const uint8_t front[OWNER_LINK_FRONT_BYTES]);
 
-/* Memory that owner_link_init wants, with alignment 64. */
+/* The size of owner_link_init's memory, which needs alignment 64. */
 size_t owner_link_memory_bytes(void);
 
-/* Make a closed link in `memory` (taken). */
+/* Initialize a closed link, which takes ownership of `memory`. */
 struct owner_link *owner_link_init(void *memory, const struct owner_link_config *config);
 
-/* The connection stands: begin the handshake, which must end before `deadline_ns`. */
+/* Start the handshake on a new connection. It must finish before `deadline_ns`. */
 void owner_link_open(struct owner_link *link, uint64_t deadline_ns);
 
-/* The connection has ended or shall end: forget keys and requests. */
+/* Close the link, and discard its keys and requests. */
 void owner_link_close(struct owner_link *link);
 
-/* Has the other side proved itself? */
+/* Whether the peer is authenticated. */
 bool owner_link_is_up(const struct owner_link *link);
 
-/* When the handshake that is under way must have ended; UINT64_MAX: none is. */
+/* The deadline of the current handshake; UINT64_MAX: there is none. */
 uint64_t owner_link_deadline_ns(const struct owner_link *link);
 
-/* Requests without an answer. */
+/* The number of pending requests. */
 unsigned owner_link_requests(const struct owner_link *link);
 
-/* Use up bytes of the connection until something has happened or none is left: `*data` and `*bytes`
- * advance over what was used. Call again until the event is OWNER_NOTHING. A status other than OK has
- * closed the link, and the caller ends the connection: those of channel_input, and
- *   INVALID: no request or answer as they should be.   FULL: too many requests at once. */
+/* Consume received bytes up to the next event, advancing `*data` and `*bytes`. Call again until the
+ * event is OWNER_NOTHING. Any error closes the link, and the caller must close the connection.
+ * Errors are those of channel_input, and INVALID: malformed request or reply. FULL: too many
+ * pending requests. */
 MUST_CHECK enum status owner_link_input(struct owner_link *link, const uint8_t **data,
                                         size_t *bytes, struct owner_event *event);
 
-/* What must be sent next: `*bytes` bytes; owner_link_sent tells how many of them were. */
+/* Returns the next `*bytes` bytes to send. Pass the number sent to owner_link_sent. */
 const uint8_t *owner_link_output(const struct owner_link *link, size_t *bytes);
 void owner_link_sent(struct owner_link *link, size_t bytes);
 
-/* OWNER_SIDE: ask. CLOSED: the link is not up. INVALID: no line of 1 to OWNER_LINE_BYTES_MAX bytes of
- * printable ASCII. FULL: OWNER_REQUESTS_MAX are open. */
+/* OWNER_SIDE: queue a request. CLOSED: the link is not up. INVALID: `line` is not 1 to
+ * OWNER_LINE_BYTES_MAX bytes of printable ASCII. FULL: OWNER_REQUESTS_MAX are pending. */
 MUST_CHECK enum status owner_link_ask(struct owner_link *link, const char *line, uint32_t within_ms,
                                       uint32_t *number);
 
-/* NODE_SIDE: answer a request. Bytes that are no printable ASCII leave as question marks.
- * NOT_FOUND: that request is not open (any more). INVALID: the last line is none as above, or the
- * text has more than OWNER_ANSWER_BYTES_MAX bytes; the request is open still. */
+/* NODE_SIDE: queue a reply. Bytes other than printable ASCII become question marks. NOT_FOUND: the
+ * request is not pending. INVALID: the last line is malformed, or the text exceeds
+ * OWNER_ANSWER_BYTES_MAX; the request stays pending. */
 MUST_CHECK enum status owner_link_answer(struct owner_link *link, uint32_t number,
                                          const char *text);
 
