@@ -1,25 +1,25 @@
-/* The clock that others are waited by: it runs only while this node's loop does.
+/* A monotonic clock for timeouts, which advances only while this node's event loop runs.
  *
- * A node that its host held up, or that waited for its own disk, heard nobody meanwhile. That is no
- * silence of the others, so it must not count as one. Of the time between two looks at this clock at
- * most one pulse counts, and who uses the clock looks at it at least once in a pulse while the node
- * is awake (awake_look_due_ns). What counts too much is thus less than a pulse for each hold-up.
+ * A node that is descheduled by its host, or blocked on its disk, receives nothing. That time must
+ * not count as silence of its peers. So the clock advances by at most one *pulse* between two
+ * readings, and the caller must read it at least once per pulse (awake_look_due_ns). Each stall
+ * then adds less than one pulse.
  *
- * Safety never rests on this clock. It never goes back. */
+ * Safety never depends on this clock. */
 #ifndef EIDOLON_CONSENSUS_AWAKE_H
 #define EIDOLON_CONSENSUS_AWAKE_H
 
 #include <stdint.h>
 
 struct awake {
-    uint64_t now_ns;    /* this clock, as of the last look */
-    uint64_t looked_ns; /* machine time of the last look */
-    uint64_t pulse_ns;  /* UINT64_MAX: nobody is waited for, and all time counts */
-    uint64_t held_ups;  /* how often more than a pulse had passed, and what did not count */
+    uint64_t now_ns;    /* this clock at the last reading */
+    uint64_t looked_ns; /* machine time of the last reading */
+    uint64_t pulse_ns;  /* UINT64_MAX: no timeout runs, and all time counts */
+    uint64_t held_ups;  /* stalls longer than a pulse; below, the time left out */
     uint64_t held_up_ns;
 };
 
-/* Begin, or go on with another pulse. `machine_ns`: machine time now. */
+/* Start the clock, or change its pulse. `machine_ns` is the current machine time. */
 static inline void awake_begin(struct awake *awake, uint64_t machine_ns, uint64_t pulse_ns)
 {
     if (awake->looked_ns == 0) {
@@ -41,7 +41,7 @@ static inline uint64_t awake_look(struct awake *awake, uint64_t machine_ns)
     return awake->now_ns;
 }
 
-/* Machine time when this clock will show `at_ns`, if nothing holds the node up. */
+/* The machine time at which this clock reaches `at_ns`, unless the node stalls. */
 static inline uint64_t awake_machine_ns(const struct awake *awake, uint64_t at_ns)
 {
     return awake->looked_ns + (at_ns > awake->now_ns ? at_ns - awake->now_ns : 0);

@@ -1,6 +1,6 @@
-/* How far a node is behind: how long ago the first entry came that it lacks. An entry's time is that
- * at which it came to the node that tells; who has read it from its disk knows only since when it
- * runs. So what is told may be too little, and never too much. */
+/* Replication lag: the age of the first entry that a node lacks. Age counts from the entry's
+ * arrival at the reporting node, or from that node's start if it read the entry from disk. So the
+ * result is a lower bound. */
 #include "consensus/group_internal.h"
 
 static uint64_t came_ns(const struct group *group, uint64_t index)
@@ -23,8 +23,7 @@ uint64_t group_unwritten_ns(const struct group *group)
 
 /* -- the leader's view -- */
 
-/* The first entry that the peer lacks, as far as it has told in our term: the one that began it, until
- * it has told anything. */
+/* The index after the peer's match index; until it has replied, the first index of our term. */
 static uint64_t first_lacked(const struct group *group, const struct raft_server *server)
 {
     raft_index match = 0;

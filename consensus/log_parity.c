@@ -153,7 +153,7 @@ static void toggle(uint8_t *block, const struct log_run *run)
     }
 }
 
-/* Only the checksum can tell which block of the batch is the bad one. */
+/* Only the checksum identifies the batch's bad block. */
 static enum status repair_in(struct log *log, struct log_run *run, uint64_t sequence)
 {
     const struct machine *machine = log->machine;

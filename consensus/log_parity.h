@@ -14,7 +14,7 @@
 
 enum { LOG_PARITY_WORDS = DISK_BLOCK_BYTES / sizeof(uint64_t) };
 
-/* On the disk, one for each segment. */
+/* The on-disk parity record of one segment. */
 struct log_run {
     uint64_t raft_id;
     uint64_t first_sequence, last_sequence;
@@ -40,7 +40,7 @@ void log_parity_clear(struct log *log);
 void log_parity_begin_round(struct log *log, bool has_marker, uint64_t now_ns);
 /* The next batch, with all its blocks, which was staged or recovered at `block` of the region. */
 void log_parity_add(struct log *log, const struct log_batch *batch, uint32_t block);
-/* The write that goes with this round, without `done`. NULL: none does. */
+/* This round's parity write, with `done` unset, or NULL. */
 struct block_request *log_parity_take(struct log *log);
 
 /* At boot: repair the batch `sequence` on the disk. Uses log->batches.

@@ -1,23 +1,22 @@
-/* What nodes tell each other of their releases, so that nodes of different ones can be a cluster.
+/* Version and capability negotiation, so that one cluster can mix releases.
  *
- * It stands in `flags` of the hello (consensus/peers.h): signed, and known to both sides before the
- * first message. So nothing that is sent can be new to who gets it.
+ * It uses `flags` of the hello (consensus/peers.h), which is signed and precedes all messages. So
+ * no node is sent a message that it does not understand.
  *
- *   bits 0 to 7     the group's own (consensus/group_internal.h)
- *   bits 8 to 31    release: patch, minor, major, a byte each
+ *   bits  0 to  7   used by the group (consensus/group_internal.h)
+ *   bits  8 to 31   release: patch, minor, major, a byte each
  *   bits 32 to 63   capabilities
  *
- * Release 0.1 looks at the lowest two bits alone and leaves all others 0. A later release may set
- * bits that are unknown here: they mean nothing, and nobody is refused for them.
+ * Release 0.1 reads only the lowest two bits and sends the rest as 0. Unknown bits are ignored.
  *
- * A CAPABILITY IS USED ONLY WHILE EVERY NODE OF THE CLUSTER IS LINKED AND HAS TOLD IT
- * (node_capabilities). One that is away may come back with another release, so while it is, nobody
- * has anything new; nor has anybody from the moment on in which an older node is there.
- * A message to one node that leaves nothing behind needs that node's capability alone
+ * A CAPABILITY IS USED ONLY WHILE EVERY NODE IS CONNECTED AND HAS ADVERTISED IT
+ * (node_capabilities), because an absent node may return with another release. Its use ends as soon
+ * as an older node connects. A message without lasting effect needs only its receiver's capability
  * (node_peer_capabilities).
- * What stays behind in the log, in a checkpoint or in a world needs a version number of its own
- * besides: an older node that comes later and finds it stands aside with a sentence and leaves its
- * disk as it is, instead of taking it for something else. */
+ *
+ * Data that persists in the log, a checkpoint or a world also needs its own version number. An
+ * older node that finds it later then logs an error, refuses to join and leaves its disk unchanged,
+ * instead of misreading it. */
 #ifndef EIDOLON_CONSENSUS_RELEASE_HELLO_H
 #define EIDOLON_CONSENSUS_RELEASE_HELLO_H
 
@@ -27,16 +26,15 @@
 
 /* Numbers are part of the protocol: a bit is never given a second meaning. */
 enum {
-    CAPABILITY_RELEASES = 1u << 0, /* tells its release, and so whether it has any of the others */
+    CAPABILITY_RELEASES = 1u << 0,    /* advertises its release and capabilities */
     CAPABILITY_DISK_HEALTH = 1u << 1, /* understands NODE_MESSAGE_DISK_HEALTH */
     CAPABILITY_CLOCKS = 1u << 2,      /* understands NODE_MESSAGE_CLOCK */
     CAPABILITY_PAGE_CHECKS = 1u << 3, /* understands CATCHUP_CHECKS; contradictions have checks */
-    /* runs worlds of ABI 2, with programs beside their own code: told by a node whose processor can */
+    /* runs worlds of ABI 2, which have programs; advertised if the processor allows it */
     CAPABILITY_PROGRAMS = 1u << 4,
-    /* keeps moments (replicate/node/keeper.h): their list in the log, their messages, disks of
-     * version 3 */
+    /* supports restore points (replicate/node/keeper.h): log entries, messages, disk version 3 */
     CAPABILITY_MOMENTS = 1u << 5,
-    CAPABILITY_AVX = 1u << 6, /* runs worlds of ABI 3: told only in a cluster created for them */
+    CAPABILITY_AVX = 1u << 6, /* runs ABI 3 worlds; only in a cluster created for them */
     /* pages its world: understands outlines, repairs and lists of warm pages, and has room for
      * worlds of any size */
     CAPABILITY_PAGING = 1u << 7,
