@@ -1,5 +1,5 @@
-/* Large arrays of which most is zero for ever, as a world uses part of its memory: what would not change
- * is not written, so that a machine that gives memory at the first write need not have all of it. */
+/* Clears large, mostly zero arrays without writing to pages that are already zero, so that a host
+ * that allocates on first write need not back them. */
 #ifndef EIDOLON_REPLICATE_SPARSE_H
 #define EIDOLON_REPLICATE_SPARSE_H
 

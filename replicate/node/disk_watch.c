@@ -5,7 +5,7 @@
 
 #define MS_NS 1000000ull
 
-/* While a request waits the watch looks so often, so that a hold-up of the node is told from it. */
+/* The polling interval during a probe, to distinguish a stalled node from a slow disk. */
 enum { LOOK_MS = 100 };
 
 static uint64_t now_ns(const struct disk_watch *watch)

@@ -1,13 +1,11 @@
-/* Does this node's disk answer, and how fast?
+/* Probes the liveness and latency of this node's disk.
  *
- * Owns one small write with its flush, to a block that nobody reads, made every DISK_WATCH_MS whether
- * the node works or not: so nodes can compare, and a disk that died while all was quiet is found
- * before somebody needs it. Time in which the node itself was held up does not count as the disk's.
- * Judges nothing by itself but what needs no comparison: replicate/node/node_disk_health.c has the
- * others' reports.
+ * Every DISK_WATCH_MS, even when idle, it writes and flushes one unused block. So nodes can compare
+ * their disks, and a dead disk is found before it is needed. Stalls of the node itself do not
+ * count. replicate/node/node_disk_health.c makes the comparison with peers.
  *
- * Bounds: one request under way; the last DISK_WATCH_SAMPLES durations. A disk that never answers
- * keeps the request for ever, and costs nothing more. */
+ * Bounds: one pending request, and the last DISK_WATCH_SAMPLES latencies. A hung disk keeps that
+ * request for ever, at no further cost. */
 #ifndef EIDOLON_REPLICATE_DISK_WATCH_H
 #define EIDOLON_REPLICATE_DISK_WATCH_H
 
@@ -18,17 +16,15 @@
 #include "include/machine.h"
 
 enum {
-    /* With DISK_SILENT_MS: what a user waits for at most before the world leaves a dead disk. Two
-     * small writes a second are less than a gigabyte a day. */
+    /* With DISK_SILENT_MS, this bounds the time until failover from a dead disk. Two small writes a
+     * second are less than a gigabyte a day. */
     DISK_WATCH_MS = 500,
-    /* A disk that takes so long for a block does not answer. A flush of a busy host's disk was seen
-     * to take 700 ms. */
+    /* After this long a disk counts as unresponsive. A flush on a busy host has taken 700 ms. */
     DISK_SILENT_MS = 1000,
-    /* Times the median of the other nodes' disks: a slow disk. Below the second bound it slows
-     * nobody down, however fast the others are. */
+    /* A disk is slow at this multiple of the peers' median latency, but never below the minimum. */
     DISK_SLOW_FACTOR = 100,
     DISK_SLOW_MS_MIN = 10,
-    /* Of the last second; one that waits counts too. */
+    /* They cover the last second; the pending probe counts too. */
     DISK_WATCH_SAMPLES = 3,
 };
 
@@ -40,24 +36,24 @@ struct disk_watch {
     uint8_t *block;
     struct block_request request;
     bool under_way, refused; /* refused: the last write or flush failed */
-    bool answered;           /* and disk_watch_tick has not told */
+    bool answered;           /* not yet reported by disk_watch_tick */
     uint64_t next_ns;        /* machine time */
     struct awake awake;
-    uint64_t begun_ns;  /* by `awake`: the request under way */
-    uint64_t waited_ns; /* for it; 0: none is */
+    uint64_t begun_ns;  /* start of the pending probe, by `awake` */
+    uint64_t waited_ns; /* its age; 0: none is pending */
     uint64_t samples[DISK_WATCH_SAMPLES];
     uint32_t count, at;
 };
 
-/* NO_MEMORY: the machine has not that much. `machine` is borrowed for ever. */
+/* `machine` is borrowed for ever. NO_MEMORY: the block cannot be allocated. */
 MUST_CHECK enum status disk_watch_create(struct disk_watch *watch, const struct machine *machine);
-/* Cheap unless something is due. True: there is something new to judge. */
+/* Cheap unless something is due. True: the health may have changed. */
 bool disk_watch_tick(struct disk_watch *watch);
 /* When disk_watch_tick is due next. */
 uint64_t disk_watch_deadline_ns(const struct disk_watch *watch);
 
-/* What the disk takes now: the median of the last samples, of which one that waits is one as soon as
- * it is longer than that. 0: not known yet. */
+/* The median of the recent latencies, including the pending probe once it exceeds that. 0:
+ * unknown. */
 uint64_t disk_watch_median_ns(const struct disk_watch *watch);
 /* `others_ns`: the median of the other nodes' disks; 0: not known, so that none is slow. */
 enum disk_health disk_watch_health(const struct disk_watch *watch, uint64_t others_ns);

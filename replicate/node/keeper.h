@@ -1,13 +1,13 @@
-/* The keeper: what a node does for the moments of its cluster. Part of struct node
- * (replicate/node/node_internal.h), called from the event loop only.
+/* The restore point manager (`keeper` in identifiers; a `moment` is a restore point). Part of
+ * struct node (replicate/node/node_internal.h), called from the event loop only.
  *
- * Owns the list as of the last applied entry, what peers have told of their disks, and on the host
- * the one request that is under way.
+ * Owns the list as of the last applied entry, the peers' reports of their disks, and on the leader
+ * the one pending request.
  *
- * Promises: all nodes keep a moment at the same place of the log, as a checkpoint, which is not given
- * up for a busy world. All go back at the same place, to the same digest (ONE-STORY); one that lacks
- * the image takes its leader's checkpoint. The host asks for that only while most nodes have the image
- * (DURABLE), and when it has read it. Without moments nothing is sent or written. */
+ * Guarantees: all nodes create a restore point at the same log index, as a checkpoint that a busy
+ * world cannot abort. All rewind at the same index, to the same digest (ONE-STORY); a node without
+ * the image installs the leader's checkpoint. The leader submits a rewind only while a majority has
+ * the image (DURABLE), and after reading it. Without restore points nothing is sent or written. */
 #ifndef EIDOLON_REPLICATE_KEEPER_H
 #define EIDOLON_REPLICATE_KEEPER_H
 
@@ -19,7 +19,7 @@
 
 /* NODE_MESSAGE_MOMENTS: what the sender's disk has. */
 struct keeper_report {
-    uint64_t plain_index; /* up to here it has no trace of moments (format 2); 0: it has some */
+    uint64_t plain_index; /* checkpoint index if it has no restore points (format 2), else 0 */
     /* Of the images, then zeros. They ascend, but a leader lists the target of a rewind last, and
      * twice if there is room. Older releases read them as a set. */
     uint32_t numbers[MOMENTS_MAX];
@@ -33,7 +33,7 @@ struct keeper_offer {
 
 struct keeper_fetch {
     uint32_t urgent;           /* the target of a rewind, if this disk lacks it; else 0 */
-    uint32_t asks;             /* since the last one that brought pages */
+    uint32_t asks;             /* requests since the last one that brought pages */
     uint64_t brought;          /* pages and images until then */
     uint64_t ask_ns;           /* when the next offer is tried */
     struct keeper_offer offer; /* the last one that was tried */
@@ -41,7 +41,7 @@ struct keeper_fetch {
     uint64_t resume_ns;        /* when it may be tried again, if it has yielded */
 };
 
-/* Of the entry that takes the world back, while it is offered again and again. */
+/* The progress of applying a rewind entry, which is retried until it is done. */
 enum keeper_back {
     BACK_NONE,
     BACK_READING, /* the image is loaded and verified */
@@ -56,15 +56,15 @@ enum rewind_step { REWIND_CHECK, REWIND_KEEP, REWIND_KEPT };
 struct keeper_request {
     enum request_kind kind;
     enum rewind_step step;
-    uint64_t token;       /* 0: nobody asked, or it needs none */
-    uint64_t asked_ns;    /* last */
+    uint64_t token;       /* identifies the client's request; 0: none */
+    uint64_t asked_ns;    /* when it was last requested */
     struct moment moment; /* KEEP: kind and name */
     uint32_t number;      /* REWIND; DROP, where 0 is all without a name */
-    uint32_t present;     /* REWIND_KEPT: its moment */
+    uint32_t present;     /* REWIND_KEPT: the restore point of the current state */
     bool has_room;        /* for the present; checked in this step */
 };
 
-/* Somebody reads a restore point on the disks. */
+/* A hold on a restore point that a client is reading from disk. */
 struct keeper_reader {
     uint64_t token;
     uint64_t until_ns;
@@ -79,23 +79,23 @@ struct keeper {
     struct moment_list draft;
     uint8_t sealed[sizeof(struct moment_list)];
 
-    uint32_t keeping;  /* the checkpoint under way is this moment's; 0: nobody's */
-    uint32_t unkept;   /* the last one that this node failed to keep */
-    uint32_t verified; /* this host has just read that one */
-    bool waits;        /* an entry, for the store */
+    uint32_t keeping;  /* the restore point whose checkpoint is running; 0: none */
+    uint32_t unkept;   /* the last one that this node failed to store */
+    uint32_t verified; /* the one that this leader has just verified */
+    bool waits;        /* an entry is waiting for the store */
     enum keeper_back back;
     uint64_t rescue_ns; /* BACK_LACKING: when it asks again */
     unsigned rescuer;
 
     struct keeper_request request;
-    bool submitted; /* an entry of this host is not applied yet */
+    bool submitted; /* this leader's entry is not applied yet */
     bool holds;     /* freezes and checkpoints wait for it */
     uint64_t every_ms, look_ns;
     uint64_t failed_token;
     enum status failure;
     const char *failure_reason;
 
-    bool speaks; /* moments were heard of in this life */
+    bool speaks; /* restore points were seen since boot */
     uint64_t stamp;
     uint32_t targets[MACHINE_PEERS_MAX + 1]; /* of a rewind on each node, this one too; 0: none */
     struct keeper_report own, reports[MACHINE_PEERS_MAX + 1];
@@ -104,41 +104,41 @@ struct keeper {
     struct keeper_crash crash;
 
     struct keeper_reader readers[MOMENTS_READERS_MAX];
-    uint32_t lost[MOMENTS_MAX]; /* those that an event has called lost, then zeros */
+    uint32_t lost[MOMENTS_MAX]; /* those reported as lost, then zeros */
 };
 
 /* -- keeper_apply.c: every node -- */
-/* The image is read anew from the checkpoint: so is the list. */
+/* Reload the list from the checkpoint, when the image is reloaded. */
 void keeper_restart(struct node *node);
-/* A committed entry of MOMENT_LIST_WORLD. BUSY: offer it again. CORRUPT: it does not open. INVALID,
+/* Apply a committed entry of MOMENT_LIST_WORLD. BUSY: retry. CORRUPT: decryption failed. INVALID,
  * UNKNOWN_VERSION: it cannot be applied. */
 MUST_CHECK enum status keeper_apply(struct node *node, uint64_t index, uint64_t term,
                                     const struct group_entry *entry, const uint8_t *body);
 /* Must any other committed entry wait, as it would make the running checkpoint fail? */
 bool keeper_delays(const struct node *node, const struct group_entry *entry);
-/* What the moments take is not known yet: the list has changed lately. */
+/* Whether the restore points' disk usage is still unknown after a change of the list. */
 bool keeper_counts(const struct node *node);
-/* No other checkpoint may begin now. */
+/* Whether other checkpoints must wait. */
 bool keeper_needs_store(const struct node *node);
-/* Somebody waits for the checkpoint under way. */
+/* Whether a client or an entry waits for the running checkpoint. */
 bool keeper_hurries(const struct node *node);
 /* Before the world's tick. */
 void keeper_tick(struct node *node);
 uint64_t keeper_deadline_ns(const struct node *node);
 
 /* -- keeper_host.c -- */
-/* Ask for something, or again. OK: it is taken or done already, as the list tells. BUSY: another one
- * is under way. Otherwise it is refused, or has failed since it was asked for: *reason says why. */
+/* Start or poll a request. OK: accepted or already done; see the list. BUSY: another is pending.
+ * Otherwise it is refused, or has failed since the last call, and *reason says why. */
 MUST_CHECK enum status keeper_ask(struct node *node, const struct keeper_request *request,
                                   const char **reason);
 void keeper_host_tick(struct node *node);
-/* This node no longer leads, or the world goes back: the request is over. */
+/* End the request, on loss of leadership or at a rewind. */
 void keeper_host_end(struct node *node);
 
 /* -- keeper_room.c -- */
 struct moment_uses keeper_uses(const struct node *node);
-/* Protect `number` for MOMENTS_HOLD_MS, for the reader `token`; 0 ends its hold. If all places are
- * taken, the hold that was renewed longest ago ends. */
+/* Protect `number` for MOMENTS_HOLD_MS, for the reader `token`; 0 ends its hold. If the table is
+ * full, the least recently refreshed hold ends. */
 void keeper_hold(struct node *node, uint64_t token, uint32_t number);
 unsigned keeper_readers(const struct node *node, uint32_t number);
 /* Can the present be kept as a restore point of `kind` at the cost of scheduled ones alone?
@@ -163,12 +163,12 @@ unsigned keeper_holders(const struct node *node, uint32_t moment);
 /* Could an older release use this node's disk? And those of all nodes? */
 bool keeper_disk_plain(const struct node *node);
 bool keeper_all_plain(const struct node *node);
-/* A linked node that knows no moments; 0: there is none. */
+/* A connected node without support for restore points, or 0. */
 unsigned keeper_older_node(const struct node *node);
 void keeper_peers_tick(struct node *node);
 /* The link to `peer` has begun or ended. */
 void keeper_peer_changed(struct node *node, unsigned peer);
-/* INVALID. */
+/* Handle NODE_MESSAGE_MOMENTS. INVALID: wrong size. */
 MUST_CHECK enum status keeper_message(struct node *node, unsigned peer,
                                       const struct peers_message *message);
 

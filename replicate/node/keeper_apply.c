@@ -1,11 +1,11 @@
-/* What each node does with an entry that changes the list. The entry says no more than the new list:
+/* Applies log entries that change the list of restore points. An entry holds only the new list:
  *
- *   its rewind names the next epoch       the moment's image becomes the checkpoint, and the image in
- *                                         memory follows as after a start
- *   it ends with a new moment             a checkpoint begins here, and is that moment's image
- *   otherwise                             a checkpoint follows soon, and frees what was dropped
+ *   its rewind names the next epoch    the target's image becomes the checkpoint, and memory
+ *                                      is reloaded as after a start
+ *   it ends with a new restore point   a checkpoint begins here, and becomes its image
+ *   otherwise                          a checkpoint follows soon, and frees what was dropped
  *
- * Until the store can do that the entry is offered again, and those behind it wait. */
+ * The entry is retried until the store is ready, and later entries wait. */
 #include "include/event.h"
 #include "replicate/node/node_internal.h"
 
@@ -30,7 +30,7 @@ void keeper_restart(struct node *node)
     take_list(node, store_moments(node->store));
 }
 
-/* Is the store free for the entry? What it does for a moment's transfer can wait. */
+/* Whether the store is free for the entry, which preempts the transfer of a restore point. */
 static bool take_store(struct node *node)
 {
     catchup_yield_moment(node->catchup);

@@ -10,7 +10,7 @@
 struct node;
 
 struct keeper_crash {
-    uint64_t idle_since_ns; /* since when the world has seen the keeper idle; 0: it has not */
+    uint64_t idle_since_ns; /* since when the world has seen no pending request; else 0 */
     uint32_t replaced;      /* by the last request, and not reported yet; 0: none */
     struct keeper_crash_events {
         uint64_t since_ns; /* the current minute began then */

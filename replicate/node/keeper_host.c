@@ -1,15 +1,15 @@
-/* The host decides what the list is: by the schedule, for room, or as somebody asks. One request is
- * under way at a time, and one entry.
+/* The leader changes the list of restore points: on schedule, to free space, or on request. One
+ * request and one log entry are pending at a time.
  *
- * A moment's entry follows the last closed epoch into the log, and no epoch is closed until it is
- * applied: so clients wait for one commit. A rewind:
+ * A restore point's entry follows the last closed epoch into the log. No epoch is closed until it
+ * is applied, so clients wait for one commit. A rewind:
  *
- *   step    the world      does                                      next   when
- *   CHECK   runs           finds room, and reads the moment          KEEP   most nodes have it
- *   KEEP    stands still   submits the present as a moment           KEPT   all was committed
- *   KEPT    stands still   submits the entry that goes back          end    the present is durable here
+ *   step    world    action                              next   when
+ *   CHECK   runs     find space, and read the target     KEEP   a majority has it
+ *   KEEP    paused   submit a restore point for undo     KEPT   everything is committed
+ *   KEPT    paused   submit the rewind entry             end    the undo point is durable here
  *
- * Up to that entry it may fail, or its host may die: then the world goes on as it was. */
+ * If it fails or the leader dies before that entry, the world continues unchanged. */
 #include <string.h>
 
 #include "include/event.h"
@@ -121,7 +121,7 @@ static bool has_room(struct node *node, enum moment_kind kind)
     return status == STATUS_OK;
 }
 
-/* Submit the present as a moment. Returns its number; 0: not yet, or the request has failed. */
+/* Submit a restore point of the current state. Returns its number; 0: not yet, or it failed. */
 static uint32_t submit_present(struct node *node, struct moment moment)
 {
     struct keeper *keeper = &node->keeper;
@@ -250,7 +250,7 @@ static void back_step(struct node *node)
         return;
     }
     if (!most_hold(node, request->number) || !store_moment_held(node->store, request->number)) {
-        end_request(node); /* a node was lost meanwhile: it begins anew when it is asked again */
+        end_request(node); /* a node was lost: the client's retry starts over */
         return;
     }
     if (!may_submit(node, &epoch, &digest)) {
@@ -290,8 +290,8 @@ static void rewind_step(struct node *node)
 
 /* -- what is asked for -- */
 
-/* Older nodes stand aside at the first entry: so that one waits until none can be there. A crash
- * point cannot wait for a node that is away. */
+/* Older nodes stop at the first such entry, so it waits until none can be in the cluster. A crash
+ * point cannot wait for an absent node. */
 static bool all_know_moments(const struct node *node)
 {
     return node->keeper.list.count > 0 || (node_capabilities(node) & CAPABILITY_MOMENTS) != 0 ||
@@ -349,7 +349,7 @@ enum status keeper_ask(struct node *node, const struct keeper_request *request, 
         return STATUS_BUSY;
     }
     if (keeper->submitted) {
-        return STATUS_OK; /* that may be its own entry: the list will tell */
+        return STATUS_OK; /* that may be its own entry: the list will show */
     }
     enum status status = judge(node, request, reason);
     if (status == STATUS_OK) {
@@ -393,7 +393,7 @@ static void look(struct node *node, const struct world_facts *world)
     node->keeper.look_ns = node_now_ns(node) + (uint64_t)LOOK_MS * MS;
     keeper_report_losses(node);
     if (keeper_counts(node)) {
-        return; /* room comes before the next moment, however often that is due */
+        return; /* freeing space has priority over the next restore point */
     }
     if (trim_is_due(node)) {
         request->kind = REQUEST_TRIM;

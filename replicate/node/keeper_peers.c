@@ -1,4 +1,4 @@
-/* Nodes tell each other which images their disks have, and the leader which one a rewind needs. */
+/* Nodes report which images their disks have; the leader also reports a rewind's target. */
 #include <string.h>
 
 #include "consensus/message_types.h"

@@ -1,4 +1,4 @@
-/* What ARP tells a node about the world's network: whether the gateway answers, and whether another
+/* ARP probes of the world's network: whether the gateway answers, and whether another
  * machine has the world's address. The world takes no part, so this causes no epoch.
  *
  *   1. After a start of the whole cluster, the leader probes the address before the world runs
@@ -20,11 +20,11 @@
 struct boot_network;
 struct node;
 
-/* So many probes in a row without an answer mean that nobody is there. */
+/* After this many unanswered probes in a row, the target counts as absent. */
 enum { ARP_MISSES = 3 };
 
 enum gateway_state {
-    GATEWAY_NONE, /* there is none, or it is too early to tell */
+    GATEWAY_NONE, /* there is none, or its state is not known yet */
     GATEWAY_OK,
     GATEWAY_LOST,   /* it has answered before, or it answers a peer */
     GATEWAY_SILENT, /* as far as is known, it has never answered */

@@ -1,5 +1,5 @@
-/* Time between nodes (replicate/world/clocks.h has how): when notes are sent, what becomes of them,
- * and the node's own real time. */
+/* Clock synchronization (replicate/world/clocks.h): sends and handles clock notes, and tracks the
+ * node's own real time. */
 #include <string.h>
 
 #include "consensus/message_types.h"
@@ -9,8 +9,8 @@ enum { MS = 1000000, SECOND = 1000000000, READ_SOON_MS = 10, READ_SELDOM_MS = 40
 
 /* -- this node's own real time -- */
 
-/* A hardware clock tells whole seconds: one reading leaves a second of doubt, but the next may come
- * when, as far as is known, a second begins, and halves it. */
+/* The RTC gives whole seconds, so one reading is uncertain by a second. Each further reading at the
+ * estimated start of a second halves that. */
 static void read_hardware(struct node *node)
 {
     struct node_clock *clock = &node->clock;
@@ -35,7 +35,7 @@ static void read_hardware(struct node *node)
     clock->read_due_ns = after_ns + wait_ns;
 }
 
-/* A server that has been silent for long tells less than the hardware clock. */
+/* After a long silence of the server, the hardware clock is more accurate. */
 static bool server_counts(const struct node *node)
 {
     struct clock_span server = clock_span_now(&node->clock.server, node_now_ns(node));
@@ -195,7 +195,7 @@ void node_clock_tell_all(struct node *node)
 void node_clock_tick(struct node *node)
 {
     struct node_clock *clock = &node->clock;
-    bool hosts = world_hosting(node->world); /* who begins to host may soon be gone again */
+    bool hosts = world_hosting(node->world); /* a new leader may fail soon: send at once */
     if (hosts == clock->hosts && node_now_ns(node) < node_clock_deadline_ns(node)) {
         return;
     }

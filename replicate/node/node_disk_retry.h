@@ -2,7 +2,7 @@
  * once a full host has space again. The restart recovers the log and the store as after a crash.
  *
  * A disk that keeps refusing causes no restart. If one fails again soon after each restart, the
- * pause before the next doubles; the node's last words carry the count across the restart. */
+ * pause before the next doubles; the restart reason carries the count to the next boot. */
 #ifndef EIDOLON_REPLICATE_NODE_DISK_RETRY_H
 #define EIDOLON_REPLICATE_NODE_DISK_RETRY_H
 

@@ -1,8 +1,8 @@
-/* What a person wants to know the next morning (include/event.h), and the counts for `status`.
+/* Logs events for the operator (include/event.h), and counts them for `status`.
  *
- * Each thing is told once, by the node that knows it best: a takeover by the node that has the world
- * now, a lost node by whoever leads. Of a move both tell. Nothing here wakes the node: it looks when
- * it is awake anyway. */
+ * Each is logged once, by the best-informed node: a failover by the new leader, a lost node by the
+ * current one. Both nodes log a move. Nothing here sets a timer: checks run when the node is awake
+ * anyway. */
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -65,7 +65,7 @@ void node_events_resumed(struct node *node)
     if (from == 0 || from == self) {
         return;
     }
-    if (!silence) { /* that one tells more of the move, but it may have ended with its machine */
+    if (!silence) { /* the old leader logs more, but its machine may be gone */
         node_event(node, LOG_INFO, EVENT_MOVE, "node %u runs the world, which node %u handed over",
                    self, from);
         return;
@@ -106,7 +106,7 @@ static void tell_of_peer(struct node *node, unsigned peer, const struct group_me
     }
 }
 
-/* Who leads tells. What happens while nobody does waits for the next one who does. */
+/* Only the leader reports. Changes without a leader are left to the next one. */
 static void look_at_peers(struct node *node, const struct group_facts *facts)
 {
     struct node_events *events = &node->events;

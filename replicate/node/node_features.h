@@ -2,8 +2,8 @@
  * their instructions by CPUID, and would get SIGILL.
  *
  *   1. Before the world runs, the leader adds its processor's features to the world record.
- *   2. A node that lacks one of them stores and votes, but leaves elections to others. It stands in
- *      the end, as its log may be the longest, and then hands the leadership on without resuming.
+ *   2. A node that lacks one of them stores and votes, but leaves elections to others. It campaigns
+ *      last, as its log may be the longest, and then hands the leadership on without resuming.
  *   3. A record from before release 0.9 has no features. It is taken to have seen those of the node
  *      that wrote it, if that node reports them. After a start, the others wait a while for that.
  *   4. Only the owner can override this, for one resume (`accept-features`, include/management.h).
@@ -30,7 +30,7 @@ struct node_features_message {
 
 struct node_features {
     uint64_t own, own_without_avx;
-    bool is_exempt;           /* its world is only looked at */
+    bool is_exempt;           /* its world is only inspected */
     uint64_t missing;         /* as of the last tick */
     uint64_t accept_until_ns; /* 0: the owner has not overridden the check */
     uint64_t give_way_ns;     /* when the leadership may be offered again */

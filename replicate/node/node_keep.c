@@ -1,6 +1,6 @@
-/* A checkpoint that stays on the disk for a while, for somebody who reads it there (include/management.h,
- * keep-checkpoint). It is the store's pin, which catch-up needs, too, and comes first: a reader finds that
- * what it reads no longer verifies, and asks again. */
+/* Pins a checkpoint for an external reader of the disk (include/management.h, keep-checkpoint).
+ * Catch-up needs the store's only pin too, and has priority: the reader's data then fails
+ * verification, and it retries. */
 #include "replicate/node/node_internal.h"
 
 static bool catchup_needs_store(const struct node *node)

@@ -17,7 +17,7 @@ struct peers_message;
 
 enum {
     LINK_REPORT_MS = 1000,
-    /* The round-trip time is the least of so many, so that a busy moment does not count. */
+    /* The round-trip time is the minimum of this many samples, to ignore load spikes. */
     LINK_SAMPLES = 4,
     /* A link flaps after so many outages, each within LINK_CALM_MS of the one before. */
     LINK_FLAPS = 4,

@@ -1,5 +1,5 @@
-/* The node's part of paging: what it reads that nobody waits for, the lists of warm pages, and what
- * follows from a page that cannot be read. Used by the files of replicate/node alone. */
+/* The node's part of paging: background prefetch, the lists of warm pages, and the handling of
+ * unreadable pages. Private to replicate/node. */
 #ifndef EIDOLON_REPLICATE_NODE_PAGING_H
 #define EIDOLON_REPLICATE_NODE_PAGING_H
 
@@ -9,7 +9,7 @@
 struct node;
 
 struct node_paging {
-    /* The warm pages: on a leader those that it told last, else those to be read from `warm_next`. */
+    /* The warm pages: on a leader the list last sent, else those to read from `warm_next` on. */
     uint32_t warm[WARM_PAGES_MAX];
     uint32_t warm_count, warm_next;
     bool wants_stored_list;
@@ -37,9 +37,9 @@ uint64_t node_paging_deadline_ns(const struct node *node);
 MUST_CHECK enum status node_paging_message(struct node *node, unsigned peer,
                                            const struct peers_message *message);
 void node_paging_peer_down(struct node *node, unsigned peer);
-/* This node cannot go on without `page`, whose read ended with CORRUPT or IO_ERROR. */
+/* Handle a required `page` whose read failed with CORRUPT or IO_ERROR. */
 void node_paging_fail(struct node *node, uint32_t page, enum status status);
-/* This node's pool is too small to go on: it stands aside. */
+/* Withdraw this node from the cluster, as its frame pool is too small. */
 void node_paging_lacks_frames(struct node *node);
 
 #endif

@@ -33,15 +33,15 @@ struct node_answer;
 struct node_wall_clock {
     enum wall_state state;
     bool has_new_server;
-    uint64_t named_ns;                 /* when it got that one */
-    uint64_t suspended_ns, resumed_ns; /* for how long the host was, and when it reported that */
+    uint64_t named_ns;                 /* when that server was set */
+    uint64_t suspended_ns, resumed_ns; /* the host's suspend: duration, and time of report */
     uint64_t step_epoch;               /* that has the owner's last step */
 };
 
 /* Are two times of day within WALL_STEP_S_MAX of each other? */
 bool wall_clock_is_near(uint64_t one_ns, uint64_t other_ns);
 
-/* On the leader: most nodes say that it is `real_ns` now. */
+/* On the leader: adjust the wall clock towards `real_ns`, the majority's time. */
 void node_wall_clock_steer(struct node *node, uint64_t real_ns);
 
 /* The commands `time-step` and `time-suspended` (include/management.h). */

@@ -2,7 +2,7 @@
  *
  * A node looks for what its store wants in its own memory and images, and then asks its peers. It
  * takes one page or outline at a time, and whoever needs that block waits. It keeps voting and
- * giving meanwhile. A block is *lost* when nobody has it.
+ * serving peers meanwhile. A block is *lost* when nobody has it.
  *
  * The peers may have a newer version, or be away. A node whose world needs such a block gives its
  * disk up and rejoins (node_await_repair), but only once the others can do without it.
@@ -46,14 +46,14 @@ struct repair_message {
 static_assert(sizeof(struct repair_message) == 64, "no padding");
 
 struct repair {
-    struct store_damage damage; /* at hand; slot 0: none */
+    struct store_damage damage; /* under repair; slot 0: none */
     uint64_t since_ns, ask_ns;
     uint64_t epoch;  /* of the checkpoint then */
     uint32_t cursor; /* of the search here; UINT32_MAX: it is over */
-    unsigned giver;  /* the node from which `content` is; 0: none yet */
+    unsigned giver;  /* the node that supplied `content`; 0: none yet */
     /* A bit for each peer: it should have the block, and does not; then the flags above. */
     uint32_t denied, have_none, have_damage, have_pages;
-    bool has_doubts;    /* a page was given up without the word of all peers */
+    bool has_doubts;    /* a page was given up before all peers replied */
     bool gives_way;     /* the world needs a lost page, which another node may have */
     bool is_applying;   /* the present read is for a committed delta */
     uint64_t retry_ns;  /* while it cannot give its disk up: when it asks again */
@@ -76,11 +76,11 @@ struct repair {
 struct page_source repair_source(struct node *node);
 void repair_tick(struct node *node);
 uint64_t repair_deadline_ns(const struct node *node);
-/* The world cannot go on for a damaged block. True: it waits for a write-off instead. */
+/* Call when a damaged block stops the world. True: it waits for a write-off instead. */
 bool repair_save_discard(struct node *node);
 /* The second lane to a peer is up: it may have what was lost. */
 void repair_peer_up(struct node *node);
-/* INVALID, CORRUPT. */
+/* Handle a peer's repair request or reply. Fails with INVALID or CORRUPT. */
 MUST_CHECK enum status repair_message(struct node *node, unsigned peer,
                                       const struct peers_message *message);
 /* Begin a pass of the scrub at full speed, unless one is under way. */

@@ -3,7 +3,7 @@
 #include "include/check.h"
 #include "replicate/store/store_private.h"
 
-/* A block's nonce tells its age, so that no format needs a field for it. */
+/* A block's nonce encodes its age, so that no format needs a field for it. */
 struct nonce {
     uint64_t life;
     uint32_t era;

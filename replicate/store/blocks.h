@@ -1,7 +1,7 @@
-/* Reads and writes of a page store's slots. For the files of the store alone.
+/* Block I/O on a page store's slots. Private to the store.
  *
- * A read is known by the slot and the tag that were asked for. So whoever looks a reference up anew
- * never gets a read that began for an earlier use of its slot. */
+ * A read is keyed by slot and authentication tag, so a lookup never matches a read that began for
+ * an earlier use of the slot. */
 #ifndef EIDOLON_REPLICATE_BLOCKS_H
 #define EIDOLON_REPLICATE_BLOCKS_H
 
@@ -37,7 +37,7 @@ MUST_CHECK enum status reads_open(struct store *store, const struct seal_context
 MUST_CHECK enum status reads_open_waiting(struct store *store, const struct seal_context *context,
                                           const struct disk_block_reference *reference,
                                           void *plain);
-/* The slot has been rewritten. */
+/* Discard buffered reads of a slot that was rewritten. */
 void reads_forget(struct store *store, const struct disk_block_reference *reference);
 void reads_forget_all(struct store *store);
 
@@ -74,13 +74,13 @@ uint8_t *writes_take(struct store *store, enum seal_kind kind, uint32_t *slot);
 /* Seal a block into a free slot. False: no room now. */
 MUST_CHECK bool writes_seal(struct store *store, const struct seal_context *context,
                             const void *plain, struct disk_block_reference *out);
-/* The era in which this life sealed a block; 0: an earlier life or another node did. No block of a
- * map is younger than its root. */
+/* The era in which a block was sealed; 0: before the store was opened, or by another node. No block
+ * of a map is newer than its root. */
 uint32_t writes_birth(const struct store *store, const uint8_t nonce[SEAL_NONCE_BYTES]);
 /* Hand full batches to the machine; with writes_end also the last one. */
 void writes_submit(struct store *store);
 void writes_end(struct store *store);
-/* The commit is given up, and its slots are free. Nothing may begin while writes are under way. */
+/* Abort the commit and free its slots. No other may begin while writes are pending. */
 void writes_undo(struct store *store);
 
 #endif

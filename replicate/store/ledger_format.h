@@ -47,7 +47,7 @@ enum {
     DROPPED_MAX = (LEDGER_WARM - LEDGER_DROPPED) * LEDGER_BLOCK_TREES,
 };
 
-/* The slots that a restore point has beside the next one. */
+/* The number of slots that a restore point does not share with the next one. */
 struct measure {
     uint32_t against; /* the number of that one; 0: not measured */
     uint32_t slots;

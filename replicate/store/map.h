@@ -1,8 +1,8 @@
-/* The maps of a page store: reading, walking and changing them. For the files of the store alone.
+/* A page store's maps: radix trees from page number to slot. Private to the store.
  *
- * Maps are never changed in place, and share subtrees. Their nodes are read on demand into a cache.
- * Every function that reads may end with BUSY, CORRUPT or IO_ERROR. A node that it gives out is
- * borrowed until the next such call. */
+ * Maps are copy-on-write, and share subtrees. Their nodes are read on demand into a cache. Every
+ * function that reads may return BUSY, CORRUPT or IO_ERROR. A returned node is valid until the next
+ * such call. */
 #ifndef EIDOLON_REPLICATE_MAP_H
 #define EIDOLON_REPLICATE_MAP_H
 
@@ -99,7 +99,7 @@ struct walk {
     uint64_t version; /* of the holders, for which the following is known */
     struct walk_level {
         uint32_t slot;  /* of the node; 0: nothing is known */
-        uint32_t asked; /* so many others */
+        uint32_t asked; /* number of other maps compared */
         uint64_t own;   /* the children that none of those has */
     } levels[STORE_LEVELS_MAX + 1];
 };
@@ -142,8 +142,8 @@ struct changes {
 };
 
 struct merge {
-    uint32_t next;   /* change */
-    uint32_t lowest; /* level that is open */
+    uint32_t next;   /* index of the next change */
+    uint32_t lowest; /* the lowest open level */
     struct open_node {
         union store_node node;
         uint32_t index;
@@ -152,7 +152,7 @@ struct merge {
 };
 
 void changes_add(struct store *store, uint32_t page, const struct store_page_reference *reference);
-/* The first change at or behind `page`, or their count. */
+/* The index of the first change at or after `page`; `count` if there is none. */
 uint32_t changes_find(const struct changes *changes, uint32_t page);
 bool changes_miss(const struct changes *changes, uint32_t at);
 /* Seal the content of a missing page. False: no room now. */

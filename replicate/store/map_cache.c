@@ -1,4 +1,4 @@
-/* The map nodes that were used last. Entries count from 1; entry 0 closes the ring of their ages. */
+/* An LRU cache of map nodes. Entries count from 1; entry 0 is the head of the LRU list. */
 #include "replicate/store/store_private.h"
 #include "replicate/store/substitute.h"
 

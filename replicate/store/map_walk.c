@@ -99,7 +99,7 @@ static uint32_t end_of(const struct tree *tree, const struct visited_node *node)
     return (uint32_t)((node->index + 1) * map_span(level));
 }
 
-/* A cursor cannot tell a node from its last child, so they go together. */
+/* A cursor cannot distinguish a node from its last child, so they are visited together. */
 static void list_ending(const struct tree *tree, const struct visited_node *path, uint32_t level,
                         struct visit *visit)
 {

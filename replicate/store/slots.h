@@ -12,7 +12,7 @@
 struct chunk {
     uint32_t taken;
     bool changed;    /* its owned bits differ from the disk's */
-    bool retired;    /* some of its slots are */
+    bool retired;    /* it has retired slots */
     bool fragmented; /* it has no free group */
 };
 
@@ -27,7 +27,7 @@ struct slots {
 /* False: no memory. */
 MUST_CHECK bool slots_create(struct slots *slots, const struct machine *machine,
                              uint32_t count_max);
-/* There are `count`, all free. */
+/* Reset to `count` free slots. */
 void slots_clear(struct slots *slots, uint32_t count);
 /* The owned bits of a chunk: a block. */
 const uint64_t *slots_chunk(const struct slots *slots, uint32_t chunk);
@@ -37,7 +37,7 @@ MUST_CHECK bool slots_load_chunk(struct slots *slots, uint32_t chunk, const uint
 /* Both are false for a slot that does not exist. */
 bool slots_is_owned(const struct slots *slots, uint32_t slot);
 bool slots_is_free(const struct slots *slots, uint32_t slot);
-/* Where a run of writes begins best. A slot must be free. */
+/* The best slot to start a run of writes. At least one must be free. */
 uint32_t slots_choose(struct slots *slots);
 
 /* These change nothing if the slot is in that state already. */

@@ -1,4 +1,4 @@
-/* Who holds slots (store_private.h, invariants 1 and 3). */
+/* The maps that keep slots in use (store_private.h, invariants 1 and 3). */
 #include "include/check.h"
 #include "replicate/store/store_private.h"
 
@@ -63,7 +63,7 @@ bool holders_is_dropped(const struct store *store, const struct tree *tree)
     return (uintptr_t)tree - (uintptr_t)store->dropped < sizeof store->dropped;
 }
 
-/* In the order of their births, so that no dropped image is younger than the one being released. */
+/* Sorted by age, so that no dropped image is newer than the one being released. */
 static void add_dropped(struct store *store, struct tree tree)
 {
     const uint32_t birth = writes_birth(store, tree.root.nonce);

@@ -4,7 +4,7 @@
 #include "replicate/world/delta.h"
 #include "replicate/world/page_check.h"
 
-/* Goes on with the commit of a round. OK: pages can be added. EMPTY: the last round is durable. */
+/* Continue the commit of a round. OK: pages can be added. EMPTY: the last round is durable. */
 static enum status advance(struct store *store)
 {
     enum status status = store->failed || store->writes.failed ? STATUS_IO_ERROR : STATUS_OK;

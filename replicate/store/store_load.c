@@ -1,4 +1,4 @@
-/* A restore point as the work: to be read, gone back to, or built upon. */
+/* Loads a restore point as the working image, for a read, a rewind or an install. */
 #include "include/check.h"
 #include "replicate/store/store_private.h"
 

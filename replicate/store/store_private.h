@@ -1,5 +1,8 @@
 /* What the files of replicate/store share.
  *
+ * The *base* backs the image in memory, the *pin* is held for a reader, the *part* is an unfinished
+ * install, and the *work* is what the current job builds on. To *seal* is to encrypt with AEAD.
+ *
  * Invariants:
  *  1. The *holders* are the checkpoint, the base, the pin, the part, the work, the images of the
  *     table, and the dropped images. Once the ledger is read, each slot that one of them names is owned.
@@ -99,7 +102,7 @@ struct commit {
 struct saving {
     struct image *image;
     bool base_replaced; /* since it began */
-    uint32_t next;      /* change */
+    uint32_t next;      /* index of the next change */
     uint32_t *spare;    /* for sorting; then, for each change, whether its page was copied */
     uint32_t *copied;   /* a ring of the changes whose pages changed before they were sealed */
     uint8_t *copies;
@@ -179,9 +182,9 @@ struct upkeep {
     bool salvages;     /* the survey is of a part that store_rejoin has left */
     uint32_t verified; /* ... whose pages below this have been read */
     struct tally survey;
-    uint32_t surveyed;  /* holders */
+    uint32_t surveyed;  /* holders done */
     struct tally trial; /* reads the maps before a survey */
-    uint32_t tried;     /* holders */
+    uint32_t tried;     /* holders done */
     struct tally measuring;
     uint64_t measuring_changes; /* store_moments_changes when that began */
     uint64_t measured_version;  /* of the holders */
@@ -243,7 +246,7 @@ struct store {
     uint64_t part_index; /* 0: the part goes with the next commit */
     struct tree dropped[DROPPED_MAX];
     uint32_t dropped_count;
-    uint64_t holders_version; /* grows whenever one comes or goes */
+    uint64_t holders_version; /* grows whenever a holder is added or removed */
 
     enum store_phase phase;
     enum store_job job;
@@ -254,7 +257,7 @@ struct store {
     struct saving saving;
     struct intake intake;
     struct store_past past;
-    struct tally checks; /* of a checkpoint whose record does not tell their sum */
+    struct tally checks; /* of a checkpoint whose record lacks their sum */
     struct stale_search {
         struct tree base, current; /* as they were when it began */
         struct walk walk;
@@ -299,8 +302,8 @@ uint64_t store_now_ns(const struct store *store);
 MUST_CHECK bool store_reserve(struct store *store, void *out, size_t count, size_t bytes);
 
 /* --- store_record.c --- */
-/* Read the record, the table and the root that the superblock names. `reason` tells why it ends with
- * CORRUPT, IO_ERROR, UNKNOWN_VERSION or FOREIGN. */
+/* Read the record, the table and the root that the superblock names. `reason` explains CORRUPT,
+ * IO_ERROR, UNKNOWN_VERSION and FOREIGN. */
 MUST_CHECK enum status record_load(struct store *store, char reason[REASON_BYTES_MAX]);
 /* False: no room now. */
 MUST_CHECK bool record_seal(struct store *store);
@@ -311,7 +314,7 @@ uint64_t record_page_hashes(const struct checkpoint *checkpoint);
 /* Make the copy of a block of this commit. */
 void copies_seal(struct store *store, enum store_copy which, const struct seal_context *context,
                  const struct disk_block_reference *reference, const void *plain);
-/* Make those of the root and the table. OK, BUSY. */
+/* Copy the root and the table. OK, BUSY. */
 MUST_CHECK enum status copies_complete(struct store *store);
 uint64_t copies_next_offset(const struct store *store);
 /* As reads_open_waiting, but a damaged block is repaired from its copy. */
@@ -324,14 +327,14 @@ MUST_CHECK enum status copies_open(struct store *store, enum store_copy which,
 uint32_t holders_list(const struct store *store, const struct tree *except,
                       const struct tree *out[HOLDERS_MAX]);
 bool holders_is_dropped(const struct store *store, const struct tree *tree);
-/* A holder no longer has this map. */
+/* Queue a map that a holder has given up for release. */
 void holders_drop(struct store *store, struct tree tree);
 /* `image` NULL: the empty one. */
 void holders_set(struct store *store, struct stored_image *holder,
                  const struct stored_image *image);
 /* Is this the map of the checkpoint or of the base? */
 bool holders_is_needed(const struct store *store, const struct tree *tree);
-/* This map cannot be read: do without its image if that is a restore point or the part. */
+/* Drop an unreadable map's image, if that is a restore point or the part. */
 void holders_lose(struct store *store, const struct tree *tree, enum status status);
 /* Take, or retire, the slots of store_heads. */
 void holders_take_heads(struct store *store);
@@ -357,27 +360,27 @@ void commit_open(struct store *store, enum store_job job, enum store_phase phase
 /* Would the commit of these changes leave `spare` free slots, and room for an upkeep's? */
 bool commit_fits(const struct store *store, uint32_t spare);
 uint32_t commit_head_slots(const struct store *store);
-/* To phase NODES. */
+/* Enter phase NODES. */
 void commit_begin(struct store *store, bool is_part);
 bool commit_replaces_checkpoint(const struct store *store);
 /* The checkpoint that the next superblock has. */
 const struct checkpoint *commit_checkpoint(const struct store *store);
 /* OK, BUSY: more to do. EMPTY: durable. INVALID: the pages lack the digest. CORRUPT, IO_ERROR. */
 MUST_CHECK enum status commit_step(struct store *store);
-/* To phase IDLE. What is not durable is undone. */
+/* Enter phase IDLE, and undo whatever is not durable. */
 void commit_close(struct store *store);
 /* The fields of a superblock that do not come from a checkpoint. */
 void superblock_base(const struct store *store, struct disk_superblock *out);
 
 /* --- store_checkpoint.c --- */
-/* As commit_close, and tells the image of a checkpoint. */
+/* As commit_close, and notifies the checkpointed image. */
 void checkpoint_end(struct store *store, bool durable);
 
 /* --- store_ledger.c --- */
 MUST_CHECK bool ledger_create(struct store *store);
-/* No slot is in use. */
+/* Mark all slots as free. */
 void ledger_clear(struct store *store);
-/* Begin to read the ledger with this header. False: it is none. */
+/* Begin to read the ledger with this header. False: the header is invalid. */
 MUST_CHECK bool ledger_open(struct store *store, const struct ledger_header *header);
 /* OK, BUSY; CORRUPT, IO_ERROR: it needs a survey. */
 MUST_CHECK enum status ledger_load_step(struct store *store);
@@ -443,7 +446,7 @@ MUST_CHECK enum status compare_step(struct store *store);
 bool compare_is_over(const struct store *store);
 
 /* --- store_install.c --- */
-/* INVALID, UNSUPPORTED. */
+/* Validate a checkpoint to be installed. INVALID, UNSUPPORTED. */
 MUST_CHECK enum status install_check(const struct store *store,
                                      const struct checkpoint *checkpoint);
 
@@ -486,7 +489,7 @@ MUST_CHECK enum status rebuild_take(struct store *store, const struct store_dama
                                     const uint8_t *content);
 /* End the job if it is that of `slot`. */
 void rebuild_cancel(struct store *store, uint32_t slot);
-/* Of JOB_REBUILD; in phase PULL only when no dropped image is left. OK, BUSY. */
+/* One step of JOB_REBUILD; in phase PULL only when no dropped image is left. OK, BUSY. */
 MUST_CHECK enum status rebuild_step(struct store *store);
 
 /* --- store_write_off.c --- */

@@ -138,7 +138,7 @@ bool repairs_lose(struct store *store, uint32_t slot, bool is_certain)
     entry->state = DAMAGE_LOST;
     entry->was_lost = true;
     entry->is_certain = is_certain;
-    store->upkeep.commit_wanted |= is_news; /* the ledger tells the next boot */
+    store->upkeep.commit_wanted |= is_news; /* persist it in the ledger */
     return is_news;
 }
 
@@ -225,7 +225,7 @@ const char *store_broken(const struct store *store)
 
 /* --- Writing in place --- */
 
-/* A disk that cannot write the block has failed. The entry stays, so no reader is told of a loss. */
+/* A disk that cannot write the block has failed. The entry stays, so no reader sees a loss. */
 static void rewrite_done(struct block_request *request, enum status status)
 {
     struct store *store = request->context;

@@ -27,10 +27,10 @@ bool store_damage_same(const struct store_damage *one, const struct store_damage
  * BUSY: call again soon. STALE: it is not wanted any more. CORRUPT: it is something else. */
 MUST_CHECK enum status store_repair(struct store *store, const struct store_damage *damage,
                                     const uint8_t *content);
-/* Nobody has that content; `is_certain`: no node is away, and none has another version of a map
- * node. Returns whether the loss is new. */
+/* Mark the block as lost. `is_certain`: all nodes are connected, and none has another version of a
+ * map node. Returns whether the loss is new. */
 bool store_damage_give_up(struct store *store, const struct store_damage *damage, bool is_certain);
-/* The repairs of lost blocks begin again. */
+/* Retry the repair of all lost blocks. */
 void store_damage_retry(struct store *store);
 
 /* The next three are false without `awaits_repairs`. */

@@ -38,7 +38,7 @@ MUST_CHECK enum status store_manifest_outlines(struct store_manifest *manifest,
                                                const struct checkpoint *checkpoint,
                                                struct store_outlines *out);
 
-/* --- Giving. Reads end with BUSY, or with CORRUPT or IO_ERROR if this disk is bad. --- */
+/* --- Sending. Reads return BUSY, or CORRUPT or IO_ERROR if this disk is bad. --- */
 
 /* Keep the slots of the current checkpoint. There is one pin, which the next one replaces. O(1). */
 void store_pin(struct store *store);
@@ -55,7 +55,7 @@ MUST_CHECK enum status store_pinned_outline(struct store *store, uint32_t level,
 MUST_CHECK enum status store_pinned_page(struct store *store, uint32_t page, uint32_t ahead,
                                          struct sealed_page *out);
 
-/* --- Taking from a peer --- */
+/* --- Receiving from a peer --- */
 
 /* Begin an install. `outlines` is copied, and used until the install ends or is cut short.
  * BUSY: the store is not idle. INVALID: a field is out of range. UNSUPPORTED: the world is larger
@@ -78,7 +78,7 @@ uint32_t store_install_left(const struct store *store);
 bool store_install_waits(const struct store *store);
 /* An outline has come: store_deadline_ns is due. */
 void store_install_wake(struct store *store);
-/* The node's own checkpoint needs the room of what an unfinished install left. False: nothing. */
+/* Drop an unfinished install's data, to make room for a checkpoint. False: there is none. */
 bool store_drop_part(struct store *store);
 /* Take no more: the next steps make what has come durable as a part. False: too late, or no install
  * is under way. */

@@ -1,8 +1,8 @@
-/* The table of images on a disk of version 3.
+/* The table of restore point images on a disk of version 3.
  *
- * It takes TABLE_BLOCKS slots, each sealed whole as SEAL_TABLE with its place. Their references stand
- * in the block of the checkpoint's world record, at TABLE_REFERENCES_OFFSET: so the superblock, which
- * has that block's tag, vouches for them, and differs from version 2 by its number alone. */
+ * It takes TABLE_BLOCKS slots, each sealed as SEAL_TABLE with its index. Their references are in
+ * the block of the checkpoint's world record, at TABLE_REFERENCES_OFFSET. The superblock has that
+ * block's tag, so it authenticates them, and differs from version 2 only in its version number. */
 #ifndef EIDOLON_REPLICATE_TABLE_FORMAT_H
 #define EIDOLON_REPLICATE_TABLE_FORMAT_H
 
@@ -15,10 +15,10 @@ enum { TABLE_BLOCKS = 3, TABLE_REFERENCES_OFFSET = 2048 };
 enum table_state {
     TABLE_ABSENT = 0, /* all else is zero, too */
     TABLE_WHOLE = 1,
-    TABLE_PART = 2, /* of use only to who takes the rest from a peer */
+    TABLE_PART = 2, /* incomplete: the rest must come from a peer */
 };
 
-/* Where this disk has an image: as a superblock says it of its checkpoint. */
+/* The location of an image, in the form that a superblock uses for its checkpoint. */
 struct table_image {
     uint32_t state; /* enum table_state */
     uint32_t map_levels;

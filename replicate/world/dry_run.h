@@ -1,4 +1,4 @@
-/* A dry run: a follower resumes its copy of the world for a moment, and then undoes all of it.
+/* A dry run: a follower briefly resumes its copy of the world, and then undoes all of it.
  *
  * An emulator translates code when it first runs, which takes a new leader longer than the election
  * does. After a dry run, the code that a resume and the programs' timers reach is translated.

@@ -290,7 +290,7 @@ void image_checkpoint_ended(struct image *image, bool saved)
     }
 }
 
-/* -- starting anew -- */
+/* -- restarting -- */
 
 static void start_from(struct image *image, const struct image_sums *sums)
 {

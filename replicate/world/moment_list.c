@@ -6,7 +6,7 @@
 #include "include/check.h"
 #include "replicate/world/crash_points.h"
 
-/* The schedule, in what lies between two moments. */
+/* The retention schedule, in intervals between restore points. */
 enum { PER_HOUR = 6, HOURS_PER_DAY = 24, DAYS = 14 };
 
 static_assert(MOMENTS_MAX >= (PER_HOUR + 1) + (HOURS_PER_DAY + 1) + (DAYS + 1),

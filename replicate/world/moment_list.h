@@ -1,13 +1,13 @@
-/* The list of a cluster's moments: the same on all nodes at the same place of the log.
+/* The list of a cluster's restore points, identical on all nodes at the same log index.
  *
- * A *moment* is the image of the world at the end of an epoch, kept on the nodes' disks. This is the
- * format of their list in the log, on the disk and on the wire, and the rules for which ones stay.
- * Pure data: fixed size, little-endian, no padding. It comes from peers and disks: moment_list_check
- * before use.
+ * A restore point (`moment` in identifiers) is the world's image at the end of an epoch, stored on
+ * the nodes' disks. This file defines the list's format for log, disk and network, and the
+ * retention policy. Fixed size, little-endian, no padding. Validate input from peers and disks with
+ * moment_list_check.
  *
- * Each change is one entry of the log with the whole new list. To Raft and to older releases that is
- * an epoch of one part, of the world MOMENT_LIST_WORLD, whose delta has a version that they do not
- * know: so they stand aside there. Of a list without moments nothing is kept on the disk. */
+ * Each change is one log entry with the whole new list. To Raft and older releases it is a one-part
+ * epoch of the world MOMENT_LIST_WORLD. Older releases do not know its delta version, and stop
+ * there. An empty list is not stored on disk. */
 #ifndef EIDOLON_REPLICATE_MOMENT_LIST_H
 #define EIDOLON_REPLICATE_MOMENT_LIST_H
 
@@ -23,7 +23,7 @@
 
 enum { MOMENT_LIST_VERSION = 2, MOMENT_NAME_BYTES = 32 };
 
-/* Numbers are part of the format. All but named ones go by themselves. */
+/* Numbers are part of the format. All but named ones expire automatically. */
 enum moment_kind {
     MOMENT_SCHEDULED = 1,
     MOMENT_NAMED = 2,
@@ -33,32 +33,32 @@ enum moment_kind {
 };
 
 struct moment {
-    uint32_t number; /* from 1, ascending; they begin anew only where the list was empty */
+    uint32_t number; /* ascending from 1; restarts only if the list was empty */
     uint16_t kind;   /* enum moment_kind */
     uint16_t world;  /* WORLD_NUMBER */
     uint64_t epoch, digest;
-    uint64_t time_ms;             /* when it was kept, by the world's wall clock: since 1970, UTC */
+    uint64_t time_ms;             /* creation, by the world's wall clock: since 1970, UTC */
     char name[MOMENT_NAME_BYTES]; /* of a named one; the rest is zeros */
 };
 
-/* The last time that the world went back. */
+/* The most recent rewind. */
 struct moment_rewind {
-    uint64_t epoch;                   /* that has the moment's pages; 0: it never did */
-    uint64_t token;                   /* of who asked for it */
-    uint64_t time_ms;                 /* of the moment */
-    uint64_t clock_ns, wall_clock_ns; /* of the world when it went back: they go on */
+    uint64_t epoch;                   /* the one with the target's pages; 0: no rewind yet */
+    uint64_t token;                   /* of the request */
+    uint64_t time_ms;                 /* of the target */
+    uint64_t clock_ns, wall_clock_ns; /* the world's clocks at the rewind; they continue */
     uint64_t off_ns;                  /* the same, as the ABI page has it */
-    uint32_t number;                  /* of the moment */
-    uint32_t present;                 /* of the moment that was kept before */
+    uint32_t number;                  /* of the target */
+    uint32_t present;                 /* the restore point created just before the rewind */
 };
 
 struct moment_list {
-    uint32_t version; /* MOMENT_LIST_VERSION, where a delta has its own */
+    uint32_t version; /* MOMENT_LIST_VERSION, at the offset of a delta's version */
     uint32_t count;
-    uint32_t last_number;  /* that was given */
-    uint32_t asked_number; /* of the last moment that somebody asked for, */
-    uint64_t asked_token;  /* and by which token */
-    uint64_t short_ms;     /* when a moment last went for lack of room; 0: none did */
+    uint32_t last_number;  /* the last one assigned */
+    uint32_t asked_number; /* the last restore point created on request */
+    uint64_t asked_token;  /* that request's token */
+    uint64_t short_ms;     /* when one was last dropped for space; 0: never */
     struct moment_rewind rewind;
     uint8_t reserved[168];              /* zeros */
     struct moment moments[MOMENTS_MAX]; /* oldest first; zeros behind `count` */
@@ -67,7 +67,7 @@ struct moment_list {
 static_assert(sizeof(struct moment) == 64, "moment layout");
 static_assert(sizeof(struct moment_list) == 4096, "a list is a block");
 
-/* The restore points that are in use. Not stored. 0 stands for none. */
+/* The restore points that are in use. Not stored. 0 means none. */
 struct moment_uses {
     uint32_t target; /* of a rewind */
     uint32_t read[MOMENTS_READERS_MAX];
@@ -106,17 +106,16 @@ const struct moment *moment_list_displaced(const struct moment_list *list,
  * MOMENTS_NAMED_MAX have a name. */
 uint32_t moment_list_add(struct moment_list *list, const struct moment *moment,
                          const struct moment_uses *uses);
-/* Nothing if there is none. */
+/* Does nothing if `number` is not listed. */
 void moment_list_remove(struct moment_list *list, uint32_t number);
-/* Remove what the schedule no longer keeps at `now_ms`, where a moment is due each `every_ms`: after
- * six times as long only the last of each such "hour" stays, after 24 of these the last of each
- * "day", after 14 days none. A moment ages from the next one on, as the world may have rested in it
- * until then. A long gap, such as a step of the clock, counts as one interval. Those in use stay. */
+/* Apply the retention policy at `now_ms`, for one restore point per `every_ms`. After six intervals
+ * only the last of each such "hour" stays, after 24 hours the last of each "day", after 14 days
+ * none. Age counts from the next restore point, as the world may have been idle until then. A long
+ * gap, such as a clock step, counts as one interval. Those in use stay. */
 void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms,
                       const struct moment_uses *uses);
 
-/* Make a moment's `record`, and the `digest` of its image with it, those of the epoch in which the
- * world goes back to it. */
+/* Convert a restore point's `record` and image `digest` to those of the rewind's epoch. */
 void moment_rewind_record(const struct moment_rewind *rewind, struct world_record *record,
                           uint64_t *digest);
 

@@ -1,13 +1,11 @@
-/* A page's check: what tells two contents of a page apart where their hashes do not.
+/* A second page checksum, the *check*, for contents whose hashes collide.
  *
- * hash64 multiplies words of the content with each other. Where a factor is 0 or 2^64 - 1, as it
- * is if the content has one of the hash's own constants there, the product is the same whatever
- * the other factor is, and what stands before is forgotten. Nodes of release 0.1 compare and
- * store that hash, so it stays what it is, and the check stands beside it.
+ * hash64 multiplies words of the content with each other. Content that equals one of its constants
+ * can make a factor 0 or 2^64 - 1, which erases the other factor and all earlier input. Release 0.1
+ * compares and stores that hash, so it cannot change, and the check supplements it.
  *
- * Here the second factor is always the same constant, so no content can choose it: each word
- * goes into a state that keeps what it had. It guards against faults, not against attackers, and
- * is part of the formats on disk and on the wire: it must never change. */
+ * Here the second factor is a constant, so no content can erase the state. It guards against
+ * faults, not attackers. It is part of the disk and wire formats, and must never change. */
 #ifndef EIDOLON_REPLICATE_PAGE_CHECK_H
 #define EIDOLON_REPLICATE_PAGE_CHECK_H
 

@@ -1,8 +1,8 @@
-/* Where an image finds the pages that have not changed since its checkpoint.
+/* An image's backing store, for the pages that have not changed since its checkpoint.
  *
- * No function waits. BUSY means that the reads have begun, or that there was no room for them: ask
- * again at each tick, and within PAGE_SOURCE_RETRY_NS. Each call answers for the checkpoint of that
- * moment, so no stale read can be delivered. CORRUPT: the page is lost. IO_ERROR: the disk failed. */
+ * No function blocks. BUSY means that the reads have begun, or that there was no room for them:
+ * retry at each tick, and within PAGE_SOURCE_RETRY_NS. Each call uses the then current checkpoint,
+ * so no stale read is delivered. CORRUPT: the page is lost. IO_ERROR: the disk failed. */
 #ifndef EIDOLON_REPLICATE_PAGE_SOURCE_H
 #define EIDOLON_REPLICATE_PAGE_SOURCE_H
 
@@ -19,7 +19,7 @@ struct page_sums {
     uint32_t reserved; /* 0 */
 };
 
-/* Of all pages of an image, without its record. */
+/* Sums over all pages of an image, without its record. */
 struct image_sums {
     uint64_t digest, checks;
     uint32_t pages; /* that are not zeros */
@@ -41,7 +41,7 @@ struct page_source {
     enum status (*find)(void *context, uint32_t page, struct page_sums *out);
     /* The verified content and both sums. NOT_FOUND: the page is zeros. Up to `ahead` following
      * pages come with the same read if they follow on the disk; ask for them at once afterwards.
-     * With `content` NULL it only tells whether the page has come (OK), and `out` may be NULL. */
+     * With `content` NULL it only checks that the page has come (OK), and `out` may be NULL. */
     enum status (*read)(void *context, uint32_t page, uint32_t ahead, uint8_t *content,
                         struct page_sums *out);
     /* The first page from `from` on that is not zeros. EMPTY: there is none. */

@@ -1,8 +1,8 @@
-/* New code for a running world (ABI_CALL_CODE, ABI_CALL_RENEW).
+/* Live update of a world's own code (ABI_CALL_CODE, ABI_CALL_RENEW).
  *
- * The world's own code decides when and how it gives way to newer code; the kernel only hands that out,
- * and exchanges it with the old one in a single epoch, so that a takeover finds all of the old or all of
- * the new. Both calls are for worlds that run programs: others have no fixed place for code. */
+ * The world decides when and how to update. The kernel only supplies the new code, and swaps it in
+ * within one epoch, so that the update is atomic across a failover. Both calls are for worlds that
+ * run programs: others have no fixed address range for code. */
 #ifndef EIDOLON_REPLICATE_WORLD_CODE_H
 #define EIDOLON_REPLICATE_WORLD_CODE_H
 

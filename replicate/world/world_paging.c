@@ -359,7 +359,7 @@ static void note_arrival(struct world *world)
     world->wake |= world->hosting && world_takes_miss(world, true, 0);
 }
 
-/* A lost page shows when the access is repeated, which alone knows whether that can be told. */
+/* A lost page is detected by the repeated access, which alone knows whether it can be reported. */
 static bool miss_has_ended(struct world *world, const struct miss *miss)
 {
     bool is_zero;

@@ -7,7 +7,7 @@
 
 #include "replicate/world/world.h"
 
-/* As image_restart; all reads are forgotten. Not while hosting. */
+/* As image_restart; all reads are forgotten. Not while running the world. */
 void world_paging_restart(struct world *world, const struct image_sums *sums,
                           const struct stale_pages *stale);
 /* Read the ABI's fixed pages and keep them: between the restart and world_load. As image_fetch. */
@@ -25,7 +25,7 @@ void world_paging_set_quota(struct world *world, uint64_t pages);
  * `at_ns`: the machine's time. */
 void world_paging_tick(struct world *world, uint64_t at_ns);
 uint64_t world_paging_deadline_ns(const struct world *world);
-/* CORRUPT, IO_ERROR: the world cannot go on here without *page, which cannot be read. */
+/* CORRUPT, IO_ERROR: *page is unreadable, and the world cannot continue here without it. */
 MUST_CHECK enum status world_paging_failure(const struct world *world, uint32_t *page);
 /* If that failure is of a discard that found the map damaged, the world repeats it: true. */
 bool world_paging_retry_discard(struct world *world);
@@ -33,7 +33,7 @@ bool world_paging_retry_discard(struct world *world);
 /* As the line `paging` of include/management.h. */
 struct world_paging_facts {
     uint64_t misses, throttles, waited_ns;
-    uint64_t stalls; /* how often the whole world stood still for a page */
+    uint64_t stalls; /* how often the whole world paused for a page */
     uint32_t misses_per_s, waiting_percent;
 };
 void world_paging_facts(const struct world *world, struct world_paging_facts *out);
