@@ -1,11 +1,10 @@
-/* Clocks that run apart and jump, and what the program in the world reads of time (TIME).
+/* Simulates clock drift and jumps, and checks the invariant TIME.
  *
- * With each request the program reads its clocks and keeps what they showed in its memory, beside
- * the simulation's own time. So what is compared are readings of one story, over whatever came
- * between them: no clock steps back, and the monotonic one contains all that passed, to 10 ms,
- * beside what the counters themselves have strayed. Only if the world is resumed by a node that
- * could hear of no other what the clock showed, it may lack that time, and catch up on it when one
- * that knows it hosts. */
+ * At each request the world's program stores its clock readings and the simulated time in its
+ * memory, so the readings compared belong to one history. No clock may step back. The monotonic
+ * clock must include all elapsed time, to 10 ms plus the counters' drift. One exception: a node
+ * that resumes the world without learning the clock from a peer may miss that time. The clock then
+ * catches up when a node that knows it becomes leader. */
 #include <inttypes.h>
 #include <stdlib.h>
 

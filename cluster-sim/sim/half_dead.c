@@ -1,7 +1,7 @@
-/* Nodes that half die: what their cluster owes its users meanwhile.
+/* Partial node failures, and the guarantees checked during them:
  *
- *   - A leader that is heard stays: a node that was held up itself does not take that for silence.
- *   - A disk that stops answering costs two seconds, if a majority of other nodes is well. */
+ *   - A reachable leader stays: a follower does not count its own stall as the leader's silence.
+ *   - An unresponsive disk costs two seconds, if a majority of other nodes is healthy. */
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
 #include "replicate/node/node_internal.h"
@@ -33,7 +33,7 @@ void sim_hold(struct sim_node *node, uint64_t duration_ns)
 void sim_release(struct sim_node *node)
 {
     node->frozen_until_ns = 0;
-    node->heard_at_ns = 0; /* what was to be held did not happen: begin anew */
+    node->heard_at_ns = 0; /* the stall was cut short: measure again */
 }
 
 void sim_check_silence(struct sim_node *node)

@@ -1,4 +1,4 @@
-/* Conditions that last: slow disks and links, and the world's network as ARP shows it. */
+/* Permanent conditions: slow disks and links, and ARP responders on the world's network. */
 #ifndef EIDOLON_CLUSTER_SIM_LAN_H
 #define EIDOLON_CLUSTER_SIM_LAN_H
 
@@ -8,7 +8,7 @@
 struct sim;
 struct sim_node;
 
-/* Of one node. Healing the faults changes none of it. */
+/* One node's conditions. Healing the faults does not change them. */
 struct sim_site {
     uint64_t flush_ns; /* added to each flush */
     uint64_t cable_ns; /* added to each direction of its links */

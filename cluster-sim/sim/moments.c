@@ -1,15 +1,15 @@
-/* Moments: somebody keeps and drops them and takes the world back, again and again, asking as the
- * command does. What must hold, whoever dies meanwhile:
+/* Repeatedly creates and drops restore points and rewinds the world, by the same requests as the
+ * command. Invariants, whichever nodes fail:
  *
- *   ONE-STORY  in the epoch of a rewind each node has the pages and registers that the host had when
- *              it kept the moment; in the end all nodes have one list
- *   DURABLE    a rewind that was called done is, and once; a disk that nothing harmed never fails to
- *              read a moment; in the end all disks have what any has, page by page; no restore
- *              point is dropped for room while there is plenty
- *   GATE       the world lives a new history after each rewind, and at no other time
- *   TIME       no clock goes back with it
+ *   ONE-STORY  in a rewind's epoch, each node has the pages and registers that the leader had
+ *              when it created the restore point; eventually all nodes have the same list
+ *   DURABLE    an acknowledged rewind happens exactly once; an undamaged disk can always read
+ *              its restore points; eventually all disks have every page that any has; no
+ *              restore point is dropped for space while there is plenty
+ *   GATE       the world's history changes at each rewind, and at no other time
+ *   TIME       a rewind sets no clock back
  *
- * The clients go back with the world: what they sent or were sent before is lost. */
+ * The clients are rewound with the world: earlier traffic is lost. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -215,7 +215,7 @@ static bool all_hold(struct sim *sim, uint32_t number)
     return all;
 }
 
-/* In the middle of a rewind a node dies, or finds that it has to do without the moment. */
+/* During a rewind, kill a node or make it lose the restore point. */
 static void disturb_event(struct sim *sim, void *context, uint64_t number)
 {
     (void)context;

@@ -15,7 +15,7 @@ struct sim_node;
 
 enum {
     SIM_PAGE_BYTES = 4096,
-    /* Unequal pools have at least so many frames, which hold an epoch of so many pages. */
+    /* The smallest of unequal pools, and the epoch size that fits in it. */
     SIM_UNEQUAL_FRAMES_MIN = 448,
     SIM_UNEQUAL_EPOCH_PAGES = 100,
     SIM_ROAMED_PAGES = 512, /* that the worker uses at random */
@@ -37,7 +37,7 @@ struct sim_paging {
     uint32_t pass_pages, pass_count;
     enum sim_value passes[SIM_PASSES_MAX];
     uint64_t reads, told_misses, surveys, repairs; /* for the report */
-    uint64_t read_blocks, node_visits;             /* by the stores of lives that have ended */
+    uint64_t read_blocks, node_visits;             /* by the stores of earlier boots */
 };
 
 /* --- frames.c: a node's frames --- */
@@ -94,7 +94,7 @@ bool sim_map_verify(struct sim_node *node, const struct store_holder *holder);
 /* False: a map node does not verify. */
 bool sim_map_find(struct sim_node *node, const struct store_holder *holder, uint32_t page,
                   struct store_page_reference *out);
-/* Of the block of that level above `page` in the checkpoint; 0: there is none. */
+/* The slot of the checkpoint's block at `level` above `page`, or 0. */
 uint32_t sim_map_slot(struct sim_node *node, uint32_t level, uint32_t page);
 struct store_holder sim_map_of(const struct disk_superblock *superblock);
 /* The first bytes of the page's captured content, resident or not. False: the disk is damaged. */

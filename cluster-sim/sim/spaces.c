@@ -1,6 +1,6 @@
-/* The world's memory as programs beside its own code use it: the kernel's own code for them
- * (kernel/programs.c, kernel/space.c) over this node's pages, and a world that maps a page when a
- * program misses it. Each page of the world stands in two spaces, at the same distance from WINDOW. */
+/* Simulates programs' memory accesses. It runs kernel/programs.c and kernel/space.c on this node's
+ * pages, with a world that maps pages on demand. Each page of the world is mapped in two address
+ * spaces, at the same offset from WINDOW. */
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
@@ -16,7 +16,7 @@ enum {
     SPACES = 2,
     /* Of a space: its root, two tables below it, and last ones for all pages of the world. */
     TABLES = 3 + SIM_WORLD_BYTES / (512 * 4096),
-    /* They stand at the end of the heap, with a page for what the kernel tells. */
+    /* They are at the end of the heap, with a page for the kernel's fault report. */
     OWN_PAGES = SPACES * TABLES + 1,
     TURNS_MAX = 12,
     FORGET_ONE_OF = 16,
@@ -169,7 +169,7 @@ static uint64_t look_up(uint64_t tables, uint64_t address)
     }
 }
 
-/* The world takes what the kernel told it, and maps the page. After a miss it tries again later. */
+/* The world's fault handler: maps the page. After a miss it retries later. */
 static bool handle(struct sim_node *node, unsigned space, uint64_t address, bool write)
 {
     const uint64_t taken = 0;
