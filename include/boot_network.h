@@ -1,7 +1,7 @@
 /* Network settings for a cluster on the user's network. They follow the ssh keys (boot_ssh.h) in
  * the boot module, and are the same for all nodes.
  *
- * A local cluster has none: its nodes and world share a private network. Unlike the boot
+ * A local cluster has a private network, and gets them only to carry `history`. Unlike the boot
  * configuration, they may change whenever the cluster is down, even after the world's first boot.
  * Older kernels ignore them. Fixed size, little-endian. */
 #ifndef EIDOLON_BOOT_NETWORK_H
