@@ -134,7 +134,7 @@ static unsigned place_count;
 static struct pci_function *function;
 static volatile uint8_t *port;
 static unsigned sector_bytes;
-static unsigned slot_under_way;
+static unsigned slot_in_flight;
 static bool busy;
 static volatile bool interrupted;
 
@@ -400,7 +400,7 @@ static void put(unsigned slot, const struct disk_transfer *transfer)
 {
     static const uint8_t codes[] = {
         [DISK_READ] = ATA_READ, [DISK_WRITE] = ATA_WRITE, [DISK_FLUSH] = ATA_FLUSH};
-    slot_under_way = slot;
+    slot_in_flight = slot;
     busy = true;
     issue(codes[transfer->command], transfer->offset / sector_bytes, transfer->address,
           transfer->bytes, (unsigned)(transfer->bytes / sector_bytes));
@@ -447,7 +447,7 @@ static enum status take(unsigned *slot, enum status *outcome)
         start_again();
     }
     busy = false;
-    *slot = slot_under_way;
+    *slot = slot_in_flight;
     *outcome = refused ? STATUS_IO_ERROR : STATUS_OK;
     return STATUS_OK;
 }

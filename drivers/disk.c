@@ -21,7 +21,7 @@ enum {
 enum slot_state { SLOT_FREE, SLOT_WAITS, SLOT_WITH_DEVICE, SLOT_DONE };
 
 /* Who asks for a copy does not lend its memory, so an answer after its time hits nobody's. */
-enum bounce_state { BOUNCE_FREE, BOUNCE_UNDER_WAY, BOUNCE_DONE };
+enum bounce_state { BOUNCE_FREE, BOUNCE_IN_FLIGHT, BOUNCE_DONE };
 
 struct bounce {
     enum bounce_state state;
@@ -259,9 +259,9 @@ enum status disk_submit(struct block_request *request)
 static void wait_for(const struct bounce *bounce, uint64_t longest_ns)
 {
     uint64_t deadline_ns = timer_now_ns() + longest_ns;
-    for (unsigned spins = 0; bounce->state == BOUNCE_UNDER_WAY; spins++) {
+    for (unsigned spins = 0; bounce->state == BOUNCE_IN_FLIGHT; spins++) {
         collect();
-        if (bounce->state != BOUNCE_UNDER_WAY || spins < WAIT_SPINS) {
+        if (bounce->state != BOUNCE_IN_FLIGHT || spins < WAIT_SPINS) {
             continue;
         }
         uint64_t now_ns = timer_now_ns();
@@ -283,7 +283,7 @@ static uint8_t *memory_of(const struct bounce *bounce)
 static void ask(struct bounce *bounce, enum disk_command command, uint64_t offset, size_t bytes,
                 uint64_t longest_ns)
 {
-    *bounce = (struct bounce){.state = BOUNCE_UNDER_WAY, .offset = offset, .bytes = bytes};
+    *bounce = (struct bounce){.state = BOUNCE_IN_FLIGHT, .offset = offset, .bytes = bytes};
     begin((struct disk_transfer){command, offset, platform_physical(memory_of(bounce)), bytes},
           NULL, bounce);
     wait_for(bounce, longest_ns);
@@ -293,14 +293,14 @@ static void ask(struct bounce *bounce, enum disk_command command, uint64_t offse
 static bool sync_possible(void)
 {
     collect();
-    return !failed && bounces[0].state != BOUNCE_UNDER_WAY && free_count > 0;
+    return !failed && bounces[0].state != BOUNCE_IN_FLIGHT && free_count > 0;
 }
 
 /* One request through the first bounce buffer (0 bytes: a flush), waited for. */
 static enum status sync_request(enum disk_command command, uint64_t offset, size_t bytes)
 {
     ask(&bounces[0], command, offset, bytes, BLOCK_SYNC_DEADLINE_MS * 1000000ull);
-    if (bounces[0].state == BOUNCE_UNDER_WAY) {
+    if (bounces[0].state == BOUNCE_IN_FLIGHT) {
         platform_log(LOG_ERROR, "disk: no answer to a %s at byte %llu within %d ms",
                      command_names[command], (unsigned long long)offset, BLOCK_SYNC_DEADLINE_MS);
         return STATUS_IO_ERROR;
@@ -396,7 +396,7 @@ enum status disk_fetch(uint64_t offset, void *buffer, size_t bytes)
         }
         ask(bounce, DISK_READ, offset, bytes, DISK_FETCH_WAIT_US * 1000ull);
     }
-    if (bounce->state == BOUNCE_UNDER_WAY) {
+    if (bounce->state == BOUNCE_IN_FLIGHT) {
         return STATUS_BUSY;
     }
     bounce->state = BOUNCE_FREE;

@@ -100,7 +100,7 @@ static unsigned number; /* of the card, among those of its kind */
 static struct pci_function *function;
 static volatile uint8_t *registers;
 static unsigned receive_taken;
-static unsigned transmit_put, transmit_told, transmit_taken;
+static unsigned transmit_put, transmit_reported, transmit_taken;
 static uint64_t sent_at_ns; /* or nothing was to be sent then */
 static volatile bool interrupted;
 
@@ -194,7 +194,7 @@ static void start_queues(void)
     for (unsigned i = 0; i < NET_FRAMES_MAX; i++) {
         give_receive_buffer(i);
     }
-    receive_taken = transmit_put = transmit_told = transmit_taken = 0;
+    receive_taken = transmit_put = transmit_reported = transmit_taken = 0;
     sent_at_ns = timer_now_ns();
     start_ring(RECEIVE_RING, receive_ring, sizeof receive_ring);
     start_ring(TRANSMIT_RING, transmit_ring, sizeof transmit_ring);
@@ -269,7 +269,7 @@ static unsigned mtu(void)
 
 static void take_back_sent(void)
 {
-    while (transmit_taken != transmit_told && (transmit_ring[transmit_taken].status & DONE) != 0) {
+    while (transmit_taken != transmit_reported && (transmit_ring[transmit_taken].status & DONE) != 0) {
         transmit_taken = (transmit_taken + 1) % NET_FRAMES_MAX;
         sent_at_ns = timer_now_ns();
     }
@@ -280,7 +280,7 @@ static void look_whether_stuck(void)
 {
     take_back_sent();
     uint64_t now_ns = timer_now_ns();
-    if (transmit_taken == transmit_told) {
+    if (transmit_taken == transmit_reported) {
         sent_at_ns = now_ns;
     }
     if (now_ns - sent_at_ns < STUCK_MS * 1000000ull) {
@@ -328,8 +328,8 @@ static bool poll(void (*received)(uint8_t *frame, size_t bytes))
 
 static void flush(void)
 {
-    if (transmit_told != transmit_put) {
-        transmit_told = transmit_put;
+    if (transmit_reported != transmit_put) {
+        transmit_reported = transmit_put;
         __atomic_thread_fence(__ATOMIC_RELEASE);
         write32(TRANSMIT_RING + RING_TAIL, transmit_put);
     }

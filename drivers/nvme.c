@@ -99,7 +99,7 @@ struct queue {
     struct command *commands;
     struct completion *completions;
     unsigned entries;
-    unsigned put, taken, taken_told;
+    unsigned put, taken, taken_reported;
     uint16_t phase;
     unsigned put_doorbell, taken_doorbell; /* registers */
 };
@@ -160,7 +160,7 @@ static void queue_begin(struct queue *queue, unsigned number, unsigned entries)
 {
     unsigned doorbells = REGISTER_DOORBELLS + 2 * number * doorbell_stride();
     queue->entries = entries;
-    queue->put = queue->taken = queue->taken_told = 0;
+    queue->put = queue->taken = queue->taken_reported = 0;
     queue->phase = 1;
     queue->put_doorbell = doorbells;
     queue->taken_doorbell = doorbells + doorbell_stride();
@@ -181,8 +181,8 @@ static bool queue_take(struct queue *queue, uint16_t *id, uint16_t *status)
     struct completion *entry = &queue->completions[queue->taken];
     uint16_t word = __atomic_load_n(&entry->status, __ATOMIC_ACQUIRE);
     if ((word & 1) != queue->phase) {
-        if (queue->taken != queue->taken_told) {
-            queue->taken_told = queue->taken;
+        if (queue->taken != queue->taken_reported) {
+            queue->taken_reported = queue->taken;
             write32(queue->taken_doorbell, queue->taken);
         }
         return false;

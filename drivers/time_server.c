@@ -11,8 +11,8 @@
 
 #define MS_NS 1000000ull
 
-static void (*told)(void *context, const struct machine_time *time);
-static void *told_context;
+static void (*reported)(void *context, const struct machine_time *time);
+static void *reported_context;
 static bool can_ask;
 static uint8_t server[4];
 static uint16_t server_port; /* 0: there is none */
@@ -31,7 +31,7 @@ static void give_time(const struct sntp_times *times)
         .received_ns = times->received_ns,
         .sent_ns = times->sent_ns,
     };
-    told(told_context, &time);
+    reported(reported_context, &time);
 }
 
 static void obey_refusal(void)
@@ -41,7 +41,7 @@ static void obey_refusal(void)
                  "time: the server %u.%u.%u.%u gives this node no time, and is asked no more; name "
                  "another one by `eidolon ntp`",
                  server[0], server[1], server[2], server[3]);
-    told(told_context, &(struct machine_time){.refusal = MACHINE_TIME_DENIED});
+    reported(reported_context, &(struct machine_time){.refusal = MACHINE_TIME_DENIED});
 }
 
 static void ask_more_rarely(void)
@@ -54,7 +54,7 @@ static void ask_more_rarely(void)
         LOG_WARNING,
         "time: the server %u.%u.%u.%u wants to be asked more rarely: each %u s from now on",
         server[0], server[1], server[2], server[3], (unsigned)(interval_ms / 1000));
-    told(told_context, &(struct machine_time){.refusal = MACHINE_TIME_TOO_OFTEN});
+    reported(reported_context, &(struct machine_time){.refusal = MACHINE_TIME_TOO_OFTEN});
 }
 
 static void answer_received(const uint8_t from[4], uint16_t port, const uint8_t *bytes,
@@ -89,11 +89,11 @@ static void ask(void)
     udp_port_send(server, server_port, bytes, sizeof bytes); /* what is lost is asked again */
 }
 
-void time_server_start(void (*on_told)(void *context, const struct machine_time *time),
+void time_server_start(void (*on_reported)(void *context, const struct machine_time *time),
                        void *context)
 {
-    told = on_told;
-    told_context = context;
+    reported = on_reported;
+    reported_context = context;
     can_ask = udp_port_open(answer_received);
 }
 

@@ -5,7 +5,7 @@
 #include "lwip/udp.h"
 
 static struct udp_pcb *socket;
-static void (*told)(const uint8_t from[4], uint16_t port, const uint8_t *bytes, size_t count);
+static void (*reported)(const uint8_t from[4], uint16_t port, const uint8_t *bytes, size_t count);
 
 static void receive(void *context, struct udp_pcb *pcb, struct pbuf *packet, const ip_addr_t *from,
                     uint16_t port)
@@ -16,13 +16,13 @@ static void receive(void *context, struct udp_pcb *pcb, struct pbuf *packet, con
     size_t count = pbuf_copy_partial(packet, bytes, sizeof bytes, 0);
     pbuf_free(packet);
     memcpy(address, from, sizeof address);
-    told(address, port, bytes, count);
+    reported(address, port, bytes, count);
 }
 
 bool udp_port_open(void (*received)(const uint8_t from[4], uint16_t port, const uint8_t *bytes,
                                     size_t count))
 {
-    told = received;
+    reported = received;
     socket = udp_new();
     if (socket == NULL || udp_bind(socket, IP_ADDR_ANY, 0) != ERR_OK) {
         return false;

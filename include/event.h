@@ -26,7 +26,7 @@
 #define EVENT_MARK "event "
 
 #define EVENT_START "start"
-#define EVENT_TAKEOVER "takeover"
+#define EVENT_FAILOVER "takeover"
 #define EVENT_MOVE "move"
 #define EVENT_NODE "node"
 #define EVENT_NETWORK "network"

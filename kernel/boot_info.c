@@ -44,7 +44,7 @@ static uint8_t module_copies[BOOT_MODULES][BOOT_MODULE_BYTES_MAX];
 static size_t module_bytes[BOOT_MODULES];
 
 /* What stands there, while the boot tables are in force. NULL: not within their reach. */
-static const void *told_at(uint64_t physical, uint64_t bytes)
+static const void *reported_at(uint64_t physical, uint64_t bytes)
 {
     bool reached = bytes <= BOOT_MAP_END && physical <= BOOT_MAP_END - bytes;
     return reached ? (const void *)(DIRECT_MAP_BASE + physical) : NULL;
@@ -97,13 +97,13 @@ void boot_info_add_module(struct boot_info *info, uint64_t start, uint64_t end)
     }
 }
 
-static enum status read_pvh(const struct start_info *told, struct boot_info *info)
+static enum status read_pvh(const struct start_info *reported, struct boot_info *info)
 {
-    uint32_t entries = told->memory_map_entries;
-    const struct start_memory *map = told_at(told->memory_map, (uint64_t)entries * sizeof *map);
+    uint32_t entries = reported->memory_map_entries;
+    const struct start_memory *map = reported_at(reported->memory_map, (uint64_t)entries * sizeof *map);
     const struct start_module *modules =
-        told_at(told->module_list, (uint64_t)told->module_count * sizeof *modules);
-    if (told->version < START_INFO_WITH_MAP || map == NULL || modules == NULL) {
+        reported_at(reported->module_list, (uint64_t)reported->module_count * sizeof *modules);
+    if (reported->version < START_INFO_WITH_MAP || map == NULL || modules == NULL) {
         return STATUS_CORRUPT;
     }
     for (uint32_t at = 0; at < entries; at++) {
@@ -111,14 +111,14 @@ static enum status read_pvh(const struct start_info *told, struct boot_info *inf
             boot_info_add_ram(info, map[at].address, map[at].address + map[at].bytes);
         }
     }
-    for (uint32_t at = 0; at < told->module_count && at < BOOT_MODULES; at++) {
-        if (told_at(modules[at].address, modules[at].bytes) == NULL) {
+    for (uint32_t at = 0; at < reported->module_count && at < BOOT_MODULES; at++) {
+        if (reported_at(modules[at].address, modules[at].bytes) == NULL) {
             return STATUS_CORRUPT;
         }
         boot_info_add_module(info, modules[at].address, modules[at].address + modules[at].bytes);
     }
-    const void *root = told_at(told->acpi_root, sizeof info->acpi_root);
-    if (told->acpi_root != 0 && root != NULL) {
+    const void *root = reported_at(reported->acpi_root, sizeof info->acpi_root);
+    if (reported->acpi_root != 0 && root != NULL) {
         memcpy(info->acpi_root, root, sizeof info->acpi_root);
     }
     return STATUS_OK;
@@ -129,14 +129,14 @@ static void copy_modules(const struct boot_info *info)
     for (unsigned at = 0; at < info->module_count; at++) {
         uint64_t bytes = range_bytes(&info->modules[at]);
         module_bytes[at] = bytes < BOOT_MODULE_BYTES_MAX ? bytes : BOOT_MODULE_BYTES_MAX;
-        memcpy(module_copies[at], told_at(info->modules[at].start, module_bytes[at]),
+        memcpy(module_copies[at], reported_at(info->modules[at].start, module_bytes[at]),
                module_bytes[at]);
     }
 }
 
-enum status boot_info_read(uint64_t told, struct boot_info *info)
+enum status boot_info_read(uint64_t reported, struct boot_info *info)
 {
-    const struct start_info *start = told_at(told, sizeof *start);
+    const struct start_info *start = reported_at(reported, sizeof *start);
     if (start == NULL) {
         return STATUS_INVALID;
     }
@@ -144,7 +144,7 @@ enum status boot_info_read(uint64_t told, struct boot_info *info)
     size_t table_bytes = multiboot_bytes((const uint8_t *)start);
     if (start->magic == START_INFO_MAGIC) {
         status = read_pvh(start, info);
-    } else if (table_bytes != 0 && told_at(told, table_bytes) != NULL) {
+    } else if (table_bytes != 0 && reported_at(reported, table_bytes) != NULL) {
         status = multiboot_read((const uint8_t *)start, table_bytes, info);
     }
     if (status == STATUS_OK) {

@@ -44,7 +44,7 @@ void boot_info_add_module(struct boot_info *info, uint64_t start, uint64_t end);
 
 /* Parse the data at physical address `told` into *info (zeroed), and copy the modules. INVALID:
  * unknown loader. CORRUPT: inconsistent data. */
-MUST_CHECK enum status boot_info_read(uint64_t told, struct boot_info *info);
+MUST_CHECK enum status boot_info_read(uint64_t reported, struct boot_info *info);
 
 /* A module's first BOOT_MODULE_BYTES_MAX bytes, borrowed for ever. NOT_FOUND: there is none. */
 MUST_CHECK enum status boot_info_module(enum boot_module which, const void **bytes, size_t *count);

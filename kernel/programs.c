@@ -123,7 +123,7 @@ static bool probe(struct user_access *access, const struct user_exit *exit)
 
 /* Emulate RDTSC, which is disabled in ring 3 but which programs use from startup. It returns the
  * world's clock, which is monotonic across failovers. */
-static bool tell_counter(struct node *node, struct user_registers *registers)
+static bool report_counter(struct node *node, struct user_registers *registers)
 {
     static const uint8_t rdtsc[2] = {0x0f, 0x31}, rdtscp[3] = {0x0f, 0x01, 0xf9};
     const uint64_t nothing[4] = {0};
@@ -213,7 +213,7 @@ static void stop_in_handler(struct node *node, const struct user_registers *regi
 
 /* Deliver the fault to the handler, with rip advanced by `skipped` bytes. If the world has to wait
  * first, the instruction is repeated. False: the handler has not consumed the last fault. */
-static bool try_to_tell(struct node *node, struct user_registers *registers,
+static bool try_to_report(struct node *node, struct user_registers *registers,
                         const struct user_exit *exit, unsigned skipped)
 {
     const bool is_own = registers->watch_at != 0 && !user_is_foreign(registers);
@@ -240,21 +240,21 @@ static bool try_to_tell(struct node *node, struct user_registers *registers,
     return open == 0;
 }
 
-static void tell_fault(struct node *node, struct user_registers *registers,
+static void report_fault(struct node *node, struct user_registers *registers,
                        const struct user_exit *exit, unsigned skipped)
 {
-    if (!try_to_tell(node, registers, exit, skipped)) {
+    if (!try_to_report(node, registers, exit, skipped)) {
         stop_in_handler(node, registers, exit);
     }
 }
 
 /* A miss is no defect: if the handler cannot take it, the world waits for the page. */
-static void tell_miss(const struct user_access *access, struct user_registers *registers,
+static void report_miss(const struct user_access *access, struct user_registers *registers,
                       const struct user_exit *exit)
 {
     struct user_exit miss = *exit;
     miss.vector = access->outcome == NODE_TOUCH_LOST ? ABI_FAULT_LOST : ABI_FAULT_MISS;
-    if (!try_to_tell(access->node, registers, &miss, 0)) {
+    if (!try_to_report(access->node, registers, &miss, 0)) {
         (void)node_world_touch(access->node, access->missed_page, access->missed_write, false);
     }
 }
@@ -266,25 +266,25 @@ static bool handle_page_fault(struct node *node, struct user_registers *register
     if (is_by_kernel(exit) && return_within(node, registers)) {
         return true;
     }
-    struct user_access access = user_access_begin(node, registers, USER_MISS_MAY_TELL);
+    struct user_access access = user_access_begin(node, registers, USER_MISS_MAY_REPORT);
     const bool is_own =
         registers->keys == 0 && abi_place_of(exit->address) / ABI_PAGE_BYTES < access.heap.end;
     const bool is_done = is_own ? probe(&access, exit) : fill(&access, exit);
-    if (user_access_must_tell(&access)) {
-        tell_miss(&access, registers, exit);
+    if (user_access_must_report(&access)) {
+        report_miss(&access, registers, exit);
     }
     return is_done || user_access_missed(&access);
 }
 
 /* QEMU 7.2 does not know int1. */
-static bool tell_int1(struct node *node, struct user_registers *registers)
+static bool report_int1(struct node *node, struct user_registers *registers)
 {
     struct user_access access = user_access_begin(node, registers, USER_MISS_WAITS);
     uint8_t opcode;
     if (!user_access_read(&access, registers->rip, &opcode, 1) || opcode != OPCODE_INT1) {
         return user_access_missed(&access);
     }
-    tell_fault(node, registers, &(struct user_exit){.vector = TRAP_VECTOR_DEBUG}, 1);
+    report_fault(node, registers, &(struct user_exit){.vector = TRAP_VECTOR_DEBUG}, 1);
     return true;
 }
 
@@ -294,18 +294,18 @@ bool programs_handle(struct node *node, struct user_registers *registers,
     if (exit->vector == TRAP_VECTOR_PAGE_FAULT && handle_page_fault(node, registers, exit)) {
         return true;
     }
-    if (exit->vector == TRAP_VECTOR_PROTECTION && tell_counter(node, registers)) {
+    if (exit->vector == TRAP_VECTOR_PROTECTION && report_counter(node, registers)) {
         return true;
     }
     if (!is_for_handler(node, registers, exit)) {
         return false;
     }
-    if (exit->vector == TRAP_VECTOR_INVALID && tell_int1(node, registers)) {
+    if (exit->vector == TRAP_VECTOR_INVALID && report_int1(node, registers)) {
         return true;
     }
     const unsigned bytes = trap_bytes(node, registers, exit->vector);
     registers->rip -= bytes;
-    tell_fault(node, registers, exit, bytes);
+    report_fault(node, registers, exit, bytes);
     return true;
 }
 
@@ -349,7 +349,7 @@ static void watch(struct node *node, struct user_registers *registers, uint32_t 
         return;
     }
     if (node_world_runnable(node)) {
-        tell_fault(node, registers, &(struct user_exit){.vector = ABI_FAULT_WATCHDOG}, 0);
+        report_fault(node, registers, &(struct user_exit){.vector = ABI_FAULT_WATCHDOG}, 0);
     }
     if (registers->rip != registers->fault_handler) { /* there was no room: after the next turn */
         registers->watch_used_ns = before_ns;

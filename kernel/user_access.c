@@ -18,12 +18,12 @@ static bool takes_miss(const struct user_access *access)
 /* Most faults are writes to resident pages, so takes_miss is called only for a miss. */
 bool user_access_touch(struct user_access *access, uint32_t page, bool write)
 {
-    const bool may_tell = access->at_miss == USER_MISS_MAY_TELL &&
+    const bool may_tell = access->at_miss == USER_MISS_MAY_REPORT &&
                           access->registers->fault_handler != 0 &&
                           (user_is_foreign(access->registers) ||
                            (world_memory_page_frame(NULL, page) == NULL && takes_miss(access)));
     access->outcome = node_world_touch(access->node, page, write, may_tell);
-    if (user_access_must_tell(access) && !takes_miss(access)) {
+    if (user_access_must_report(access) && !takes_miss(access)) {
         access->outcome = node_world_touch(access->node, page, write, false);
     }
     access->missed_page = page;

@@ -14,7 +14,7 @@
 
 enum user_miss {
     USER_MISS_WAITS,    /* the world waits for the page */
-    USER_MISS_MAY_TELL, /* it waits, unless its handler takes the miss */
+    USER_MISS_MAY_REPORT, /* it waits, unless its handler takes the miss */
     USER_MISS_GIVES_UP, /* the node is not asked; the outcome is NODE_TOUCH_WAITS */
 };
 
@@ -41,7 +41,7 @@ static inline bool user_access_missed(const struct user_access *access)
     return access->outcome != NODE_TOUCH_READY;
 }
 
-static inline bool user_access_must_tell(const struct user_access *access)
+static inline bool user_access_must_report(const struct user_access *access)
 {
     return access->outcome == NODE_TOUCH_MISS || access->outcome == NODE_TOUCH_LOST;
 }

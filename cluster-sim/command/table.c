@@ -34,7 +34,7 @@ static const struct command_option back_option = {"--back", .help = "switch back
 static enum outcome run_start(struct cluster *cluster, const struct arguments *arguments)
 {
     TRY(start_cluster(cluster, arguments_number(arguments, &timeout_option, START_WHILE_PROGRESS),
-                      renewal_afresh));
+                      migration_afresh));
     history_begin(cluster);
     return OUTCOME_OK;
 }
@@ -53,7 +53,7 @@ static const struct command cmd_start = {
 
 static enum outcome run_get(struct cluster *cluster, const struct arguments *arguments)
 {
-    return thing_get(cluster, arguments, thing_carry_object);
+    return item_recover(cluster, arguments, item_carry_object);
 }
 
 static const struct command cmd_get = {
@@ -70,7 +70,7 @@ static const struct command cmd_get = {
 
 static enum outcome run_world_reset(const struct cluster *cluster)
 {
-    return command_world_reset(cluster, renewal_afresh);
+    return command_world_reset(cluster, migration_afresh);
 }
 
 static const struct command cmd_world_reset = {
@@ -84,7 +84,7 @@ static const struct command cmd_world_reset = {
 };
 
 /* What a new world would bring, this one takes while it runs. */
-static enum outcome renew_in_place(struct cluster *cluster, unsigned world_mib)
+static enum outcome live_update(struct cluster *cluster, unsigned world_mib)
 {
     static struct cluster larger;
     larger = *cluster;
@@ -120,7 +120,7 @@ static enum outcome run_world_renew(struct cluster *cluster, const struct argume
     const bool has_memory = arguments_has(arguments, &memory_option);
     if (arguments_has(arguments, &back_option)) {
         return system == NULL && !has_memory
-                   ? renewal_back(cluster)
+                   ? migration_back(cluster)
                    : outcome_fail(OUTCOME_USAGE, "--back brings the old world back as it was; "
                                                  "leave --system and --memory out");
     }
@@ -135,7 +135,7 @@ static enum outcome run_world_renew(struct cluster *cluster, const struct argume
                             cluster->shown, command_name(), cluster->shown);
     }
     if (defaults_of(cluster)->has_own_system) {
-        return renew_in_place(cluster, world_mib);
+        return live_update(cluster, world_mib);
     }
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         return outcome_fail(OUTCOME_FAILED,
@@ -143,7 +143,7 @@ static enum outcome run_world_renew(struct cluster *cluster, const struct argume
                             "new code while they run, by: %s upgrade %s",
                             cluster->shown, command_name(), cluster->shown);
     }
-    return renewal_command(cluster, world_mib, profile_of_option(system),
+    return migration_command(cluster, world_mib, profile_of_option(system),
                            arguments_has(arguments, &yes_option));
 }
 
@@ -187,7 +187,7 @@ static const struct command cmd_node_kill = {
 
 static enum outcome run_recover(struct cluster *cluster, const struct arguments *arguments)
 {
-    return recover_cluster(cluster, arguments_has(arguments, &yes_option), renewal_afresh);
+    return recover_cluster(cluster, arguments_has(arguments, &yes_option), migration_afresh);
 }
 
 static const struct command cmd_recover = {

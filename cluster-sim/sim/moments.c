@@ -187,7 +187,7 @@ static void take_answer(void *context, const char *line)
     }
 }
 
-static void tell_all(struct sim *sim, const char *line)
+static void report_all(struct sim *sim, const char *line)
 {
     for (unsigned i = 1; i <= sim->node_count && line[0] != '\0'; i++) {
         struct sim_node *node = &sim->nodes[i];
@@ -200,7 +200,7 @@ static void tell_all(struct sim *sim, const char *line)
 
 bool sim_moments_ask(struct sim *sim)
 {
-    tell_all(sim, sim->past.line);
+    report_all(sim, sim->past.line);
     return sim->past.line[0] == '\0';
 }
 
@@ -262,11 +262,11 @@ static void ask_event(struct sim *sim, void *context, uint64_t argument)
     struct sim_node *host = sim_host(sim);
     char every[32];
     (void)snprintf(every, sizeof every, "moments every %d", sim->healed ? 0 : EVERY_MS);
-    tell_all(sim, every);
+    report_all(sim, every);
     if (past->line[0] == '\0' && !sim->healed && host != NULL) {
         choose_request(sim, &host->node->keeper.list);
     }
-    tell_all(sim, past->line);
+    report_all(sim, past->line);
     past->asks = past->line[0] != '\0' || !sim->healed;
     if (past->asks) {
         uint64_t pause_ms = past->line[0] != '\0' ? ASK_MS : sim_below(sim, PAUSE_MS);
@@ -304,11 +304,11 @@ bool sim_moments_settled(struct sim *sim)
     return settled;
 }
 
-static void read_moment(struct sim_node *node, uint32_t number)
+static void read_restore_point(struct sim_node *node, uint32_t number)
 {
     struct store_holder holder;
     for (uint32_t at = 0; store_holder(node->node->store, at, &holder); at++) {
-        if (holder.role == STORE_ROLE_MOMENT && holder.moment == number &&
+        if (holder.role == STORE_ROLE_RESTORE_POINT && holder.moment == number &&
             !sim_map_verify(node, &holder)) {
             fail(node, SIM_DURABLE, "a page of a moment was overwritten");
         }
@@ -325,8 +325,8 @@ void sim_check_all_moments(struct sim *sim)
             fail(node, SIM_ONE_STORY, "its disk has another list of moments than node 1");
         }
         if (list->count > 0 && !disks_are_harmed(sim) && store_idle(node->node->store)) {
-            read_moment(node, list->moments[0].number);
-            read_moment(node, list->moments[sim_below(sim, list->count)].number);
+            read_restore_point(node, list->moments[0].number);
+            read_restore_point(node, list->moments[sim_below(sim, list->count)].number);
         }
     }
 }

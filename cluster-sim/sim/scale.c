@@ -74,7 +74,7 @@ static const struct sim_worker *running_worker(struct sim *sim)
                                               : NULL;
 }
 
-static bool is_amid_pass(struct sim *sim)
+static bool is_within_pass(struct sim *sim)
 {
     const struct sim_worker *worker = running_worker(sim);
     return worker != NULL &&
@@ -143,7 +143,7 @@ void sim_scattered_run(struct sim *sim)
     if (sim->node_count > 1 && sim->failed == 0) {
         sim_replace_disk(&sim->nodes[1 + sim_below(sim, sim->node_count)]);
     }
-    wait_until(sim, is_amid_pass, "a third of a pass");
+    wait_until(sim, is_within_pass, "a third of a pass");
     sim->paging.frames = POOL_FRAMES_ENOUGH; /* less than the logs may have changed */
     cut_power(sim);
     wait_until(sim, is_at_rest, "the recovery");

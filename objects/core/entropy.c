@@ -43,7 +43,7 @@ int _crypto_stream_salsa20_pick_best_implementation(void);
 
 static struct randombytes_implementation implementation;
 
-static void tell_functions(void)
+static void report_functions(void)
 {
     implementation = (struct randombytes_implementation){
         .implementation_name = name,
@@ -55,13 +55,13 @@ static void tell_functions(void)
 
 void entropy_init(void)
 {
-    tell_functions();
+    report_functions();
     CHECK(sodium_init() >= 0);
 }
 
 void entropy_take_over(void)
 {
-    tell_functions();
+    report_functions();
     (void)_crypto_generichash_blake2b_pick_best_implementation();
     (void)_crypto_onetimeauth_poly1305_pick_best_implementation();
     (void)_crypto_pwhash_argon2_pick_best_implementation();

@@ -55,13 +55,13 @@ static bool has_its_checksum(struct pbuf *packet, const struct heads *heads, u16
     return sum == 0;
 }
 
-static void give_copy(struct mailbox *mailbox, const struct pbuf *packet, u16_t offset, u16_t bytes,
+static void give_copy(struct dgram_socket *dgram, const struct pbuf *packet, u16_t offset, u16_t bytes,
                       unsigned link)
 {
-    struct pbuf *copy = mailbox_has_room(mailbox, bytes / PBUF_POOL_BUFSIZE + 1u)
+    struct pbuf *copy = dgram_has_room(dgram, bytes / PBUF_POOL_BUFSIZE + 1u)
                             ? pbuf_alloc(PBUF_RAW, bytes, PBUF_POOL)
                             : NULL;
-    if (mailbox->type == MAILBOX_UDP) {
+    if (dgram->type == DGRAM_UDP) {
         mib_counters()->mib2.udpindatagrams++;
         mib_counters()->datagrams_without_room += copy == NULL;
     }
@@ -69,7 +69,7 @@ static void give_copy(struct mailbox *mailbox, const struct pbuf *packet, u16_t 
         return;
     for (const struct pbuf *piece = copy; piece != NULL; piece = piece->next)
         offset += pbuf_copy_partial(packet, piece->payload, piece->len, offset);
-    mailbox_take_in(mailbox, copy, packet->payload, link);
+    dgram_enqueue(dgram, copy, packet->payload, link);
 }
 
 /* --- Broadcast and multicast ------------------------------------------------------------------ */
@@ -78,8 +78,8 @@ static bool is_intact(struct pbuf *packet, const struct heads *heads)
 {
     u16_t head_bytes = head_bytes_of(packet, heads);
     u16_t bytes = (u16_t)heads_read16(heads->content + offsetof(struct udp_hdr, len));
-    if (bytes < UDP_HLEN || bytes > heads->told_bytes ||
-        head_bytes + heads->told_bytes > packet->tot_len ||
+    if (bytes < UDP_HLEN || bytes > heads->declared_bytes ||
+        head_bytes + heads->declared_bytes > packet->tot_len ||
         (!heads->six && inet_chksum(packet->payload, head_bytes) != 0))
         return false;
     if (heads_read16(heads->content + offsetof(struct udp_hdr, chksum)) == 0)
@@ -108,16 +108,16 @@ bool fanout_datagram(struct pbuf *packet, unsigned link)
         (is_from_outside(packet) &&
          (routes_is_own(NETNS_FIRST, &from) || routes_is_own(NETNS_FIRST, &to))))
         return true;
-    unsigned only_own = heads.six ? MAILBOX_OWN_GROUPS6 : MAILBOX_OWN_GROUPS4;
+    unsigned only_own = heads.six ? DGRAM_OWN_GROUPS6 : DGRAM_OWN_GROUPS4;
     u16_t bytes = (u16_t)heads_read16(heads.content + offsetof(struct udp_hdr, len));
     const bool is_wanted = groups_want(&to, &from, link);
     for (const struct udp_pcb *port = udp_pcbs; port != NULL && to.port != 0; port = port->next) {
-        struct mailbox *mailbox = mailbox_of(port);
-        if (mailbox != NULL && mailbox_is_between(port, NETNS_FIRST, &to, &from, link) &&
+        struct dgram_socket *dgram = dgram_of(port);
+        if (dgram != NULL && dgram_is_between(port, NETNS_FIRST, &to, &from, link) &&
             (routes_is_broadcast(&to) ||
-             groups_admit(mailbox, is_wanted && (mailbox->flags & only_own) == 0, &to, &from,
+             groups_admit(dgram, is_wanted && (dgram->flags & only_own) == 0, &to, &from,
                           link)))
-            give_copy(mailbox, packet, head_bytes_of(packet, &heads), bytes, link);
+            give_copy(dgram, packet, head_bytes_of(packet, &heads), bytes, link);
     }
     return true;
 }
@@ -138,13 +138,13 @@ static bool fanout_message(struct pbuf *packet)
     bool is_reply = heads.content[0] == (heads.six ? ICMP6_TYPE_EREP : ICMP_ER);
     bool is_sound = has_its_checksum(packet, &heads, (u16_t)(packet->tot_len - head_bytes));
     unsigned link = routes_link_of(&to);
-    for (const struct udp_pcb *port = mailbox_icmp_ports(); port != NULL; port = port->next) {
-        struct mailbox *mailbox = mailbox_of(port);
-        bool is_raw = mailbox->type == MAILBOX_RAW_ICMP, gets_all = is_raw && !heads.six;
+    for (const struct udp_pcb *port = dgram_icmp_ports(); port != NULL; port = port->next) {
+        struct dgram_socket *dgram = dgram_of(port);
+        bool is_raw = dgram->type == DGRAM_RAW_ICMP, gets_all = is_raw && !heads.six;
         u16_t offset = gets_all ? 0 : head_bytes;
         if ((is_raw || is_reply) && (gets_all || is_sound) &&
-            mailbox_is_between(port, netns_of_index(packet->if_idx), &to, &from, link))
-            give_copy(mailbox, packet, offset, (u16_t)(packet->tot_len - offset), link);
+            dgram_is_between(port, netns_of_index(packet->if_idx), &to, &from, link))
+            give_copy(dgram, packet, offset, (u16_t)(packet->tot_len - offset), link);
     }
     return heads.six && !is_from_outside(packet) && heads.content[0] != ICMP6_TYPE_EREQ;
 }

@@ -12,7 +12,7 @@
 
 struct membership {
     struct membership *next;
-    const struct mailbox *mailbox;
+    const struct dgram_socket *dgram_socket;
     struct endpoint group;
     uint8_t link, source_count;
     bool includes; /* only `sources` pass; else all but them */
@@ -37,11 +37,11 @@ static bool is_same(const struct endpoint *one, const struct endpoint *other)
 }
 
 /* The link to the membership, or the end of the list. `mailbox` NULL, `link` 0: any. */
-static struct membership **find(const struct mailbox *mailbox, const struct endpoint *group,
+static struct membership **find(const struct dgram_socket *dgram, const struct endpoint *group,
                                 unsigned link)
 {
     struct membership **at = &STATE(memberships);
-    while (*at != NULL && ((mailbox != NULL && (*at)->mailbox != mailbox) ||
+    while (*at != NULL && ((dgram != NULL && (*at)->dgram_socket != dgram) ||
                            (link != 0 && (*at)->link != link) || !is_same(&(*at)->group, group)))
         at = &(*at)->next;
     return at;
@@ -61,13 +61,13 @@ static bool is_first_on_wire(const struct membership *membership)
     return *find(NULL, &membership->group, LINK_WIRE) == membership;
 }
 
-static bool has_room(const struct mailbox *mailbox, const struct endpoint *group, unsigned link)
+static bool has_room(const struct dgram_socket *dgram, const struct endpoint *group, unsigned link)
 {
     unsigned all = 0, own = 0, on_wire = 0;
-    unsigned eighths = ip_get_option(mailbox->port, SOF_ORDINARY) != 0 ? 7 : 8;
+    unsigned eighths = ip_get_option(dgram->port, SOF_ORDINARY) != 0 ? 7 : 8;
     for (const struct membership *one = STATE(memberships); one != NULL; one = one->next) {
         all++;
-        own += one->mailbox == mailbox;
+        own += one->dgram_socket == dgram;
         on_wire += is_first_on_wire(one);
     }
     bool is_new = link == LINK_WIRE && *find(NULL, group, link) == NULL;
@@ -106,12 +106,12 @@ static enum network_status change_source(struct membership **at,
     return NETWORK_OK;
 }
 
-enum network_status groups_change(const struct mailbox *mailbox,
+enum network_status groups_change(const struct dgram_socket *dgram,
                                   const struct group_request *request)
 {
     bool joins = request->change == GROUP_JOIN || request->change == GROUP_JOIN_SOURCE;
     unsigned link = joins && request->link == 0 ? LINK_WIRE : request->link;
-    struct membership **at = find(mailbox, &request->group, link);
+    struct membership **at = find(dgram, &request->group, link);
     if (request->change == GROUP_LEAVE) {
         if (*at == NULL)
             return NETWORK_NO_HOST;
@@ -121,10 +121,10 @@ enum network_status groups_change(const struct mailbox *mailbox,
     if (request->change == GROUP_JOIN && *at != NULL)
         return NETWORK_IN_USE;
     if (joins && *at == NULL) {
-        *at = has_room(mailbox, &request->group, link) ? mem_calloc(1, sizeof **at) : NULL;
+        *at = has_room(dgram, &request->group, link) ? mem_calloc(1, sizeof **at) : NULL;
         if (*at == NULL)
             return NETWORK_FULL;
-        (*at)->mailbox = mailbox;
+        (*at)->dgram_socket = dgram;
         (*at)->group = request->group;
         (*at)->link = (uint8_t)link;
         subscription_note_change();
@@ -132,10 +132,10 @@ enum network_status groups_change(const struct mailbox *mailbox,
     return request->change == GROUP_JOIN ? NETWORK_OK : change_source(at, request);
 }
 
-void groups_leave_all(const struct mailbox *mailbox)
+void groups_leave_all(const struct dgram_socket *dgram)
 {
     for (struct membership **at = &STATE(memberships); *at != NULL;) {
-        if ((*at)->mailbox == mailbox)
+        if ((*at)->dgram_socket == dgram)
             leave(at);
         else
             at = &(*at)->next;
@@ -156,20 +156,20 @@ bool groups_want(const struct endpoint *group, const struct endpoint *source, un
     return is_same(group, &all_hosts) || is_same(group, &all_nodes);
 }
 
-bool groups_admit(const struct mailbox *mailbox, bool otherwise, const struct endpoint *group,
+bool groups_admit(const struct dgram_socket *dgram, bool otherwise, const struct endpoint *group,
                   const struct endpoint *source, unsigned link)
 {
     for (const struct membership *one = STATE(memberships); one != NULL; one = one->next) {
-        if (one->mailbox == mailbox && one->link == link && is_same(&one->group, group))
+        if (one->dgram_socket == dgram && one->link == link && is_same(&one->group, group))
             return passes(one, source);
     }
     return otherwise;
 }
 
-bool groups_has_any(const struct mailbox *mailbox)
+bool groups_has_any(const struct dgram_socket *dgram)
 {
     const struct membership *one = STATE(memberships);
-    while (one != NULL && one->mailbox != mailbox)
+    while (one != NULL && one->dgram_socket != dgram)
         one = one->next;
     return one != NULL;
 }

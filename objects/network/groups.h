@@ -13,7 +13,7 @@
 #include "include/frame_filter.h"
 #include "objects/network/endpoint.h"
 
-struct mailbox;
+struct dgram_socket;
 
 enum group_change {
     GROUP_JOIN,
@@ -32,17 +32,17 @@ struct group_request {
 
 /* IN_USE: already a member; NO_HOST: not a member, or the source is already as requested; INVALID:
  * the request does not fit the membership's filter mode; FULL. */
-enum network_status groups_change(const struct mailbox *mailbox,
+enum network_status groups_change(const struct dgram_socket *dgram,
                                   const struct group_request *request);
-void groups_leave_all(const struct mailbox *mailbox);
+void groups_leave_all(const struct dgram_socket *dgram);
 
 /* Whether any membership wants what `source` sends to `group` on `link`. */
 bool groups_want(const struct endpoint *group, const struct endpoint *source, unsigned link);
 /* Whether the socket's source filter passes it. Returns `otherwise` for a non-member. */
-bool groups_admit(const struct mailbox *mailbox, bool otherwise, const struct endpoint *group,
+bool groups_admit(const struct dgram_socket *dgram, bool otherwise, const struct endpoint *group,
                   const struct endpoint *source, unsigned link);
 
-bool groups_has_any(const struct mailbox *mailbox);
+bool groups_has_any(const struct dgram_socket *dgram);
 
 /* Replaces *group by the next higher group of its version on `link`, and returns how many members
  * that has; 0: there is none. Begin with an address of zeros. */

@@ -19,7 +19,7 @@ struct heads heads_of_packet(const uint8_t *packet, size_t bytes)
                               .target = packet + 24,
                               .content = packet + IP6_HLEN,
                               .bytes = bytes - IP6_HLEN,
-                              .told_bytes = heads_read16(packet + 4),
+                              .declared_bytes = heads_read16(packet + 4),
                               .protocol = packet[6],
                               .six = true};
     size_t head_bytes = (size_t)(packet[0] & 15u) * 4u, all_bytes = heads_read16(packet + 2);
@@ -29,7 +29,7 @@ struct heads heads_of_packet(const uint8_t *packet, size_t bytes)
                           .target = packet + 16,
                           .content = packet + head_bytes,
                           .bytes = bytes - head_bytes,
-                          .told_bytes = all_bytes - head_bytes,
+                          .declared_bytes = all_bytes - head_bytes,
                           .protocol = packet[9]};
 }
 
@@ -61,7 +61,7 @@ bool heads_tell_of_data(const struct heads *heads)
     if (heads->protocol != IP_PROTO_TCP)
         return heads->protocol == IP_PROTO_UDP ||
                (heads->six && heads->protocol == IP6_NEXTH_FRAGMENT);
-    return heads->bytes >= TCP_HLEN && heads->told_bytes > (size_t)(heads->content[12] >> 4) * 4u;
+    return heads->bytes >= TCP_HLEN && heads->declared_bytes > (size_t)(heads->content[12] >> 4) * 4u;
 }
 
 static ip_addr_t address_at(const struct heads *heads, const uint8_t *which)

@@ -20,31 +20,31 @@
 #define LISTS (LISTS_A_DOUBLING * 24u) /* up to 2 GiB */
 #define IS_FREE 1u                     /* beside the size */
 
-struct piece {
-    struct piece *before;          /* in the heap; NULL: it is the first */
+struct chunk {
+    struct chunk *before;          /* in the heap; NULL: it is the first */
     size_t bytes;                  /* behind this head, with IS_FREE */
-    struct piece *next, *previous; /* in its list, while it is free */
+    struct chunk *next, *previous; /* in its list, while it is free */
 };
 
-#define HEAD_BYTES offsetof(struct piece, next)
+#define HEAD_BYTES offsetof(struct chunk, next)
 
-static uint8_t heap[NETWORK_HEAP_BYTES + sizeof(struct piece)] __attribute__((aligned(UNIT)));
+static uint8_t heap[NETWORK_HEAP_BYTES + sizeof(struct chunk)] __attribute__((aligned(UNIT)));
 static size_t in_use;
 STATE_VARIABLE(size_t, malloc_bytes);
-static struct piece *lists[LISTS];
+static struct chunk *lists[LISTS];
 static uint64_t filled[LISTS / 64]; /* a bit for each list */
 
 _Static_assert(HEAD_BYTES == UNIT && NETWORK_HEAP_BYTES % UNIT == 0, "what is given is aligned");
 _Static_assert(NETWORK_HEAP_BYTES <= 1u << 31, "each size has a list");
 
-static size_t bytes_of(const struct piece *piece)
+static size_t bytes_of(const struct chunk *chunk)
 {
-    return piece->bytes & ~(size_t)IS_FREE;
+    return chunk->bytes & ~(size_t)IS_FREE;
 }
 
-static struct piece *behind(struct piece *piece)
+static struct chunk *behind(struct chunk *chunk)
 {
-    return (struct piece *)(void *)((uint8_t *)piece + HEAD_BYTES + bytes_of(piece));
+    return (struct chunk *)(void *)((uint8_t *)chunk + HEAD_BYTES + bytes_of(chunk));
 }
 
 /* The list for pieces of this size. Below 256 bytes each size has its own. */
@@ -65,53 +65,53 @@ static unsigned list_from(size_t bytes)
     return list_of(bytes + ((size_t)1 << (log - 4)) - 1);
 }
 
-static void enlist(struct piece *piece)
+static void enlist(struct chunk *chunk)
 {
-    unsigned list = list_of(piece->bytes);
-    piece->bytes |= IS_FREE;
-    piece->previous = NULL;
-    piece->next = lists[list];
-    if (piece->next != NULL)
-        piece->next->previous = piece;
-    lists[list] = piece;
+    unsigned list = list_of(chunk->bytes);
+    chunk->bytes |= IS_FREE;
+    chunk->previous = NULL;
+    chunk->next = lists[list];
+    if (chunk->next != NULL)
+        chunk->next->previous = chunk;
+    lists[list] = chunk;
     filled[list / 64] |= 1ull << list % 64;
 }
 
-static void take_off(struct piece *piece)
+static void take_off(struct chunk *chunk)
 {
-    unsigned list = list_of(bytes_of(piece));
-    piece->bytes = bytes_of(piece);
-    if (piece->next != NULL)
-        piece->next->previous = piece->previous;
-    if (piece->previous != NULL)
-        piece->previous->next = piece->next;
-    else if ((lists[list] = piece->next) == NULL)
+    unsigned list = list_of(bytes_of(chunk));
+    chunk->bytes = bytes_of(chunk);
+    if (chunk->next != NULL)
+        chunk->next->previous = chunk->previous;
+    if (chunk->previous != NULL)
+        chunk->previous->next = chunk->next;
+    else if ((lists[list] = chunk->next) == NULL)
         filled[list / 64] &= ~(1ull << list % 64);
 }
 
 /* Gives what lies behind the first `bytes` back, if it can be a piece of its own. */
-static void cut(struct piece *piece, size_t bytes)
+static void cut(struct chunk *chunk, size_t bytes)
 {
-    if (piece->bytes - bytes < HEAD_BYTES + UNIT)
+    if (chunk->bytes - bytes < HEAD_BYTES + UNIT)
         return;
-    struct piece *rest = (struct piece *)(void *)((uint8_t *)piece + HEAD_BYTES + bytes);
-    rest->before = piece;
-    rest->bytes = piece->bytes - bytes - HEAD_BYTES;
+    struct chunk *rest = (struct chunk *)(void *)((uint8_t *)chunk + HEAD_BYTES + bytes);
+    rest->before = chunk;
+    rest->bytes = chunk->bytes - bytes - HEAD_BYTES;
     behind(rest)->before = rest;
-    piece->bytes = bytes;
+    chunk->bytes = bytes;
     enlist(rest);
 }
 
 /* At the start all of it is one piece. */
 static void begin(void)
 {
-    struct piece *all = (struct piece *)(void *)heap;
+    struct chunk *all = (struct chunk *)(void *)heap;
     all->bytes = NETWORK_HEAP_BYTES - HEAD_BYTES;
     behind(all)->before = all;
     enlist(all);
 }
 
-static struct piece *find(size_t bytes)
+static struct chunk *find(size_t bytes)
 {
     unsigned list = list_from(bytes), word = list / 64;
     uint64_t bits = word < LISTS / 64 ? filled[word] & ~0ull << list % 64 : 0;
@@ -122,15 +122,15 @@ static struct piece *find(size_t bytes)
 
 static void *take_static(size_t bytes)
 {
-    if (((struct piece *)(void *)heap)->bytes == 0)
+    if (((struct chunk *)(void *)heap)->bytes == 0)
         begin();
-    struct piece *piece = find(bytes);
-    if (piece == NULL)
+    struct chunk *chunk = find(bytes);
+    if (chunk == NULL)
         return NULL;
-    take_off(piece);
-    cut(piece, bytes);
-    in_use += HEAD_BYTES + piece->bytes;
-    return (uint8_t *)piece + HEAD_BYTES;
+    take_off(chunk);
+    cut(chunk, bytes);
+    in_use += HEAD_BYTES + chunk->bytes;
+    return (uint8_t *)chunk + HEAD_BYTES;
 }
 
 /* Packets also arrive while no program runs, and malloc would then give root's reserve away. */
@@ -138,13 +138,13 @@ static void *take_from_malloc(size_t bytes)
 {
     if (heap_used() + bytes > pools_heap_bytes_max() || pools_world_is_full())
         return NULL;
-    struct piece *piece = malloc(HEAD_BYTES + bytes);
-    if (piece == NULL)
+    struct chunk *chunk = malloc(HEAD_BYTES + bytes);
+    if (chunk == NULL)
         return NULL;
-    piece->before = piece; /* as no piece of the static heap has */
-    piece->bytes = bytes;
+    chunk->before = chunk; /* as no piece of the static heap has */
+    chunk->bytes = bytes;
     STATE(malloc_bytes) += HEAD_BYTES + bytes;
-    return (uint8_t *)piece + HEAD_BYTES;
+    return (uint8_t *)chunk + HEAD_BYTES;
 }
 
 void *heap_take(size_t bytes)
@@ -153,7 +153,7 @@ void *heap_take(size_t bytes)
         return NULL;
     bytes = bytes == 0 ? UNIT : (bytes + UNIT - 1) / UNIT * UNIT;
     const bool fits =
-        bytes + sizeof(struct piece) + NETWORK_HEAP_RESERVE_BYTES <= heap_static_left();
+        bytes + sizeof(struct chunk) + NETWORK_HEAP_RESERVE_BYTES <= heap_static_left();
     void *memory = fits ? take_static(bytes) : NULL;
     if (memory == NULL)
         memory = take_from_malloc(bytes);
@@ -182,25 +182,25 @@ size_t heap_static_left(void)
 
 void heap_give_back(void *memory)
 {
-    struct piece *piece = (struct piece *)(void *)((uint8_t *)memory - HEAD_BYTES);
-    if (piece->before == piece) {
-        STATE(malloc_bytes) -= HEAD_BYTES + piece->bytes;
-        free(piece);
+    struct chunk *chunk = (struct chunk *)(void *)((uint8_t *)memory - HEAD_BYTES);
+    if (chunk->before == chunk) {
+        STATE(malloc_bytes) -= HEAD_BYTES + chunk->bytes;
+        free(chunk);
         return;
     }
-    CHECK((piece->bytes & IS_FREE) == 0);
-    struct piece *next = behind(piece), *before = piece->before;
-    CHECK(next->before == piece);
-    in_use -= HEAD_BYTES + piece->bytes;
+    CHECK((chunk->bytes & IS_FREE) == 0);
+    struct chunk *next = behind(chunk), *before = chunk->before;
+    CHECK(next->before == chunk);
+    in_use -= HEAD_BYTES + chunk->bytes;
     if ((next->bytes & IS_FREE) != 0) {
         take_off(next);
-        piece->bytes += HEAD_BYTES + next->bytes;
+        chunk->bytes += HEAD_BYTES + next->bytes;
     }
     if (before != NULL && (before->bytes & IS_FREE) != 0) {
         take_off(before);
-        before->bytes += HEAD_BYTES + piece->bytes;
-        piece = before;
+        before->bytes += HEAD_BYTES + chunk->bytes;
+        chunk = before;
     }
-    behind(piece)->before = piece;
-    enlist(piece);
+    behind(chunk)->before = chunk;
+    enlist(chunk);
 }

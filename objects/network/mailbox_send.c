@@ -14,9 +14,9 @@
 
 #define ICMP_CHECKSUM_OFFSET 2
 
-static u8_t protocol_of(const struct mailbox *mailbox, const struct dispatch *how)
+static u8_t protocol_of(const struct dgram_socket *dgram, const struct dispatch *how)
 {
-    if (mailbox->type == MAILBOX_UDP)
+    if (dgram->type == DGRAM_UDP)
         return IP_PROTO_UDP;
     return how->to.version == ENDPOINT_IP6 ? IP6_NEXTH_ICMP6 : IP_PROTO_ICMP;
 }
@@ -40,17 +40,17 @@ static void write_udp_head(struct pbuf *message, const struct dispatch *how)
     head->chksum = sum == 0 ? 0xffff : sum;
 }
 
-static void write_icmp_head(const struct mailbox *mailbox, struct pbuf *message,
+static void write_icmp_head(const struct dgram_socket *dgram, struct pbuf *message,
                             const struct dispatch *how)
 {
     uint8_t *head = message->payload;
-    const u16_t id = lwip_htons(mailbox->port->local_port);
-    if (mailbox->type == MAILBOX_ECHO)
+    const u16_t id = lwip_htons(dgram->port->local_port);
+    if (dgram->type == DGRAM_ECHO)
         memcpy(head + ECHO_ID_OFFSET, &id, sizeof id);
     else if (how->to.version == ENDPOINT_IP4)
         return;
     memset(head + ICMP_CHECKSUM_OFFSET, 0, sizeof(u16_t));
-    const u16_t sum = checksum_of(message, protocol_of(mailbox, how), how);
+    const u16_t sum = checksum_of(message, protocol_of(dgram, how), how);
     memcpy(head + ICMP_CHECKSUM_OFFSET, &sum, sizeof sum);
 }
 
@@ -81,10 +81,10 @@ static err_t output_fragments(const struct pbuf *message, u8_t protocol, const s
     return error;
 }
 
-static enum network_status send_on(struct netif *netif, const struct mailbox *mailbox,
+static enum network_status send_on(struct netif *netif, const struct dgram_socket *dgram,
                                    const void *data, size_t bytes, const struct dispatch *how)
 {
-    u8_t protocol = protocol_of(mailbox, how);
+    u8_t protocol = protocol_of(dgram, how);
     size_t head_bytes = protocol == IP_PROTO_UDP ? UDP_HLEN : 0;
     struct pbuf *message = pbuf_alloc(PBUF_IP, (u16_t)(head_bytes + bytes), PBUF_RAM);
     if (message == NULL)
@@ -94,7 +94,7 @@ static enum network_status send_on(struct netif *netif, const struct mailbox *ma
     if (protocol == IP_PROTO_UDP)
         write_udp_head(message, how);
     else
-        write_icmp_head(mailbox, message, how);
+        write_icmp_head(dgram, message, how);
     bool is_cut = netif == netif_default && how->fragment_bytes_max != 0 &&
                   message->len > how->fragment_bytes_max - IP6_HLEN;
     err_t error;
@@ -120,55 +120,55 @@ static err_t loop_back6(struct netif *netif, struct pbuf *packet, const ip6_addr
     return loop_back(netif, packet, NULL);
 }
 
-static enum network_status send_to_many(const struct mailbox *mailbox, const void *data,
+static enum network_status send_to_many(const struct dgram_socket *dgram, const void *data,
                                         size_t bytes, const struct dispatch *how)
 {
     bool is_of_interface = how->to.version == ENDPOINT_IP6 && (how->to.address6[1] & 15) <= 1;
     bool leaves = how->link == LINK_WIRE && how->hops > 0 && !is_of_interface;
     enum network_status status =
-        leaves ? send_on(netif_default, mailbox, data, bytes, how) : NETWORK_OK;
+        leaves ? send_on(netif_default, dgram, data, bytes, how) : NETWORK_OK;
     struct netif own = {.output = loop_back, .output_ip6 = loop_back6, .num = how->link};
     if (status == NETWORK_OK && (how->loops || how->link == LINK_LOOP))
-        (void)send_on(&own, mailbox, data, bytes, how);
+        (void)send_on(&own, dgram, data, bytes, how);
     return status;
 }
 
-static enum network_status send_to_one(const struct mailbox *mailbox, const void *data,
+static enum network_status send_to_one(const struct dgram_socket *dgram, const void *data,
                                        size_t bytes, const struct dispatch *how)
 {
     const ip_addr_t source = endpoint_address(&how->source), target = endpoint_address(&how->to);
     struct netif *netif = ip_route(&source, &target);
-    return netif == NULL ? NETWORK_UNREACHABLE : send_on(netif, mailbox, data, bytes, how);
+    return netif == NULL ? NETWORK_UNREACHABLE : send_on(netif, dgram, data, bytes, how);
 }
 
-static enum network_status route_and_send(const struct mailbox *mailbox, const void *data,
+static enum network_status route_and_send(const struct dgram_socket *dgram, const void *data,
                                           size_t bytes, struct dispatch how)
 {
-    const unsigned netns = mailbox_netns(mailbox);
-    how.source.port = mailbox->port->local_port;
+    const unsigned netns = dgram_netns(dgram);
+    how.source.port = dgram->port->local_port;
     if (netns == NETNS_FIRST)
-        return (routes_is_for_many(&how.to) ? send_to_many : send_to_one)(mailbox, data, bytes,
+        return (routes_is_for_many(&how.to) ? send_to_many : send_to_one)(dgram, data, bytes,
                                                                           &how);
-    if (!udp_nat_applies(mailbox, &how.to))
-        return send_on(bridge_netif(netns), mailbox, data, bytes, &how);
-    const enum network_status status = udp_nat_translate(mailbox, &how);
-    return status != NETWORK_OK ? status : send_to_one(mailbox, data, bytes, &how);
+    if (!udp_nat_applies(dgram, &how.to))
+        return send_on(bridge_netif(netns), dgram, data, bytes, &how);
+    const enum network_status status = udp_nat_translate(dgram, &how);
+    return status != NETWORK_OK ? status : send_to_one(dgram, data, bytes, &how);
 }
 
-enum network_status mailbox_send(struct mailbox *mailbox, const void *data, size_t bytes,
+enum network_status dgram_send(struct dgram_socket *dgram, const void *data, size_t bytes,
                                  const struct dispatch *how)
 {
     bool six = how->to.version == ENDPOINT_IP6;
     if (bytes > (six ? MAILBOX_DATAGRAM6_BYTES_MAX : MAILBOX_DATAGRAM_BYTES_MAX))
         return NETWORK_TOO_LONG;
-    if ((mailbox->type == MAILBOX_ECHO && bytes < MESSAGE_HEAD_BYTES) ||
-        (mailbox->type == MAILBOX_RAW_ICMP && six && bytes < ICMP_CHECKSUM_OFFSET + sizeof(u16_t)))
+    if ((dgram->type == DGRAM_ECHO && bytes < MESSAGE_HEAD_BYTES) ||
+        (dgram->type == DGRAM_RAW_ICMP && six && bytes < ICMP_CHECKSUM_OFFSET + sizeof(u16_t)))
         return NETWORK_INVALID;
-    unsigned frames = pieces_of(bytes, six);
-    if ((frames > 1 && !network_has_room(&how->to, frames)) || !mailbox_may_send(mailbox))
+    unsigned frames = fragments_count(bytes, six);
+    if ((frames > 1 && !network_has_room(&how->to, frames)) || !dgram_may_send(dgram))
         return NETWORK_WAIT;
-    enum network_status status = route_and_send(mailbox, data, bytes, *how);
-    if (status == NETWORK_OK && mailbox->type == MAILBOX_UDP)
+    enum network_status status = route_and_send(dgram, data, bytes, *how);
+    if (status == NETWORK_OK && dgram->type == DGRAM_UDP)
         mib_counters()->mib2.udpoutdatagrams++;
     return status;
 }

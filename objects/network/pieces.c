@@ -29,7 +29,7 @@ bool pieces_refuse(const struct abi_frame_slot *slot)
            (place & IP_OFFMASK) * 8 + bytes > PACKET_BYTES_MAX;
 }
 
-unsigned pieces_of(size_t bytes, bool six)
+unsigned fragments_count(size_t bytes, bool six)
 {
     size_t most = six ? PIECE6_BYTES_MIN : PIECE_BYTES_MAX;
     return (unsigned)((bytes + UDP_HLEN + most - 1) / most);

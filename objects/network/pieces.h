@@ -14,6 +14,6 @@ struct abi_frame_slot;
 bool pieces_refuse(const struct abi_frame_slot *slot);
 
 /* The frames needed for a UDP payload of `bytes`; an upper bound for IPv6. */
-unsigned pieces_of(size_t bytes, bool six);
+unsigned fragments_count(size_t bytes, bool six);
 
 #endif

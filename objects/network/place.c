@@ -15,7 +15,7 @@
 #include "objects/network/netns/bridge.h"
 #include "objects/network/resolver.h"
 
-static uint8_t resolver_told[4]; /* by the kernel; a program may have named another one since */
+static uint8_t resolver_reported[4]; /* by the kernel; a program may have named another one since */
 
 /* Both ends are in this world. */
 static bool stays_within(const struct tcp_pcb *pcb, struct netif *interface)
@@ -83,22 +83,22 @@ static ip4_addr_t address_of(const volatile uint8_t bytes[4])
     return address;
 }
 
-static bool resolver_is_told_anew(void)
+static bool resolver_has_changed(void)
 {
     const volatile struct abi_info *info = abi_info();
-    bool anew = false;
-    for (unsigned i = 0; i < sizeof resolver_told; i++) {
-        anew |= resolver_told[i] != info->resolver[i];
-        resolver_told[i] = info->resolver[i];
+    bool again = false;
+    for (unsigned i = 0; i < sizeof resolver_reported; i++) {
+        again |= resolver_reported[i] != info->resolver[i];
+        resolver_reported[i] = info->resolver[i];
     }
-    return anew;
+    return again;
 }
 
 static void set_resolver(void)
 {
     const volatile struct abi_info *info = abi_info();
     uint8_t resolver[4];
-    memcpy(resolver, resolver_told, sizeof resolver);
+    memcpy(resolver, resolver_reported, sizeof resolver);
     if (resolver[0] == 0) {
         for (unsigned i = 0; i < sizeof resolver; i++)
             resolver[i] = info->gateway[i];
@@ -116,10 +116,10 @@ void place_notice(struct netif *interface)
     bool same_address = ip4_addr_eq(&address, netif_ip4_addr(interface));
     bool same = same_address && ip4_addr_eq(&netmask, netif_ip4_netmask(interface)) &&
                 ip4_addr_eq(&gateway, netif_ip4_gw(interface));
-    bool anew = resolver_is_told_anew();
+    bool again = resolver_has_changed();
     for (unsigned i = 0; i < sizeof info->mac; i++)
         interface->hwaddr[i] = info->mac[i];
-    if (same && !anew)
+    if (same && !again)
         return;
     if (!same_address) {
         forget_connections(interface, true);

@@ -31,13 +31,13 @@ bool subscription_is_stale(void)
     return !STATE(subscription).is_current;
 }
 
-static uint8_t receives_of(const struct mailbox *mailbox)
+static uint8_t receives_of(const struct dgram_socket *dgram)
 {
-    const ip_addr_t *local = &mailbox->port->local_ip;
-    if (mailbox->port->local_port == 0 || mailbox->link == LINK_LOOP ||
-        mailbox_netns(mailbox) != NETNS_FIRST ||
-        ((mailbox->flags & (MAILBOX_RANDOM_PORT | MAILBOX_BROADCASTS)) == MAILBOX_RANDOM_PORT &&
-         !groups_has_any(mailbox)))
+    const ip_addr_t *local = &dgram->port->local_ip;
+    if (dgram->port->local_port == 0 || dgram->link == LINK_LOOP ||
+        dgram_netns(dgram) != NETNS_FIRST ||
+        ((dgram->flags & (DGRAM_RANDOM_PORT | DGRAM_BROADCASTS)) == DGRAM_RANDOM_PORT &&
+         !groups_has_any(dgram)))
         return 0;
     if (IP_IS_ANY_TYPE_VAL(*local))
         return FRAME_FILTER_BROADCAST | FRAME_FILTER_GROUPS4 | FRAME_FILTER_GROUPS6;
@@ -71,7 +71,7 @@ size_t subscription_write(uint8_t *frame)
     struct frame_filter *filter = memset(frame + SIZEOF_ETH_HDR, 0, sizeof *filter);
     groups_list(filter);
     for (const struct udp_pcb *port = udp_pcbs; port != NULL; port = port->next) {
-        uint8_t receives = mailbox_of(port) == NULL ? 0 : receives_of(mailbox_of(port));
+        uint8_t receives = dgram_of(port) == NULL ? 0 : receives_of(dgram_of(port));
         if (receives != 0)
             add_port(filter, port->local_port, receives);
     }

@@ -24,14 +24,14 @@
 #define ARP_TICK_NS (ARP_TMR_INTERVAL * NS_PER_MS)
 #define ARP_ANSWER_TICKS 8 /* within these a question is asked again, or given up */
 #define ARP_TICKS_MAX 400  /* more than an entry's life */
-#define PIECES_TICK_NS (IP_TMR_INTERVAL * NS_PER_MS)
+#define REASSEMBLY_TICK_NS (IP_TMR_INTERVAL * NS_PER_MS)
 
 static bool tcp_runs;             /* TCP's timers are ticking */
 static uint64_t tcp_due_ns;       /* next TCP tick, or question to a silent peer */
 static uint64_t tcp_last_ns;      /* up to when TCP's time has been counted */
 static uint64_t arp_last_ns;      /* ... and ARP's, */
 static uint64_t answer_due_ns;    /* then what was not acknowledged yet is; 0: all was */
-static uint64_t pieces_last_ns;   /* ... and that of datagrams which miss pieces */
+static uint64_t reassembly_last_ns;   /* ... and that of datagrams which miss pieces */
 static uint32_t arp_ticks_wanted; /* ARP waits for an answer: so many ticks more */
 /* The first tick comes a whole interval after ticks begin. The part of a slow tick that had passed
  * before is counted when they end. */
@@ -88,7 +88,7 @@ struct tcp_pcb *ticks_first_busy(void)
     return tcp_index_first(TCP_QUEUE_CHANGED);
 }
 
-static bool pieces_are_missing(void)
+static bool fragments_are_missing(void)
 {
     return lwip_stats.memp[MEMP_REASSDATA]->used > 0;
 }
@@ -159,13 +159,13 @@ static void run_arp_ticks(uint64_t now_ns)
 }
 
 /* A datagram whose missing pieces do not come is forgotten. */
-static void run_pieces_ticks(uint64_t now_ns)
+static void run_reassembly_ticks(uint64_t now_ns)
 {
-    uint64_t ticks = (now_ns - pieces_last_ns) / PIECES_TICK_NS;
+    uint64_t ticks = (now_ns - reassembly_last_ns) / REASSEMBLY_TICK_NS;
     if (ticks == 0)
         return;
-    pieces_last_ns += ticks * PIECES_TICK_NS;
-    for (; ticks > 0 && pieces_are_missing(); ticks--)
+    reassembly_last_ns += ticks * REASSEMBLY_TICK_NS;
+    for (; ticks > 0 && fragments_are_missing(); ticks--)
         ip_reass_tmr();
 }
 
@@ -187,13 +187,13 @@ static void acknowledge(uint64_t now_ns)
 
 void ticks_start(uint64_t now_ns)
 {
-    tcp_last_ns = arp_last_ns = pieces_last_ns = now_ns;
+    tcp_last_ns = arp_last_ns = reassembly_last_ns = now_ns;
     tcp_ticks = 0 - TCP_TICKS_TO_WRAP;
 }
 
 void ticks_catch_up(uint64_t now_ns)
 {
-    run_pieces_ticks(now_ns);
+    run_reassembly_ticks(now_ns);
     uint64_t ticks = (now_ns - tcp_last_ns) / TCP_SLOW_TICK_NS;
     if (tcp_runs || ticks == 0)
         return;
@@ -270,7 +270,7 @@ uint64_t ticks_plan(uint64_t now_ns)
         due_ns = answer_due_ns;
     if (arp_ticks_wanted > 0 && arp_last_ns + ARP_TICK_NS < due_ns)
         due_ns = arp_last_ns + ARP_TICK_NS;
-    if (pieces_are_missing() && pieces_last_ns + PIECES_TICK_NS < due_ns)
-        due_ns = pieces_last_ns + PIECES_TICK_NS;
+    if (fragments_are_missing() && reassembly_last_ns + REASSEMBLY_TICK_NS < due_ns)
+        due_ns = reassembly_last_ns + REASSEMBLY_TICK_NS;
     return due_ns;
 }

@@ -120,10 +120,10 @@ void window_open(struct tcp_pcb *connection, size_t bytes)
 {
     connection->rcv_wnd = (u32_t)LWIP_MIN(connection->rcv_wnd + bytes, TCP_WND_MAX(connection));
     const u32_t gained = tcp_update_rcv_ann_wnd(connection);
-    const u32_t told = connection->rcv_ann_right_edge - connection->rcv_nxt;
+    const u32_t reported = connection->rcv_ann_right_edge - connection->rcv_nxt;
     const u32_t rounding = (1u << connection->rcv_scale) - 1;
     if (gained >= LWIP_MAX(TCP_WND_UPDATE_THRESHOLD, connection->rcv_wnd / 16) ||
-        (told < TCP_MSS + rounding && connection->rcv_ann_wnd >= told + TCP_MSS)) {
+        (reported < TCP_MSS + rounding && connection->rcv_ann_wnd >= reported + TCP_MSS)) {
         tcp_ack_now(connection);
         (void)tcp_output(connection);
     }

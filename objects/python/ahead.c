@@ -45,7 +45,7 @@ static int holds_address(struct dl_phdr_info *library, size_t bytes, void *addre
 
 /* A word is a guarded pointer if the guard makes a null one of it, or one into a library or the stack.
  * Of other words one in 2^40 does. */
-static void guard_anew(const struct change *change, uintptr_t *at, const uintptr_t *end)
+static void guard_again(const struct change *change, uintptr_t *at, const uintptr_t *end)
 {
     for (; at < end; at++) {
         uintptr_t pointer = (*at >> MANGLE_BITS | *at << (64 - MANGLE_BITS)) ^ change->old.pointer;
@@ -66,13 +66,13 @@ static int guard_variables(struct dl_phdr_info *library, size_t bytes, void *cha
         const Elf64_Phdr *part = &library->dlpi_phdr[i];
         uintptr_t *first = (uintptr_t *)(library->dlpi_addr + part->p_vaddr);
         if (part->p_type == PT_LOAD && (part->p_flags & PF_W) != 0)
-            guard_anew(change, first, first + part->p_memsz / sizeof *first);
+            guard_again(change, first, first + part->p_memsz / sizeof *first);
     }
     return 0;
 }
 
 /* Functions that have called this one will look for the new guard in their frames. */
-__attribute__((no_stack_protector, noinline)) static void renew_guards(void)
+__attribute__((no_stack_protector, noinline)) static void regenerate_guards(void)
 {
     struct change change = {.stack = __builtin_frame_address(0)};
     void *drawn = (void *)getauxval(AT_RANDOM); /* it stands above all frames */
@@ -84,7 +84,7 @@ __attribute__((no_stack_protector, noinline)) static void renew_guards(void)
     __asm__("movq %%fs:0x28, %0; movq %%fs:0x30, %1"
             : "=r"(change.old.stack), "=r"(change.old.pointer));
     (void)dl_iterate_phdr(guard_variables, &change);
-    guard_anew(&change, change.stack, change.stack_end);
+    guard_again(&change, change.stack, change.stack_end);
     for (uintptr_t *at = change.stack; at < change.stack_end; at++) {
         if (*at == change.old.stack)
             *at = change.new.stack;
@@ -110,7 +110,7 @@ PyObject *ahead_await_world(PyObject *module, PyObject *none)
         if (errno != EINTR)
             return PyErr_SetFromErrno(PyExc_OSError);
     }
-    hashes_renew();
-    renew_guards();
+    hashes_reseed();
+    regenerate_guards();
     Py_RETURN_TRUE;
 }

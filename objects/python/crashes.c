@@ -78,12 +78,12 @@ static bool grant_stack(int number, const siginfo_t *info, const ucontext_t *con
 static void probe_malloc(int number)
 {
     struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = number};
-    const struct itimerspec patience = {.it_value.tv_sec = CRASH_PROBE_S};
+    const struct itimerspec timeout = {.it_value.tv_sec = CRASH_PROBE_S};
     int timer;
     event._sigev_un._tid = gettid();
     if (syscall(SYS_timer_create, CLOCK_MONOTONIC, &event, &timer) != 0)
         end_process(number);
-    (void)syscall(SYS_timer_settime, timer, 0, &patience, NULL);
+    (void)syscall(SYS_timer_settime, timer, 0, &timeout, NULL);
     void *volatile block = malloc(CRASH_PROBE_BYTES);
     free(block);
     (void)syscall(SYS_timer_delete, timer);

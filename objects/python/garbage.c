@@ -303,11 +303,11 @@ void garbage_postpone(void)
 
 PyObject *garbage_watch(PyObject *module, PyObject *none)
 {
-    static PyMethodDef told = {"collect_old_objects", after_collection, METH_VARARGS, NULL};
+    static PyMethodDef reported = {"collect_old_objects", after_collection, METH_VARARGS, NULL};
     (void)none;
     if (collect != NULL)
         return PyErr_Format(PyExc_RuntimeError, "garbage is watched already");
-    PyObject *gc = PyImport_ImportModule("gc"), *callback = PyCFunction_New(&told, module);
+    PyObject *gc = PyImport_ImportModule("gc"), *callback = PyCFunction_New(&reported, module);
     collect = gc == NULL || callback == NULL ? NULL : PyObject_GetAttrString(gc, "collect");
     bool is_told = collect != NULL && PyList_Append(STATE->callbacks, callback) == 0;
     Py_XDECREF(gc);

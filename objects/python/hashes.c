@@ -267,7 +267,7 @@ static void order_set(PySetObject *set)
     PyMem_RawFree(keys);
 }
 
-void hashes_renew(void)
+void hashes_reseed(void)
 {
     if (getrandom(&_Py_HashSecret, sizeof _Py_HashSecret, 0) != sizeof _Py_HashSecret)
         Py_FatalError("there is no seed for hashes");

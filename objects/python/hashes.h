@@ -15,6 +15,6 @@ bool hashes_watch(void);
 const char *hashes_find(void);
 
 /* Reseed and rehash. No Python code may run between hashes_find and this call. */
-void hashes_renew(void);
+void hashes_reseed(void);
 
 #endif

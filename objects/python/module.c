@@ -32,7 +32,7 @@ static long ask_waiting(enum python_request request, uint64_t number, void *buff
     }
 }
 
-static PyObject *ask_as_told(PyObject *arguments, bool waits)
+static PyObject *ask_as_reported(PyObject *arguments, bool waits)
 {
     int request;
     unsigned long long number = 0;
@@ -40,10 +40,10 @@ static PyObject *ask_as_told(PyObject *arguments, bool waits)
     Py_ssize_t bytes = -1;
     if (!PyArg_ParseTuple(arguments, "i|Ky*n", &request, &number, &buffer, &bytes))
         return NULL;
-    size_t told = (size_t)(bytes < 0 || buffer.len > 0 ? buffer.len : bytes);
+    size_t reported = (size_t)(bytes < 0 || buffer.len > 0 ? buffer.len : bytes);
     void *at = buffer.len > 0 ? buffer.buf : NULL;
-    long result = waits ? ask_waiting((enum python_request)request, number, at, told)
-                        : ask((enum python_request)request, number, at, told);
+    long result = waits ? ask_waiting((enum python_request)request, number, at, reported)
+                        : ask((enum python_request)request, number, at, reported);
     if (result < 0 && !waits)
         (void)PyErr_SetFromErrno(PyExc_OSError);
     PyBuffer_Release(&buffer);
@@ -53,13 +53,13 @@ static PyObject *ask_as_told(PyObject *arguments, bool waits)
 static PyObject *world_ask(PyObject *module, PyObject *arguments)
 {
     (void)module;
-    return ask_as_told(arguments, false);
+    return ask_as_reported(arguments, false);
 }
 
 static PyObject *world_wait(PyObject *module, PyObject *arguments)
 {
     (void)module;
-    return ask_as_told(arguments, true);
+    return ask_as_reported(arguments, true);
 }
 
 /* The lock is kept while there is room: who prints does not wait for those who compute. False: an
@@ -171,7 +171,7 @@ static PyObject *show(PyObject *module, PyObject *content)
 }
 
 /* Asked at each step through `root`: os.stat would give the lock away, and make twenty objects. */
-static PyObject *find_number(PyObject *path, bool of_folder)
+static PyObject *find_number(PyObject *path, bool of_directory)
 {
     PyObject *bytes;
     struct stat facts;
@@ -179,7 +179,7 @@ static PyObject *find_number(PyObject *path, bool of_folder)
         return NULL;
     const char *name = PyBytes_AS_STRING(bytes);
     bool is_there =
-        of_folder ? stat(name, &facts) == 0 && S_ISDIR(facts.st_mode) : lstat(name, &facts) == 0;
+        of_directory ? stat(name, &facts) == 0 && S_ISDIR(facts.st_mode) : lstat(name, &facts) == 0;
     Py_DECREF(bytes);
     return PyLong_FromUnsignedLong(is_there ? facts.st_ino : 0);
 }

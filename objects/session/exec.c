@@ -14,7 +14,7 @@
 
 struct exec {
     struct place place;
-    const struct exec_way *way; /* NULL: free */
+    const struct exec_handler *handler; /* NULL: free */
     void *client;
     struct session *session; /* NULL: it is over */
     struct thread *thread;   /* NULL: the source is not whole, or it is over */
@@ -64,7 +64,7 @@ static bool flush(struct exec *exec)
 {
     if (exec->output_bytes == 0)
         return true;
-    if (!exec->way->write(exec->client, exec->stream, exec->output, exec->output_bytes))
+    if (!exec->handler->write(exec->client, exec->stream, exec->output, exec->output_bytes))
         return false;
     exec->output_bytes = 0;
     return true;
@@ -139,20 +139,20 @@ struct exec *exec_of_threads(void)
 
 bool exec_has_input(const struct exec *exec)
 {
-    return exec->way->read != NULL;
+    return exec->handler->read != NULL;
 }
 
 /* False: there is no input now. */
 static bool fill_input(struct exec *exec, bool *ended)
 {
-    *ended = exec->way->read == NULL;
+    *ended = exec->handler->read == NULL;
     if (exec->input_bytes == 0 && !*ended) {
         exec->input_from = 0;
-        exec->input_bytes = exec->way->read(exec->client, exec->input, sizeof exec->input, ended);
+        exec->input_bytes = exec->handler->read(exec->client, exec->input, sizeof exec->input, ended);
     }
-    if (exec->input_bytes == 0 && !*ended && exec->way->ask != NULL) {
+    if (exec->input_bytes == 0 && !*ended && exec->handler->ask != NULL) {
         (void)flush(exec); /* a question comes before its answer */
-        exec->way->ask(exec->client);
+        exec->handler->ask(exec->client);
     }
     return exec->input_bytes > 0;
 }
@@ -256,7 +256,7 @@ GATE(026, run_own);
 
 /* --- The source ------------------------------------------------------------------------------- */
 
-static struct exec *open_in(struct session *session, size_t bytes, const struct exec_way *way,
+static struct exec *open_in(struct session *session, size_t bytes, const struct exec_handler *handler,
                             void *client, const char **refusal)
 {
     *refusal = "the source is too long";
@@ -264,7 +264,7 @@ static struct exec *open_in(struct session *session, size_t bytes, const struct 
         return NULL;
     *refusal = "too many programs come at once";
     struct exec *exec = execs;
-    while (exec->way != NULL) {
+    while (exec->handler != NULL) {
         if (++exec == EXECS_END)
             return NULL;
     }
@@ -273,29 +273,29 @@ static struct exec *open_in(struct session *session, size_t bytes, const struct 
     if (source == NULL)
         return NULL;
     exec->session = session;
-    exec->way = way;
+    exec->handler = handler;
     exec->client = client;
     exec->source = source;
     exec->source_bytes = bytes;
     return exec;
 }
 
-struct exec *exec_open(struct session *session, size_t bytes, const struct exec_way *way,
+struct exec *exec_open(struct session *session, size_t bytes, const struct exec_handler *handler,
                        void *client, const char **refusal)
 {
     *refusal = "this session runs a Linux program, and no Python: name another one";
     return session_language(session)->run == NULL ? NULL
-                                                  : open_in(session, bytes, way, client, refusal);
+                                                  : open_in(session, bytes, handler, client, refusal);
 }
 
-struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_way *way, void *client,
+struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_handler *handler, void *client,
                            const char **refusal)
 {
     *refusal = session_name_rule;
     if (!session_name_is_valid(name.text, name.bytes))
         return NULL;
     struct session *waiting = session_find_or_create("main", 4, refusal);
-    struct exec *exec = waiting == NULL ? NULL : open_in(waiting, bytes, way, client, refusal);
+    struct exec *exec = waiting == NULL ? NULL : open_in(waiting, bytes, handler, client, refusal);
     if (exec != NULL)
         memcpy(exec->own, name.text, name.bytes);
     return exec;
@@ -303,10 +303,10 @@ struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_way
 
 static void refuse(struct exec *exec, const char *reason)
 {
-    const struct exec_way *way = exec->way;
+    const struct exec_handler *handler = exec->handler;
     void *client = exec->client;
     free_exec(exec);
-    way->refused(client, reason);
+    handler->refused(client, reason);
 }
 
 size_t exec_missing(const struct exec *exec)
@@ -347,7 +347,7 @@ static bool begin_own(struct place *place)
     if (session == NULL)
         return false;
     exec->session = session;
-    exec->way->named(exec->client, session_name(session));
+    exec->handler->named(exec->client, session_name(session));
     return begin(place, session_thread(session));
 }
 
@@ -440,9 +440,9 @@ void execs_poll(void)
         return;
     work_waits = false;
     for (struct exec *exec = execs; exec < EXECS_END; exec++) {
-        if (exec->way == NULL || exec->left || !flush(exec) || exec->session != NULL)
+        if (exec->handler == NULL || exec->left || !flush(exec) || exec->session != NULL)
             continue;
-        if (exec->way->ended(exec->client, exec->status))
+        if (exec->handler->ended(exec->client, exec->status))
             free_exec(exec);
     }
 }

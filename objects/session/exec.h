@@ -22,7 +22,7 @@ struct session;
 
 enum exec_stream { EXEC_OUTPUT, EXEC_ERRORS };
 
-struct exec_way {
+struct exec_handler {
     /* Report the name of the program's own session, when it starts. */
     void (*named)(void *client, const char *session);
     /* Send up to EXEC_OUTPUT_BYTES, all or nothing. After false, call exec_ready to retry. */
@@ -41,12 +41,12 @@ struct exec_way {
 
 /* Prepare to receive `bytes` of source for the session. On failure, returns NULL and a message for
  * the user in *refusal. */
-struct exec *exec_open(struct session *session, size_t bytes, const struct exec_way *way,
+struct exec *exec_open(struct session *session, size_t bytes, const struct exec_handler *handler,
                        void *client, const char **refusal);
 
 /* Like exec_open, for a new session called `name`, or `name-2` and so on. The exec belongs to
  * session `main` until it starts. */
-struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_way *way, void *client,
+struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_handler *handler, void *client,
                            const char **refusal);
 
 /* Return how much source is missing; append a piece of it. The last piece starts the program. */

@@ -32,7 +32,7 @@ struct connection {
     uint64_t
         heard_ns; /* when something last came from the peer: input, or that it has taken output */
     uint64_t deadline_ns; /* ABI_NEVER: none */
-    uint64_t patience_ns;
+    uint64_t timeout_ns;
     alignas(16) unsigned char state[PORT_STATE_BYTES];
 };
 
@@ -110,7 +110,7 @@ void connection_cut(struct connection *connection, size_t from, size_t bytes)
     }
 }
 
-void connection_tell_ends(const struct connection *connection, char text[CONNECTION_ENDS_BYTES])
+void connection_report_ends(const struct connection *connection, char text[CONNECTION_ENDS_BYTES])
 {
     char there[IP4ADDR_STRLEN_MAX], here[IP4ADDR_STRLEN_MAX];
     const struct tcp_pcb *tcp = connection->tcp;
@@ -362,7 +362,7 @@ static err_t port_received(void *argument, struct tcp_pcb *tcp, struct pbuf *dat
     if (connection->service == 0 || connection->closing)
         return ERR_OK;
     if (connection->deadline_ns != ABI_NEVER)
-        connection->deadline_ns = connection->heard_ns + connection->patience_ns;
+        connection->deadline_ns = connection->heard_ns + connection->timeout_ns;
     service_of(connection)->arrived(connection);
     return ERR_OK;
 }
@@ -489,8 +489,8 @@ void port_init(void)
 
 void connection_expect(struct connection *connection, uint64_t ms)
 {
-    connection->patience_ns = ms * NS_PER_MS;
-    connection->deadline_ns = ms == 0 ? ABI_NEVER : abi_clock() + connection->patience_ns;
+    connection->timeout_ns = ms * NS_PER_MS;
+    connection->deadline_ns = ms == 0 ? ABI_NEVER : abi_clock() + connection->timeout_ns;
 }
 
 /* While the world stood still nobody could send it anything: what is waited for has its whole time
@@ -504,7 +504,7 @@ static void notice_resume(void)
     resumed_seen = resumed;
     for (struct connection *connection = connections; connection < CONNECTIONS_END; connection++) {
         if (connection->tcp != NULL && connection->deadline_ns != ABI_NEVER)
-            connection->deadline_ns = abi_clock() + connection->patience_ns;
+            connection->deadline_ns = abi_clock() + connection->timeout_ns;
     }
 }
 

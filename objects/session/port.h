@@ -89,7 +89,7 @@ void connection_widen(struct connection *connection);
 void connection_cut(struct connection *connection, size_t from, size_t bytes);
 /* Format the client's address and port, then the world's, as in SSH_CONNECTION. */
 #define CONNECTION_ENDS_BYTES 48
-void connection_tell_ends(const struct connection *connection, char text[CONNECTION_ENDS_BYTES]);
+void connection_report_ends(const struct connection *connection, char text[CONNECTION_ENDS_BYTES]);
 /* Has the client sent FIN? */
 bool connection_peer_closed(const struct connection *connection);
 

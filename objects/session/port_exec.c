@@ -108,10 +108,10 @@ static size_t read_input(void *client, char *input, size_t bytes, bool *ended)
 }
 
 KEPT(052)
-static const struct exec_way plain = {
+static const struct exec_handler plain = {
     .named = named, .write = write_output, .ended = ended, .refused = refused};
 KEPT(053)
-static const struct exec_way feeding = {.named = named,
+static const struct exec_handler feeding = {.named = named,
                                         .write = write_output,
                                         .read = read_input,
                                         .ask = ask_for_input,
@@ -249,11 +249,11 @@ static bool matches(struct words words)
     return session_language(NULL) != NULL && parse(words, &name, &bytes);
 }
 
-static struct exec *open_beside(struct word name, size_t bytes, const struct exec_way *way,
+static struct exec *open_beside(struct word name, size_t bytes, const struct exec_handler *handler,
                                 void *connection, const char **refusal)
 {
     struct session *session = session_find_or_create(name.text, name.bytes, refusal);
-    return session == NULL ? NULL : exec_open(session, bytes, way, connection, refusal);
+    return session == NULL ? NULL : exec_open(session, bytes, handler, connection, refusal);
 }
 
 static void begin(struct connection *connection, struct words words)

@@ -41,44 +41,44 @@ struct request {
 
 /* An answer, gathered: TCP takes only so many pieces. All of it fits what a connection takes at first
  * (port.c); if the network has no memory for it, the client sees that the end is missing. */
-struct telling {
+struct reporting {
     struct connection *connection;
     size_t bytes;
     char text[ANSWER_OUTPUT_BYTES_MAX];
 };
 
-static void flush(struct telling *telling)
+static void flush(struct reporting *reporting)
 {
-    if (telling->bytes > 0 && !answer_output(telling->connection, telling->text, telling->bytes))
-        connection_close(telling->connection);
-    telling->bytes = 0;
+    if (reporting->bytes > 0 && !answer_output(reporting->connection, reporting->text, reporting->bytes))
+        connection_close(reporting->connection);
+    reporting->bytes = 0;
 }
 
-static void add(struct telling *telling, const char *text, size_t bytes)
+static void add(struct reporting *reporting, const char *text, size_t bytes)
 {
     while (bytes > 0) {
-        size_t room = sizeof telling->text - telling->bytes, part = bytes < room ? bytes : room;
-        memcpy(telling->text + telling->bytes, text, part);
-        telling->bytes += part;
+        size_t room = sizeof reporting->text - reporting->bytes, part = bytes < room ? bytes : room;
+        memcpy(reporting->text + reporting->bytes, text, part);
+        reporting->bytes += part;
         text += part;
         bytes -= part;
-        if (telling->bytes == sizeof telling->text)
-            flush(telling);
+        if (reporting->bytes == sizeof reporting->text)
+            flush(reporting);
     }
 }
 
-static void tell(struct telling *telling, const char *head, const char *text, size_t bytes)
+static void report(struct reporting *reporting, const char *head, const char *text, size_t bytes)
 {
     char line[HEAD_BYTES_MAX];
-    add(telling, line, (size_t)snprintf(line, sizeof line, "%s %u\n", head, (unsigned)bytes));
-    add(telling, text, bytes);
-    add(telling, "\n", 1);
+    add(reporting, line, (size_t)snprintf(line, sizeof line, "%s %u\n", head, (unsigned)bytes));
+    add(reporting, text, bytes);
+    add(reporting, "\n", 1);
 }
 
-static void end_telling(struct telling *telling)
+static void end_reporting(struct reporting *reporting)
 {
-    flush(telling);
-    (void)answer_end(telling->connection, 0);
+    flush(reporting);
+    (void)answer_end(reporting->connection, 0);
 }
 
 /* A program beside the prompt counts as the session's while the prompt waits. */
@@ -93,7 +93,7 @@ static const struct thread *busiest(const struct session *session)
     return own;
 }
 
-static void tell_session(struct telling *telling, struct session *session)
+static void report_session(struct reporting *reporting, struct session *session)
 {
     char head[HEAD_BYTES_MAX];
     if (session_language(session)->look != NULL)
@@ -102,10 +102,10 @@ static void tell_session(struct telling *telling, struct session *session)
     (void)snprintf(head, sizeof head, "session %s %u %u %lu", session_name(session),
                    session_count_viewers(session), session_count_threads(session),
                    (unsigned long)(thread->since_ns / NS_PER_S));
-    tell(telling, head, thread->runs, strlen(thread->runs));
+    report(reporting, head, thread->runs, strlen(thread->runs));
 }
 
-static void tell_threads(struct telling *telling, const struct session *session)
+static void report_threads(struct reporting *reporting, const struct session *session)
 {
     char head[HEAD_BYTES_MAX];
     for (const struct thread *thread = threads_next(NULL); thread != NULL;
@@ -114,33 +114,33 @@ static void tell_threads(struct telling *telling, const struct session *session)
             continue;
         (void)snprintf(head, sizeof head, "thread %u %lu", (unsigned)thread->number,
                        (unsigned long)(thread->since_ns / NS_PER_S));
-        tell(telling, head, thread->runs, strlen(thread->runs));
+        report(reporting, head, thread->runs, strlen(thread->runs));
     }
 }
 
-static void tell_failure(struct telling *telling, const struct failure *failure, const char *text,
+static void report_failure(struct reporting *reporting, const struct failure *failure, const char *text,
                          size_t bytes)
 {
     char head[HEAD_BYTES_MAX];
     (void)snprintf(head, sizeof head, "failure %u %lu", (unsigned)failure->thread,
                    (unsigned long)(failure->at_ns / NS_PER_S));
-    tell(telling, head, text, bytes);
+    report(reporting, head, text, bytes);
 }
 
-static void tell_output(struct telling *telling, struct session *session)
+static void report_output(struct reporting *reporting, struct session *session)
 {
     const struct screen *screen = session_screen(session);
     uint64_t position = screen_replay(screen, UINT32_MAX);
     char line[HEAD_BYTES_MAX];
     const char *piece;
-    add(telling, line,
+    add(reporting, line,
         (size_t)snprintf(line, sizeof line, "output %u\n", (unsigned)(screen->end - position)));
     while (position < screen->end) {
         size_t bytes = screen_piece(screen, position, &piece);
-        add(telling, piece, bytes);
+        add(reporting, piece, bytes);
         position += bytes;
     }
-    add(telling, "\n", 1);
+    add(reporting, "\n", 1);
 }
 
 /* --- Requests --------------------------------------------------------------------------------- */
@@ -168,32 +168,32 @@ static const char *naming_line(const struct failure *failure, size_t *bytes)
 
 static void list(struct connection *connection)
 {
-    struct telling telling = {.connection = connection};
+    struct reporting reporting = {.connection = connection};
     for (struct session *session = sessions_next(NULL); session != NULL;
          session = sessions_next(session)) {
         const struct failure *last = NULL, *failure = NULL;
         while ((failure = failures_next(session, failure)) != NULL)
             last = failure;
-        tell_session(&telling, session);
+        report_session(&reporting, session);
         if (last != NULL) {
             size_t bytes;
             const char *line = naming_line(last, &bytes);
-            tell_failure(&telling, last, line, bytes);
+            report_failure(&reporting, last, line, bytes);
         }
     }
-    end_telling(&telling);
+    end_reporting(&reporting);
 }
 
 static void show(struct connection *connection, struct session *session)
 {
-    struct telling telling = {.connection = connection};
+    struct reporting reporting = {.connection = connection};
     const struct failure *failure = NULL;
-    tell_session(&telling, session);
-    tell_threads(&telling, session);
+    report_session(&reporting, session);
+    report_threads(&reporting, session);
     while ((failure = failures_next(session, failure)) != NULL)
-        tell_failure(&telling, failure, failure->text, failure->bytes);
-    tell_output(&telling, session);
-    end_telling(&telling);
+        report_failure(&reporting, failure, failure->text, failure->bytes);
+    report_output(&reporting, session);
+    end_reporting(&reporting);
 }
 
 /* Called again and again, SESSION_END_STEP_MS apart. */

@@ -97,7 +97,7 @@ static void end(struct viewer *viewer)
 }
 
 KEPT(034)
-static const struct viewer_way plain = {
+static const struct viewer_handler plain = {
     .typed = typed, .take = take, .show = show, .send = send_shown, .end = end};
 
 /* --- Connection callbacks --------------------------------------------------------------------- */
@@ -139,7 +139,7 @@ static void begin(struct connection *connection, struct words words, bool termin
     struct viewer *viewer = connection_state(connection);
     struct word name;
     const char *refusal;
-    *viewer = (struct viewer){.way = &plain, .terminal = terminal};
+    *viewer = (struct viewer){.handler = &plain, .terminal = terminal};
     (void)parse(words, &name, &viewer->columns, &viewer->rows);
     struct session *session = session_find_or_create(name.text, name.bytes, &refusal);
     if (session == NULL) {

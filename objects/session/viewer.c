@@ -82,7 +82,7 @@ void viewer_detach(struct viewer *viewer)
 void viewer_end(struct viewer *viewer)
 {
     viewer_detach(viewer);
-    viewer->way->end(viewer);
+    viewer->handler->end(viewer);
 }
 
 void viewers_end(struct session *session)
@@ -148,7 +148,7 @@ static bool is_over(const struct viewer *viewer)
     char key;
     if (!viewer->typed_last || viewer->terminal)
         return viewer->typed_last;
-    return viewer->way->typed(viewer, 0, &key, 1) == 0 &&
+    return viewer->handler->typed(viewer, 0, &key, 1) == 0 &&
            !(viewer->line_runs && session_is_busy(viewer->session)) &&
            viewer->shown == session_screen(viewer->session)->end;
 }

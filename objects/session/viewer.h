@@ -22,7 +22,7 @@ struct viewer;
 
 #define KEY_INTERRUPT 0x03 /* Ctrl-C: interrupts what runs in the session */
 
-struct viewer_way {
+struct viewer_handler {
     /* Copy up to `bytes` of unread input from offset `from`, and return the count. */
     size_t (*typed)(const struct viewer *viewer, size_t from, char *keys, size_t bytes);
     /* Consume `bytes` of input, so that the client can send more. */
@@ -38,7 +38,7 @@ struct viewer_way {
 
 /* Embedded in the transport's per-client state. */
 struct viewer {
-    const struct viewer_way *way;
+    const struct viewer_handler *handler;
     bool terminal;          /* uses keys, escape sequences and a size; false: line mode */
     unsigned columns, rows; /* of a terminal; 0: not known */
 

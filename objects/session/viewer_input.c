@@ -14,7 +14,7 @@ static size_t find_key(const struct viewer *viewer, const char *wanted, size_t *
     char keys[CHUNK_BYTES];
     size_t at = 0, bytes;
     do {
-        bytes = viewer->way->typed(viewer, at, keys, sizeof keys);
+        bytes = viewer->handler->typed(viewer, at, keys, sizeof keys);
         size_t before = bytes;
         for (const char *key = wanted; *key != 0; key++) {
             const char *found = memchr(keys, *key, before);
@@ -30,7 +30,7 @@ static size_t find_key(const struct viewer *viewer, const char *wanted, size_t *
 
 static void take(struct viewer *viewer, size_t bytes)
 {
-    viewer->way->take(viewer, bytes);
+    viewer->handler->take(viewer, bytes);
     if (viewer->typed_last)
         viewer_ready(viewer); /* it may be over now */
 }
@@ -40,7 +40,7 @@ static void take(struct viewer *viewer, size_t bytes)
 static void drop_rest_of_enter(struct viewer *viewer)
 {
     char key;
-    if (!viewer->returned || viewer->way->typed(viewer, 0, &key, 1) == 0)
+    if (!viewer->returned || viewer->handler->typed(viewer, 0, &key, 1) == 0)
         return;
     viewer->returned = false;
     if (key == '\n' || key == 0)
@@ -102,7 +102,7 @@ static size_t whole_line_bytes(const struct viewer *viewer)
 static char key_at(const struct viewer *viewer, size_t at)
 {
     char key = 0;
-    (void)viewer->way->typed(viewer, at, &key, 1);
+    (void)viewer->handler->typed(viewer, at, &key, 1);
     return key;
 }
 
@@ -116,7 +116,7 @@ static enum input_kind take_line(struct viewer *viewer, char *line, size_t *byte
         length--;
     bool fits = length <= VIEWER_LINE_BYTES_MAX;
     if (fits && !rest)
-        *bytes = viewer->way->typed(viewer, 0, line, length);
+        *bytes = viewer->handler->typed(viewer, 0, line, length);
     viewer->discards = (rest || !fits) && !ended;
     take(viewer, whole);
     enter_taken(viewer, last);
@@ -128,7 +128,7 @@ static enum input_kind take_line(struct viewer *viewer, char *line, size_t *byte
 static bool has_input(const struct viewer *viewer, bool keys)
 {
     char first;
-    if (viewer->way->typed(viewer, 0, &first, 1) == 0)
+    if (viewer->handler->typed(viewer, 0, &first, 1) == 0)
         return false;
     return keys || viewer->discards || viewer->terminal || first == KEY_INTERRUPT ||
            whole_line_bytes(viewer) > 0;
@@ -173,7 +173,7 @@ size_t session_take_keys(struct session *session, char *keys, size_t bytes)
     struct viewer *viewer = bytes == 0 ? NULL : next_typist(session, NULL, true);
     if (viewer == NULL)
         return 0;
-    size_t typed = viewer->way->typed(viewer, 0, keys, bytes);
+    size_t typed = viewer->handler->typed(viewer, 0, keys, bytes);
     take(viewer, typed);
     return typed;
 }

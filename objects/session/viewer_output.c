@@ -72,7 +72,7 @@ static size_t show_text(struct viewer *viewer, const char *piece, size_t bytes)
         if (is_text(&escape, piece[i]))
             text[kept++] = piece[i];
     }
-    size_t taken = kept == 0 ? 0 : viewer->way->show(viewer, text, kept);
+    size_t taken = kept == 0 ? 0 : viewer->handler->show(viewer, text, kept);
     /* The next piece begins with the first text that was not taken. */
     for (; done < bytes; done++) {
         escape = viewer->escape;
@@ -96,7 +96,7 @@ static bool show_piece(struct viewer *viewer, const struct screen *screen)
     bytes = apply_skips(viewer, bytes);
     if (bytes == 0)
         return viewer->shown != before;
-    size_t done = viewer->terminal ? viewer->way->show(viewer, piece, bytes)
+    size_t done = viewer->terminal ? viewer->handler->show(viewer, piece, bytes)
                                    : show_text(viewer, piece, bytes);
     viewer->shown += done;
     return done > 0;
@@ -105,18 +105,18 @@ static bool show_piece(struct viewer *viewer, const struct screen *screen)
 /* Show the picture of what was said before; false: not all of it is taken now. */
 static bool paint(struct viewer *viewer, const struct screen *screen)
 {
-    static const char anew[] = "\x18\x1b[?1049l\x1b[!p\x1b[m\r\n";
+    static const char again[] = "\x18\x1b[?1049l\x1b[!p\x1b[m\r\n";
     const char *piece;
     size_t bytes, taken;
     if (viewer->revision != screen->revision && viewer->painted > 0) {
-        if (viewer->way->show(viewer, anew, sizeof anew - 1) < sizeof anew - 1)
+        if (viewer->handler->show(viewer, again, sizeof again - 1) < sizeof again - 1)
             return false;
         viewer->painted = 0;
     }
     viewer->revision = screen->revision;
     viewer->shown = screen->drawn;
     while ((bytes = screen_picture(screen, viewer->painted, &piece)) > 0) {
-        taken = viewer->way->show(viewer, piece, bytes);
+        taken = viewer->handler->show(viewer, piece, bytes);
         viewer->painted += taken;
         if (taken < bytes)
             return false;
@@ -133,14 +133,14 @@ void viewer_show(struct viewer *viewer)
     if (viewer->left_behind)
         return;
     if (painted && !paint(viewer, screen)) {
-        viewer->way->send(viewer);
+        viewer->handler->send(viewer);
         return;
     }
     while (viewer->shown < screen->end && show_piece(viewer, screen)) {
     }
     if (viewer->shown == before && !painted)
         return;
-    viewer->way->send(viewer);
+    viewer->handler->send(viewer);
     if (viewer->shown == screen->end)
         viewer->lag_left_ns = VIEWER_LAG_MS * NS_PER_MS;
     threads_wake_all(screen);

@@ -142,14 +142,14 @@ static bool take_option(struct part *options, struct ssh_grant *grant, struct pe
     if (skip(options, "command=\""))
         return take_command(options, grant);
     if (skip(options, "restrict")) {
-        grant->no_terminal = grant->no_ways = grant->no_agent = true;
+        grant->no_terminal = grant->no_forwarding = grant->no_agent = true;
         return true;
     }
     bool forbids = skip(options, "no-");
     if (skip(options, "pty"))
         grant->no_terminal = forbids;
     else if (skip(options, "port-forwarding"))
-        grant->no_ways = forbids;
+        grant->no_forwarding = forbids;
     else if (skip(options, "agent-forwarding"))
         grant->no_agent = forbids;
     else /* nobody gets these */

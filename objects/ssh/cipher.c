@@ -73,7 +73,7 @@ static void chacha_tag_key(const struct cipher *cipher, uint32_t sequence, uint8
     (void)crypto_stream_chacha20(key, 32, nonce.bytes, cipher->key);
 }
 
-static void chacha_seal(const struct cipher *cipher, uint32_t sequence, uint8_t *packet,
+static void chacha_encrypt(const struct cipher *cipher, uint32_t sequence, uint8_t *packet,
                         size_t bytes)
 {
     uint8_t key[32];
@@ -150,10 +150,10 @@ static bool aes_open(struct cipher *cipher, uint32_t sequence, uint8_t *packet, 
 
 /* --- Packets ------------------------------------------------------------------------------------- */
 
-void cipher_seal(struct cipher *cipher, uint32_t sequence, uint8_t *packet, size_t bytes)
+void cipher_encrypt(struct cipher *cipher, uint32_t sequence, uint8_t *packet, size_t bytes)
 {
     if (cipher->kind == CIPHER_CHACHA20) {
-        chacha_seal(cipher, sequence, packet, bytes);
+        chacha_encrypt(cipher, sequence, packet, bytes);
     } else if (is_aes(cipher)) {
         aes_tag(cipher, sequence, packet, bytes, packet + bytes);
         aes_hide(cipher, cipher->counter, packet, bytes);

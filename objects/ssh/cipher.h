@@ -33,7 +33,7 @@ size_t cipher_padding_bytes(const struct cipher *cipher, size_t message_bytes);
 
 /* Encrypt a packet in place and append its tag. `bytes` includes the length field. The sequence
  * number must never repeat under one key. */
-void cipher_seal(struct cipher *cipher, uint32_t sequence, uint8_t *packet, size_t bytes);
+void cipher_encrypt(struct cipher *cipher, uint32_t sequence, uint8_t *packet, size_t bytes);
 
 /* Decrypt a packet's length field. The result is not authenticated yet. */
 uint32_t cipher_peek_length(const struct cipher *cipher, uint32_t sequence, const uint8_t head[4]);

@@ -73,7 +73,7 @@ struct ssh_channel {
     uint32_t room, packet_bytes_max;   /* the client's window and maximum packet size */
     uint32_t window;                   /* our receive window */
     uint32_t taken;                    /* bytes consumed since the last WINDOW_ADJUST */
-    bool is_way;
+    bool is_forwarding;
     bool opening; /* a forward that is not confirmed yet */
     bool started; /* a service was requested */
     bool terminal;
@@ -117,7 +117,7 @@ struct ssh {
     enum cipher_kind cipher_in, cipher_out; /* negotiated */
     struct cipher next_in;
 
-    bool greeted, login_begun, logged_in, told_how;
+    bool greeted, login_begun, logged_in, reported_how;
     unsigned tries;
     bool may_forward_agent; /* false, too, if older code has read the key's options */
     struct ssh_channel *channels[SSH_CHANNELS_MAX];
@@ -179,7 +179,7 @@ void channels_take_message(struct ssh *ssh, enum message message, struct wire_re
 /* Send pending window adjustments, exit statuses, EOFs and closes, as space allows. */
 void channels_tend(struct ssh *ssh);
 /* Call each open channel's `writable`. */
-void channels_tell_writable(struct ssh *ssh);
+void channels_report_writable(struct ssh *ssh);
 void channels_forget(struct ssh *ssh);
 
 /* --- forwarding.c ----------------------------------------------------------------------------- */

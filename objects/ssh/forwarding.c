@@ -19,7 +19,7 @@ static bool permit_matches(const char *permit, struct wire_text host, uint32_t p
 bool forwarding_is_permitted(const struct ssh_grant *grant, char kind, struct wire_text host,
                              uint32_t port)
 {
-    if (grant->no_ways || (grant->no_world_port && (port == WORLD_PORT || port == WEB_PORT)))
+    if (grant->no_forwarding || (grant->no_world_port && (port == WORLD_PORT || port == WEB_PORT)))
         return false;
     bool is_limited = false;
     const char *at = grant->command + strlen(grant->command) + 1;

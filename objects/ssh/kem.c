@@ -11,7 +11,7 @@
 static const uint8_t *drawn; /* and not taken yet */
 static size_t drawn_bytes;
 
-void kem_draw(void *buffer, size_t bytes)
+void kem_generate(void *buffer, size_t bytes)
 {
     if (drawn_bytes < bytes) {
         randombytes_buf(buffer, bytes);

@@ -20,7 +20,7 @@
 #define DROPBEAR_MLKEM768 1
 #define DROPBEAR_SNTRUP761 1
 
-#define genrandom(buffer, bytes) kem_draw(buffer, bytes)
+#define genrandom(buffer, bytes) kem_generate(buffer, bytes)
 #define m_burn(memory, bytes) sodium_memzero(memory, bytes)
 #define dropbear_exit(reason) abort()
 
@@ -34,7 +34,7 @@
 #define randombytes kem_randombytes
 
 /* Random bytes (kem.c). */
-void kem_draw(void *buffer, size_t bytes);
+void kem_generate(void *buffer, size_t bytes);
 
 /* These return 0 unless noted. Only tests generate keys and decapsulate. */
 int crypto_kem_sntrup761_keypair(unsigned char *public_key, unsigned char *private_key);

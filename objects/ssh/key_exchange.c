@@ -287,7 +287,7 @@ static void put_pair(struct wire_writer *writer, const void *data, size_t bytes)
     wire_put_text(writer, data, bytes);
 }
 
-static void tell_extensions(struct ssh *ssh)
+static void report_extensions(struct ssh *ssh)
 {
     struct wire_writer *writer = message_begin(ssh, MESSAGE_EXT_INFO);
     wire_put_number(writer, 1);
@@ -314,7 +314,7 @@ static void use_keys(struct ssh *ssh, const struct secret *secret, const uint8_t
         ssh->out.sequence = 0;
     ssh->exchange = EXCHANGE_REPLIED;
     if (first && ssh->asks_ext_info)
-        tell_extensions(ssh);
+        report_extensions(ssh);
 }
 
 void exchange_take_key(struct ssh *ssh, struct wire_reader *reader)
@@ -367,5 +367,5 @@ void exchange_take_new_keys(struct ssh *ssh)
     if (ssh->strict)
         ssh->in.sequence = 0;
     ssh->exchange = EXCHANGE_NONE;
-    channels_tell_writable(ssh);
+    channels_report_writable(ssh);
 }

@@ -8,8 +8,8 @@
 #include "objects/ssh/engine.h"
 #include "objects/ssh/signature.h"
 
-#define WAYS_IN "publickey"
-#define WAYS_IN_AND_QUESTIONS "publickey,keyboard-interactive"
+#define AUTH_METHODS "publickey"
+#define AUTH_METHODS_INTERACTIVE "publickey,keyboard-interactive"
 
 static_assert(SSH_KEY_BLOB_BYTES_MAX + 256 <= SSH_REPLY_BYTES_MAX, "a key fits into the answer");
 
@@ -28,12 +28,12 @@ void login_take_service(struct ssh *ssh, struct wire_reader *reader)
 static void refuse(struct ssh *ssh)
 {
     struct wire_writer *writer = message_begin(ssh, MESSAGE_LOGIN_FAILURE);
-    wire_put_word(writer, ssh->told_how ? WAYS_IN : WAYS_IN_AND_QUESTIONS);
+    wire_put_word(writer, ssh->reported_how ? AUTH_METHODS : AUTH_METHODS_INTERACTIVE);
     wire_put_byte(writer, 0);
     message_end(ssh);
 }
 
-static void tell(struct ssh *ssh, const char *sentence)
+static void report(struct ssh *ssh, const char *sentence)
 {
     struct wire_writer *writer = message_begin(ssh, MESSAGE_LOGIN_BANNER);
     wire_put_word(writer, sentence);
@@ -41,20 +41,20 @@ static void tell(struct ssh *ssh, const char *sentence)
     message_end(ssh);
 }
 
-static void tell_how(struct ssh *ssh)
+static void report_how(struct ssh *ssh)
 {
-    ssh->told_how = true;
-    tell(ssh, authorized_how);
+    ssh->reported_how = true;
+    report(ssh, authorized_how);
 }
 
 /* The key stands in the list, and its line does not count. */
-static void tell_why_not(struct ssh *ssh, struct wire_text key)
+static void report_why_not(struct ssh *ssh, struct wire_text key)
 {
     const char *why = authorized_why_not(key.at, key.bytes);
     char sentence[AUTHORIZED_SENTENCE_BYTES_MAX + 32];
     if (why != NULL) {
         (void)snprintf(sentence, sizeof sentence, "Your key may not enter: %s.\r\n", why);
-        tell(ssh, sentence);
+        report(ssh, sentence);
     }
 }
 
@@ -98,7 +98,7 @@ static void take_key(struct ssh *ssh, struct wire_text request, struct wire_text
         message_end(ssh);
     } else {
         if (!reader->bad && !may_enter)
-            tell_why_not(ssh, key);
+            report_why_not(ssh, key);
         refuse(ssh);
     }
 }
@@ -120,8 +120,8 @@ void login_take_request(struct ssh *ssh, struct wire_text payload)
     } else if (wire_is(method, "publickey")) {
         take_key(ssh, payload, login, &reader);
     } else {
-        if (wire_is(method, "keyboard-interactive") && !ssh->told_how)
-            tell_how(ssh);
+        if (wire_is(method, "keyboard-interactive") && !ssh->reported_how)
+            report_how(ssh);
         refuse(ssh);
     }
 }

@@ -49,11 +49,11 @@ static void note_due(void *owner)
 }
 
 KEPT(041)
-static const struct ssh_host host = {.shell = &way_shell,
-                                     .command = &way_command,
-                                     .files = &way_files,
-                                     .way = &way_screen_or_port,
-                                     .listeners = &way_listeners,
+static const struct ssh_host host = {.shell = &channel_shell,
+                                     .command = &channel_exec,
+                                     .files = &channel_sftp,
+                                     .handler = &channel_screen_or_tcpip,
+                                     .listeners = &channel_listeners,
                                      .reserve = reserve,
                                      .release = ssh_memory_give,
                                      .due = note_due};
@@ -115,7 +115,7 @@ static void carry(struct connection *connection, struct client *client)
 
 void port_ssh_poll(void)
 {
-    ways_poll();
+    handlers_poll();
     if (!work_waits)
         return;
     work_waits = false;
@@ -130,7 +130,7 @@ void port_ssh_poll(void)
 
 bool port_ssh_poll_is_due(void)
 {
-    return work_waits || ways_poll_is_due();
+    return work_waits || handlers_poll_is_due();
 }
 
 void port_ssh_keep(const struct ssh_channel *channel, bool runs)

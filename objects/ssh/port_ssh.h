@@ -29,15 +29,15 @@ bool port_ssh_poll_is_due(void);
 
 /* --- For channel types ------------------------------------------------------------------------ */
 
-extern const struct ssh_service way_shell, way_command, way_source, way_files, way_port,
-    way_screen_or_port;
-extern const struct ssh_listening way_listeners;
+extern const struct ssh_service channel_shell, channel_exec, channel_source, channel_sftp, channel_tcpip,
+    channel_screen_or_tcpip;
+extern const struct ssh_listening channel_listeners;
 
 /* Record that the channel's program starts or ends. Connections with one are evicted last. */
 void port_ssh_keep(const struct ssh_channel *channel, bool runs);
 
 /* Relay the pending data of port forwards. */
-void ways_poll(void);
-bool ways_poll_is_due(void);
+void handlers_poll(void);
+bool handlers_poll_is_due(void);
 
 #endif

@@ -47,7 +47,7 @@ struct ssh_grant {
     /* The shell service if the login name is a Unix user's, else NULL. Only users' channels accept
      * environment variables. */
     const struct ssh_service *user_shell;
-    bool no_terminal, no_ways;
+    bool no_terminal, no_forwarding;
     bool no_world_port; /* no forwards to WORLD_PORT and WEB_PORT, which give root access */
     bool has_command;   /* a forced command replaces whatever the client requests */
     /* The command's NUL is followed by the key's permitopen and permitlisten rules, up to an empty
@@ -77,7 +77,7 @@ struct ssh_listening {
 
 /* Services and callbacks that the engine needs. `owner` is the argument of ssh_begin. */
 struct ssh_host {
-    const struct ssh_service *shell, *command, *way;
+    const struct ssh_service *shell, *command, *handler;
     const struct ssh_service *files; /* SFTP; may be NULL */
     /* Allocate a channel or a temporary buffer; NULL if out of memory. `sure` allows evicting other
      * clients; it is false for a client's additional channels. */

@@ -66,8 +66,8 @@ void channels_take_open(struct ssh *ssh, struct wire_reader *reader)
     struct wire_text kind = wire_take_text(reader), host = {0};
     uint32_t peer = wire_take_number(reader), room = wire_take_number(reader);
     uint32_t packet_bytes_max = wire_take_number(reader), port = 0;
-    bool is_way = wire_is(kind, "direct-tcpip");
-    if (is_way) {
+    bool is_forwarding = wire_is(kind, "direct-tcpip");
+    if (is_forwarding) {
         host = wire_take_text(reader);
         port = wire_take_number(reader);
     }
@@ -75,11 +75,11 @@ void channels_take_open(struct ssh *ssh, struct wire_reader *reader)
         ssh_fail(ssh, "a request for a channel is malformed");
         return;
     }
-    if (!is_way && !wire_is(kind, "session")) {
+    if (!is_forwarding && !wire_is(kind, "session")) {
         refuse_open(ssh, peer, FAILURE_KIND, "there are no channels of this kind");
         return;
     }
-    if (is_way && !forwarding_is_permitted(&ssh->grant, SSH_PERMIT_OPEN, host, port)) {
+    if (is_forwarding && !forwarding_is_permitted(&ssh->grant, SSH_PERMIT_OPEN, host, port)) {
         refuse_open(ssh, peer, FAILURE_PROHIBITED, "your key opens no way to this port");
         return;
     }
@@ -91,13 +91,13 @@ void channels_take_open(struct ssh *ssh, struct wire_reader *reader)
     channel->peer = peer;
     channel->room = room;
     channel->packet_bytes_max = packet_bytes_max;
-    if (!is_way) {
+    if (!is_forwarding) {
         confirm_open(channel);
         return;
     }
-    channel->is_way = channel->opening = channel->started = true;
+    channel->is_forwarding = channel->opening = channel->started = true;
     channel->port = port;
-    channel->service = ssh->host->way;
+    channel->service = ssh->host->handler;
     channel->service->begin(channel, (const char *)host.at, host.bytes);
 }
 
@@ -127,7 +127,7 @@ struct ssh_channel *ssh_channel_offer(struct ssh *ssh, const struct ssh_service 
     struct ssh_channel *channel = has_room ? new_channel(ssh, SSH_CHANNELS_SURE) : NULL;
     if (channel == NULL)
         return NULL;
-    channel->is_way = channel->opening = channel->started = channel->offered = true;
+    channel->is_forwarding = channel->opening = channel->started = channel->offered = true;
     channel->service = service;
     struct wire_writer *writer = message_begin(ssh, MESSAGE_CHANNEL_OPEN);
     wire_put_word(writer, bound != NULL ? "forwarded-tcpip" : "auth-agent@openssh.com");
@@ -369,7 +369,7 @@ void ssh_channel_close(struct ssh_channel *channel, unsigned status)
 {
     channel->service = NULL;
     channel->closes = true;
-    channel->has_status = !channel->is_way;
+    channel->has_status = !channel->is_forwarding;
     channel->status = status;
     channel->taken += (uint32_t)channel->input_bytes;
     channel->input_bytes = 0;
@@ -390,7 +390,7 @@ static void say(struct ssh_channel *channel, enum message message)
     message_end(channel->ssh);
 }
 
-static void tell_refusal(struct ssh_channel *channel)
+static void report_refusal(struct ssh_channel *channel)
 {
     char line[PORT_SENTENCE_BYTES_MAX];
     int bytes = snprintf(line, sizeof line, "%s%s", (const char *)channel->input,
@@ -400,7 +400,7 @@ static void tell_refusal(struct ssh_channel *channel)
         write_data(channel, SSH_ERRORS, line, (size_t)bytes);
 }
 
-static void tell_status(struct ssh_channel *channel)
+static void report_status(struct ssh_channel *channel)
 {
     struct wire_writer *writer = message_begin(channel->ssh, MESSAGE_CHANNEL_REQUEST);
     wire_put_number(writer, channel->peer);
@@ -420,7 +420,7 @@ static void tell_status(struct ssh_channel *channel)
 
 /* The client may send on when half of the initial window is free again: a small piece each time
  * would cost as much as what it sends. */
-static void tell_window(struct ssh_channel *channel)
+static void report_window(struct ssh_channel *channel)
 {
     struct wire_writer *writer = message_begin(channel->ssh, MESSAGE_CHANNEL_WINDOW);
     wire_put_number(writer, channel->peer);
@@ -433,11 +433,11 @@ static void tell_window(struct ssh_channel *channel)
 static void tend(struct ssh_channel *channel)
 {
     if (channel->taken >= SSH_WINDOW_BYTES / 2 && !channel->closes)
-        tell_window(channel);
+        report_window(channel);
     if (channel->refuses)
-        tell_refusal(channel);
+        report_refusal(channel);
     if (channel->has_status)
-        tell_status(channel);
+        report_status(channel);
     if (channel->ends_output && !channel->output_ended) {
         say(channel, MESSAGE_CHANNEL_EOF);
         channel->output_ended = true;
@@ -456,7 +456,7 @@ void channels_tend(struct ssh *ssh)
     }
 }
 
-void channels_tell_writable(struct ssh *ssh)
+void channels_report_writable(struct ssh *ssh)
 {
     for (unsigned i = 0; i < SSH_CHANNELS_MAX && !ssh->over; i++) {
         struct ssh_channel *channel = ssh->channels[i];

@@ -120,7 +120,7 @@ static void seal(struct ssh *ssh, size_t payload_bytes)
     packet[4] = (uint8_t)padding;
     /* Random padding would add nothing: the ciphers are streams with tags. */
     memset(packet + SSH_PACKET_HEAD_BYTES + payload_bytes, 0, padding);
-    cipher_seal(&out->cipher, out->sequence, packet, bytes);
+    cipher_encrypt(&out->cipher, out->sequence, packet, bytes);
     ssh->output_bytes += bytes + cipher_tag_bytes(&out->cipher);
     out->sequence++;
     out->packets++;
@@ -218,7 +218,7 @@ const uint8_t *ssh_output(const struct ssh *ssh, size_t *bytes)
 }
 
 /* Keys wear out: long before counts repeat, and as early as OpenSSH does it. */
-static void renew_keys(struct ssh *ssh)
+static void rekey(struct ssh *ssh)
 {
     uint32_t packets = ssh->in.packets > ssh->out.packets ? ssh->in.packets : ssh->out.packets;
     if (packets >= 2 * SSH_KEY_PACKETS_MAX)
@@ -233,7 +233,7 @@ static void tend(struct ssh *ssh)
     send_held(ssh);
     if (ssh->over)
         return;
-    renew_keys(ssh);
+    rekey(ssh);
     channels_tend(ssh);
 }
 
@@ -244,7 +244,7 @@ void ssh_sent(struct ssh *ssh, size_t bytes)
     ssh->rounds++;
     tend(ssh);
     if (output_room(ssh) > 0)
-        channels_tell_writable(ssh);
+        channels_report_writable(ssh);
 }
 
 /* --- What arrives ----------------------------------------------------------------------------- */

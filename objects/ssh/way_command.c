@@ -84,7 +84,7 @@ static size_t read_input(void *client, char *input, size_t bytes, bool *ended)
 }
 
 KEPT(045)
-static const struct exec_way way = {
+static const struct exec_handler handler = {
     .write = write_output, .read = read_input, .ended = ended, .refused = refused};
 
 /* --- Channel callbacks ------------------------------------------------------------------------ */
@@ -96,7 +96,7 @@ static void begin(struct ssh_channel *channel, const char *text, size_t bytes)
     unsigned columns, rows;
     command->terminal = ssh_channel_terminal(channel, &columns, &rows);
     struct session *session = session_find_or_create(name, strlen(name), &refusal);
-    command->exec = session == NULL ? NULL : exec_open(session, bytes, &way, channel, &refusal);
+    command->exec = session == NULL ? NULL : exec_open(session, bytes, &handler, channel, &refusal);
     if (command->exec == NULL) {
         ssh_channel_refuse(channel, refusal);
         return;
@@ -133,7 +133,7 @@ static void gone(struct ssh_channel *channel)
 }
 
 KEPT(046)
-const struct ssh_service way_source = {.begin = begin,
+const struct ssh_service channel_source = {.begin = begin,
                                        .arrived = arrived,
                                        .writable = writable,
                                        .interrupted = interrupted,

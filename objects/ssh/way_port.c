@@ -11,15 +11,15 @@
 
 #define PIECE_BYTES 1460u
 
-struct way {
+struct handler {
     struct stream *stream;
-    struct way *next;
+    struct handler *next;
     bool open;
     bool ended_there; /* the stream brings no more */
     bool ended_here;  /* the client's EOF was passed on, or the target stopped reading */
 };
 
-static struct way *ways;
+static struct handler *handlers;
 static bool work_waits;
 
 /* --- Coming and going ------------------------------------------------------------------------- */
@@ -41,108 +41,108 @@ static bool own_address(const char *host, size_t bytes, uint8_t address[4])
 
 static void begin(struct ssh_channel *channel, const char *host, size_t bytes)
 {
-    struct way *way = ssh_channel_state(channel);
+    struct handler *handler = ssh_channel_state(channel);
     struct endpoint port = {.port = (uint16_t)ssh_channel_port(channel)};
     if (!own_address(host, bytes, port.address) || port.port != ssh_channel_port(channel)) {
         ssh_channel_refuse(channel, "ways lead to the world's own ports only: localhost:PORT");
         return;
     }
-    way->stream = stream_new();
-    if (way->stream == NULL || stream_connect(way->stream, &port) != NETWORK_OK) {
-        if (way->stream != NULL)
-            stream_close(way->stream);
+    handler->stream = stream_new();
+    if (handler->stream == NULL || stream_connect(handler->stream, &port) != NETWORK_OK) {
+        if (handler->stream != NULL)
+            stream_close(handler->stream);
         ssh_channel_refuse(channel, "the world has no connection left");
         return;
     }
-    way->next = ways;
-    ways = way;
+    handler->next = handlers;
+    handlers = handler;
 }
 
-static void forget(struct way *way)
+static void forget(struct handler *handler)
 {
-    struct way **link = &ways;
-    while (*link != way)
+    struct handler **link = &handlers;
+    while (*link != handler)
         link = &(*link)->next;
-    *link = way->next;
-    stream_close(way->stream);
+    *link = handler->next;
+    stream_close(handler->stream);
 }
 
 /* --- Bytes ------------------------------------------------------------------------------------ */
 
 /* From the client to the port; true: something moved. */
-static bool carry_in(struct way *way, struct ssh_channel *channel)
+static bool carry_in(struct handler *handler, struct ssh_channel *channel)
 {
     char piece[PIECE_BYTES];
     size_t bytes = ssh_channel_peek(channel, 0, piece, sizeof piece), taken = 0;
-    if (bytes > 0 && stream_write(way->stream, piece, bytes, &taken) == NETWORK_OK)
+    if (bytes > 0 && stream_write(handler->stream, piece, bytes, &taken) == NETWORK_OK)
         ssh_channel_take(channel, taken);
-    if (bytes == 0 && ssh_channel_input_ended(channel) && !way->ended_here) {
-        way->ended_here = true;
-        (void)stream_shutdown(way->stream, false, true);
+    if (bytes == 0 && ssh_channel_input_ended(channel) && !handler->ended_here) {
+        handler->ended_here = true;
+        (void)stream_shutdown(handler->stream, false, true);
     }
     return taken > 0;
 }
 
 /* From the port to the client. */
-static bool carry_out(struct way *way, struct ssh_channel *channel)
+static bool carry_out(struct handler *handler, struct ssh_channel *channel)
 {
     char piece[PIECE_BYTES];
-    size_t room = way->ended_there ? 0 : ssh_channel_room(channel), got = 0;
+    size_t room = handler->ended_there ? 0 : ssh_channel_room(channel), got = 0;
     if (room == 0)
         return false;
     enum network_status status =
-        stream_read(way->stream, piece, room < sizeof piece ? room : sizeof piece, &got);
+        stream_read(handler->stream, piece, room < sizeof piece ? room : sizeof piece, &got);
     if (status == NETWORK_WAIT)
         return false;
     if (status == NETWORK_OK && got > 0)
         return ssh_channel_write(channel, SSH_OUTPUT, piece, got) == got;
-    way->ended_there = true;
+    handler->ended_there = true;
     ssh_channel_end_output(channel);
     if (status != NETWORK_OK)
-        way->ended_here = true; /* nobody listens there any more */
+        handler->ended_here = true; /* nobody listens there any more */
     return false;
 }
 
 /* The connection is made, or is not. False: the way is no more. */
-static bool look_at_opening(struct way *way, struct ssh_channel *channel)
+static bool look_at_opening(struct handler *handler, struct ssh_channel *channel)
 {
-    enum network_status status = stream_connected(way->stream);
+    enum network_status status = stream_connected(handler->stream);
     if (status == NETWORK_WAIT)
         return true;
     if (status != NETWORK_OK) {
-        forget(way);
+        forget(handler);
         ssh_channel_refuse(channel, "nobody listens at this port of the world");
         return false;
     }
-    way->open = true;
+    handler->open = true;
     ssh_channel_accept(channel);
     return true;
 }
 
-bool ways_poll_is_due(void)
+bool handlers_poll_is_due(void)
 {
     return work_waits;
 }
 
 /* What connections of programs have brought is seen without a sign: the world polls behind whatever
  * comes. */
-void ways_poll(void)
+void handlers_poll(void)
 {
     if (work_waits)
         work_waits = false;
-    struct way *next;
-    for (struct way *way = ways; way != NULL; way = next) {
-        struct ssh_channel *channel = ssh_channel_of_state(way);
-        next = way->next;
-        if (!way->open && !look_at_opening(way, channel))
+    struct handler *next;
+    for (struct handler *handler = handlers; handler != NULL; handler = next) {
+        struct ssh_channel *channel = ssh_channel_of_state(handler);
+        next = handler->next;
+        if (!handler->open && !look_at_opening(handler, channel))
             continue;
-        bool moved = way->open;
+        bool moved = handler->open;
         while (moved) {
-            moved = carry_in(way, channel);
-            moved = carry_out(way, channel) || moved;
+            moved = carry_in(handler, channel);
+            moved = carry_out(handler, channel) || moved;
         }
-        if (way->ended_there && way->ended_here) {
-            forget(way);
+        if (handler->ended_there && handler->ended_here) {
+            forget(handler);
             ssh_channel_close(channel, 0);
         }
     }
@@ -151,15 +151,15 @@ void ways_poll(void)
 /* A client may close right behind its last bytes, which the stream must still take. */
 static void gone(struct ssh_channel *channel)
 {
-    struct way *way = ssh_channel_state(channel);
+    struct handler *handler = ssh_channel_state(channel);
     if (ssh_channel_unread(channel) > 0) {
-        (void)stream_set_option(way->stream, STREAM_MORE_ROOM, 2 * SSH_WINDOW_BYTES);
-        while (carry_in(way, channel)) {
+        (void)stream_set_option(handler->stream, STREAM_MORE_ROOM, 2 * SSH_WINDOW_BYTES);
+        while (carry_in(handler, channel)) {
         }
-        (void)stream_set_option(way->stream, STREAM_RESET_AT_CLOSE,
+        (void)stream_set_option(handler->stream, STREAM_RESET_AT_CLOSE,
                                 ssh_channel_unread(channel) > 0);
     }
-    forget(way);
+    forget(handler);
 }
 
 static void note(struct ssh_channel *channel)
@@ -169,5 +169,5 @@ static void note(struct ssh_channel *channel)
 }
 
 KEPT(040)
-const struct ssh_service way_port = {
+const struct ssh_service channel_tcpip = {
     .begin = begin, .arrived = note, .writable = note, .gone = gone};

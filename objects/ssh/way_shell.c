@@ -40,7 +40,7 @@ static void end(struct viewer *viewer)
 }
 
 KEPT(043)
-static const struct viewer_way way = {
+static const struct viewer_handler handler = {
     .typed = typed, .take = take, .show = show, .send = send_shown, .end = end};
 
 /* --- Channel callbacks ------------------------------------------------------------------------ */
@@ -50,7 +50,7 @@ static void begin(struct ssh_channel *channel, const char *text, size_t bytes)
     (void)text, (void)bytes;
     struct viewer *viewer = ssh_channel_state(channel);
     const char *name = ssh_channel_login(channel), *refusal;
-    viewer->way = &way;
+    viewer->handler = &handler;
     viewer->terminal = ssh_channel_terminal(channel, &viewer->columns, &viewer->rows);
     struct session *session = session_find_or_create(name, strlen(name), &refusal);
     if (session == NULL)
@@ -109,7 +109,7 @@ static void gone(struct ssh_channel *channel)
 }
 
 KEPT(044)
-const struct ssh_service way_shell = {.begin = begin,
+const struct ssh_service channel_shell = {.begin = begin,
                                       .arrived = arrived,
                                       .writable = writable,
                                       .resized = resized,

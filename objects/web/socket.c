@@ -10,7 +10,7 @@
 
 struct socket {
     struct connection *connection;
-    const struct socket_way *way;
+    const struct socket_handler *handler;
     struct socket *next;
     struct websocket_reader reader;
     bool due, ended;
@@ -77,7 +77,7 @@ static void take_piece(struct socket *socket, const struct websocket_piece *piec
     switch (piece->kind) {
     case WEBSOCKET_TEXT:
     case WEBSOCKET_BINARY:
-        socket->way->take(socket, piece);
+        socket->handler->take(socket, piece);
         break;
     case WEBSOCKET_PING:
         (void)socket_send_message(socket, WEBSOCKET_PONG, piece->data, piece->bytes);
@@ -95,7 +95,7 @@ static void receive(struct socket *socket)
 {
     uint8_t input[PIECE_BYTES];
     size_t room, bytes;
-    while (!socket->ended && (room = socket->way->room(socket)) > 0 &&
+    while (!socket->ended && (room = socket->handler->room(socket)) > 0 &&
            (bytes = connection_peek(socket->connection, 0, input,
                                     room < sizeof input ? room : sizeof input)) > 0) {
         uint8_t *at = input;
@@ -103,12 +103,12 @@ static void receive(struct socket *socket)
         struct websocket_piece piece;
         do {
             unsigned wrong =
-                websocket_read(&socket->reader, socket->way->message_bytes_max, &at, &left, &piece);
+                websocket_read(&socket->reader, socket->handler->message_bytes_max, &at, &left, &piece);
             if (wrong != 0)
                 socket_close(socket, wrong, "a message is longer than it may be, or malformed");
             else if (piece.kind != 0)
                 take_piece(socket, &piece);
-        } while (!socket->ended && piece.kind != 0 && socket->way->room(socket) > 0);
+        } while (!socket->ended && piece.kind != 0 && socket->handler->room(socket) > 0);
         /* What is behind a message that fills the room stays until there is some again. */
         if (!socket->ended)
             connection_take(socket->connection, bytes - left);
@@ -127,7 +127,7 @@ void socket_arrived(struct socket *socket)
 void socket_writable(struct socket *socket)
 {
     if (!socket->ended)
-        socket->way->writable(socket);
+        socket->handler->writable(socket);
 }
 
 void socket_resume(struct socket *socket)
@@ -168,10 +168,10 @@ static bool answer(struct connection *connection, const struct http_request *req
     return connection_write_whole(connection, text, (size_t)bytes);
 }
 
-struct socket *socket_begin(struct connection *connection, const struct socket_way *way,
+struct socket *socket_begin(struct connection *connection, const struct socket_handler *handler,
                             const struct http_request *request)
 {
-    size_t bytes = sizeof(struct socket) + way->state_bytes;
+    size_t bytes = sizeof(struct socket) + handler->state_bytes;
     struct socket *socket = answer(connection, request) ? ssh_memory_take(bytes) : NULL;
     if (socket == NULL) {
         connection_close(connection);
@@ -179,10 +179,10 @@ struct socket *socket_begin(struct connection *connection, const struct socket_w
     }
     memset(socket, 0, bytes);
     socket->connection = connection;
-    socket->way = way;
+    socket->handler = handler;
     socket->next = web->sockets;
     web->sockets = socket;
-    way->begin(socket, request->query);
+    handler->begin(socket, request->query);
     connection_send(connection);
     return socket;
 }
@@ -193,6 +193,6 @@ void socket_forget(struct socket *socket)
     while (*link != socket)
         link = &(*link)->next;
     *link = socket->next;
-    socket->way->gone(socket);
+    socket->handler->gone(socket);
     ssh_memory_give(socket);
 }

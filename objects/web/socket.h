@@ -15,7 +15,7 @@
 
 struct socket;
 
-struct socket_way {
+struct socket_handler {
     const char *path; /* URL path */
     size_t state_bytes;
     uint32_t message_bytes_max;
@@ -48,7 +48,7 @@ void socket_close(struct socket *socket, unsigned code, const char *sentence);
 /* --- For the port ----------------------------------------------------------------------------- */
 
 /* Complete the handshake and start the handler. NULL: it failed, and the connection closes. */
-struct socket *socket_begin(struct connection *connection, const struct socket_way *way,
+struct socket *socket_begin(struct connection *connection, const struct socket_handler *handler,
                             const struct http_request *request);
 void socket_arrived(struct socket *socket);
 void socket_writable(struct socket *socket);

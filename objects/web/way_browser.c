@@ -60,7 +60,7 @@ static void refused(void *client, const char *reason)
 }
 
 KEPT(170)
-static const struct exec_way way = {
+static const struct exec_handler handler = {
     .named = named, .write = take_output, .ended = ended, .refused = refused};
 
 static bool begin_program(const char **refusal)
@@ -68,7 +68,7 @@ static bool begin_program(const char **refusal)
     static const struct word name = {"desktop", 7};
     if (web->program_runs)
         return true;
-    struct exec *exec = exec_open_own(name, strlen(browsers_program), &way, NULL, refusal);
+    struct exec *exec = exec_open_own(name, strlen(browsers_program), &handler, NULL, refusal);
     web->program_runs = exec != NULL;
     web->given = NULL;
     if (exec != NULL)
@@ -251,7 +251,7 @@ static void gone(struct socket *socket)
 }
 
 KEPT(171)
-const struct socket_way way_browser = {.path = "/ws",
+const struct socket_handler handler_browser = {.path = "/ws",
                                        .state_bytes = sizeof(struct browser),
                                        .message_bytes_max = WEB_MESSAGE_BYTES_MAX,
                                        .begin = begin,

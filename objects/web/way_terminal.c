@@ -58,7 +58,7 @@ static void end(struct viewer *viewer)
 }
 
 KEPT(172)
-static const struct viewer_way way = {
+static const struct viewer_handler handler = {
     .typed = typed, .take = take, .show = show, .send = send_shown, .end = end};
 
 /* --- Socket callbacks ------------------------------------------------------------------------- */
@@ -76,7 +76,7 @@ static void begin(struct socket *socket, struct http_text query)
     struct http_text name = http_parameter(query, "session");
     const char *refusal;
     terminal->viewer =
-        (struct viewer){.way = &way,
+        (struct viewer){.handler = &handler,
                         .terminal = true,
                         .columns = take_side(http_parameter(query, "columns"), SESSION_COLUMNS),
                         .rows = take_side(http_parameter(query, "rows"), SESSION_ROWS)};
@@ -131,7 +131,7 @@ static void gone(struct socket *socket)
 }
 
 KEPT(173)
-const struct socket_way way_terminal = {.path = "/terminal",
+const struct socket_handler handler_terminal = {.path = "/terminal",
                                         .state_bytes = sizeof(struct terminal),
                                         .message_bytes_max = WEB_MESSAGE_BYTES_MAX,
                                         .begin = begin,

@@ -12,7 +12,7 @@ enum {
     WEB_CLOSED_NO_SCREEN = 4404
 };
 
-extern const struct socket_way way_terminal, way_browser;
-extern const struct socket_way way_screen; /* objects/world/screen provides it */
+extern const struct socket_handler handler_terminal, handler_browser;
+extern const struct socket_handler handler_screen; /* objects/world/screen provides it */
 
 #endif

@@ -85,7 +85,7 @@ static void describe(struct defect_note *note, const char *reason)
     (void)snprintf(note->reason, sizeof note->reason, "%s", reason);
     if (task != NULL) {
         note->process = task->process->id;
-        note->born_ns = task->process->born_ns;
+        note->born_ns = task->process->start_ns;
         note->call = task->record.call;
         memcpy(note->name, task->process->name, NAME_BYTES - 1);
         return;
@@ -166,7 +166,7 @@ static void follow_note(void)
         report(note, note->process != 0 ? "it was undone and killed" : "it was undone");
     }
     struct process *process = note->process == 0 ? NULL : process_of(note->process);
-    if (process != NULL && process->born_ns == note->born_ns) {
+    if (process != NULL && process->start_ns == note->born_ns) {
         if (process->tasks > 0)
             process_end(process, SIGKILL);
         close_case();

@@ -15,7 +15,7 @@
 #define NEARLY_FULL_PERCENT 10
 #define NO_LONGER_FULL_PERCENT 15
 
-STATE_VARIABLE(uint32_t, shortages_told);
+STATE_VARIABLE(uint32_t, shortages_reported);
 
 static volatile struct abi_notices *notices(void)
 {
@@ -49,11 +49,11 @@ static void write_shortages(uint32_t shortages)
 static void write_throttled(void)
 {
     const uint8_t *bytes = (const uint8_t *)throttle_last();
-    const struct abi_notices *told = (const struct abi_notices *)ABI_NOTICES_ADDRESS;
-    if (memcmp(told->reserved, bytes, sizeof told->reserved) == 0)
+    const struct abi_notices *reported = (const struct abi_notices *)ABI_NOTICES_ADDRESS;
+    if (memcmp(reported->reserved, bytes, sizeof reported->reserved) == 0)
         return;
     count_change();
-    for (size_t at = 0; at < sizeof told->reserved; at++)
+    for (size_t at = 0; at < sizeof reported->reserved; at++)
         notices()->reserved[at] = bytes[at];
     count_change();
 }
@@ -61,15 +61,15 @@ static void write_throttled(void)
 void health_poll(void)
 {
     write_throttled();
-    const bool was_full = (STATE(shortages_told) & NEARLY_FULL) != 0;
+    const bool was_full = (STATE(shortages_reported) & NEARLY_FULL) != 0;
     const bool is_full =
         !frames_have_room_percent(was_full ? NO_LONGER_FULL_PERCENT : NEARLY_FULL_PERCENT);
     if (is_full != was_full)
         notice_put_of_world(NOTICE_FULL, is_full ? CONDITION_WORLD_FULL_NOTICE : "");
     const uint32_t shortages = shortages_now() | (is_full ? NEARLY_FULL : 0);
-    if (shortages == STATE(shortages_told) && notices()->isolation == isolation_state())
+    if (shortages == STATE(shortages_reported) && notices()->isolation == isolation_state())
         return;
-    STATE(shortages_told) = shortages;
+    STATE(shortages_reported) = shortages;
     count_change();
     notices()->isolation = isolation_state();
     write_shortages(shortages);

@@ -69,12 +69,12 @@ _Noreturn void __assert_func(const char *file, int line, const char *function, c
 /* What port 7000 offers; the first one is for who says nothing. */
 extern const struct port_service port_greeting, port_program, port_plain, port_system,
     port_more_files, port_tar, port_session, port_terminal, port_exec, port_calls, port_trace,
-    port_renew, port_sessions, port_new_session, port_system_files, port_no_exec, port_user,
+    port_live_update, port_sessions, port_new_session, port_system_files, port_no_exec, port_user,
     port_settings, port_screen;
 const struct port_service *const port_services[] = {
     &port_greeting,     &port_program, &port_plain,    &port_system,   &port_more_files,
     &port_tar,          &port_session, &port_terminal, &port_sessions, &port_new_session,
-    &port_system_files, &port_exec,    &port_calls,    &port_trace,    &port_renew,
+    &port_system_files, &port_exec,    &port_calls,    &port_trace,    &port_live_update,
     &port_ssh,          &port_no_exec, &port_web,      &port_user,     &port_settings,
     &port_screen,       NULL};
 
@@ -82,7 +82,7 @@ static bool poll_is_due(void)
 {
     return runs_poll_is_due() || execs_poll_is_due() || viewers_poll_is_due() ||
            port_poll_is_due() || port_ssh_poll_is_due() || network_poll_is_due() ||
-           dues_poll_is_due() || desktop_poll_is_due() || renewal_poll_is_due() ||
+           dues_poll_is_due() || desktop_poll_is_due() || live_update_poll_is_due() ||
            dropping_is_due() || boot_poll_is_due() || ssh_listeners_poll_is_due() ||
            screens_poll_is_due();
 }
@@ -99,8 +99,8 @@ static uint64_t poll(uint64_t now_ns)
     paging_poll(now_ns);
     turns_poll(now_ns);
     load_poll(now_ns);
-    renewal_poll();
-    renewals_tell();
+    live_update_poll();
+    live_update_reply();
     if (history_is_new()) {
         network_end_history();
         python_begin_history();
@@ -148,7 +148,7 @@ const struct threads_hooks world_hooks = {.poll = poll,
                                           .leave = task_leave,
                                           .event = observers_note_event};
 
-void world_tell_places(void)
+void world_report_addresses(void)
 {
     abi_require(ABI_CALL_FAULT, (uint64_t)&entry_fault, (uint64_t)&entry_fault_words, 0);
     turns_init();
@@ -179,11 +179,11 @@ __attribute__((no_stack_protector)) _Noreturn void world_main(void)
     history_init();
     look_at_processor();
     budget_init(&world_hooks);
-    renewal_init();
+    live_update_init();
     network_init();
     tree_init();
     devices_init();
-    world_tell_places();
+    world_report_addresses();
     char line[80];
     (void)snprintf(line, sizeof line, "world %u begins: Linux programs",
                    (unsigned)info->world_number);

@@ -56,7 +56,7 @@ static void begin(struct connection *connection, struct words words)
     const char *refusal = words_take(&words, &word) ? apply(word) : "no setting was named";
     health_poll();
     if (refusal != NULL)
-        way_refusal(connection, refusal);
+        service_refuse(connection, refusal);
     else
         (void)connection_write_whole(connection, "x 0\n", 4);
     connection_close(connection);
@@ -73,7 +73,7 @@ KEPT(036)
 const struct port_service port_settings = {.word = "set",
                                            .matches = matches,
                                            .begin = begin,
-                                           .say = way_refusal,
+                                           .say = service_refuse,
                                            .arrived = nothing,
                                            .writable = nothing,
                                            .gone = nothing};

@@ -109,7 +109,7 @@ linux_next := $(build)/tests/linux_next.elf
 linux_next_object := $(call objects_of,linux,tests/linux/next_form.c)
 flags_tests/linux/next_form.c.o = -DNEXT_FORM=$$(($$(wc -l <objects/world/update/forms/digests) + 1))
 $(linux_next_object): objects/world/update/forms/digests
-$(linux_next): private link_flags := -Wl,--wrap=calls_tell
+$(linux_next): private link_flags := -Wl,--wrap=calls_report
 $(eval $(call linux_rule,$(linux_next),$(linux_next_object)))
 
 # The same code with planted defects.

@@ -131,12 +131,12 @@ uint64_t keeper_deadline_ns(const struct node *node);
  * Otherwise it is refused, or has failed since the last call, and *reason says why. */
 MUST_CHECK enum status keeper_ask(struct node *node, const struct keeper_request *request,
                                   const char **reason);
-void keeper_host_tick(struct node *node);
+void keeper_leader_tick(struct node *node);
 /* End the request, on loss of leadership or at a rewind. */
 void keeper_host_end(struct node *node);
 
 /* -- keeper_room.c -- */
-struct moment_uses keeper_uses(const struct node *node);
+struct restore_point_uses keeper_uses(const struct node *node);
 /* Protect `number` for MOMENTS_HOLD_MS, for the reader `token`; 0 ends its hold. If the table is
  * full, the least recently refreshed hold ends. */
 void keeper_hold(struct node *node, uint64_t token, uint32_t number);

@@ -243,7 +243,7 @@ void keeper_tick(struct node *node)
     }
     store_upkeep_step(node->store);
     node->checkpoint_wanted |= keeper->list_index > store_checkpoint(node->store)->raft_index;
-    keeper_host_tick(node);
+    keeper_leader_tick(node);
     world_hold_for_moment(node->world, keeper->holds || store_copies_short(node->store));
 }
 

@@ -134,7 +134,7 @@ static uint32_t submit_present(struct node *node, struct moment moment)
         !may_submit(node, &moment.epoch, &moment.digest)) {
         return 0;
     }
-    const struct moment_uses uses = keeper_uses(node);
+    const struct restore_point_uses uses = keeper_uses(node);
     moment.world = WORLD_NUMBER;
     moment.time_ms = time_of(node).wall_ns / MS;
     crash_points_admit(&keeper->draft, &moment);
@@ -292,7 +292,7 @@ static void rewind_step(struct node *node)
 
 /* Older nodes stop at the first such entry, so it waits until none can be in the cluster. A crash
  * point cannot wait for an absent node. */
-static bool all_know_moments(const struct node *node)
+static bool all_know_restore_points(const struct node *node)
 {
     return node->keeper.list.count > 0 || (node_capabilities(node) & CAPABILITY_MOMENTS) != 0 ||
            node->keeper.request.moment.kind == MOMENT_BEFORE_CRASH;
@@ -308,7 +308,7 @@ static enum status judge(const struct node *node, const struct keeper_request *r
         *reason = "there is no such moment";
         return STATUS_NOT_FOUND;
     }
-    if (request->kind == REQUEST_KEEP && !all_know_moments(node)) {
+    if (request->kind == REQUEST_KEEP && !all_know_restore_points(node)) {
         *reason = keeper_older_node(node) != 0
                       ? "a node runs a release that knows no moments: upgrade it first"
                       : "the first moment needs all nodes, and one is away: start it first";
@@ -362,11 +362,11 @@ enum status keeper_ask(struct node *node, const struct keeper_request *request, 
 
 /* -- what is due -- */
 
-static bool moment_is_due(const struct node *node, const struct world_facts *world)
+static bool restore_point_is_due(const struct node *node, const struct world_facts *world)
 {
     const struct keeper *keeper = &node->keeper;
     const struct moment_list *list = &keeper->list;
-    if (world->life != WORLD_LIFE_RUNNING || world->only_looked_at || !all_know_moments(node)) {
+    if (world->life != WORLD_LIFE_RUNNING || world->only_looked_at || !all_know_restore_points(node)) {
         return false;
     }
     const struct moment *last = crash_points_newest_other(list);
@@ -397,7 +397,7 @@ static void look(struct node *node, const struct world_facts *world)
     }
     if (trim_is_due(node)) {
         request->kind = REQUEST_TRIM;
-    } else if (moment_is_due(node, world)) {
+    } else if (restore_point_is_due(node, world)) {
         request->kind = REQUEST_KEEP;
         request->moment.kind = MOMENT_SCHEDULED;
     }
@@ -409,10 +409,10 @@ static bool is_given_up(const struct node *node)
     const struct keeper_request *request = &node->keeper.request;
     bool forgotten = request->step != REWIND_KEPT &&
                      node_now_ns(node) - request->asked_ns > (uint64_t)MOMENTS_REQUEST_MS * MS;
-    return forgotten || node_move_deadline_ns(node) != UINT64_MAX || !all_know_moments(node);
+    return forgotten || node_move_deadline_ns(node) != UINT64_MAX || !all_know_restore_points(node);
 }
 
-void keeper_host_tick(struct node *node)
+void keeper_leader_tick(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
     struct keeper_request *request = &keeper->request;

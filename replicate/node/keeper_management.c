@@ -8,15 +8,15 @@
 #include "replicate/store/store_inspect.h"
 #include "replicate/world/crash_points.h"
 
-enum { WORDS_MAX = 4, MOMENT_LINE_BYTES = 116 };
+enum { WORDS_MAX = 4, RESTORE_POINT_LINE_BYTES = 116 };
 
-static_assert(MOMENTS_MAX * MOMENT_LINE_BYTES + MOMENTS_NAMED_MAX * MOMENT_NAME_BYTES + 256 <=
+static_assert(MOMENTS_MAX * RESTORE_POINT_LINE_BYTES + MOMENTS_NAMED_MAX * MOMENT_NAME_BYTES + 256 <=
                   MANAGEMENT_ANSWER_BYTES_MAX,
               "the list is one answer");
 
 typedef unsigned long long ull;
 
-static void say_moment(const struct node *node, const struct node_answer *answer,
+static void say_restore_point(const struct node *node, const struct node_answer *answer,
                        const struct moment *moment)
 {
     char nodes[2 * MACHINE_PEERS_MAX + 1] = ",-", *at = nodes;
@@ -47,7 +47,7 @@ static void command_list(const struct node *node, const struct node_answer *answ
              (ull)(keeper->every_ms != 0 ? keeper->every_ms : MOMENTS_EVERY_MS),
              keeper_disk_plain(node) ? 2 : 3, keeper_older_node(node), keeper_counts(node) ? 1 : 0);
     for (uint32_t row = 0; row < keeper->list.count; row++) {
-        say_moment(node, answer, &keeper->list.moments[row]);
+        say_restore_point(node, answer, &keeper->list.moments[row]);
     }
     node_say(answer, "ok");
 }
@@ -87,7 +87,7 @@ static bool read_token(const char *text, struct keeper_request *request)
     return read_number(text, 1ull << 63, &request->token) && request->token != 0;
 }
 
-static bool read_moment(const char *text, struct keeper_request *request)
+static bool read_restore_point(const char *text, struct keeper_request *request)
 {
     uint64_t number = 0;
     bool good = read_number(text, UINT32_MAX, &number) && number != 0;
@@ -193,7 +193,7 @@ static void command_every(struct node *node, const struct node_answer *answer, c
 static void command_hold(struct node *node, const struct node_answer *answer, char *const *words)
 {
     struct keeper_request hold = {.kind = REQUEST_NONE};
-    if (!read_token(words[2], &hold) || !read_moment(words[3], &hold)) {
+    if (!read_token(words[2], &hold) || !read_restore_point(words[3], &hold)) {
         node_fail(answer, STATUS_INVALID, "moments hold and moments release take TOKEN NUMBER");
         return;
     }
@@ -207,7 +207,7 @@ static struct keeper_request read_request(char *const *words, unsigned count)
 {
     struct keeper_request request = {.kind = REQUEST_NONE};
     if (strcmp(words[0], "rewind") == 0) {
-        if (count == 3 && read_token(words[1], &request) && read_moment(words[2], &request)) {
+        if (count == 3 && read_token(words[1], &request) && read_restore_point(words[2], &request)) {
             request.kind = REQUEST_REWIND;
         }
     } else if (count == 4 && strcmp(words[1], "keep") == 0) {
@@ -215,7 +215,7 @@ static struct keeper_request read_request(char *const *words, unsigned count)
             request.kind = REQUEST_KEEP;
         }
     } else if (count == 3 && strcmp(words[1], "drop") == 0) {
-        if (strcmp(words[2], "all") == 0 || read_moment(words[2], &request)) {
+        if (strcmp(words[2], "all") == 0 || read_restore_point(words[2], &request)) {
             request.kind = REQUEST_DROP;
         }
     }
@@ -230,13 +230,13 @@ void keeper_command(struct node *node, const struct node_answer *answer, char *t
         *at = '\0';
         words[count] = at + 1;
     }
-    bool of_moments = strcmp(words[0], "moments") == 0;
+    bool of_restore_points = strcmp(words[0], "moments") == 0;
     struct keeper_request request = read_request(words, count);
-    if (of_moments && count == 1) {
+    if (of_restore_points && count == 1) {
         command_list(node, answer);
-    } else if (of_moments && count == 3 && strcmp(words[1], "every") == 0) {
+    } else if (of_restore_points && count == 3 && strcmp(words[1], "every") == 0) {
         command_every(node, answer, words[2]);
-    } else if (of_moments && count == 4 &&
+    } else if (of_restore_points && count == 4 &&
                (strcmp(words[1], "hold") == 0 || strcmp(words[1], "release") == 0)) {
         command_hold(node, answer, words);
     } else if (request.kind == REQUEST_NONE) {

@@ -4,14 +4,14 @@
 #include "consensus/message_types.h"
 #include "replicate/node/node_internal.h"
 
-static bool knows_moments(const struct node *node, unsigned peer)
+static bool knows_restore_points(const struct node *node, unsigned peer)
 {
     return (node_peer_capabilities(node, peer) & CAPABILITY_MOMENTS) != 0;
 }
 
 static bool is_older(const struct node *node, unsigned peer)
 {
-    return peers_is_up(node->peers, peer, PEERS_LANE_RAFT) && !knows_moments(node, peer);
+    return peers_is_up(node->peers, peer, PEERS_LANE_RAFT) && !knows_restore_points(node, peer);
 }
 
 bool keeper_node_holds(const struct node *node, unsigned number, uint32_t moment)
@@ -127,11 +127,11 @@ static void note_own(struct node *node)
     }
 }
 
-static void tell(struct node *node)
+static void report(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (!keeper->told[peer] && peer != node->boot->node_number && knows_moments(node, peer)) {
+        if (!keeper->told[peer] && peer != node->boot->node_number && knows_restore_points(node, peer)) {
             keeper->told[peer] =
                 peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_MOMENTS,
                            (const uint8_t *)&keeper->own, sizeof keeper->own, NULL, 0) == STATUS_OK;
@@ -143,7 +143,7 @@ void keeper_peers_tick(struct node *node)
 {
     if (node->keeper.speaks) {
         note_own(node);
-        tell(node);
+        report(node);
         keeper_fetch_tick(node);
     }
 }

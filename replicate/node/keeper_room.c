@@ -17,10 +17,10 @@ enum { MS = 1000000 };
 
 /* --- Uses --- */
 
-struct moment_uses keeper_uses(const struct node *node)
+struct restore_point_uses keeper_uses(const struct node *node)
 {
     const struct keeper *keeper = &node->keeper;
-    struct moment_uses uses = {.target = keeper->targets[node_leader(node)]};
+    struct restore_point_uses uses = {.target = keeper->targets[node_leader(node)]};
     if (keeper->back != BACK_NONE) {
         uses.target = keeper->draft.rewind.number;
     } else if (keeper->request.kind == REQUEST_REWIND) {
@@ -51,7 +51,7 @@ void keeper_hold(struct node *node, uint64_t token, uint32_t number)
 
 unsigned keeper_readers(const struct node *node, uint32_t number)
 {
-    const struct moment_uses uses = keeper_uses(node);
+    const struct restore_point_uses uses = keeper_uses(node);
     unsigned count = 0;
     for (unsigned i = 0; i < MOMENTS_READERS_MAX; i++) {
         count += uses.read[i] == number;
@@ -66,7 +66,7 @@ unsigned keeper_readers(const struct node *node, uint32_t number)
 static uint32_t spare_for_name(const struct node *node)
 {
     const struct moment_list *list = store_moments(node->store);
-    const struct moment_uses uses = keeper_uses(node);
+    const struct restore_point_uses uses = keeper_uses(node);
     uint32_t spare = store_headroom_slots(node->store);
     for (uint32_t row = 0; row < list->count; row++) {
         if (moment_rank(&list->moments[row], &uses) == MOMENT_RANK_SCHEDULED) {
@@ -93,7 +93,7 @@ enum status keeper_find_room(struct node *node, enum moment_kind kind)
 /* The newest stays: it is the way back from whatever has just taken so much. */
 void keeper_trim(const struct node *node, struct moment_list *list)
 {
-    const struct moment_uses uses = keeper_uses(node);
+    const struct restore_point_uses uses = keeper_uses(node);
     const uint32_t slots_max = store_moments_slots_max(node->store);
     uint32_t slots = store_moments_slots(node->store);
     for (uint32_t row = 0; row + 1 < list->count;) {
@@ -131,7 +131,7 @@ bool keeper_sacrifice(struct node *node, enum moment_rank last)
         return true;
     }
     const struct moment_list *list = store_moments(node->store);
-    const struct moment_uses uses = keeper_uses(node);
+    const struct restore_point_uses uses = keeper_uses(node);
     const struct moment *least = NULL;
     unsigned least_worth = 0;
     for (uint32_t row = 0; row < list->count; row++) {

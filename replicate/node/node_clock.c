@@ -133,7 +133,7 @@ static bool real_time(struct node *node, const struct world_time *time, uint64_t
         return true;
     }
     /* Counted, as a counter that jumped would say that it has waited long. */
-    uint32_t waited_ms = clock->tells * CLOCK_TELL_MS;
+    uint32_t waited_ms = clock->tells * CLOCK_REPORT_MS;
     bool alone = !clock->agreed && waited_ms > CLOCK_SILENT_MS;
     return (alone || time->wall_ns < CLOCK_REAL_NS_MIN) &&
            clocks_real(&clock->clocks, 0, time->wall_ns, now_ns, out);
@@ -155,7 +155,7 @@ void node_clock_steer(struct node *node)
 
 /* -- notes -- */
 
-static void tell(struct node *node, unsigned peer)
+static void report(struct node *node, unsigned peer)
 {
     struct node_clock *clock = &node->clock;
     uint64_t now_ns = node_now_ns(node);
@@ -188,7 +188,7 @@ static void tell(struct node *node, unsigned peer)
 void node_clock_tell_all(struct node *node)
 {
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        tell(node, peer);
+        report(node, peer);
     }
 }
 
@@ -208,7 +208,7 @@ void node_clock_tick(struct node *node)
     if (due) {
         node_clock_tell_all(node);
         node_clock_steer(node);
-        clock->tell_due_ns = node_now_ns(node) + (uint64_t)CLOCK_TELL_MS * MS;
+        clock->tell_due_ns = node_now_ns(node) + (uint64_t)CLOCK_REPORT_MS * MS;
     }
 }
 
@@ -224,9 +224,9 @@ enum status node_clock_message(struct node *node, unsigned peer,
         return STATUS_INVALID;
     }
     uint64_t now_ns = node_now_ns(node);
-    struct clock_span age = clocks_told(&node->clock.clocks, peer, &note, now_ns);
+    struct clock_span age = clocks_reported(&node->clock.clocks, peer, &note, now_ns);
     if (node->clock.clocks.peers[peer].notes <= CLOCK_NOTES_ANSWERED) {
-        tell(node, peer);
+        report(node, peer);
     }
     bool from_host = note.hosts && peer == node_leader(node);
     if (note.world_ns != 0 && (from_host || !node->clock.from_host)) {
@@ -242,7 +242,7 @@ enum status node_clock_message(struct node *node, unsigned peer,
 
 void node_clock_peer_up(struct node *node, unsigned peer)
 {
-    tell(node, peer);
+    report(node, peer);
 }
 
 void node_clock_peer_down(struct node *node, unsigned peer)

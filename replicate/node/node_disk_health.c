@@ -52,7 +52,7 @@ uint64_t node_disk_others_ns(const struct node *node)
     return count == 0 ? 0 : sorted[count / 2];
 }
 
-static void tell(struct node *node)
+static void report(struct node *node)
 {
     struct node_disk_message message = {
         .health = (uint32_t)node->disk_health,
@@ -125,13 +125,13 @@ void node_disk_health_tick(struct node *node)
         judge(node);
     }
     if (node_now_ns(node) - node->disk_told_ns >= DISK_WATCH_MS * MS_NS) {
-        tell(node);
+        report(node);
     }
 }
 
 uint64_t node_disk_health_deadline_ns(const struct node *node)
 {
     uint64_t watch_ns = disk_watch_deadline_ns(&node->disk_watch);
-    uint64_t tell_ns = node->disk_told_ns + DISK_WATCH_MS * MS_NS;
-    return watch_ns < tell_ns ? watch_ns : tell_ns;
+    uint64_t next_report_ns = node->disk_told_ns + DISK_WATCH_MS * MS_NS;
+    return watch_ns < next_report_ns ? watch_ns : next_report_ns;
 }

@@ -76,7 +76,7 @@ void node_events_resumed(struct node *node)
     events->takeover_from = from;
     events->takeover_waited_ms = waited_ns / MS;
     events->takeover_ms = node_event(
-        node, LOG_WARNING, EVENT_TAKEOVER,
+        node, LOG_WARNING, EVENT_FAILOVER,
         "node %u took over from node %u, which fell silent; clients waited %llu.%02llu s", self,
         from, (unsigned long long)(waited_ns / SECOND),
         (unsigned long long)(waited_ns % SECOND / (10 * MS)));
@@ -92,7 +92,7 @@ static bool is_lost(const struct node *node, const struct group_member_facts *me
     return !member->link && node_now_ns(node) - since_ns > limit_ms * MS;
 }
 
-static void tell_of_peer(struct node *node, unsigned peer, const struct group_member_facts *member)
+static void report_of_peer(struct node *node, unsigned peer, const struct group_member_facts *member)
 {
     struct node_events *events = &node->events;
     if (events->lost[peer]) {
@@ -116,7 +116,7 @@ static void look_at_peers(struct node *node, const struct group_facts *facts)
         bool lost = peer != node->boot->node_number && is_lost(node, &member);
         if (lost != events->lost[peer] && facts->majority) {
             if (node->leading) {
-                tell_of_peer(node, peer, &member);
+                report_of_peer(node, peer, &member);
             }
             events->lost[peer] = lost;
         }

@@ -80,7 +80,7 @@ static const char *name_features(uint64_t features, char names[NAMES_BYTES])
 
 /* --- Peers --- */
 
-static void tell(struct node *node, unsigned peer)
+static void report(struct node *node, unsigned peer)
 {
     const struct node_features_message message = {.features = node->features.own,
                                                   .accepts = node->features.accept_until_ns != 0};
@@ -96,7 +96,7 @@ static void set_accepting(struct node *node, uint64_t until_ns)
     node->features.accept_until_ns = until_ns;
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
         if (peer != node->boot->node_number) {
-            tell(node, peer);
+            report(node, peer);
         }
     }
 }
@@ -107,7 +107,7 @@ void node_features_peer_up(struct node *node, unsigned peer)
     if (node->features.is_older[peer]) {
         node->features.peers[peer] = (struct node_features_message){0};
     }
-    tell(node, peer);
+    report(node, peer);
 }
 
 enum status node_features_message(struct node *node, unsigned peer,

@@ -79,7 +79,7 @@ enum status node_paging_message(struct node *node, unsigned peer,
     if (peer == node_leader(node)) {
         take_list(node, message->body, (uint32_t)(message->body_bytes / sizeof(uint32_t)));
         (void)store_list(node);
-        memset(paging->told_sums, 0, sizeof paging->told_sums);
+        memset(paging->reported_sums, 0, sizeof paging->reported_sums);
     } else if (message->body_bytes == 0) {
         paging->is_asked = true;
     }
@@ -88,7 +88,7 @@ enum status node_paging_message(struct node *node, unsigned peer,
 
 void node_paging_peer_down(struct node *node, unsigned peer)
 {
-    node->paging.told_sums[peer] = 0;
+    node->paging.reported_sums[peer] = 0;
 }
 
 /* The same for any order. */
@@ -111,19 +111,19 @@ static bool send_list(struct node *node, unsigned peer, uint32_t count)
                STATUS_OK;
 }
 
-static void tell_warm(struct node *node)
+static void report_warm(struct node *node)
 {
     struct node_paging *paging = &node->paging;
     struct image *image = world_image(node->world);
     image_sweep(image);
     paging->warm_next = paging->warm_count = image_list_warm(image, paging->warm, WARM_PAGES_MAX);
     const uint64_t sum = list_sum(paging);
-    if (paging->told_sums[0] != sum && store_list(node)) {
-        paging->told_sums[0] = sum;
+    if (paging->reported_sums[0] != sum && store_list(node)) {
+        paging->reported_sums[0] = sum;
     }
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (paging->told_sums[peer] != sum && send_list(node, peer, paging->warm_count)) {
-            paging->told_sums[peer] = sum;
+        if (paging->reported_sums[peer] != sum && send_list(node, peer, paging->warm_count)) {
+            paging->reported_sums[peer] = sum;
         }
     }
 }
@@ -258,7 +258,7 @@ static void exchange_lists(struct node *node)
     paging->preload_next = fits ? paging->preload_next : 0; /* for when it shrinks */
     if (world_hosting(node->world)) {
         if ((!fits || paging->is_asked) && !warms(node) && !paging->wants_stored_list) {
-            tell_warm(node);
+            report_warm(node);
         }
     } else if (preloads(node) && paging->yields && node_leader(node) != 0) {
         (void)send_list(node, node_leader(node), 0); /* repeated each time */

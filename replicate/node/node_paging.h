@@ -15,7 +15,7 @@ struct node_paging {
     bool wants_stored_list;
     bool is_asked; /* by a follower, since `told_ns` */
     uint64_t told_ns;
-    uint64_t told_sums[MACHINE_PEERS_MAX + 1]; /* of the list that a peer has; [0]: the store */
+    uint64_t reported_sums[MACHINE_PEERS_MAX + 1]; /* of the list that a peer has; [0]: the store */
 
     uint32_t preload_next; /* page; UINT32_MAX: all were tried */
     uint64_t step_ns;      /* no background step before this */

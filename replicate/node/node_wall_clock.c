@@ -126,7 +126,7 @@ static enum status find_agreed_time(const struct node *node, uint64_t wall_ns, u
 {
     const uint64_t now_ns = node_now_ns(node), age_ns = now_ns - node->clock.wall.named_ns;
     const bool has_server = node->clock.server_port != 0;
-    if (age_ns >= 2 * CLOCK_TELL_MS * MS_NS &&
+    if (age_ns >= 2 * CLOCK_REPORT_MS * MS_NS &&
         clocks_real(&node->clock.clocks, node->boot->node_count / 2 + 1, wall_ns, now_ns,
                     real_ns) &&
         most_agree(node, has_server ? CLOCK_SOURCE_SERVER : CLOCK_SOURCE_HARDWARE, *real_ns)) {

@@ -268,7 +268,7 @@ static void write_content(struct node *node)
     repair->giver = status == STATUS_BUSY ? repair->giver : 0;
 }
 
-static void tell_rebuilt(struct node *node, struct store_damage_facts facts)
+static void report_rebuilt(struct node *node, struct store_damage_facts facts)
 {
     struct repair *repair = &node->repair;
     if (facts.rebuilt != repair->rebuilt && is_told(++repair->repaired)) {
@@ -525,7 +525,7 @@ void repair_tick(struct node *node)
     if (node->repair.write_off == WRITE_OFF_RUNS) {
         write_off_step(node);
     }
-    tell_rebuilt(node, facts);
+    report_rebuilt(node, facts);
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
         if (node->repair.requests[peer].is_open) {
             answer_peer(node, peer);

@@ -142,7 +142,7 @@ void writes_submit(struct store *store)
         if (status == STATUS_FULL) {
             return;
         }
-        batch->state = BATCH_UNDER_WAY;
+        batch->state = BATCH_IN_FLIGHT;
         store->written_bytes += batch->request.bytes;
         if (status != STATUS_OK) {
             batch_done(&batch->request, status);

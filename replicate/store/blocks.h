@@ -43,7 +43,7 @@ void reads_forget_all(struct store *store);
 
 /* --- block_writes.c --- */
 
-enum batch_state { BATCH_FREE, BATCH_FILLING, BATCH_READY, BATCH_UNDER_WAY };
+enum batch_state { BATCH_FREE, BATCH_FILLING, BATCH_READY, BATCH_IN_FLIGHT };
 
 /* Consecutive slots that one request writes. */
 struct store_batch {

@@ -73,7 +73,7 @@ struct ledger_header {
 };
 
 /* At LEDGER_OFFSET of a restore point's own record. */
-struct moment_totals {
+struct restore_point_totals {
     uint64_t magic;
     struct totals totals;
 };

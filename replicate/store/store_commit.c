@@ -65,7 +65,7 @@ void commit_begin(struct store *store, bool is_part)
 
 bool commit_replaces_checkpoint(const struct store *store)
 {
-    return store->job != JOB_MOMENT && store->job != JOB_UPKEEP && !store->commit.is_part;
+    return store->job != JOB_RESTORE_POINT && store->job != JOB_UPKEEP && !store->commit.is_part;
 }
 
 const struct checkpoint *commit_checkpoint(const struct store *store)

@@ -23,7 +23,7 @@ static const struct tree *holder_at(const struct store *store, uint32_t at, enum
         return &store->dropped[store->dropped_count - 1 - at];
     }
     at -= store->dropped_count;
-    *role = STORE_ROLE_MOMENT;
+    *role = STORE_ROLE_RESTORE_POINT;
     const uint32_t rows = store_moments(store)->count;
     return at < rows ? &store->past.rows.trees[rows - 1 - at] : NULL;
 }
@@ -37,7 +37,7 @@ bool store_holder(const struct store *store, uint32_t at, struct store_holder *o
     }
     *out = (struct store_holder){
         .role = role, .levels = tree->levels, .cursor = tree->cursor, .root = tree->root};
-    if (role == STORE_ROLE_MOMENT) {
+    if (role == STORE_ROLE_RESTORE_POINT) {
         out->moment = store_moments(store)->moments[tree - store->past.rows.trees].number;
     }
     return true;
@@ -66,10 +66,10 @@ bool holders_is_dropped(const struct store *store, const struct tree *tree)
 /* Sorted by age, so that no dropped image is newer than the one being released. */
 static void add_dropped(struct store *store, struct tree tree)
 {
-    const uint32_t birth = writes_birth(store, tree.root.nonce);
+    const uint32_t first_boot = writes_birth(store, tree.root.nonce);
     CHECK(store->dropped_count < DROPPED_MAX);
     uint32_t at = store->dropped_count++;
-    for (; at > 0 && writes_birth(store, store->dropped[at - 1].root.nonce) > birth; at--) {
+    for (; at > 0 && writes_birth(store, store->dropped[at - 1].root.nonce) > first_boot; at--) {
         store->dropped[at] = store->dropped[at - 1];
     }
     store->dropped[at] = tree;
@@ -129,7 +129,7 @@ bool store_drop_part(struct store *store)
 
 typedef void head_fn(void *user, enum store_head kind, uint32_t slot);
 
-static void tell_heads(const struct disk_block_reference *references, uint32_t count,
+static void report_heads(const struct disk_block_reference *references, uint32_t count,
                        enum store_head kind, head_fn *each, void *user)
 {
     for (uint32_t at = 0; at < count; at++) {
@@ -142,12 +142,12 @@ static void tell_heads(const struct disk_block_reference *references, uint32_t c
 void store_heads(const struct store *store, head_fn *each, void *user)
 {
     const struct rows *rows = &store->past.rows;
-    tell_heads(&store->superblock.world_record, 1, STORE_HEAD_RECORD, each, user);
-    tell_heads(rows->blocks, TABLE_BLOCKS, STORE_HEAD_TABLE, each, user);
+    report_heads(&store->superblock.world_record, 1, STORE_HEAD_RECORD, each, user);
+    report_heads(rows->blocks, TABLE_BLOCKS, STORE_HEAD_TABLE, each, user);
     for (uint32_t row = 0; row < rows->table.list.count; row++) {
-        tell_heads(&rows->table.images[row].world_record, 1, STORE_HEAD_MOMENT, each, user);
+        report_heads(&rows->table.images[row].world_record, 1, STORE_HEAD_RESTORE_POINT, each, user);
     }
-    tell_heads(store->ledger.references, store->ledger.block_count, STORE_HEAD_LEDGER, each, user);
+    report_heads(store->ledger.references, store->ledger.block_count, STORE_HEAD_LEDGER, each, user);
 }
 
 static void take_head(void *slots, enum store_head kind, uint32_t slot)

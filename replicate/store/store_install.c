@@ -72,7 +72,7 @@ enum status store_moment_install(struct store *store, uint32_t number,
                               row->digest != moment->digest || store_moment_held(store, number))) {
         return STATUS_STALE;
     }
-    const enum status status = begin(store, JOB_MOMENT, moment, outlines);
+    const enum status status = begin(store, JOB_RESTORE_POINT, moment, outlines);
     if (status == STATUS_OK) {
         store->intake.moment = number;
         choose_nearest(store);
@@ -82,7 +82,7 @@ enum status store_moment_install(struct store *store, uint32_t number,
 
 static bool is_installing(const struct store *store)
 {
-    return store->job == JOB_INSTALL || store->job == JOB_MOMENT;
+    return store->job == JOB_INSTALL || store->job == JOB_RESTORE_POINT;
 }
 
 static bool takes_pages(const struct store *store)
@@ -94,7 +94,7 @@ static bool takes_pages(const struct store *store)
 static bool has_room(const struct store *store)
 {
     /* Half, so that a node can fetch all that fits on the leader's disk. */
-    return commit_fits(store, store->job == JOB_MOMENT ? store_headroom_slots(store) / 2 : 0);
+    return commit_fits(store, store->job == JOB_RESTORE_POINT ? store_headroom_slots(store) / 2 : 0);
 }
 
 uint32_t store_install_missing(struct store *store, uint32_t *cursor, uint32_t *pages, uint32_t max)

@@ -18,7 +18,7 @@ void load_begin(struct store *store, const void *who, uint32_t row)
 static enum status load_record(struct store *store, struct load *load)
 {
     const struct seal_context context = seal_context_world_record(WORLD_NUMBER);
-    struct moment_totals told;
+    struct restore_point_totals told;
     enum status status = reads_open(store, &context, &load->image.world_record, store->scratch);
     if (status != STATUS_OK) {
         return status;

@@ -63,7 +63,7 @@ enum store_job {
     JOB_CHECKPOINT,
     JOB_REWIND,
     JOB_INSTALL,
-    JOB_MOMENT,
+    JOB_RESTORE_POINT,
     JOB_UPKEEP,
     JOB_REBUILD,
     JOB_WRITE_OFF,
@@ -73,7 +73,7 @@ enum store_job {
 enum store_copy { COPY_RECORD, COPY_ROOT, COPY_TABLE, COPY_BLOCKS = COPY_TABLE + TABLE_BLOCKS };
 
 enum {
-    HOLDERS_NAMED = STORE_ROLE_MOMENT,
+    HOLDERS_NAMED = STORE_ROLE_RESTORE_POINT,
     HOLDERS_MAX = HOLDERS_NAMED + MOMENTS_MAX + DROPPED_MAX,
     /* With more dropped images nothing begins: all other holders must still fit the list. */
     DROPPED_CROWDED = DROPPED_MAX - MOMENTS_MAX - 4 * HOLDERS_NAMED,
@@ -88,7 +88,7 @@ struct pace {
 
 struct commit {
     bool is_part; /* the image is not whole yet */
-    struct disk_block_reference record, moment_record;
+    struct disk_block_reference record, restore_point_record;
     struct stored_image part;
     uint64_t part_index;
     struct disk_superblock superblock;

@@ -231,7 +231,7 @@ static uint32_t row_before(const struct store *store, const struct moment *momen
 static bool gets_next(const struct store *store, const struct moment *moment)
 {
     if (!commit_replaces_checkpoint(store)) {
-        return store->job == JOB_MOMENT && moment->number == store->intake.moment;
+        return store->job == JOB_RESTORE_POINT && moment->number == store->intake.moment;
     }
     return (row_before(store, moment) == MOMENTS_MAX ||
             !store_moment_held(store, moment->number)) &&
@@ -240,14 +240,14 @@ static bool gets_next(const struct store *store, const struct moment *moment)
 }
 
 /* A restore point has a block of its own for its record, as the checkpoint's leads to the table. */
-static bool seal_moment_record(struct store *store)
+static bool seal_restore_point_record(struct store *store)
 {
     const struct seal_context context = seal_context_world_record(WORLD_NUMBER);
-    const struct moment_totals totals = {TOTALS_MAGIC, store->next.totals};
+    const struct restore_point_totals totals = {TOTALS_MAGIC, store->next.totals};
     memset(store->scratch, 0, STORE_BLOCK_BYTES);
     memcpy(store->scratch, &store->next_checkpoint.record, sizeof store->next_checkpoint.record);
     memcpy(store->scratch + LEDGER_OFFSET, &totals, sizeof totals);
-    return writes_seal(store, &context, store->scratch, &store->commit.moment_record);
+    return writes_seal(store, &context, store->scratch, &store->commit.restore_point_record);
 }
 
 /* False: no room now. */
@@ -257,14 +257,14 @@ static bool build_row(struct store *store, uint32_t row)
     const struct moment *moment = &past->next.table.list.moments[row];
     const uint32_t before = row_before(store, moment);
     if (gets_next(store, moment)) {
-        if (store->commit.moment_record.slot == 0 && !seal_moment_record(store)) {
+        if (store->commit.restore_point_record.slot == 0 && !seal_restore_point_record(store)) {
             return false;
         }
         const struct table_image image = {
             .state = store->commit.is_part ? TABLE_PART : TABLE_WHOLE,
             .map_levels = store->next.tree.levels,
             .map_root = store->next.tree.root,
-            .world_record = store->commit.moment_record,
+            .world_record = store->commit.restore_point_record,
         };
         set_image(&past->next, row, &image);
     } else if (before < MOMENTS_MAX) {
@@ -321,7 +321,7 @@ void table_adopt(struct store *store)
         /* It may have been forgotten while the table was written. */
         past->next.forgotten[row] =
             has_image(&past->next, row) &&
-            past->next.table.images[row].world_record.slot != store->commit.moment_record.slot &&
+            past->next.table.images[row].world_record.slot != store->commit.restore_point_record.slot &&
             table_row(store, past->next.table.list.moments[row].number) == MOMENTS_MAX;
     }
     const uint32_t count = has_changed(past) ? MOMENTS_MAX : 0;

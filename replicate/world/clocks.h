@@ -30,7 +30,7 @@ enum {
     /* The maximum drift between two counters: the calibration accuracy of drivers/timer.c. */
     CLOCK_DRIFT_PPM = 1000,
     /* The interval between notes. The drift in that time is half a millisecond. */
-    CLOCK_TELL_MS = 500,
+    CLOCK_REPORT_MS = 500,
     /* A new channel's first notes are answered at once: one alone may have been slow. */
     CLOCK_NOTES_ANSWERED = 4,
     /* A peer's real time is ignored after this much silence. */
@@ -97,7 +97,7 @@ void clocks_init(struct clocks *clocks);
 /* Reset a peer that has reconnected, as its counter may have restarted. */
 void clocks_forget(struct clocks *clocks, unsigned peer);
 /* Process a valid note. Returns bounds on its age; the upper one may be unknown. */
-struct clock_span clocks_told(struct clocks *clocks, unsigned peer, const struct clock_note *note,
+struct clock_span clocks_reported(struct clocks *clocks, unsigned peer, const struct clock_note *note,
                               uint64_t now_ns);
 /* This node's own real time; source NONE: it has none. */
 void clocks_own(struct clocks *clocks, unsigned self, uint64_t real_ns, enum clock_source source,

@@ -130,7 +130,7 @@ void moment_list_remove(struct moment_list *list, uint32_t number)
     }
 }
 
-static bool is_in_use(const struct moment *moment, const struct moment_uses *uses)
+static bool is_in_use(const struct moment *moment, const struct restore_point_uses *uses)
 {
     for (uint32_t i = 0; uses != NULL && i < MOMENTS_READERS_MAX; i++) {
         if (uses->read[i] == moment->number) {
@@ -140,7 +140,7 @@ static bool is_in_use(const struct moment *moment, const struct moment_uses *use
     return uses != NULL && uses->target == moment->number;
 }
 
-enum moment_rank moment_rank(const struct moment *moment, const struct moment_uses *uses)
+enum moment_rank moment_rank(const struct moment *moment, const struct restore_point_uses *uses)
 {
     if (uses != NULL && uses->target == moment->number) {
         return MOMENT_RANK_TARGET;
@@ -152,7 +152,7 @@ enum moment_rank moment_rank(const struct moment *moment, const struct moment_us
 }
 
 const struct moment *moment_list_displaced(const struct moment_list *list,
-                                           const struct moment_uses *uses)
+                                           const struct restore_point_uses *uses)
 {
     if (list->count < MOMENTS_MAX) {
         return NULL;
@@ -168,7 +168,7 @@ const struct moment *moment_list_displaced(const struct moment_list *list,
 }
 
 uint32_t moment_list_add(struct moment_list *list, const struct moment *moment,
-                         const struct moment_uses *uses)
+                         const struct restore_point_uses *uses)
 {
     const struct moment *displaced = moment_list_displaced(list, uses);
     if (displaced != NULL) {
@@ -212,7 +212,7 @@ static bool is_outlived(const struct moment_list *list, uint32_t row, uint64_t n
 }
 
 void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms,
-                      const struct moment_uses *uses)
+                      const struct restore_point_uses *uses)
 {
     for (uint32_t row = 0; row + 1 < list->count;) {
         if (!is_in_use(&list->moments[row], uses) && is_outlived(list, row, now_ms, every_ms)) {

@@ -68,7 +68,7 @@ static_assert(sizeof(struct moment) == 64, "moment layout");
 static_assert(sizeof(struct moment_list) == 4096, "a list is a block");
 
 /* The restore points that are in use. Not stored. 0 means none. */
-struct moment_uses {
+struct restore_point_uses {
     uint32_t target; /* of a rewind */
     uint32_t read[MOMENTS_READERS_MAX];
 };
@@ -97,15 +97,15 @@ const struct moment *moment_list_find_name(const struct moment_list *list, const
 uint32_t moment_list_named(const struct moment_list *list);
 
 /* Here and below, `uses` may be NULL. */
-enum moment_rank moment_rank(const struct moment *moment, const struct moment_uses *uses);
+enum moment_rank moment_rank(const struct moment *moment, const struct restore_point_uses *uses);
 /* The one that moment_list_add would remove: the oldest of the lowest rank, which is never a named
  * one. NULL: the list is not full. */
 const struct moment *moment_list_displaced(const struct moment_list *list,
-                                           const struct moment_uses *uses);
+                                           const struct restore_point_uses *uses);
 /* Append `moment` under the next number, which is returned. The caller ensures that at most
  * MOMENTS_NAMED_MAX have a name. */
 uint32_t moment_list_add(struct moment_list *list, const struct moment *moment,
-                         const struct moment_uses *uses);
+                         const struct restore_point_uses *uses);
 /* Does nothing if `number` is not listed. */
 void moment_list_remove(struct moment_list *list, uint32_t number);
 /* Apply the retention policy at `now_ms`, for one restore point per `every_ms`. After six intervals
@@ -113,7 +113,7 @@ void moment_list_remove(struct moment_list *list, uint32_t number);
  * none. Age counts from the next restore point, as the world may have been idle until then. A long
  * gap, such as a clock step, counts as one interval. Those in use stay. */
 void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms,
-                      const struct moment_uses *uses);
+                      const struct restore_point_uses *uses);
 
 /* Convert a restore point's `record` and image `digest` to those of the rewind's epoch. */
 void moment_rewind_record(const struct moment_rewind *rewind, struct world_record *record,

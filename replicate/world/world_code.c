@@ -62,7 +62,7 @@ static bool exchange(struct world *world, uint32_t code, uint32_t heap, uint64_t
     for (uint32_t i = 0; i < CODE_PAGES; i++) {
         differing += read_pair(world, code + i, heap + i);
     }
-    if (!world_rules_renewal_fits(differing)) {
+    if (!world_rules_live_update_fits(differing)) {
         *result = (uint64_t)-ABI_E2BIG;
         return true;
     }

@@ -38,7 +38,7 @@ struct world_paging {
     uint64_t unpaced_reads; /* fetches are paced once the image has read so many pages */
     uint32_t sequel;        /* a miss of this page continues a run */
     bool has_work;          /* the last tick left pages that may have come */
-    bool told_throttled;
+    bool reported_throttled;
     bool was_waiting;
     enum status failure;
     uint32_t failed_page;
@@ -255,10 +255,10 @@ static bool throttles(const struct world *world)
            (paging->quota != 0 && paging->quota_used >= paging->quota);
 }
 
-static bool tell_throttled(struct world *world)
+static bool report_throttled(struct world *world)
 {
     const bool is_throttled = throttles(world);
-    world->paging->told_throttled |= is_throttled;
+    world->paging->reported_throttled |= is_throttled;
     world->paging->throttles += is_throttled;
     return is_throttled;
 }
@@ -285,7 +285,7 @@ static enum world_touch refuse_touch(struct world *world, enum status status, bo
 enum world_touch world_touch(struct world *world, uint32_t page, bool write, bool may_tell)
 {
     struct image *image = world->image;
-    if (write && may_tell && image_is_first_write(image, page) && tell_throttled(world)) {
+    if (write && may_tell && image_is_first_write(image, page) && report_throttled(world)) {
         return WORLD_TOUCH_MISS;
     }
     if (write && !world_has_room(world)) {
@@ -341,7 +341,7 @@ uint64_t world_paging_call_ask(struct world *world, uint64_t what)
     case ABI_PAGING_PROGRAM_MIB:
         return boot_config_program_mib(world->boot);
     case ABI_PAGING_THROTTLED:
-        return tell_throttled(world);
+        return report_throttled(world);
     case ABI_PAGING_WHOLE:
         return image_is_complete(world->image) && image_fits(world->image) &&
                world->paging->quota == 0 && image_pressure(world->image) < IMAGE_URGENT;
@@ -468,8 +468,8 @@ void world_paging_tick(struct world *world, uint64_t at_ns)
     } else {
         paging->has_work = true;
     }
-    if (paging->told_throttled && !throttles(world)) {
-        paging->told_throttled = false;
+    if (paging->reported_throttled && !throttles(world)) {
+        paging->reported_throttled = false;
         note_arrival(world);
     }
     if (world->awaits == WORLD_AWAITS_FRAMES) {
@@ -487,7 +487,7 @@ uint64_t world_paging_deadline_ns(const struct world *world)
     if (paging->has_work && paging->fetch_count > 0 && !world_runnable(world)) {
         return 0;
     }
-    const bool polls = paging->miss_count + paging->fetch_count > 0 || paging->told_throttled ||
+    const bool polls = paging->miss_count + paging->fetch_count > 0 || paging->reported_throttled ||
                        world->awaits == WORLD_AWAITS_FRAMES;
     return polls ? now_ns(world) + PAGE_SOURCE_RETRY_NS : UINT64_MAX;
 }

@@ -221,7 +221,7 @@ int64_t world_rules_check_programs_call(const struct heap_pages *heap, uint64_t 
     }
 }
 
-bool world_rules_renewal_fits(uint32_t differing)
+bool world_rules_live_update_fits(uint32_t differing)
 {
     return 2 * differing <= DIRTY_PAGES_MAX - DIRTY_PAGES_RESERVE;
 }

@@ -74,6 +74,6 @@ MUST_CHECK int64_t world_rules_check_call(const struct world_record *record, uin
 MUST_CHECK int64_t world_rules_check_programs_call(const struct heap_pages *heap, uint64_t space,
                                                    uint64_t number, const uint64_t arguments[4]);
 /* Can one epoch hold an ABI_CALL_RENEW in which this many pairs of pages differ? */
-bool world_rules_renewal_fits(uint32_t differing);
+bool world_rules_live_update_fits(uint32_t differing);
 
 #endif

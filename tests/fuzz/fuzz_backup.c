@@ -24,9 +24,9 @@ static void mend_facts(struct backup_facts *facts)
     facts->page_count %= 16;
     facts->timers_fixed &= 1;
     facts->time_server_port &= UINT16_MAX;
-    facts->owner_bytes %= 2 * sizeof(struct backup_folder);
-    facts->folder_bytes =
-        facts->owner_bytes < sizeof(struct backup_folder) + 2 ? 0 : facts->owner_bytes - 1;
+    facts->owner_bytes %= 2 * sizeof(struct backup_directory);
+    facts->directory_bytes =
+        facts->owner_bytes < sizeof(struct backup_directory) + 2 ? 0 : facts->owner_bytes - 1;
     facts->public_bytes %= 64;
     facts->ssh.magic = 0;
 }

@@ -34,8 +34,8 @@ static struct {
     size_t piece;
     struct file files[FILES_MAX];
     /* The request that is served, and the answer to it. */
-    uint8_t asked[HEAD_BYTES], told[HEAD_BYTES + 4];
-    uint64_t asked_bytes, told_bytes;
+    uint8_t asked[HEAD_BYTES], reported[HEAD_BYTES + 4];
+    uint64_t asked_bytes, reported_bytes;
     int opened; /* meanwhile, less those that were closed */
     bool has_changed;
     bool has_command;
@@ -53,17 +53,17 @@ static bool is_asked(void)
 
 static void check_answer(void)
 {
-    const uint8_t *told = machine.told, type = told[4];
-    CHECK(machine.told_bytes >= HEAD_BYTES);
-    CHECK(machine.told_bytes == 4ull + wire_load(told));
-    CHECK(machine.told_bytes <= LOGIN_PACKET_BYTES_MAX);
+    const uint8_t *reported = machine.reported, type = reported[4];
+    CHECK(machine.reported_bytes >= HEAD_BYTES);
+    CHECK(machine.reported_bytes == 4ull + wire_load(reported));
+    CHECK(machine.reported_bytes <= LOGIN_PACKET_BYTES_MAX);
     CHECK((type == SFTP_VERSION) == (machine.asked[4] == SFTP_INIT));
-    CHECK(type == SFTP_VERSION || wire_load(told + 5) == wire_load(machine.asked + 5));
+    CHECK(type == SFTP_VERSION || wire_load(reported + 5) == wire_load(machine.asked + 5));
     CHECK(type == SFTP_HANDLE ? machine.opened == 1 : machine.opened <= 0);
-    if (type == SFTP_STATUS && wire_load(told + HEAD_BYTES) == SFTP_BAD_MESSAGE) {
+    if (type == SFTP_STATUS && wire_load(reported + HEAD_BYTES) == SFTP_BAD_MESSAGE) {
         CHECK(!machine.has_changed);
     }
-    machine.asked_bytes = machine.told_bytes = 0;
+    machine.asked_bytes = machine.reported_bytes = 0;
     machine.opened = 0;
     machine.has_changed = false;
 }
@@ -79,7 +79,7 @@ static int64_t hear(uint8_t *to, size_t most)
     if (is_asked()) {
         check_answer();
     }
-    CHECK(machine.told_bytes == 0);
+    CHECK(machine.reported_bytes == 0);
     uint64_t until = machine.asked_bytes < 4 ? 4 : 4ull + wire_load(machine.asked);
     size_t bytes = 0;
     for (; bytes < most && bytes < machine.piece && machine.asked_bytes < until &&
@@ -95,10 +95,10 @@ static int64_t hear(uint8_t *to, size_t most)
 
 static int64_t say(const uint8_t *from, size_t bytes)
 {
-    for (size_t at = 0; at < bytes && machine.told_bytes + at < sizeof machine.told; at++) {
-        machine.told[machine.told_bytes + at] = from[at];
+    for (size_t at = 0; at < bytes && machine.reported_bytes + at < sizeof machine.reported; at++) {
+        machine.reported[machine.reported_bytes + at] = from[at];
     }
-    machine.told_bytes += bytes;
+    machine.reported_bytes += bytes;
     return (int64_t)bytes;
 }
 
@@ -348,6 +348,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
         sftp_serve(false);
     }
     CHECK(!is_asked());
-    CHECK(machine.has_command || machine.told_bytes == 0);
+    CHECK(machine.has_command || machine.reported_bytes == 0);
     return 0;
 }

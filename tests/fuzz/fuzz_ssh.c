@@ -116,7 +116,7 @@ static const struct ssh_service service = {.begin = begin,
                                            .gone = gone};
 static const struct ssh_host host = {.shell = &service,
                                      .command = &service,
-                                     .way = &service,
+                                     .handler = &service,
                                      .files = &service,
                                      .listeners = &listeners,
                                      .reserve = reserve,

@@ -24,7 +24,7 @@ enum {
     SOUND_FILES = 11,
 };
 
-static struct image {
+static struct elf_image {
     _Alignas(PAGE) uint8_t bytes[PAGES * PAGE];
     size_t used, objects[OBJECTS_MAX], object_count;
     unsigned lost, failing; /* a bit for each page */
@@ -52,56 +52,56 @@ static void *allocate(size_t bytes)
     return image.bytes + image.used - bytes;
 }
 
-static struct node *new_inode(uint32_t mode)
+static struct inode *new_inode(uint32_t mode)
 {
-    struct node *node = allocate(sizeof *node);
-    *node = (struct node){.mode = mode | 0750, .user = 7, .group = 8, .changed_ns = 9};
-    return node;
+    struct inode *inode = allocate(sizeof *inode);
+    *inode = (struct inode){.mode = mode | 0750, .uid = 7, .gid = 8, .mtime_ns = 9};
+    return inode;
 }
 
-static struct node *add(struct node *directory, const char *name, struct node *node)
+static struct inode *add(struct inode *directory, const char *name, struct inode *inode)
 {
-    const size_t bytes = sizeof(struct entry) + strlen(name);
-    struct entry *hashed = entry_new(name), *entry = memcpy(allocate(bytes), hashed, bytes);
-    struct entry *last = directory->last == NULL ? NULL : in_image(directory->last);
-    struct entry **link = &directory->index;
+    const size_t bytes = sizeof(struct dentry) + strlen(name);
+    struct dentry *hashed = dentry_new(name), *entry = memcpy(allocate(bytes), hashed, bytes);
+    struct dentry *last = directory->last == NULL ? NULL : in_image(directory->last);
+    struct dentry **link = &directory->index;
     free(hashed);
     for (unsigned bit = 0; *link != NULL; bit++) {
-        link = &((struct entry *)in_image(*link))->below[entry->hash >> bit & 1];
+        link = &((struct dentry *)in_image(*link))->children[entry->hash >> bit & 1];
     }
-    entry->folder = in_world(directory);
-    entry->node = in_world(node);
+    entry->dir = in_world(directory);
+    entry->inode = in_world(inode);
     entry->number = ++directory->entries;
     entry->previous = directory->last;
     *(last == NULL ? &directory->first : &last->next) = in_world(entry);
-    *link = directory->last = node->names = in_world(entry);
-    node->links++;
-    return node;
+    *link = directory->last = inode->aliases = in_world(entry);
+    inode->nlink++;
+    return inode;
 }
 
-static void add_symlink(struct node *directory, const char *name, const char *target)
+static void add_symlink(struct inode *directory, const char *name, const char *target)
 {
-    struct node *link = add(directory, name, new_inode(S_IFLNK));
-    link->bytes = strlen(target);
-    link->text = in_world(memcpy(allocate(link->bytes + 1), target, link->bytes + 1));
+    struct inode *link = add(directory, name, new_inode(S_IFLNK));
+    link->size = strlen(target);
+    link->target = in_world(memcpy(allocate(link->size + 1), target, link->size + 1));
 }
 
-static void add_xattr(struct node *node, const char *name)
+static void add_xattr(struct inode *inode, const char *name)
 {
     struct attribute *xattr = allocate(sizeof *xattr + strlen(name) + 4);
-    *xattr = (struct attribute){node->attributes, 3, in_world(xattr->name + strlen(name) + 1)};
+    *xattr = (struct attribute){inode->xattrs, 3, in_world(xattr->name + strlen(name) + 1)};
     memcpy(xattr->name, name, strlen(name) + 1);
-    node->attributes = in_world(xattr);
+    inode->xattrs = in_world(xattr);
 }
 
 static void build(void)
 {
     memset(&image, 0, sizeof image);
     image.used = STORED_ROOT - BASE;
-    struct node *root = new_inode(S_IFDIR), *a = add(root, "a", new_inode(S_IFDIR));
-    struct node *b = add(a, "b", new_inode(S_IFDIR)), *point = add(root, "m", new_inode(S_IFDIR));
-    struct node *sparse = add(b, "sparse", new_inode(S_IFREG)), *tmpfs = new_inode(S_IFDIR);
-    struct node *clone = add(a, "clone", new_inode(S_IFREG));
+    struct inode *root = new_inode(S_IFDIR), *a = add(root, "a", new_inode(S_IFDIR));
+    struct inode *b = add(a, "b", new_inode(S_IFDIR)), *point = add(root, "m", new_inode(S_IFDIR));
+    struct inode *sparse = add(b, "sparse", new_inode(S_IFREG)), *tmpfs = new_inode(S_IFDIR);
+    struct inode *clone = add(a, "clone", new_inode(S_IFREG));
     add(root, "hard", sparse);
     add(a, "c", new_inode(S_IFCHR));
     add(a, "p", new_inode(S_IFIFO));
@@ -112,7 +112,7 @@ static void build(void)
     add_xattr(sparse, "user.a");
     add_xattr(sparse, "user.b=c");
     struct mount *mount = allocate(sizeof *mount);
-    mount->point = (struct spot){(struct mount *)STORED_FIRST_MOUNT, in_world(point)};
+    mount->point = (struct path){(struct mount *)STORED_FIRST_MOUNT, in_world(point)};
     mount->root = in_world(tmpfs);
     point->mounts = in_world(mount);
     void **upper = allocate(PAGE), **lower = allocate(PAGE);
@@ -120,25 +120,25 @@ static void build(void)
     lower[0] = in_world(memset(allocate(PAGE), 'x', PAGE));
     lower[2] = in_world(memset(allocate(PAGE), 'y', PAGE));
     sparse->pages = (struct pages){.root = (uintptr_t)in_world(upper), .count = 2, .levels = 2};
-    sparse->bytes = 514 * PAGE + 1;
+    sparse->size = 514 * PAGE + 1;
     clone->pages = (struct pages){.root = (uintptr_t)lower[0], .count = 1};
-    clone->bytes = 100;
+    clone->size = 100;
     sparse->pages.may_have_clones = clone->pages.may_have_clones = true;
 }
 
 static void check_sound_copy(const struct tree_archive *archive)
 {
-    struct place hard, clone;
+    struct path_lookup hard, clone;
     char last = 0;
     CHECK(archive->damage_count == 0);
     CHECK(archive->file_count == SOUND_FILES);
     CHECK(tree_find(tree_root(), "/hard", false, &hard) == 0);
     CHECK(tree_find(tree_root(), "/a/clone", false, &clone) == 0);
-    const struct node *file = hard.node;
-    CHECK(file->links == 2 && file->user == 7 && file->group == 8 && file->changed_ns == 9);
-    CHECK(node_read(file, 514ull * PAGE, &last, 1) == 1 && last == 'y');
-    CHECK(attributes_find(file->attributes, "user.b=c") != NULL);
-    CHECK(pages_find(&clone.node->pages, 0) == pages_find(&file->pages, 512));
+    const struct inode *file = hard.inode;
+    CHECK(file->nlink == 2 && file->uid == 7 && file->gid == 8 && file->mtime_ns == 9);
+    CHECK(inode_read(file, 514ull * PAGE, &last, 1) == 1 && last == 'y');
+    CHECK(attributes_find(file->xattrs, "user.b=c") != NULL);
+    CHECK(pages_find(&clone.inode->pages, 0) == pages_find(&file->pages, 512));
 }
 
 /* --- Damage --- */
@@ -227,7 +227,7 @@ static void copy(struct stored_tree *tree, const struct stored_inode *root, bool
     if (is_sound) {
         check_sound_copy(&archive);
     }
-    attributes_free(&tree_root()->attributes);
+    attributes_free(&tree_root()->xattrs);
     free(data);
 }
 

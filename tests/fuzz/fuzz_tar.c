@@ -30,30 +30,30 @@ static void set_sums(uint8_t *archive, size_t bytes)
 }
 
 /* Each name is found by its path and by its folder's list, and each file has as many names as it says. */
-static void check_folder(struct node *folder, unsigned depth)
+static void check_folder(struct inode *dir, unsigned depth)
 {
-    uint32_t entries = 0, folders = 0;
-    for (struct entry *entry = folder->first; entry != NULL; entry = entry->next) {
-        CHECK(folder_entry(folder, entry->name) == entry);
-        CHECK(entry->node->links > 0);
-        CHECK(strchr(entry->name, '/') == NULL);
-        CHECK(strcmp(entry->name, "..") != 0);
+    uint32_t entries = 0, directories = 0;
+    for (struct dentry *dentry = dir->first; dentry != NULL; dentry = dentry->next) {
+        CHECK(directory_lookup(dir, dentry->name) == dentry);
+        CHECK(dentry->inode->nlink > 0);
+        CHECK(strchr(dentry->name, '/') == NULL);
+        CHECK(strcmp(dentry->name, "..") != 0);
         entries++;
-        if (entry->node->first != NULL || entry->node->folders > 0) {
-            CHECK(entry->node->parent == folder);
+        if (dentry->inode->first != NULL || dentry->inode->directories > 0) {
+            CHECK(dentry->inode->parent == dir);
             if (depth < 10)
-                check_folder(entry->node, depth + 1);
+                check_folder(dentry->inode, depth + 1);
         }
-        folders += (entry->node->mode & 0170000) == 0040000;
+        directories += (dentry->inode->mode & 0170000) == 0040000;
     }
-    CHECK(entries == folder->entries);
-    CHECK(folders == folder->folders);
+    CHECK(entries == dir->entries);
+    CHECK(directories == dir->directories);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 {
     struct fuzz_input input = {data, bytes};
-    size_t piece = 1u + 4u * fuzz_byte(&input);
+    size_t extent = 1u + 4u * fuzz_byte(&input);
     small_tree_begin(fuzz_byte(&input));
     CHECK(small_tree_used() == 0);
     struct tar_reader *reader = tar_reader_new();
@@ -63,19 +63,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     size_t whole = input.left;
     fuzz_copy(&input, archive, whole);
     set_sums(archive, whole);
-    bool goes_on = true;
-    for (size_t at = 0, part; at < whole && goes_on; at += part) {
-        part = whole - at < piece ? whole - at : piece;
+    bool continues = true;
+    for (size_t at = 0, part; at < whole && continues; at += part) {
+        part = whole - at < extent ? whole - at : extent;
         uint8_t *copy = malloc(part); /* with an exact end for the sanitizer */
         CHECK(copy != NULL);
         memcpy(copy, archive + at, part);
-        goes_on = tar_reader_take(reader, copy, part);
+        continues = tar_reader_take(reader, copy, part);
         free(copy);
     }
-    CHECK(!tar_reader_end(reader) || goes_on);
-    char told[300];
-    tar_reader_tell(reader, told, sizeof told);
-    CHECK(strchr(told, '\n') == NULL);
+    CHECK(!tar_reader_end(reader) || continues);
+    char present[300];
+    tar_reader_report(reader, present, sizeof present);
+    CHECK(strchr(present, '\n') == NULL);
     tar_reader_free(reader);
     free(archive);
     check_folder(tree_root(), 0);

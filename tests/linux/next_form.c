@@ -34,7 +34,7 @@ static bool prepare(struct state_memory *memory)
         if (table != NULL && !state_reserve(memory, table_bytes(process)))
             return false;
     }
-    return folder_entry(tree_root(), "full") == NULL || state_reserve(memory, TOO_MANY_BYTES);
+    return directory_lookup(tree_root(), "full") == NULL || state_reserve(memory, TOO_MANY_BYTES);
 }
 
 static void apply(struct state_memory *memory)
@@ -53,7 +53,7 @@ static void apply(struct state_memory *memory)
 STATE_CONVERSION(NEXT_FORM, descriptor_tables, prepare, apply);
 
 /* In place of what the port's `calls` does. */
-void report(void) __asm__("__wrap_calls_tell");
+void report(void) __asm__("__wrap_calls_report");
 
 void report(void)
 {

@@ -62,7 +62,7 @@ class Forms(unittest.TestCase):
         # By a variable, by a pointer to an opaque type, behind `void *`, by forms/roots.
         for name in "process", "space", "pipe", "ip_socket", "python_job":
             self.assertRegex(facts, f"(?m)^struct {name} ")
-        for name in "statx", "Argon2_Context", "file_kind":
+        for name in "statx", "Argon2_Context", "file_operations":
             self.assertRegex(facts, f"(?m)^unreached struct {name} ")
             self.assertNotRegex(self.layout.read_text(), f"(?m)^struct {name} ")
 

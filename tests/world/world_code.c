@@ -96,7 +96,7 @@ int64_t call_renew(uint64_t address)
     for (uint64_t at = 0; at < ABI_CODE_BYTES; at += ABI_PAGE_BYTES) {
         differing += memcmp(code + at, (void *)(address + at), ABI_PAGE_BYTES) != 0;
     }
-    if (!world_rules_renewal_fits(differing)) {
+    if (!world_rules_live_update_fits(differing)) {
         return -ABI_E2BIG;
     }
     uint64_t allocated = run.info->heap_base + STACKS_BYTES;

@@ -84,7 +84,7 @@ static void see_end(struct agent *agent)
     close(agent->process);
     agent->process = -1;
     qemu_explain_absence(agent->node, reason, sizeof reason);
-    agent_tell_events(agent);
+    agent_report_events(agent);
     agent_say(EVENT_ERROR, "node %u is down: %s", agent->node, reason);
     event_note(agent->node, EVENT_ERROR, EVENT_STOP, "node %u is down: %s", agent->node, reason);
     start_later(agent, clock_ms());
@@ -126,7 +126,7 @@ static void serve_round(struct agent *agent, struct poll_set *set)
     }
     if (now_ms >= agent->next_look_ms) {
         host_wire_tend(&agent->wire);
-        agent_tell_events(agent);
+        agent_report_events(agent);
         host_watch_tend(&host, &agent->link);
         disk_cache_tend(agent->node, agent->node, now_ms, &uncache_ms);
         agent->next_look_ms = now_ms + HOST_WATCH_MS;
@@ -176,9 +176,9 @@ enum outcome agent_run(struct agent *agent)
     static struct poll_set set;
     char path[NODE_PATH_BYTES];
     agent->process = -1;
-    TRY(agent_open_door(agent));
+    TRY(agent_listen(agent));
     management_init(&agent->link, agent->node, agent_node_answered, agent);
-    agent->told_bytes = event_log_end(agent->node);
+    agent->reported_bytes = event_log_end(agent->node);
     agent_want(agent);
     watch(agent); /* one that a former agent left */
     if (agent->process >= 0) {
@@ -195,7 +195,7 @@ enum outcome agent_run(struct agent *agent)
     }
     bool wanted = agent->wanted;
     enum outcome outcome = wanted ? agent_end(agent, SIGTERM, NULL) : OUTCOME_OK;
-    agent_tell_events(agent);
+    agent_report_events(agent);
     owner_server_close(&agent->server);
     host_wire_leave(&agent->wire);
     return outcome;

@@ -49,7 +49,7 @@ struct agent {
     uint64_t next_start_ms; /* while it is wanted and down */
     unsigned pause_ms;
     uint64_t next_look_ms; /* after the wire, and the log */
-    uint64_t told_bytes;   /* of the log: events up to there were told */
+    uint64_t reported_bytes;   /* of the log: events up to there were told */
     struct agent_leave leave;
 };
 
@@ -62,7 +62,7 @@ void agent_handle_signals(void);
 MUST_CHECK enum outcome agent_run(struct agent *agent);
 
 /* agent_request.c: listen for the cluster's owner. FAILED: said. */
-MUST_CHECK enum outcome agent_open_door(struct agent *agent);
+MUST_CHECK enum outcome agent_listen(struct agent *agent);
 
 /* The owner asks. The answer comes at once or, from the node, later. */
 void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t within_ms);
@@ -84,7 +84,7 @@ void agent_leave_answered(struct agent *agent, enum status status, const char *t
  * what follows `agent events `. */
 void agent_say(enum event_level level, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-void agent_tell_events(struct agent *agent);
+void agent_report_events(struct agent *agent);
 const char *agent_list_events(const struct agent *agent, const char *since);
 
 /* agent_pieces.c: what follows `agent kernel ` and `agent bundle `. Return the answer. */

@@ -33,15 +33,15 @@ void agent_say(enum event_level level, const char *format, ...)
     print_line(level, sentence);
 }
 
-static void tell(void *context, const struct event *event)
+static void report(void *context, const struct event *event)
 {
     (void)context;
     print_line(event->level, event->sentence);
 }
 
-void agent_tell_events(struct agent *agent)
+void agent_report_events(struct agent *agent)
 {
-    event_follow(agent->node, &agent->told_bytes, tell, NULL);
+    event_follow(agent->node, &agent->reported_bytes, report, NULL);
 }
 
 /* --- Who asks --- */

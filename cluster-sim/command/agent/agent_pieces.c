@@ -79,22 +79,22 @@ const char *agent_take_kernel(const struct agent *agent, const char *text)
 const char *agent_take_bundle(struct agent *agent, const char *text)
 {
     if (strcmp(text, "drop") == 0) {
-        node_folder_drop(agent->node);
+        node_directory_drop(agent->node);
         return "ok\n";
     }
     if (agent->wanted || qemu_running(agent->node, NULL)) {
-        bool idle = strcmp(text, "take") == 0 && !node_folder_waits();
+        bool idle = strcmp(text, "take") == 0 && !node_directory_waits();
         return idle ? "ok\n" : "error BUSY the node runs\n";
     }
     if (strcmp(text, "take") == 0) {
-        return node_folder_take(&agent->cluster, agent->node) == OUTCOME_OK
+        return node_directory_take(&agent->cluster, agent->node) == OUTCOME_OK
                    ? "ok\n"
                    : "error IO_ERROR the host cannot put it in place; its log says why\n";
     }
     if (strcmp(text, "done") == 0) {
-        return node_folder_keep(&agent->cluster, agent->node) == OUTCOME_OK
+        return node_directory_keep(&agent->cluster, agent->node) == OUTCOME_OK
                    ? "ok\n"
                    : "error IO_ERROR the host cannot keep it; its log says why\n";
     }
-    return take_piece(NODE_FOLDER_PART, BUNDLE_BYTES_MAX, text);
+    return take_piece(NODE_DIRECTORY_PART, BUNDLE_BYTES_MAX, text);
 }

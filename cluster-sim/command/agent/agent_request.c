@@ -101,7 +101,7 @@ static void answer_status(struct agent *agent, uint64_t ticket)
                    "%s%sqemu state %s pid %ld reason %s\nok\n",
                    (unsigned long long)space.size_bytes, (unsigned long long)space.free_bytes,
                    (unsigned long long)space.sparse_bytes, backup,
-                   node_folder_waits() ? "bundle waits\n" : "",
+                   node_directory_waits() ? "bundle waits\n" : "",
                    runs            ? "running"
                    : agent->wanted ? "failed"
                                    : "stopped",
@@ -112,7 +112,7 @@ static void answer_status(struct agent *agent, uint64_t ticket)
 /* With what waits there the cluster may have gone on: the disk of before must not meet it. */
 static void answer_start(struct agent *agent, uint64_t ticket)
 {
-    if (node_folder_waits()) {
+    if (node_directory_waits()) {
         answer(agent, ticket, "error BUSY another world waits there; `eidolon start` settles it\n");
         return;
     }
@@ -231,12 +231,12 @@ static const char *revoke_monitor(const uint8_t *next)
     uint8_t keys[1 + REVOKED_KEYS_MAX + 1][IDENTITY_PUBLIC_BYTES];
     char text[2 * IDENTITY_PUBLIC_BYTES + 1];
     size_t bytes = 0;
-    const bool has_key = file_read(NODE_FOLDER_MONITOR, text, sizeof text, NULL) == 0 &&
+    const bool has_key = file_read(NODE_DIRECTORY_MONITOR, text, sizeof text, NULL) == 0 &&
                          parse_hex(text, keys[0], sizeof keys[0]);
     if (has_key && next != NULL && memcmp(keys[0], next, sizeof keys[0]) == 0) {
         return NULL;
     }
-    if (file_read(NODE_FOLDER_REVOKED, (char *)keys + sizeof keys[0], sizeof keys - sizeof keys[0],
+    if (file_read(NODE_DIRECTORY_REVOKED, (char *)keys + sizeof keys[0], sizeof keys - sizeof keys[0],
                   &bytes) != 0) {
         bytes = 0;
     }
@@ -247,7 +247,7 @@ static const char *revoke_monitor(const uint8_t *next)
         }
     }
     count = count < REVOKED_KEYS_MAX ? count + 1 : REVOKED_KEYS_MAX;
-    return !has_key || file_write(NODE_FOLDER_REVOKED, keys, count * sizeof keys[0]) == 0
+    return !has_key || file_write(NODE_DIRECTORY_REVOKED, keys, count * sizeof keys[0]) == 0
                ? NULL
                : "error IO_ERROR the host cannot keep it; has its disk room?\n";
 }
@@ -264,7 +264,7 @@ static const char *take_monitor(struct agent *agent, const char *text)
     if (refusal != NULL) {
         return refusal;
     }
-    if (file_write(NODE_FOLDER_MONITOR, text, strlen(text)) != 0) {
+    if (file_write(NODE_DIRECTORY_MONITOR, text, strlen(text)) != 0) {
         return "error IO_ERROR the host cannot keep it; has its disk room?\n";
     }
     owner_server_set_monitor(&agent->server, none ? NULL : key);
@@ -275,7 +275,7 @@ static void read_monitor(struct agent *agent)
 {
     char text[2 * IDENTITY_PUBLIC_BYTES + 1];
     uint8_t key[IDENTITY_PUBLIC_BYTES];
-    bool known = file_read(NODE_FOLDER_MONITOR, text, sizeof text, NULL) == 0 &&
+    bool known = file_read(NODE_DIRECTORY_MONITOR, text, sizeof text, NULL) == 0 &&
                  parse_hex(text, key, sizeof key);
     owner_server_set_monitor(&agent->server, known ? key : NULL);
     agent->server.may_look = may_look;
@@ -360,7 +360,7 @@ static void entropy(void *context, void *buffer, size_t bytes)
     }
 }
 
-enum outcome agent_open_door(struct agent *agent)
+enum outcome agent_listen(struct agent *agent)
 {
     static const struct machine machine = {.entropy = entropy};
     static struct identity identity;

@@ -40,11 +40,11 @@ static bool quote(const char *word, char *to, size_t bytes_max)
 static enum outcome write_unit(const struct cluster *cluster, unsigned node,
                                const struct host_wire *wire, char text[UNIT_BYTES])
 {
-    char command[PATH_MAX], program[PATH_MAX + 16], folder[PATH_MAX + 16],
+    char command[PATH_MAX], program[PATH_MAX + 16], directory[PATH_MAX + 16],
         name[HOSTS_NODE_NAME_BYTES];
     TRY(own_file_find(OWN_FILE_COMMAND, command));
     if (!quote(command, program, sizeof program) ||
-        !quote(cluster->directory, folder, sizeof folder)) {
+        !quote(cluster->directory, directory, sizeof directory)) {
         return outcome_fail(
             OUTCOME_FAILED,
             "a unit of systemd cannot name %s or %s: one of them is too long or contains a newline",
@@ -69,7 +69,7 @@ static enum outcome write_unit(const struct cluster *cluster, unsigned node,
                    "\n"
                    "[Install]\n"
                    "WantedBy=multi-user.target\n",
-                   hosts_node_name(cluster->id, node, name), program, folder,
+                   hosts_node_name(cluster->id, node, name), program, directory,
                    wire->bridge[0] != 0 ? "--bridge" : "--tap",
                    wire->bridge[0] != 0 ? wire->bridge : wire->tap);
     return OUTCOME_OK;

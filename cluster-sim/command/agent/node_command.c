@@ -20,7 +20,7 @@ static const struct command_option bridge_option = {
 static const struct command_option tap_option = {
     "--tap", "TAP",
     .help = "use this existing tap device instead (required unless --bridge is given)"};
-static const struct command_option folder_option = {
+static const struct command_option directory_option = {
     "--folder", "FOLDER",
     .help = "directory for the node's disk and keys; without root the default is below "
             "~/.local/state/eidolon",
@@ -37,13 +37,13 @@ static enum outcome node_command_run(const struct arguments *arguments)
     TRY(host_wire_name(&agent.wire, arguments_option(arguments, &bridge_option),
                        arguments_option(arguments, &tap_option)));
     /* A service names the node's folder, and may begin before the host's network is there. */
-    if (!node_folder_is(arguments_word(arguments, 0))) {
+    if (!node_directory_is(arguments_word(arguments, 0))) {
         TRY(host_wire_check(&agent.wire));
     }
-    TRY(node_folder_enter(&agent.cluster, &agent.node, arguments_word(arguments, 0),
-                          arguments_option(arguments, &folder_option),
+    TRY(node_directory_enter(&agent.cluster, &agent.node, arguments_word(arguments, 0),
+                          arguments_option(arguments, &directory_option),
                           arguments_has(arguments, &install_force_option), &changed));
-    TRY(node_folder_hold(&agent.cluster, agent.node));
+    TRY(node_directory_hold(&agent.cluster, agent.node));
     return agent_run(&agent);
 }
 
@@ -65,8 +65,8 @@ static enum outcome node_command_install(const struct arguments *arguments)
     }
     /* What would keep the node from starting is said here, not in a journal. */
     TRY(host_wire_check(&wire));
-    TRY(node_folder_enter(&cluster, &node, arguments_word(arguments, 0),
-                          arguments_option(arguments, &folder_option),
+    TRY(node_directory_enter(&cluster, &node, arguments_word(arguments, 0),
+                          arguments_option(arguments, &directory_option),
                           arguments_has(arguments, &install_force_option), &changed));
     return install_node(&cluster, node, &wire, changed);
 }
@@ -75,12 +75,12 @@ static enum outcome node_command_uninstall(const struct arguments *arguments)
 {
     static struct cluster cluster;
     unsigned node;
-    TRY(node_folder_find(&cluster, &node, arguments_word(arguments, 0),
-                         arguments_option(arguments, &folder_option)));
+    TRY(node_directory_find(&cluster, &node, arguments_word(arguments, 0),
+                         arguments_option(arguments, &directory_option)));
     TRY(uninstall_node(&cluster, node));
-    TRY(node_folder_hold(&cluster, node)); /* no agent is left */
+    TRY(node_directory_hold(&cluster, node)); /* no agent is left */
     if (arguments_has(arguments, &erase_option)) {
-        node_folder_erase(node);
+        node_directory_erase(node);
         progress("the disk and the keys of node %u are gone; installed again, it joins with a "
                  "blank disk",
                  node);
@@ -97,7 +97,7 @@ const struct command cmd_node_install = {
     .summary = "on a host: install its node as a systemd service",
     .details = "Needs root. BUNDLE is the file DIR/HOST.node that `create --hosts` wrote for this "
                "host, or the node's directory here.",
-    .options = {&bridge_option, &tap_option, &folder_option, &install_force_option},
+    .options = {&bridge_option, &tap_option, &directory_option, &install_force_option},
     .example = "node install a.node --bridge br0",
     .alone = node_command_install,
 };
@@ -107,7 +107,7 @@ const struct command cmd_node_run = {
     .form = "BUNDLE [OPTIONS]",
     .summary = "on a host: run its node in the foreground",
     .details = "BUNDLE is as for `node install`. With --tap this needs no root.",
-    .options = {&bridge_option, &tap_option, &folder_option, &install_force_option},
+    .options = {&bridge_option, &tap_option, &directory_option, &install_force_option},
     .example = "node run a.node --tap tap0",
     .alone = node_command_run,
 };
@@ -117,7 +117,7 @@ const struct command cmd_node_uninstall = {
     .form = "BUNDLE [OPTIONS]",
     .summary = "on a host: stop and remove its node's service",
     .details = "BUNDLE is as for `node install`.",
-    .options = {&erase_option, &folder_option},
+    .options = {&erase_option, &directory_option},
     .example = "node uninstall a.node --erase",
     .alone = node_command_uninstall,
 };

@@ -36,7 +36,7 @@ static enum outcome find_place(const struct bundle *bundle, const char *place, c
         }
         length = snprintf(path, PATH_MAX, "%s%s%s", here, here[0] != 0 ? "/" : "", place);
     } else if (geteuid() == 0) {
-        length = snprintf(path, PATH_MAX, HOSTS_NODE_FOLDERS "/%s", name);
+        length = snprintf(path, PATH_MAX, HOSTS_NODE_DIRECTORIES "/%s", name);
     } else if (state != NULL && state[0] == '/') {
         length = snprintf(path, PATH_MAX, "%s/eidolon/%s", state, name);
     } else if (home != NULL && home[0] == '/') {
@@ -107,8 +107,8 @@ static void remove_files(unsigned node, bool all)
     unlink(node_path(path, node, "boot.conf.before"));
     (void)snprintf(path, sizeof path, "node%u", node);
     rmdir(path);
-    unlink(NODE_FOLDER_MONITOR);
-    unlink(NODE_FOLDER_REVOKED);
+    unlink(NODE_DIRECTORY_MONITOR);
+    unlink(NODE_DIRECTORY_REVOKED);
     if (all) {
         unlink("cluster");
         unlink("cluster.new");
@@ -130,7 +130,7 @@ static int write_disk(const struct bundle *bundle, const char *path)
 }
 
 /* Make the folder beside its place, and rename it there. */
-static int make_folder(const struct bundle *bundle, const char *place)
+static int make_directory(const struct bundle *bundle, const char *place)
 {
     char building[PATH_MAX + 32], path[NODE_PATH_BYTES];
     (void)snprintf(building, sizeof building, "%s.new-%ld", place, (long)getpid());
@@ -158,7 +158,7 @@ static int make_folder(const struct bundle *bundle, const char *place)
     return error;
 }
 
-static enum outcome tell_lost_disk(const struct cluster *cluster, unsigned node)
+static enum outcome report_lost_disk(const struct cluster *cluster, unsigned node)
 {
     char path[NODE_PATH_BYTES];
     if (access(node_path(path, node, "disk.img"), F_OK) == 0) {
@@ -240,30 +240,30 @@ static enum outcome update(struct cluster *cluster, const struct bundle *bundle,
         return outcome_fail(OUTCOME_FAILED, "cannot write the files of node %u in %s: %s", node,
                             cluster->shown, strerror(error));
     }
-    char folder[PATH_MAX];
-    text_copy(folder, sizeof folder, cluster->directory);
-    return cluster_enter(cluster, folder);
+    char directory[PATH_MAX];
+    text_copy(directory, sizeof directory, cluster->directory);
+    return cluster_enter(cluster, directory);
 }
 
 static enum outcome enter_by_bundle(struct cluster *cluster, struct bundle *bundle,
                                     const char *place, bool force, bool *changed)
 {
-    char folder[PATH_MAX];
+    char directory[PATH_MAX];
     struct stat about;
-    TRY(find_place(bundle, place, folder));
-    bool fresh = stat(folder, &about) != 0;
-    int error = fresh ? make_folder(bundle, folder) : 0;
+    TRY(find_place(bundle, place, directory));
+    bool fresh = stat(directory, &about) != 0;
+    int error = fresh ? make_directory(bundle, directory) : 0;
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot make the directory %s of the node: %s%s",
-                            folder, strerror(error),
+                            directory, strerror(error),
                             error == EACCES ? "; name another one with --folder" : "");
     }
-    TRY(cluster_enter(cluster, folder));
+    TRY(cluster_enter(cluster, directory));
     return !fresh ? update(cluster, bundle, force, changed) : OUTCOME_OK;
 }
 
 /* `path` is a node's folder itself, so `place` must be NULL or the same one. */
-static enum outcome enter_folder(struct cluster *cluster, unsigned *node, const char *path,
+static enum outcome enter_directory(struct cluster *cluster, unsigned *node, const char *path,
                                  const char *place)
 {
     uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
@@ -283,51 +283,51 @@ static enum outcome enter_folder(struct cluster *cluster, unsigned *node, const 
     return OUTCOME_OK;
 }
 
-bool node_folder_is(const char *path)
+bool node_directory_is(const char *path)
 {
     struct stat about;
     return stat(path, &about) == 0 && S_ISDIR(about.st_mode);
 }
 
-enum outcome node_folder_find(struct cluster *cluster, unsigned *node, const char *path,
+enum outcome node_directory_find(struct cluster *cluster, unsigned *node, const char *path,
                               const char *place)
 {
-    char folder[PATH_MAX];
+    char directory[PATH_MAX];
     struct bundle bundle;
-    if (node_folder_is(path)) {
-        return enter_folder(cluster, node, path, place);
+    if (node_directory_is(path)) {
+        return enter_directory(cluster, node, path, place);
     }
     enum outcome outcome = bundle_read(path, &bundle);
     if (outcome == OUTCOME_OK) {
-        outcome = find_place(&bundle, place, folder);
+        outcome = find_place(&bundle, place, directory);
     }
-    if (outcome == OUTCOME_OK && !node_folder_is(folder)) {
+    if (outcome == OUTCOME_OK && !node_directory_is(directory)) {
         outcome = outcome_fail(OUTCOME_NOT_FOUND,
-                               "that node is not on this host: there is no directory %s", folder);
+                               "that node is not on this host: there is no directory %s", directory);
     }
-    outcome = outcome == OUTCOME_OK ? enter_folder(cluster, node, folder, NULL) : outcome;
+    outcome = outcome == OUTCOME_OK ? enter_directory(cluster, node, directory, NULL) : outcome;
     if (outcome == OUTCOME_OK &&
         (*node != bundle.node || memcmp(cluster->id, bundle.cluster.id, sizeof cluster->id) != 0)) {
         outcome = outcome_fail(OUTCOME_FAILED,
                                "%s holds another node than that of %s; name the right directory "
                                "with --folder",
-                               folder, path);
+                               directory, path);
     }
     bundle_free(&bundle);
     return outcome;
 }
 
-enum outcome node_folder_enter(struct cluster *cluster, unsigned *node, const char *path,
+enum outcome node_directory_enter(struct cluster *cluster, unsigned *node, const char *path,
                                const char *place, bool force, bool *changed)
 {
     *changed = false;
     struct bundle bundle;
     enum outcome outcome;
-    if (node_folder_is(path)) {
+    if (node_directory_is(path)) {
         if (force) {
             progress("--force replaces nothing: %s is a node's directory, not a bundle", path);
         }
-        outcome = enter_folder(cluster, node, path, place);
+        outcome = enter_directory(cluster, node, path, place);
     } else {
         outcome = bundle_read(path, &bundle);
         if (outcome == OUTCOME_OK) {
@@ -336,10 +336,10 @@ enum outcome node_folder_enter(struct cluster *cluster, unsigned *node, const ch
         }
         bundle_free(&bundle);
     }
-    return outcome == OUTCOME_OK ? tell_lost_disk(cluster, *node) : outcome;
+    return outcome == OUTCOME_OK ? report_lost_disk(cluster, *node) : outcome;
 }
 
-enum outcome node_folder_hold(const struct cluster *cluster, unsigned node)
+enum outcome node_directory_hold(const struct cluster *cluster, unsigned node)
 {
     int descriptor = open("agent.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (descriptor < 0) {
@@ -356,17 +356,17 @@ enum outcome node_folder_hold(const struct cluster *cluster, unsigned node)
     return OUTCOME_OK; /* it stays open as long as we live */
 }
 
-void node_folder_erase(unsigned node)
+void node_directory_erase(unsigned node)
 {
     remove_files(node, false);
 }
 
 /* --- Another bundle --- */
 
-#define NEXT NODE_FOLDER_NEXT
+#define NEXT NODE_DIRECTORY_NEXT
 #define NEXT_BUILDING "next.new"
 
-bool node_folder_waits(void)
+bool node_directory_waits(void)
 {
     return access(NEXT, F_OK) == 0;
 }
@@ -377,19 +377,19 @@ static enum outcome fail_next(const struct cluster *cluster, unsigned node, int 
                         cluster->shown, strerror(error));
 }
 
-static void remove_next(const char *folder, unsigned node)
+static void remove_next(const char *directory, unsigned node)
 {
-    if (chdir(folder) == 0) {
+    if (chdir(directory) == 0) {
         remove_files(node, true);
         if (chdir("..") == 0) {
-            rmdir(folder);
+            rmdir(directory);
         }
     }
 }
 
-void node_folder_drop(unsigned node)
+void node_directory_drop(unsigned node)
 {
-    unlink(NODE_FOLDER_PART);
+    unlink(NODE_DIRECTORY_PART);
     remove_next(NEXT_BUILDING, node);
     remove_next(NEXT, node);
 }
@@ -407,15 +407,15 @@ static int build_next(const struct bundle *bundle)
     return chdir("..") != 0 ? errno : error;
 }
 
-enum outcome node_folder_keep(const struct cluster *cluster, unsigned node)
+enum outcome node_directory_keep(const struct cluster *cluster, unsigned node)
 {
     struct bundle bundle;
-    enum outcome outcome = bundle_read(NODE_FOLDER_PART, &bundle);
+    enum outcome outcome = bundle_read(NODE_DIRECTORY_PART, &bundle);
     if (outcome == OUTCOME_OK &&
         (bundle.node != node || memcmp(bundle.cluster.id, cluster->id, sizeof cluster->id) != 0)) {
         outcome = outcome_fail(OUTCOME_FAILED, "what came is the bundle of another node");
     }
-    node_folder_drop(node);
+    node_directory_drop(node);
     if (outcome == OUTCOME_OK) {
         int error = build_next(&bundle);
         if (error == 0 && rename(NEXT_BUILDING, NEXT) != 0) {
@@ -423,7 +423,7 @@ enum outcome node_folder_keep(const struct cluster *cluster, unsigned node)
         }
         error = error != 0 ? error : file_keep_name(NEXT);
         if (error != 0) {
-            node_folder_drop(node);
+            node_directory_drop(node);
             outcome = fail_next(cluster, node, error);
         }
     }
@@ -432,13 +432,13 @@ enum outcome node_folder_keep(const struct cluster *cluster, unsigned node)
 }
 
 /* `next` itself goes last: as long as it is there, the node does not start. */
-enum outcome node_folder_take(struct cluster *cluster, unsigned node)
+enum outcome node_directory_take(struct cluster *cluster, unsigned node)
 {
     static const char *const files[] = {"boot.conf", "kernel.elf", "disk.img"};
     char names[5][NODE_PATH_BYTES] = {[3] = "cluster", [4] = "node"};
-    char waiting[NODE_PATH_BYTES + sizeof NEXT], folder[PATH_MAX];
+    char waiting[NODE_PATH_BYTES + sizeof NEXT], directory[PATH_MAX];
     int error = 0;
-    if (!node_folder_waits()) {
+    if (!node_directory_waits()) {
         return OUTCOME_OK;
     }
     for (unsigned at = 0; at < 5 && error == 0; at++) {
@@ -455,7 +455,7 @@ enum outcome node_folder_take(struct cluster *cluster, unsigned node)
     if (error != 0) {
         return fail_next(cluster, node, error);
     }
-    node_folder_drop(node);
-    text_copy(folder, sizeof folder, cluster->directory);
-    return cluster_enter(cluster, folder);
+    node_directory_drop(node);
+    text_copy(directory, sizeof directory, cluster->directory);
+    return cluster_enter(cluster, directory);
 }

@@ -27,32 +27,32 @@
  * `force`: also if the bundle is out of date (stale_bundle.h).
  * `*changed`: a node that runs does not have these files yet.
  * FAILED: said; nothing half-made stays. */
-MUST_CHECK enum outcome node_folder_enter(struct cluster *cluster, unsigned *node, const char *path,
+MUST_CHECK enum outcome node_directory_enter(struct cluster *cluster, unsigned *node, const char *path,
                                           const char *place, bool force, bool *changed);
 
 /* Is `path` a folder, and so no bundle? */
-MUST_CHECK bool node_folder_is(const char *path);
+MUST_CHECK bool node_directory_is(const char *path);
 
 /* Enter one that is there, and change nothing. NOT_FOUND: there is none; said. */
-MUST_CHECK enum outcome node_folder_find(struct cluster *cluster, unsigned *node, const char *path,
+MUST_CHECK enum outcome node_directory_find(struct cluster *cluster, unsigned *node, const char *path,
                                          const char *place);
 
 /* Hold the folder as the node's only agent, until the process ends. FAILED: there is one; said. */
-MUST_CHECK enum outcome node_folder_hold(const struct cluster *cluster, unsigned node);
+MUST_CHECK enum outcome node_directory_hold(const struct cluster *cluster, unsigned node);
 
 /* Another bundle for the node, which is down, in three steps. KEEP: make of NODE_FOLDER_PART what
  * waits. TAKE: let that take its place; *cluster is what it says then. If the host fails amid it, the
  * same again finishes it. DROP: remove what waits. FAILED: said. */
-#define NODE_FOLDER_PART "bundle.part"
-#define NODE_FOLDER_NEXT "next"
-#define NODE_FOLDER_MONITOR "monitor.pub"
-#define NODE_FOLDER_REVOKED "monitor.revoked"
-MUST_CHECK enum outcome node_folder_keep(const struct cluster *cluster, unsigned node);
-MUST_CHECK enum outcome node_folder_take(struct cluster *cluster, unsigned node);
-void node_folder_drop(unsigned node);
-bool node_folder_waits(void);
+#define NODE_DIRECTORY_PART "bundle.part"
+#define NODE_DIRECTORY_NEXT "next"
+#define NODE_DIRECTORY_MONITOR "monitor.pub"
+#define NODE_DIRECTORY_REVOKED "monitor.revoked"
+MUST_CHECK enum outcome node_directory_keep(const struct cluster *cluster, unsigned node);
+MUST_CHECK enum outcome node_directory_take(struct cluster *cluster, unsigned node);
+void node_directory_drop(unsigned node);
+bool node_directory_waits(void);
 
 /* Remove keys, disk and logs of the node; what tells that its first disk was made stays. */
-void node_folder_erase(unsigned node);
+void node_directory_erase(unsigned node);
 
 #endif

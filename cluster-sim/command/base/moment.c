@@ -19,15 +19,15 @@ static void format_age(uint64_t seconds, char text[32])
                    count == 1 ? "" : "s");
 }
 
-const char *moment_text(uint64_t seconds, char text[MOMENT_BYTES])
+const char *timestamp_text(uint64_t seconds, char text[TIMESTAMP_BYTES])
 {
     char when[48] = "?", age[32];
-    time_t moment = (time_t)seconds, now = time(NULL);
+    time_t instant = (time_t)seconds, now = time(NULL);
     struct tm parts;
-    if (localtime_r(&moment, &parts) != NULL) {
+    if (localtime_r(&instant, &parts) != NULL) {
         strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S", &parts);
     }
-    format_age(now > moment ? (uint64_t)(now - moment) : 0, age);
-    (void)snprintf(text, MOMENT_BYTES, "%s, %s ago", when, age);
+    format_age(now > instant ? (uint64_t)(now - instant) : 0, age);
+    (void)snprintf(text, TIMESTAMP_BYTES, "%s, %s ago", when, age);
     return text;
 }

@@ -4,10 +4,10 @@
 
 #include <stdint.h>
 
-enum { MOMENT_BYTES = 96 };
+enum { TIMESTAMP_BYTES = 96 };
 
 /* `2026-01-31 12:00:00, 3 hours ago`, of `seconds` since 1970, by this machine's clock and zone.
  * Returns `text`. */
-const char *moment_text(uint64_t seconds, char text[MOMENT_BYTES]);
+const char *timestamp_text(uint64_t seconds, char text[TIMESTAMP_BYTES]);
 
 #endif

@@ -34,10 +34,10 @@ bool own_file_exists(enum own_file file, char path[PATH_MAX])
     if (!find_command(command)) {
         return false;
     }
-    int folder_bytes = (int)(strrchr(command, '/') - command);
+    int directory_bytes = (int)(strrchr(command, '/') - command);
     const char *const ways[] = {places[file].built, places[file].installed};
     for (unsigned at = 0; at < sizeof ways / sizeof ways[0]; at++) {
-        int bytes = snprintf(path, PATH_MAX, "%.*s/%s", folder_bytes, command, ways[at]);
+        int bytes = snprintf(path, PATH_MAX, "%.*s/%s", directory_bytes, command, ways[at]);
         if (bytes < PATH_MAX && access(path, F_OK) == 0) {
             return true;
         }
@@ -59,11 +59,11 @@ enum outcome own_file_find(enum own_file file, char path[PATH_MAX])
     if (own_file_exists(file, path)) {
         return OUTCOME_OK;
     }
-    int folder_bytes = (int)(strrchr(command, '/') - command);
+    int directory_bytes = (int)(strrchr(command, '/') - command);
     return outcome_fail(
         OUTCOME_FAILED,
         "the %s that belongs to %s is missing: %.*s has neither %s nor %s; build it "
         "with `make`, or install the command again with all its files",
-        places[file].what, command, folder_bytes, command, places[file].built,
+        places[file].what, command, directory_bytes, command, places[file].built,
         places[file].installed);
 }

@@ -36,9 +36,9 @@ static uint64_t sum_of(const struct tar_head *head)
 
 bool tar_head_read(const struct tar_head *head, uint64_t *bytes)
 {
-    uint64_t told;
+    uint64_t reported;
     return memcmp(head->magic, "ustar", 5) == 0 &&
-           read_number(head->sum, sizeof head->sum, &told) && told == sum_of(head) &&
+           read_number(head->sum, sizeof head->sum, &reported) && reported == sum_of(head) &&
            read_number(head->size, sizeof head->size, bytes);
 }
 

@@ -19,11 +19,11 @@ static int open_below(int above, const char *name)
     if (is_own(above, 0)) {
         (void)mkdirat(above, name, 0700);
     }
-    int folder = openat(above, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int directory = openat(above, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (above >= 0) {
         close(above);
     }
-    return folder;
+    return directory;
 }
 
 int user_cache_open(const char *name)
@@ -31,14 +31,14 @@ int user_cache_open(const char *name)
     const char *named = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
     bool is_named = named != NULL && named[0] == '/';
     const char *top = is_named ? named : home != NULL && home[0] == '/' ? home : "";
-    int folder = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    folder = is_named ? folder : open_below(folder, ".cache");
-    folder = open_below(open_below(folder, "eidolon"), name);
-    if (is_own(folder, S_IWGRP | S_IWOTH) && faccessat(folder, ".", W_OK, AT_EACCESS) == 0) {
-        return folder;
+    int directory = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    directory = is_named ? directory : open_below(directory, ".cache");
+    directory = open_below(open_below(directory, "eidolon"), name);
+    if (is_own(directory, S_IWGRP | S_IWOTH) && faccessat(directory, ".", W_OK, AT_EACCESS) == 0) {
+        return directory;
     }
-    if (folder >= 0) {
-        close(folder);
+    if (directory >= 0) {
+        close(directory);
     }
     return -1;
 }

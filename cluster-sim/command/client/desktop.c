@@ -82,10 +82,10 @@ static void add_call(char *link, const struct cluster *cluster)
 {
     static const char plain[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/-";
-    const char *command = command_name(), *folder = cluster->shown;
+    const char *command = command_name(), *directory = cluster->shown;
     size_t bytes = strlen(link);
-    if (command[strspn(command, plain)] == 0 && folder[strspn(folder, plain)] == 0)
-        (void)snprintf(link + bytes, LINK_BYTES - bytes, "#%s+%s", command, folder);
+    if (command[strspn(command, plain)] == 0 && directory[strspn(directory, plain)] == 0)
+        (void)snprintf(link + bytes, LINK_BYTES - bytes, "#%s+%s", command, directory);
 }
 
 enum outcome desktop_offer_link(const struct cluster *cluster, const char *path, bool open)

@@ -173,7 +173,7 @@ static enum outcome read_first_line(struct remote *remote, const char *greeting,
     }
 }
 
-bool remote_goes_on(struct remote *remote)
+bool remote_continues(struct remote *remote)
 {
     char byte;
     return remote->filled > remote->taken ||
@@ -318,7 +318,7 @@ static enum status status_named(const char *name)
 }
 
 /* `is KIND BYTES NAME_BYTES`, and the rights of a system's file */
-static bool parse_thing(char *line, struct remote_thing *thing)
+static bool parse_item(char *line, struct remote_item *item)
 {
     char *rest = line;
     const char *is = strsep(&rest, " "), *kind = strsep(&rest, " "), *bytes = strsep(&rest, " ");
@@ -326,17 +326,17 @@ static bool parse_thing(char *line, struct remote_thing *thing)
     uint64_t name_bytes, rights = 0666;
     if (strcmp(is, "is") != 0 || name == NULL ||
         (rest != NULL && !parse_number(rest, 0, 0777, &rights)) ||
-        !parse_number(bytes, 0, INT64_MAX, &thing->bytes) ||
+        !parse_number(bytes, 0, INT64_MAX, &item->bytes) ||
         !parse_number(name, 0, REMOTE_NAME_BYTES_MAX, &name_bytes)) {
         return false;
     }
-    thing->rights = (unsigned)rights;
-    thing->kind = kind[0];
-    thing->name_bytes = (size_t)name_bytes;
+    item->rights = (unsigned)rights;
+    item->kind = kind[0];
+    item->name_bytes = (size_t)name_bytes;
     return true;
 }
 
-enum outcome remote_take(struct remote *remote, struct remote_thing *thing, bool *over,
+enum outcome remote_take(struct remote *remote, struct remote_item *item, bool *over,
                          enum status *status)
 {
     char line[REMOTE_LINE_BYTES_MAX];
@@ -346,20 +346,20 @@ enum outcome remote_take(struct remote *remote, struct remote_thing *thing, bool
         *status = line[0] == 'o' ? STATUS_OK : status_named(line + 3);
         return OUTCOME_OK;
     }
-    if (!parse_thing(line, thing)) {
+    if (!parse_item(line, item)) {
         return fail_garbled(remote);
     }
-    thing->name[thing->name_bytes] = 0;
-    return remote_read(remote, thing->name, thing->name_bytes);
+    item->name[item->name_bytes] = 0;
+    return remote_read(remote, item->name, item->name_bytes);
 }
 
 enum outcome remote_finish(struct remote *remote, enum status *status)
 {
-    static struct remote_thing thing;
+    static struct remote_item item;
     bool over = false;
     enum outcome outcome = OUTCOME_OK;
     while (outcome == OUTCOME_OK && !over) {
-        outcome = remote_take(remote, &thing, &over, status);
+        outcome = remote_take(remote, &item, &over, status);
     }
     return outcome;
 }

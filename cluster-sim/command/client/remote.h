@@ -26,7 +26,7 @@ struct remote {
     char bytes[65536];    /* that came and were not taken yet */
 };
 
-struct remote_thing {
+struct remote_item {
     char kind; /* 'f'older, 't'ext, 'b'ytes, 'o'ther */
     uint64_t bytes;
     unsigned rights; /* objects have none: 0666 */
@@ -48,7 +48,7 @@ MUST_CHECK enum outcome remote_put(struct remote *remote, const char *path, cons
 
 /* The next line of an answer. *over: it was the last one, and *status says how it ended; else
  * *thing is filled. */
-MUST_CHECK enum outcome remote_take(struct remote *remote, struct remote_thing *thing, bool *over,
+MUST_CHECK enum outcome remote_take(struct remote *remote, struct remote_item *item, bool *over,
                                     enum status *status);
 
 /* What follows such a line: exactly `bytes`. */
@@ -68,7 +68,7 @@ MUST_CHECK enum outcome remote_send(struct remote *remote, const void *data, siz
 MUST_CHECK enum outcome remote_send_until_heard(struct remote *remote, const void *data,
                                                 size_t bytes);
 /* Does more come, or does the connection end here? */
-bool remote_goes_on(struct remote *remote);
+bool remote_continues(struct remote *remote);
 /* Has the world said something that was not taken yet? */
 bool remote_has_heard(struct remote *remote);
 

@@ -53,7 +53,7 @@ struct round {
 struct program {
     const struct cluster *cluster;
     char file[PATH_MAX];       /* absolute */
-    char folder[PATH_MAX];     /* that it is in */
+    char directory[PATH_MAX];     /* that it is in */
     const char *name;          /* in the folder */
     char place[NAME_MAX + 32]; /* of the folder, in the world */
     char session[64];          /* what it is to be called */
@@ -69,7 +69,7 @@ struct program {
 static uint64_t mark_of(const struct program *program)
 {
     struct run_extent extent = {.filter = program->sources_only ? run_is_source : run_comes_along};
-    run_measure(&extent, program->folder, 1);
+    run_measure(&extent, program->directory, 1);
     return extent.mark;
 }
 
@@ -94,7 +94,7 @@ static struct run_linux for_linux(const struct program *program)
 {
     return (struct run_linux){.cluster = program->cluster,
                               .file = program->file,
-                              .folder = program->folder,
+                              .directory = program->directory,
                               .name = program->name,
                               .place = program->place,
                               .arguments = program->arguments,
@@ -111,7 +111,7 @@ static enum outcome bring(const struct program *program)
     }
     char own[NAME_MAX * 3 + sizeof program->place];
     TRY(remote_open(&remote, program->cluster, "run"));
-    enum outcome outcome = transfer_send(&remote, program->folder, program->folder, program->place,
+    enum outcome outcome = transfer_send(&remote, program->directory, program->directory, program->place,
                                          program->sources_only ? run_is_source : run_comes_along);
     /* The program itself may have any name. */
     if (!remote.over && name_to_world(program->name, own, NAME_MAX * 3)) {
@@ -186,7 +186,7 @@ static enum outcome ask(const struct program *program, const char *function, con
     return outcome;
 }
 
-static enum outcome tell(const struct program *program, const char *function)
+static enum outcome report(const struct program *program, const char *function)
 {
     char *answer = NULL;
     enum outcome outcome = ask(program, function, program->round->session, &answer);
@@ -210,7 +210,7 @@ static enum outcome execute_beside(const struct program *program, struct exec_re
     request->target = round->session;
     request->greeting = NULL;
     outcome = exec_send(request);
-    enum outcome end = outcome <= OUTCOME_FAILED ? tell(program, "end") : OUTCOME_OK;
+    enum outcome end = outcome <= OUTCOME_FAILED ? report(program, "end") : OUTCOME_OK;
     return outcome == OUTCOME_OK ? end : outcome;
 }
 
@@ -321,7 +321,7 @@ static enum outcome end_round(const struct program *program, pid_t child)
     }
     enum outcome outcome = OUTCOME_OK;
     if (round->beside) {
-        outcome = tell(program, "stop");
+        outcome = report(program, "stop");
     } else if (round->session[0] != 0) {
         outcome = sessions_end_if_there(program->cluster, round->session);
     }
@@ -380,8 +380,8 @@ static enum outcome find_program(struct program *program, const char *path)
     if (!S_ISREG(facts.st_mode)) {
         return outcome_fail(OUTCOME_FAILED, "`%s` cannot be run: it is not a regular file", path);
     }
-    text_copy(program->folder, sizeof program->folder, program->file);
-    char *last = strrchr(program->folder, '/');
+    text_copy(program->directory, sizeof program->directory, program->file);
+    char *last = strrchr(program->directory, '/');
     *last = 0;
     program->name = strrchr(program->file, '/') + 1;
     size_t bytes = 0;
@@ -392,20 +392,20 @@ static enum outcome find_program(struct program *program, const char *path)
     }
     program->session[bytes] = 0;
     uint64_t mark = 0xcbf29ce484222325;
-    for (const char *at = program->folder; *at != 0; at++) {
+    for (const char *at = program->directory; *at != 0; at++) {
         mark = run_mix(mark, (unsigned char)*at);
     }
     char name[64] = "";
-    const char *folder = strrchr(program->folder, '/');
+    const char *directory = strrchr(program->directory, '/');
     bytes = 0;
-    for (const char *at = folder == NULL ? "" : folder + 1; *at != 0 && bytes + 1 < sizeof name;
+    for (const char *at = directory == NULL ? "" : directory + 1; *at != 0 && bytes + 1 < sizeof name;
          at++) {
         name[bytes++] = isalnum((unsigned char)*at) ? *at : '_';
     }
     (void)snprintf(program->place, sizeof program->place, "programs/%s-%04x", name,
                    (unsigned)(mark >> 48));
-    if (*program->folder == 0) {
-        text_copy(program->folder, sizeof program->folder, "/");
+    if (*program->directory == 0) {
+        text_copy(program->directory, sizeof program->directory, "/");
     }
     return OUTCOME_OK;
 }
@@ -413,7 +413,7 @@ static enum outcome find_program(struct program *program, const char *path)
 static void choose_extent(struct program *program)
 {
     struct run_extent extent = {.filter = run_comes_along};
-    run_measure(&extent, program->folder, 1);
+    run_measure(&extent, program->directory, 1);
     program->sources_only = extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX;
     if (program->sources_only) {
         progress("the directory of %s has more than %d files or %d MiB: only its Python files and "

@@ -15,19 +15,19 @@ static bool is_cluster(const char *path)
            access(node, F_OK) == 0;
 }
 
-bool run_comes_along(const char *path, const char *name, bool folder)
+bool run_comes_along(const char *path, const char *name, bool directory)
 {
-    return name[0] != '.' && !(folder && (strcmp(name, "__pycache__") == 0 || is_cluster(path)));
+    return name[0] != '.' && !(directory && (strcmp(name, "__pycache__") == 0 || is_cluster(path)));
 }
 
-bool run_is_source(const char *path, const char *name, bool folder)
+bool run_is_source(const char *path, const char *name, bool directory)
 {
     char initial[PATH_MAX];
     size_t bytes = strlen(name);
-    if (!run_comes_along(path, name, folder)) {
+    if (!run_comes_along(path, name, directory)) {
         return false;
     }
-    if (!folder) {
+    if (!directory) {
         return bytes > 3 && strcmp(name + bytes - 3, ".py") == 0;
     }
     return snprintf(initial, sizeof initial, "%s/__init__.py", path) < (int)sizeof initial &&
@@ -41,9 +41,9 @@ uint64_t run_mix(uint64_t mark, uint64_t value)
 
 void run_measure(struct run_extent *extent, const char *path, unsigned depth)
 {
-    DIR *folder = depth > RUN_DEPTH_MAX ? NULL : opendir(path);
+    DIR *directory = depth > RUN_DEPTH_MAX ? NULL : opendir(path);
     const struct dirent *entry;
-    while (folder != NULL && extent->files <= RUN_FILES_MAX && (entry = readdir(folder)) != NULL) {
+    while (directory != NULL && extent->files <= RUN_FILES_MAX && (entry = readdir(directory)) != NULL) {
         char inside[PATH_MAX];
         struct stat facts = {0};
         if (snprintf(inside, sizeof inside, "%s/%s", path, entry->d_name) >= (int)sizeof inside ||
@@ -65,7 +65,7 @@ void run_measure(struct run_extent *extent, const char *path, unsigned depth)
         extent->files++;
         extent->bytes += (uint64_t)facts.st_size;
     }
-    if (folder != NULL) {
-        closedir(folder);
+    if (directory != NULL) {
+        closedir(directory);
     }
 }

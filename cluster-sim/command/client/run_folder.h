@@ -15,8 +15,8 @@ enum {
 
 /* Filters (transfer.h): all but hidden things and clusters, whose disks and keys are no part of a
  * program; of these only Python files and packages. */
-bool run_comes_along(const char *path, const char *name, bool folder);
-bool run_is_source(const char *path, const char *name, bool folder);
+bool run_comes_along(const char *path, const char *name, bool directory);
+bool run_is_source(const char *path, const char *name, bool directory);
 
 /* What a filter lets through, in numbers. */
 struct run_extent {

@@ -24,13 +24,13 @@ enum outcome run_linux_bring(const struct run_linux *program)
         return outcome_fail(OUTCOME_FAILED, "`%s` cannot be brought into the world: %s",
                             program->file, strerror(ENAMETOOLONG));
     }
-    run_measure(&extent, program->folder, 1);
+    run_measure(&extent, program->directory, 1);
     struct tar_writer tar = tar_begin(tmpfile());
     if (extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX) {
         progress("the directory of %s has more than %d files or %d MiB: only that file comes along",
                  program->name, RUN_FILES_MAX, RUN_BYTES_MAX >> 20);
     } else {
-        tar_add_tree(&tar, program->folder, place, run_comes_along, 1);
+        tar_add_tree(&tar, program->directory, place, run_comes_along, 1);
     }
     tar_add_program(&tar, program->file, name);
     return tar_send(&tar, program->cluster, "run", program->file);
@@ -98,14 +98,14 @@ bool run_linux_is_python(const char *file)
 
 int run_linux_execute(const struct run_linux *program)
 {
-    char folder[PATH_MAX], path[PATH_MAX];
+    char directory[PATH_MAX], path[PATH_MAX];
     const char *language = find_language(program->file);
     char **words = calloc((size_t)program->argument_count + 2, sizeof *words);
     if (words == NULL) {
         (void)outcome_fail(OUTCOME_FAILED, "run failed: no memory");
         return SHELL_FAILED;
     }
-    (void)snprintf(folder, sizeof folder, "/" RUN_LINUX_HOME "%s", program->place);
+    (void)snprintf(directory, sizeof directory, "/" RUN_LINUX_HOME "%s", program->place);
     (void)snprintf(path, sizeof path, "./%s", program->name);
     int count = 0;
     if (language != NULL) {
@@ -117,7 +117,7 @@ int run_linux_execute(const struct run_linux *program)
     }
     const struct shell_program run = {.cluster = program->cluster,
                                       .what = "run",
-                                      .folder = folder,
+                                      .directory = directory,
                                       .words = words,
                                       .count = count,
                                       .stays = program->stays,

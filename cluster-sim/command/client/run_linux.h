@@ -12,7 +12,7 @@
 
 struct run_linux {
     const struct cluster *cluster;
-    const char *file, *folder; /* absolute */
+    const char *file, *directory; /* absolute */
     const char *name;          /* the file's, in the folder */
     const char *place;         /* of the folder, in the world, below /srv */
     char **arguments;

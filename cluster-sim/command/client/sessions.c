@@ -323,12 +323,12 @@ enum outcome sessions_find(const struct cluster *cluster, const char *what, cons
 }
 
 enum outcome sessions_begin(const struct cluster *cluster, const char *session, const char *wish,
-                            size_t bytes, bool anew, bool *begun)
+                            size_t bytes, bool again, bool *begun)
 {
     struct answer answer;
     const struct exec_request request = {
         .cluster = cluster, .what = "shell --session", .source = wish, .bytes = bytes};
-    enum outcome outcome = ask_with(request, anew ? "anew" : "begin", session, &answer);
+    enum outcome outcome = ask_with(request, again ? "anew" : "begin", session, &answer);
     *begun = outcome == OUTCOME_OK && strcmp(answer.all, "begun") == 0;
     free(answer.all);
     return outcome;

@@ -16,6 +16,6 @@ MUST_CHECK enum outcome sessions_find(const struct cluster *cluster, const char 
 /* In a world of Linux programs: begin a session with the program of `wish`, unless there is one; *begun
  * says which. `anew`: one whose program has ended does not count. Not OK: said. */
 MUST_CHECK enum outcome sessions_begin(const struct cluster *cluster, const char *session,
-                                       const char *wish, size_t bytes, bool anew, bool *begun);
+                                       const char *wish, size_t bytes, bool again, bool *begun);
 
 #endif

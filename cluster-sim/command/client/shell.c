@@ -98,7 +98,7 @@ static bool window_size(struct winsize *size)
 
 /* Texts with a letter before each, as the world reads them. `terminal`: its kind, or NULL.
  * To be freed. NULL: no memory. */
-static char *write_wish(const struct shell_program *program, const char *terminal, size_t *bytes)
+static char *write_request(const struct shell_program *program, const char *terminal, size_t *bytes)
 {
     char *wish = NULL;
     FILE *texts = open_memstream(&wish, bytes);
@@ -108,8 +108,8 @@ static char *write_wish(const struct shell_program *program, const char *termina
     for (int at = 0; at < program->count; at++) {
         fprintf(texts, "a%s%c", program->words[at], 0);
     }
-    if (program->folder != NULL) {
-        fprintf(texts, "d%s%c", program->folder, 0);
+    if (program->directory != NULL) {
+        fprintf(texts, "d%s%c", program->directory, 0);
     }
     if (program->logs_in) { /* an older world does not know it, and runs the words */
         fprintf(texts, "l%c", 0);
@@ -378,7 +378,7 @@ int shell_run(const struct shell_program *program)
     }
     begin_terminal(&run);
     const char *kind = getenv("TERM") == NULL ? "xterm" : getenv("TERM");
-    char *wish = write_wish(program, run.terminal ? kind : NULL, &bytes);
+    char *wish = write_request(program, run.terminal ? kind : NULL, &bytes);
     (void)snprintf(first, sizeof first, "program %zu\n", bytes);
     take_signals();
     bool connected = wish != NULL && say(&run, first) &&
@@ -410,7 +410,7 @@ static int run_in_session(const struct shell_program *program, const char *sessi
     if (terminal_check_session(&session) != OUTCOME_OK) {
         return OUTCOME_USAGE;
     }
-    char *wish = write_wish(program, "xterm-256color", &bytes);
+    char *wish = write_request(program, "xterm-256color", &bytes);
     enum outcome outcome = wish == NULL ? outcome_fail(OUTCOME_FAILED, "there is no memory")
                                         : sessions_begin(cluster, session, wish, bytes,
                                                          !watches || !program->logs_in, &begun);

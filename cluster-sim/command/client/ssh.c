@@ -35,18 +35,18 @@ static const struct cluster *cluster;
 
 /* Where the world's ssh is: at the end of a forward, or at the world's own address, where a cluster
  * on hosts has it. */
-struct door {
+struct ssh_endpoint {
     char address[INET_ADDRSTRLEN];
     unsigned port;
 };
 
 /* ssh's own words for a world that has no such port help nobody: see who answers first. */
-static enum outcome check_world_answers(const struct door *door)
+static enum outcome check_world_answers(const struct ssh_endpoint *ssh_endpoint)
 {
     char first[4];
     uint8_t address[4];
-    (void)inet_pton(AF_INET, door->address, address);
-    int connection = tcp_begin(address, (uint16_t)door->port);
+    (void)inet_pton(AF_INET, ssh_endpoint->address, address);
+    int connection = tcp_begin(address, (uint16_t)ssh_endpoint->port);
     uint64_t deadline_ms = clock_ms() + COMMAND_SSH_ANSWER_MS;
     bool came = connection >= 0 && descriptor_wait(connection, POLLOUT, deadline_ms);
     int error = connection < 0 ? -connection : came ? tcp_error(connection) : 0;
@@ -56,8 +56,8 @@ static enum outcome check_world_answers(const struct door *door)
         }
         return outcome_fail(
             OUTCOME_FAILED,
-            "ssh failed: cannot connect to port %u of %s: %s; fix it with: %s start %s", door->port,
-            door->address, strerror(error), command_name(), cluster->shown);
+            "ssh failed: cannot connect to port %u of %s: %s; fix it with: %s start %s", ssh_endpoint->port,
+            ssh_endpoint->address, strerror(error), command_name(), cluster->shown);
     }
     came = came && descriptor_wait(connection, POLLIN, deadline_ms);
     ssize_t got = came ? read(connection, first, sizeof first) : 0;
@@ -169,7 +169,7 @@ static enum outcome ssh_command(struct cluster *entered, const struct arguments 
 {
     static struct cluster_status status;
     static struct ssh_settings settings;
-    struct door door = {.port = 0};
+    struct ssh_endpoint ssh_endpoint = {.port = 0};
     const char *session = arguments_word(arguments, 1);
     bool config = arguments_has(arguments, &config_option);
     cluster = entered;
@@ -197,12 +197,12 @@ static enum outcome ssh_command(struct cluster *entered, const struct arguments 
         TRY(check_session_is_there(session));
     }
     TRY(check_keys());
-    TRY(node_ops(cluster)->find_ssh(cluster, door.address, &door.port));
-    TRY(ssh_settings_fill(cluster, session, door.address, door.port, &settings));
+    TRY(node_ops(cluster)->find_ssh(cluster, ssh_endpoint.address, &ssh_endpoint.port));
+    TRY(ssh_settings_fill(cluster, session, ssh_endpoint.address, ssh_endpoint.port, &settings));
     if (config) {
         return print_config(&settings);
     }
-    TRY(check_world_answers(&door));
+    TRY(check_world_answers(&ssh_endpoint));
     return become_ssh(arguments, &settings);
 }
 

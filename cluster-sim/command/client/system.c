@@ -13,7 +13,7 @@
 
 enum {
     PIECE_BYTES = 65536,
-    TOLD_MS = 5000, /* between two lines of progress */
+    REPORTED_MS = 5000, /* between two lines of progress */
 };
 
 static enum outcome fail_read(int error)
@@ -60,7 +60,7 @@ static enum outcome take_end(struct remote *remote, uint64_t *members)
 enum outcome system_send(struct remote *remote, int file, uint64_t bytes, uint64_t *members)
 {
     static char piece[PIECE_BYTES];
-    uint64_t sent = 0, told_ms = clock_ms();
+    uint64_t sent = 0, reported_ms = clock_ms();
     ssize_t got = 1;
     while (sent < bytes && got > 0 && !remote_has_heard(remote)) {
         got = read(file, piece, sizeof piece);
@@ -70,8 +70,8 @@ enum outcome system_send(struct remote *remote, int file, uint64_t bytes, uint64
             return outcome;
         }
         sent += got > 0 ? (uint64_t)got : 0;
-        if (clock_ms() >= told_ms + TOLD_MS) {
-            told_ms = clock_ms();
+        if (clock_ms() >= reported_ms + REPORTED_MS) {
+            reported_ms = clock_ms();
             progress("  %llu of %llu MiB", (unsigned long long)sent >> 20,
                      (unsigned long long)bytes >> 20);
         }
@@ -102,7 +102,7 @@ enum outcome system_ask(const struct cluster *cluster, const char *what, struct 
     char line[REMOTE_LINE_BYTES_MAX];
     *look = (struct system_look){.state = SYSTEM_UNKNOWN};
     enum outcome outcome = remote_greet(&remote, cluster, what, "system 0\n", "p 1", "p ", line);
-    while (outcome == OUTCOME_OK && remote_goes_on(&remote)) {
+    while (outcome == OUTCOME_OK && remote_continues(&remote)) {
         outcome = remote_read_line(&remote, line);
         if (outcome == OUTCOME_OK) {
             system_look_take_line(look, line);

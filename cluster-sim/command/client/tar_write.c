@@ -84,8 +84,8 @@ void tar_add_tree(struct tar_writer *tar, const char *path, const char *name,
     } else if (S_ISDIR(facts.st_mode)) {
         add_header(tar, name, &facts);
     }
-    DIR *folder = S_ISDIR(facts.st_mode) ? opendir(path) : NULL;
-    while (folder != NULL && tar->error == 0 && (entry = readdir(folder)) != NULL) {
+    DIR *directory = S_ISDIR(facts.st_mode) ? opendir(path) : NULL;
+    while (directory != NULL && tar->error == 0 && (entry = readdir(directory)) != NULL) {
         char inside[PATH_MAX], inside_name[PATH_MAX];
         if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
             snprintf(inside, sizeof inside, "%s/%s", path, entry->d_name) >= PATH_MAX ||
@@ -95,8 +95,8 @@ void tar_add_tree(struct tar_writer *tar, const char *path, const char *name,
         }
         tar_add_tree(tar, inside, inside_name, filter, depth + 1);
     }
-    if (folder != NULL) {
-        (void)closedir(folder);
+    if (directory != NULL) {
+        (void)closedir(directory);
     }
 }
 

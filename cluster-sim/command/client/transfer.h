@@ -12,18 +12,18 @@
 
 /* `moment`: a restore point of a Linux world; 0: the present. */
 MUST_CHECK enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments,
-                                     uint64_t moment);
+                                     uint64_t point);
 
 /* Copy a Linux world's `object` to the absolute `path`, or `-`, from the nodes' disks. DEGRADED:
  * some files are damaged, and named. */
-MUST_CHECK enum outcome transfer_get_stored(struct cluster *cluster, uint64_t moment,
+MUST_CHECK enum outcome transfer_get_stored(struct cluster *cluster, uint64_t point,
                                             const char *object, const char *path);
 
 /* `named`, as a user typed it, as a path in the world: without '/' at its ends. USAGE: said. */
 MUST_CHECK enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX]);
 
 /* Does a thing in a folder come along? `path` is where it is, with its name. */
-typedef bool transfer_filter(const char *path, const char *name, bool folder);
+typedef bool transfer_filter(const char *path, const char *name, bool directory);
 
 /* Bring `source` (absolute) to `target`, a path in the world without '/' at its end. `shown`: the
  * source as the user knows it. `filter` NULL: all comes along. */

@@ -29,7 +29,7 @@ struct getting {
     bool is_past;         /* the world is a copy of a moment */
 };
 
-static void tell(struct getting *getting, const char *object, const char *why)
+static void report(struct getting *getting, const char *object, const char *why)
 {
     getting->outcome = outcome_fail(OUTCOME_FAILED, "%s%s was not brought: %s",
                                     remote_top(getting->remote->cluster), object, why);
@@ -65,21 +65,21 @@ static const char *refusal_of(const struct getting *getting, enum status status)
 /* Take the answer to a `get` that was asked for before. */
 static enum outcome take_file(struct getting *getting, const char *object, const char *path)
 {
-    static struct remote_thing thing;
+    static struct remote_item item;
     enum status status = STATUS_OK;
     bool over = false;
     struct replacement output = {.descriptor = -1};
     char part[16384];
-    enum outcome outcome = remote_take(getting->remote, &thing, &over, &status);
+    enum outcome outcome = remote_take(getting->remote, &item, &over, &status);
     if (outcome != OUTCOME_OK || over) {
         if (outcome == OUTCOME_OK) {
-            tell(getting, object, refusal_of(getting, status));
+            report(getting, object, refusal_of(getting, status));
         }
         return outcome;
     }
     const bool is_refused = strcmp(path, "-") != 0 && files_refuse_reserved(path) != OUTCOME_OK;
-    int error = is_refused ? EPERM : replacement_open(&output, path, thing.rights);
-    for (uint64_t left = thing.bytes; left > 0 && outcome == OUTCOME_OK;) {
+    int error = is_refused ? EPERM : replacement_open(&output, path, item.rights);
+    for (uint64_t left = item.bytes; left > 0 && outcome == OUTCOME_OK;) {
         size_t bytes = left < sizeof part ? (size_t)left : sizeof part;
         outcome = remote_read(getting->remote, part, bytes);
         if (outcome == OUTCOME_OK && error == 0) {
@@ -94,7 +94,7 @@ static enum outcome take_file(struct getting *getting, const char *object, const
     if (is_refused) {
         getting->outcome = OUTCOME_FAILED;
     } else if (outcome == OUTCOME_OK && status != STATUS_OK) {
-        tell(getting, object, refusal_of(getting, status));
+        report(getting, object, refusal_of(getting, status));
     } else if (outcome == OUTCOME_OK && error != 0) {
         getting->outcome =
             outcome_fail(OUTCOME_FAILED, "`%s` cannot be written: %s", path, strerror(error));
@@ -109,38 +109,38 @@ struct entry {
 
 /* A thing of a folder as an entry; kind 0: it was told why it cannot be one. */
 static struct entry entry_of(struct getting *getting, const char *object, const char *path,
-                             const struct remote_thing *thing)
+                             const struct remote_item *item)
 {
     struct entry entry = {0};
     char name[REMOTE_NAME_BYTES_MAX + 1];
-    if (asprintf(&entry.object, "%s%s%s", object, *object == 0 ? "" : "/", thing->name) < 0) {
+    if (asprintf(&entry.object, "%s%s%s", object, *object == 0 ? "" : "/", item->name) < 0) {
         entry.object = NULL;
-        tell(getting, object, strerror(ENOMEM));
+        report(getting, object, strerror(ENOMEM));
         return entry;
     }
-    bool usable = strlen(thing->name) == thing->name_bytes &&
-                  remote_name_here(getting->remote->cluster, thing->name, name, sizeof name) &&
+    bool usable = strlen(item->name) == item->name_bytes &&
+                  remote_name_here(getting->remote->cluster, item->name, name, sizeof name) &&
                   *name != 0 && strchr(name, '/') == NULL && strcmp(name, ".") != 0 &&
                   strcmp(name, "..") != 0;
     if (!usable) {
-        tell(getting, entry.object, "its name cannot be that of a file here");
-    } else if (thing->kind == 'o') {
-        tell(getting, entry.object, refusal_of(getting, STATUS_EXISTS));
+        report(getting, entry.object, "its name cannot be that of a file here");
+    } else if (item->kind == 'o') {
+        report(getting, entry.object, refusal_of(getting, STATUS_EXISTS));
     } else if (asprintf(&entry.path, "%s/%s", path, name) >= 0) {
-        entry.kind = thing->kind;
+        entry.kind = item->kind;
     }
     return entry;
 }
 
-static enum outcome list_folder(struct getting *getting, const char *object, const char *path,
+static enum outcome list_directory(struct getting *getting, const char *object, const char *path,
                                 struct entry **entries, size_t *count)
 {
-    static struct remote_thing thing;
+    static struct remote_item item;
     enum status status = STATUS_OK;
     size_t room = 0;
     TRY(remote_ask(getting->remote, "list", object));
     for (bool over = false;;) {
-        TRY(remote_take(getting->remote, &thing, &over, &status));
+        TRY(remote_take(getting->remote, &item, &over, &status));
         if (over) {
             break;
         }
@@ -152,10 +152,10 @@ static enum outcome list_folder(struct getting *getting, const char *object, con
             }
             *entries = more;
         }
-        (*entries)[(*count)++] = entry_of(getting, object, path, &thing);
+        (*entries)[(*count)++] = entry_of(getting, object, path, &item);
     }
     if (status != STATUS_OK) {
-        tell(getting, object, refusal_of(getting, status));
+        report(getting, object, refusal_of(getting, status));
     }
     return OUTCOME_OK;
 }
@@ -181,7 +181,7 @@ static enum outcome take_files(struct getting *getting, const struct entry *entr
 }
 
 /* Bounded by `depth`: a Directory may hold itself. */
-static enum outcome take_folder(struct getting *getting, const char *object, const char *path,
+static enum outcome take_directory(struct getting *getting, const char *object, const char *path,
                                 unsigned depth)
 {
     enum { DEPTH_MAX = 32 };
@@ -189,7 +189,7 @@ static enum outcome take_folder(struct getting *getting, const char *object, con
     struct entry *entries = NULL;
     size_t count = 0;
     if (depth > DEPTH_MAX) {
-        tell(getting, object, "more than 32 directories are nested");
+        report(getting, object, "more than 32 directories are nested");
         return OUTCOME_OK;
     }
     if (mkdir(path, 0777) != 0 &&
@@ -198,13 +198,13 @@ static enum outcome take_folder(struct getting *getting, const char *object, con
                                         path, strerror(errno));
         return OUTCOME_OK;
     }
-    enum outcome outcome = list_folder(getting, object, path, &entries, &count);
+    enum outcome outcome = list_directory(getting, object, path, &entries, &count);
     if (outcome == OUTCOME_OK) {
         outcome = take_files(getting, entries, count);
     }
     for (size_t at = 0; at < count; at++) {
         if (outcome == OUTCOME_OK && entries[at].kind == 'f') {
-            outcome = take_folder(getting, entries[at].object, entries[at].path, depth + 1);
+            outcome = take_directory(getting, entries[at].object, entries[at].path, depth + 1);
         }
         free(entries[at].object);
         free(entries[at].path);
@@ -243,24 +243,24 @@ static enum outcome choose_path(const struct cluster *cluster, const char *objec
 
 static enum outcome get_object(struct getting *getting, const char *object, const char *path)
 {
-    static struct remote_thing thing, end;
+    static struct remote_item item, end;
     enum status status = STATUS_OK;
     bool over = false;
     TRY(remote_ask(getting->remote, "look", object));
-    TRY(remote_take(getting->remote, &thing, &over, &status));
+    TRY(remote_take(getting->remote, &item, &over, &status));
     if (!over) {
         TRY(remote_take(getting->remote, &end, &over, &status));
     }
-    if (status != STATUS_OK || thing.kind == 'o') {
-        tell(getting, object, refusal_of(getting, status != STATUS_OK ? status : STATUS_EXISTS));
+    if (status != STATUS_OK || item.kind == 'o') {
+        report(getting, object, refusal_of(getting, status != STATUS_OK ? status : STATUS_EXISTS));
         return OUTCOME_OK;
     }
-    if (thing.kind == 'f' && strcmp(path, "-") == 0) {
-        tell(getting, object, "it is a directory, which standard output cannot take");
+    if (item.kind == 'f' && strcmp(path, "-") == 0) {
+        report(getting, object, "it is a directory, which standard output cannot take");
         return OUTCOME_OK;
     }
-    if (thing.kind == 'f') {
-        return take_folder(getting, object, path, 1);
+    if (item.kind == 'f') {
+        return take_directory(getting, object, path, 1);
     }
     TRY(remote_ask(getting->remote, "get", object));
     return take_file(getting, object, path);
@@ -282,14 +282,14 @@ enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX]
 }
 
 enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments,
-                          uint64_t moment)
+                          uint64_t point)
 {
     static struct remote remote;
     char object[REMOTE_NAME_BYTES_MAX] = "", path[PATH_MAX];
     TRY(transfer_name(arguments_word(arguments, 1), object));
     TRY(choose_path(cluster, object, arguments_word(arguments, 2), path));
-    if (moment != 0) {
-        return transfer_get_stored(cluster, moment, object, path);
+    if (point != 0) {
+        return transfer_get_stored(cluster, point, object, path);
     }
     if (remote_is_system(cluster) && world_is_unresponsive(cluster)) {
         progress("the world does not answer; reading its files from the nodes' disks");

@@ -35,8 +35,8 @@ struct sending {
 };
 
 /* A folder and those that it is in, so that a link into one of them is noticed. */
-struct folder {
-    const struct folder *above;
+struct directory {
+    const struct directory *above;
     dev_t device;
     ino_t number;
     unsigned depth;
@@ -62,7 +62,7 @@ static const char *refusal_of_system(enum status status)
     }
 }
 
-static void tell_refusal(struct sending *sending, const char *target, enum status status)
+static void report_refusal(struct sending *sending, const char *target, enum status status)
 {
     const char *why = status_sentence(status);
     switch (status) {
@@ -104,7 +104,7 @@ static enum outcome take_answers(struct sending *sending, unsigned left)
             return outcome;
         }
         if (status != STATUS_OK) {
-            tell_refusal(sending, target, status);
+            report_refusal(sending, target, status);
         }
         free(target);
         sending->first = (sending->first + 1) % REMOTE_PENDING_MAX;
@@ -126,7 +126,7 @@ static enum outcome request(struct sending *sending, const char *target, const c
 
 /* --- Files --- */
 
-static void tell(struct sending *sending, const char *shown, const char *why)
+static void report(struct sending *sending, const char *shown, const char *why)
 {
     sending->outcome = outcome_fail(OUTCOME_FAILED, "`%s` was not stored: %s", shown, why);
 }
@@ -174,7 +174,7 @@ static enum outcome send_file(struct sending *sending, const char *source, const
         close(descriptor);
     }
     if (error != 0) {
-        tell(sending, shown, error == EFBIG ? "it is larger than a world can be" : strerror(error));
+        report(sending, shown, error == EFBIG ? "it is larger than a world can be" : strerror(error));
         return OUTCOME_OK;
     }
     enum outcome outcome =
@@ -183,8 +183,8 @@ static enum outcome send_file(struct sending *sending, const char *source, const
     return outcome;
 }
 
-static enum outcome send_thing(struct sending *sending, const char *source, const char *shown,
-                               const char *target, const struct folder *above);
+static enum outcome send_item(struct sending *sending, const char *source, const char *shown,
+                               const char *target, const struct directory *above);
 
 /* `PATH/name`; NULL: no memory, or too long a name. */
 static char *join(const char *path, const char *name)
@@ -197,7 +197,7 @@ static char *join(const char *path, const char *name)
 }
 
 static enum outcome send_entry(struct sending *sending, const char *source, const char *shown,
-                               const char *target, const char *name, const struct folder *folder)
+                               const char *target, const char *name, const struct directory *directory)
 {
     char encoded[3 * NAME_MAX + 1];
     enum outcome outcome = OUTCOME_OK;
@@ -206,9 +206,9 @@ static enum outcome send_entry(struct sending *sending, const char *source, cons
                    ? join(target, encoded)
                    : NULL;
     if (from == NULL || seen == NULL || to == NULL || strlen(to) > REMOTE_NAME_BYTES_MAX) {
-        tell(sending, seen == NULL ? shown : seen, "the path is too long");
+        report(sending, seen == NULL ? shown : seen, "the path is too long");
     } else {
-        outcome = send_thing(sending, from, seen, to, folder);
+        outcome = send_item(sending, from, seen, to, directory);
     }
     free(from);
     free(seen);
@@ -216,27 +216,27 @@ static enum outcome send_entry(struct sending *sending, const char *source, cons
     return outcome;
 }
 
-static enum outcome send_folder(struct sending *sending, const char *source, const char *shown,
-                                const char *target, const struct folder *folder)
+static enum outcome send_directory(struct sending *sending, const char *source, const char *shown,
+                                const char *target, const struct directory *directory)
 {
-    for (const struct folder *above = folder->above; above != NULL; above = above->above) {
-        if (above->device == folder->device && above->number == folder->number) {
-            tell(sending, shown, "it is a link to a directory that it is in");
+    for (const struct directory *above = directory->above; above != NULL; above = above->above) {
+        if (above->device == directory->device && above->number == directory->number) {
+            report(sending, shown, "it is a link to a directory that it is in");
             return OUTCOME_OK;
         }
     }
     struct dirent **entries = NULL;
-    int count = folder->depth > DEPTH_MAX ? -1 : scandir(source, &entries, NULL, alphasort);
+    int count = directory->depth > DEPTH_MAX ? -1 : scandir(source, &entries, NULL, alphasort);
     if (count < 0) {
-        tell(sending, shown,
-             folder->depth > DEPTH_MAX ? "more than 32 directories are nested" : strerror(errno));
+        report(sending, shown,
+             directory->depth > DEPTH_MAX ? "more than 32 directories are nested" : strerror(errno));
         return OUTCOME_OK;
     }
     enum outcome outcome = *target == 0 ? OUTCOME_OK : request(sending, target, NULL, 0, 0);
     for (int at = 0; at < count; at++) {
         const char *name = entries[at]->d_name;
         if (outcome == OUTCOME_OK && strcmp(name, ".") != 0 && strcmp(name, "..") != 0) {
-            outcome = send_entry(sending, source, shown, target, name, folder);
+            outcome = send_entry(sending, source, shown, target, name, directory);
         }
         free(entries[at]);
     }
@@ -244,33 +244,33 @@ static enum outcome send_folder(struct sending *sending, const char *source, con
     return outcome;
 }
 
-static enum outcome send_thing(struct sending *sending, const char *source, const char *shown,
-                               const char *target, const struct folder *above)
+static enum outcome send_item(struct sending *sending, const char *source, const char *shown,
+                               const char *target, const struct directory *above)
 {
     struct stat facts = {0};
     if (stat(source, &facts) != 0) {
         bool link = errno == ENOENT && lstat(source, &facts) == 0;
-        tell(sending, shown, link ? "it is a link to nothing" : strerror(errno));
+        report(sending, shown, link ? "it is a link to nothing" : strerror(errno));
         return OUTCOME_OK;
     }
-    bool is_folder = S_ISDIR(facts.st_mode);
+    bool is_directory = S_ISDIR(facts.st_mode);
     const char *name = strrchr(source, '/');
     if (above != NULL && sending->filter != NULL &&
-        !sending->filter(source, name == NULL ? source : name + 1, is_folder)) {
+        !sending->filter(source, name == NULL ? source : name + 1, is_directory)) {
         return OUTCOME_OK;
     }
-    if (is_folder) {
-        struct folder folder = {above, facts.st_dev, facts.st_ino,
+    if (is_directory) {
+        struct directory directory = {above, facts.st_dev, facts.st_ino,
                                 above == NULL ? 1 : above->depth + 1};
-        return send_folder(sending, source, shown, target, &folder);
+        return send_directory(sending, source, shown, target, &directory);
     }
     /* A pipe is read only when it was named itself, as in `put DIR <(command)`. */
     if (!S_ISREG(facts.st_mode) && !(S_ISFIFO(facts.st_mode) && above == NULL)) {
-        tell(sending, shown, "it is neither a file nor a directory");
+        report(sending, shown, "it is neither a file nor a directory");
         return OUTCOME_OK;
     }
     if (*target == 0) {
-        tell(sending, shown, "`root` itself is a directory; name the file with --to");
+        report(sending, shown, "`root` itself is a directory; name the file with --to");
         return OUTCOME_OK;
     }
     return send_file(sending, source, shown, target, &facts);
@@ -280,7 +280,7 @@ enum outcome transfer_send(struct remote *remote, const char *source, const char
                            const char *target, transfer_filter *filter)
 {
     struct sending sending = {.remote = remote, .filter = filter};
-    enum outcome outcome = send_thing(&sending, source, shown, target, NULL);
+    enum outcome outcome = send_item(&sending, source, shown, target, NULL);
     if (outcome == OUTCOME_OK) {
         outcome = take_answers(&sending, 0);
     }
@@ -360,14 +360,14 @@ static enum outcome refuse_same_names(const struct cluster *cluster, int count, 
 static enum outcome put_all(const struct cluster *cluster, int count, char **paths, const char *to)
 {
     static struct remote remote;
-    char folder[REMOTE_NAME_BYTES_MAX] = "", resolved[PATH_MAX], target[REMOTE_NAME_BYTES_MAX] = "";
+    char directory[REMOTE_NAME_BYTES_MAX] = "", resolved[PATH_MAX], target[REMOTE_NAME_BYTES_MAX] = "";
     while (to != NULL && *to == '/') {
         to++;
     }
     bool named = to != NULL && *to != 0;
     bool into = !named || count > 1 || to[strlen(to) - 1] == '/';
-    if (named && snprintf(folder, sizeof folder, "%s%s", to,
-                          into && to[strlen(to) - 1] != '/' ? "/" : "") >= (int)sizeof folder) {
+    if (named && snprintf(directory, sizeof directory, "%s%s", to,
+                          into && to[strlen(to) - 1] != '/' ? "/" : "") >= (int)sizeof directory) {
         return outcome_fail(OUTCOME_USAGE, "the path after --to is too long");
     }
     enum outcome outcome = refuse_same_names(cluster, count, paths), worst = OUTCOME_OK;
@@ -382,7 +382,7 @@ static enum outcome put_all(const struct cluster *cluster, int count, char **pat
             outcome = outcome_fail(OUTCOME_FAILED, "`%s` was not stored: the path is too long",
                                    paths[at]);
         } else {
-            outcome = choose_target(cluster, resolved, paths[at], folder, into, target);
+            outcome = choose_target(cluster, resolved, paths[at], directory, into, target);
         }
         if (outcome == OUTCOME_OK) {
             outcome = transfer_send(&remote, resolved, paths[at], target, NULL);

@@ -215,9 +215,9 @@ static enum outcome read_tree(void *context, struct stored_tree *tree,
     return OUTCOME_OK;
 }
 
-enum outcome transfer_get_stored(struct cluster *cluster, uint64_t moment, const char *object,
+enum outcome transfer_get_stored(struct cluster *cluster, uint64_t point, const char *object,
                                  const char *path)
 {
-    struct getting getting = {.object = object, .path = path, .is_past = moment != 0};
-    return world_tree_read(cluster, "get", moment, read_tree, &getting);
+    struct getting getting = {.object = object, .path = path, .is_past = point != 0};
+    return world_tree_read(cluster, "get", point, read_tree, &getting);
 }

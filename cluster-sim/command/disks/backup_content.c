@@ -32,8 +32,8 @@ static enum status check_facts(const struct backup_facts *facts)
                 facts->program_mib <= facts->world_memory_mib &&
                 facts->owner_bytes <= BACKUP_KEY_BYTES_MAX &&
                 facts->public_bytes <= BACKUP_KEY_BYTES_MAX &&
-                (facts->folder_bytes == 0 || (facts->folder_bytes > sizeof(struct backup_folder) &&
-                                              facts->folder_bytes < facts->owner_bytes)) &&
+                (facts->directory_bytes == 0 || (facts->directory_bytes > sizeof(struct backup_directory) &&
+                                              facts->directory_bytes < facts->owner_bytes)) &&
                 (facts->ssh.magic == 0 || facts->ssh.checksum == boot_ssh_checksum(&facts->ssh));
     return good ? STATUS_OK : STATUS_CORRUPT;
 }
@@ -63,9 +63,9 @@ static enum status read_pages(struct backup_content *content, backup_read_fn *re
 }
 
 /* What stands behind the owner's key. */
-static enum status take_folder(struct backup_content *content)
+static enum status take_directory(struct backup_content *content)
 {
-    size_t bytes = content->facts.folder_bytes;
+    size_t bytes = content->facts.directory_bytes;
     const char *at = content->owner + content->facts.owner_bytes - bytes;
     if (bytes == 0) {
         return STATUS_OK;
@@ -73,8 +73,8 @@ static enum status take_folder(struct backup_content *content)
     if (at[-1] != 0) {
         return STATUS_CORRUPT;
     }
-    memcpy(&content->folder, at, sizeof content->folder);
-    content->lines = at + sizeof content->folder;
+    memcpy(&content->directory, at, sizeof content->directory);
+    content->lines = at + sizeof content->directory;
     return STATUS_OK;
 }
 
@@ -98,7 +98,7 @@ enum status backup_content_read(struct backup_content *content, backup_read_fn *
         status = read(context, content->owner, facts->owner_bytes);
     }
     if (status == STATUS_OK) {
-        status = take_folder(content);
+        status = take_directory(content);
     }
     if (status == STATUS_OK) {
         status = read(context, content->public, facts->public_bytes);

@@ -44,7 +44,7 @@ struct backup_facts {
     uint32_t owner_bytes, public_bytes;
     uint64_t digest; /* of record and pages, as the nodes have it */
     struct boot_ssh ssh;
-    uint32_t folder_bytes;    /* 0: none; else of owner_bytes */
+    uint32_t directory_bytes;    /* 0: none; else of owner_bytes */
     uint32_t world_program;   /* enum boot_world_program */
     uint32_t protection_keys; /* 0 or 1 */
     uint32_t profile;         /* likewise (state/defaults.h) */
@@ -55,7 +55,7 @@ struct backup_facts {
 };
 
 /* What the boot configurations of the nodes were made of, besides the lines of DIR/cluster. */
-struct backup_folder {
+struct backup_directory {
     uint64_t history; /* include/boot_network.h */
     uint8_t sealing_key[32];
     uint8_t identity_seeds[BOOT_CONFIG_NODES_MAX][32];
@@ -69,7 +69,7 @@ struct backup_page {
 
 static_assert(sizeof(struct backup_facts) == 368, "layout of the file");
 static_assert(offsetof(struct backup_facts, ssh) == 216, "layout of the file");
-static_assert(sizeof(struct backup_folder) == 200, "layout of the file");
+static_assert(sizeof(struct backup_directory) == 200, "layout of the file");
 static_assert(sizeof(struct backup_page) == 16, "layout of the file");
 
 /* What stands before the pages' content. */
@@ -77,7 +77,7 @@ struct backup_content {
     struct backup_facts facts;
     struct world_record record;
     char owner[BACKUP_KEY_BYTES_MAX + 1], public[BACKUP_KEY_BYTES_MAX + 1]; /* ended by zero */
-    struct backup_folder folder;
+    struct backup_directory directory;
     const char *lines; /* of DIR/cluster, ended by zero; NULL: it has no folder */
     uint64_t *pages;   /* a bit for each page that follows; 32 KiB for a GiB, if touched */
     uint32_t next_page, end_page;

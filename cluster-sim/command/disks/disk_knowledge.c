@@ -142,7 +142,7 @@ static enum status take_part(struct replay *replay, struct assembly *assembly,
 /* The cluster was stopped while its world went back to a moment. */
 static enum status go_back(struct replay *replay, const struct moment_rewind *rewind)
 {
-    if (store_file_pin_moment(replay->file, rewind->number) != STATUS_OK) {
+    if (store_file_pin_restore_point(replay->file, rewind->number) != STATUS_OK) {
         return STATUS_CORRUPT;
     }
     rebase(replay);

@@ -80,7 +80,7 @@ static void close_donors(struct page_rescue *rescue)
 
 /* The own log writes bytes whatever they were before, so it may be applied to any state that it
  * passes itself. Equal index and term mean equal logs up to there (Raft, section 5.3). */
-static bool is_on_the_way(const struct page_rescue *rescue, uint64_t index, uint64_t term,
+static bool is_ancestor(const struct page_rescue *rescue, uint64_t index, uint64_t term,
                           uint64_t digest)
 {
     const struct store *store = store_file_store(rescue->file);
@@ -107,14 +107,14 @@ static bool open_view(const struct page_rescue *rescue, struct donor *donor)
     uint64_t digest;
     donor->view =
         (struct page_view){.base = store_pinned_source(store), .pages_max = rescue->pages_max};
-    if (is_on_the_way(rescue, pinned->raft_index, pinned->raft_term, pinned->digest)) {
+    if (is_ancestor(rescue, pinned->raft_index, pinned->raft_term, pinned->digest)) {
         return true;
     }
     return rescue->knowledge.log != NULL &&
            disk_knowledge_open(&knowledge, donor->file, reason) == STATUS_OK &&
            disk_knowledge_apply(&knowledge, donor->file, &donor->view, &record, &digest) ==
                STATUS_OK &&
-           is_on_the_way(rescue, knowledge.index, knowledge.term, digest);
+           is_ancestor(rescue, knowledge.index, knowledge.term, digest);
 }
 
 /* NULL: none of its pages can be taken unless the hash is known. */

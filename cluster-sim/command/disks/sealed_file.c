@@ -24,18 +24,18 @@ enum {
 #define PIECE_FINAL crypto_secretstream_xchacha20poly1305_TAG_FINAL
 #define PIECE_INNER crypto_secretstream_xchacha20poly1305_TAG_MESSAGE
 
-static_assert(sizeof((struct sealed_header *)0)->stream ==
+static_assert(sizeof((struct encrypted_header *)0)->stream ==
                   crypto_secretstream_xchacha20poly1305_HEADERBYTES,
               "header of the stream");
-static_assert(sizeof((struct sealed_header *)0)->salt == crypto_pwhash_argon2id_SALTBYTES, "salt");
+static_assert(sizeof((struct encrypted_header *)0)->salt == crypto_pwhash_argon2id_SALTBYTES, "salt");
 
-static uint64_t checksum_of(const struct sealed_header *header)
+static uint64_t checksum_of(const struct encrypted_header *header)
 {
-    return hash64(SEALED_MAGIC, header, offsetof(struct sealed_header, checksum));
+    return hash64(ENCRYPTED_MAGIC, header, offsetof(struct encrypted_header, checksum));
 }
 
 /* The key of the stream, and what tells whether the passphrase was right. NO_MEMORY. */
-static enum status derive(const char *passphrase, const struct sealed_header *header,
+static enum status derive(const char *passphrase, const struct encrypted_header *header,
                           uint8_t key[KEY_BYTES], uint8_t check[16])
 {
     uint8_t both[KEY_BYTES + 16];
@@ -52,27 +52,27 @@ static enum status derive(const char *passphrase, const struct sealed_header *he
 
 /* --- Writing --- */
 
-struct sealed_writer {
+struct encrypted_writer {
     int descriptor;
-    struct sealed_header header;
+    struct encrypted_header header;
     crypto_secretstream_xchacha20poly1305_state stream;
     ZSTD_CCtx *compressor;
     bool begun;         /* the first piece is written, which vouches for the header */
     size_t piece_bytes; /* that wait */
-    uint8_t piece[SEALED_PIECE_BYTES];
-    uint8_t sealed[SEALED_PIECE_BYTES + ADDED_BYTES];
+    uint8_t piece[ENCRYPTED_PIECE_BYTES];
+    uint8_t sealed[ENCRYPTED_PIECE_BYTES + ADDED_BYTES];
 };
 
-int sealed_writer_open(struct sealed_writer **out, int descriptor, const char *passphrase)
+int encrypted_writer_open(struct encrypted_writer **out, int descriptor, const char *passphrase)
 {
-    struct sealed_writer *writer = calloc(1, sizeof *writer);
+    struct encrypted_writer *writer = calloc(1, sizeof *writer);
     uint8_t key[KEY_BYTES];
     if (writer == NULL) {
         return ENOMEM;
     }
-    struct sealed_header *header = &writer->header;
-    *header = (struct sealed_header){
-        .magic = SEALED_MAGIC, .version = SEALED_VERSION, .bytes = sizeof *header};
+    struct encrypted_header *header = &writer->header;
+    *header = (struct encrypted_header){
+        .magic = ENCRYPTED_MAGIC, .version = ENCRYPTED_VERSION, .bytes = sizeof *header};
     writer->descriptor = descriptor;
     writer->compressor = ZSTD_createCCtx();
     int error = writer->compressor == NULL ? ENOMEM : 0;
@@ -94,14 +94,14 @@ int sealed_writer_open(struct sealed_writer **out, int descriptor, const char *p
     }
     sodium_memzero(key, sizeof key);
     if (error != 0) {
-        sealed_writer_free(writer);
+        encrypted_writer_free(writer);
         return error;
     }
     *out = writer;
     return 0;
 }
 
-static int write_piece(struct sealed_writer *writer, uint8_t tag)
+static int write_piece(struct encrypted_writer *writer, uint8_t tag)
 {
     unsigned long long bytes = 0;
     const void *vouched = writer->begun ? NULL : &writer->header;
@@ -114,20 +114,20 @@ static int write_piece(struct sealed_writer *writer, uint8_t tag)
 }
 
 /* Compress, and write each piece that is full and not the last. */
-static int compress(struct sealed_writer *writer, const void *data, size_t bytes,
+static int compress(struct encrypted_writer *writer, const void *data, size_t bytes,
                     ZSTD_EndDirective directive)
 {
     ZSTD_inBuffer in = {.src = data, .size = bytes};
     size_t left = 1;
     while (in.pos < in.size || (directive == ZSTD_e_end && left != 0)) {
-        if (writer->piece_bytes == SEALED_PIECE_BYTES) {
+        if (writer->piece_bytes == ENCRYPTED_PIECE_BYTES) {
             int error = write_piece(writer, PIECE_INNER);
             if (error != 0) {
                 return error;
             }
         }
         ZSTD_outBuffer result = {.dst = writer->piece + writer->piece_bytes,
-                                 .size = SEALED_PIECE_BYTES - writer->piece_bytes};
+                                 .size = ENCRYPTED_PIECE_BYTES - writer->piece_bytes};
         left = ZSTD_compressStream2(writer->compressor, &result, &in, directive);
         if (ZSTD_isError(left)) {
             return ENOMEM; /* nothing else can fail */
@@ -137,18 +137,18 @@ static int compress(struct sealed_writer *writer, const void *data, size_t bytes
     return 0;
 }
 
-int sealed_write(struct sealed_writer *writer, const void *data, size_t bytes)
+int encrypted_write(struct encrypted_writer *writer, const void *data, size_t bytes)
 {
     return compress(writer, data, bytes, ZSTD_e_continue);
 }
 
-int sealed_writer_end(struct sealed_writer *writer)
+int encrypted_writer_end(struct encrypted_writer *writer)
 {
     int error = compress(writer, NULL, 0, ZSTD_e_end);
     return error == 0 ? write_piece(writer, PIECE_FINAL) : error;
 }
 
-void sealed_writer_free(struct sealed_writer *writer)
+void encrypted_writer_free(struct encrypted_writer *writer)
 {
     if (writer != NULL) {
         ZSTD_freeCCtx(writer->compressor);
@@ -159,16 +159,16 @@ void sealed_writer_free(struct sealed_writer *writer)
 
 /* --- Reading --- */
 
-struct sealed_reader {
+struct encrypted_reader {
     int descriptor;
-    struct sealed_header header;
+    struct encrypted_header header;
     crypto_secretstream_xchacha20poly1305_state stream;
     ZSTD_DCtx *decompressor;
     bool begun, last;     /* a piece was read; it was the last */
     bool frame_over;      /* all that was compressed has been read */
     ZSTD_inBuffer opened; /* what of `piece` was not decompressed yet */
-    uint8_t piece[SEALED_PIECE_BYTES];
-    uint8_t sealed[SEALED_PIECE_BYTES + ADDED_BYTES];
+    uint8_t piece[ENCRYPTED_PIECE_BYTES];
+    uint8_t sealed[ENCRYPTED_PIECE_BYTES + ADDED_BYTES];
 };
 
 /* As many bytes as there are, at most `bytes`. */
@@ -188,31 +188,31 @@ static enum status read_some(int descriptor, void *data, size_t bytes, size_t *g
     return STATUS_OK;
 }
 
-enum status sealed_read_header(int descriptor, struct sealed_header *header)
+enum status encrypted_read_header(int descriptor, struct encrypted_header *header)
 {
     size_t got = 0;
     enum status status = read_some(descriptor, header, sizeof *header, &got);
     if (status != STATUS_OK) {
         return status;
     }
-    if (got < sizeof header->magic || header->magic != SEALED_MAGIC) {
+    if (got < sizeof header->magic || header->magic != ENCRYPTED_MAGIC) {
         return STATUS_FOREIGN;
     }
     if (got < sizeof *header) {
         return STATUS_TRUNCATED;
     }
-    if (header->version > SEALED_VERSION) {
+    if (header->version > ENCRYPTED_VERSION) {
         return STATUS_UNKNOWN_VERSION;
     }
-    bool whole = header->version == SEALED_VERSION && header->bytes == sizeof *header &&
+    bool whole = header->version == ENCRYPTED_VERSION && header->bytes == sizeof *header &&
                  header->checksum == checksum_of(header);
     return whole ? STATUS_OK : STATUS_CORRUPT;
 }
 
-enum status sealed_reader_open(struct sealed_reader **out, int descriptor,
-                               const struct sealed_header *header, const char *passphrase)
+enum status encrypted_reader_open(struct encrypted_reader **out, int descriptor,
+                               const struct encrypted_header *header, const char *passphrase)
 {
-    struct sealed_reader *reader = calloc(1, sizeof *reader);
+    struct encrypted_reader *reader = calloc(1, sizeof *reader);
     uint8_t key[KEY_BYTES] = {0}, check[16] = {0};
     if (reader == NULL) {
         return STATUS_NO_MEMORY;
@@ -233,14 +233,14 @@ enum status sealed_reader_open(struct sealed_reader **out, int descriptor,
                                                         key);
         *out = reader;
     } else {
-        sealed_reader_free(reader);
+        encrypted_reader_free(reader);
     }
     sodium_memzero(key, sizeof key);
     return status;
 }
 
 /* CORRUPT, TRUNCATED, IO_ERROR. */
-static enum status read_piece(struct sealed_reader *reader)
+static enum status read_piece(struct encrypted_reader *reader)
 {
     size_t got = 0;
     unsigned long long opened = 0;
@@ -268,7 +268,7 @@ static enum status read_piece(struct sealed_reader *reader)
     return STATUS_OK;
 }
 
-enum status sealed_read(struct sealed_reader *reader, void *data, size_t bytes)
+enum status encrypted_read(struct encrypted_reader *reader, void *data, size_t bytes)
 {
     ZSTD_outBuffer result = {.dst = data, .size = bytes};
     while (result.pos < result.size) {
@@ -292,11 +292,11 @@ enum status sealed_read(struct sealed_reader *reader, void *data, size_t bytes)
     return STATUS_OK;
 }
 
-enum status sealed_reader_end(struct sealed_reader *reader)
+enum status encrypted_reader_end(struct encrypted_reader *reader)
 {
     uint8_t more;
     size_t got = 0;
-    enum status status = sealed_read(reader, &more, 1);
+    enum status status = encrypted_read(reader, &more, 1);
     if (status != STATUS_OK && !reader->frame_over) {
         return status;
     }
@@ -307,7 +307,7 @@ enum status sealed_reader_end(struct sealed_reader *reader)
     return status == STATUS_OK && got != 0 ? STATUS_CORRUPT : status;
 }
 
-void sealed_reader_free(struct sealed_reader *reader)
+void encrypted_reader_free(struct encrypted_reader *reader)
 {
     if (reader != NULL) {
         ZSTD_freeDCtx(reader->decompressor);

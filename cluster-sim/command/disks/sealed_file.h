@@ -17,11 +17,11 @@
 
 #include "include/status.h"
 
-#define SEALED_MAGIC 0x455641534e444945ull /* "EIDNSAVE" */
-#define SEALED_VERSION 1u
-enum { SEALED_PIECE_BYTES = 65536, SEALED_PASSPHRASE_BYTES_MAX = 1024 };
+#define ENCRYPTED_MAGIC 0x455641534e444945ull /* "EIDNSAVE" */
+#define ENCRYPTED_VERSION 1u
+enum { ENCRYPTED_PIECE_BYTES = 65536, ENCRYPTED_PASSPHRASE_BYTES_MAX = 1024 };
 
-struct sealed_header {
+struct encrypted_header {
     uint64_t magic;
     uint32_t version;
     uint32_t bytes;     /* sizeof(struct sealed_header) */
@@ -31,30 +31,30 @@ struct sealed_header {
     uint64_t checksum;  /* hash64(SEALED_MAGIC, everything before this field) */
 };
 
-static_assert(sizeof(struct sealed_header) == 80, "layout of the file");
+static_assert(sizeof(struct encrypted_header) == 80, "layout of the file");
 
-struct sealed_writer;
-struct sealed_reader;
+struct encrypted_writer;
+struct encrypted_reader;
 
 /* The library of cryptography is ready (secrets_prepare). All return 0 or an errno value. */
-MUST_CHECK int sealed_writer_open(struct sealed_writer **out, int descriptor,
+MUST_CHECK int encrypted_writer_open(struct encrypted_writer **out, int descriptor,
                                   const char *passphrase);
-MUST_CHECK int sealed_write(struct sealed_writer *writer, const void *data, size_t bytes);
+MUST_CHECK int encrypted_write(struct encrypted_writer *writer, const void *data, size_t bytes);
 /* The end: without it the file opens to nobody. */
-MUST_CHECK int sealed_writer_end(struct sealed_writer *writer);
-void sealed_writer_free(struct sealed_writer *writer);
+MUST_CHECK int encrypted_writer_end(struct encrypted_writer *writer);
+void encrypted_writer_free(struct encrypted_writer *writer);
 
 /* FOREIGN: no such file. UNKNOWN_VERSION: a newer release's. CORRUPT: its beginning is damaged.
  * TRUNCATED: it ends within that. IO_ERROR. Nothing here seeks, so a pipe will do. */
-MUST_CHECK enum status sealed_read_header(int descriptor, struct sealed_header *header);
+MUST_CHECK enum status encrypted_read_header(int descriptor, struct encrypted_header *header);
 /* After that; it reads nothing itself. REFUSED: the passphrase is another one. NO_MEMORY. */
-MUST_CHECK enum status sealed_reader_open(struct sealed_reader **out, int descriptor,
-                                          const struct sealed_header *header,
+MUST_CHECK enum status encrypted_reader_open(struct encrypted_reader **out, int descriptor,
+                                          const struct encrypted_header *header,
                                           const char *passphrase);
 /* Exactly `bytes` bytes. CORRUPT: altered, or it holds less. TRUNCATED: the file was cut. IO_ERROR. */
-MUST_CHECK enum status sealed_read(struct sealed_reader *reader, void *data, size_t bytes);
+MUST_CHECK enum status encrypted_read(struct encrypted_reader *reader, void *data, size_t bytes);
 /* All has been read: is nothing behind it? */
-MUST_CHECK enum status sealed_reader_end(struct sealed_reader *reader);
-void sealed_reader_free(struct sealed_reader *reader);
+MUST_CHECK enum status encrypted_reader_end(struct encrypted_reader *reader);
+void encrypted_reader_free(struct encrypted_reader *reader);
 
 #endif

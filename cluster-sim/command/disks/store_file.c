@@ -336,7 +336,7 @@ enum status store_file_prepare(struct store_file *file)
     return STATUS_OK;
 }
 
-enum status store_file_pin_moment(struct store_file *file, uint32_t number)
+enum status store_file_pin_restore_point(struct store_file *file, uint32_t number)
 {
     enum status status;
     while ((status = store_moment_load(file->store, file, number)) == STATUS_BUSY) {

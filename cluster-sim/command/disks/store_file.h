@@ -54,7 +54,7 @@ MUST_CHECK enum status store_file_write(struct store_file **out, const char *pat
 MUST_CHECK enum status store_file_prepare(struct store_file *file);
 
 /* Pin a restore point in place of the checkpoint. NOT_FOUND, CORRUPT: as store_moment_load. */
-MUST_CHECK enum status store_file_pin_moment(struct store_file *file, uint32_t number);
+MUST_CHECK enum status store_file_pin_restore_point(struct store_file *file, uint32_t number);
 
 /* Of the pinned image. `checks` counts only if its record's `checks_epoch` says so. */
 struct image_sums store_file_pinned_sums(const struct store_file *file);

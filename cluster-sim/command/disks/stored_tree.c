@@ -430,7 +430,7 @@ static enum status look_up(struct stored_tree *tree, const struct stored_inode *
 /* --- Paths --- */
 
 struct search {
-    struct stored_inode way[STORED_PATH_BYTES / 2]; /* from the root to where it stands */
+    struct stored_inode port[STORED_PATH_BYTES / 2]; /* from the root to where it stands */
     unsigned depth, links;
     char text[2 * STORED_PATH_BYTES];
     char *rest; /* of `text`; NULL: the last name is taken */
@@ -456,7 +456,7 @@ static enum status expand_link(struct stored_tree *tree, struct search *search,
 
 static enum status take_name(struct stored_tree *tree, struct search *search, bool follow)
 {
-    const struct stored_inode *directory = &search->way[search->depth];
+    const struct stored_inode *directory = &search->port[search->depth];
     const char *name = strsep(&search->rest, "/");
     struct stored_inode inode = {.mode = 0};
     if (!S_ISDIR(directory->mode) || directory->is_generated) {
@@ -474,10 +474,10 @@ static enum status take_name(struct stored_tree *tree, struct search *search, bo
     if (S_ISLNK(inode.mode) && (follow || search->rest != NULL)) {
         return expand_link(tree, search, &inode);
     }
-    if (search->depth + 1 == sizeof search->way / sizeof *search->way) {
+    if (search->depth + 1 == sizeof search->port / sizeof *search->port) {
         return STATUS_INVALID;
     }
-    search->way[++search->depth] = inode;
+    search->port[++search->depth] = inode;
     return STATUS_OK;
 }
 
@@ -488,15 +488,15 @@ enum status stored_tree_find(struct stored_tree *tree, const char *path, bool fo
     if (strlen(path) >= sizeof search.text) {
         return STATUS_INVALID;
     }
-    search.way[0] = load_inode(tree, STORED_ROOT, STORED_FIRST_MOUNT);
+    search.port[0] = load_inode(tree, STORED_ROOT, STORED_FIRST_MOUNT);
     search.depth = search.links = 0;
     search.rest = memcpy(search.text, path, strlen(path) + 1);
-    enum status status = S_ISDIR(search.way[0].mode) ? STATUS_OK : STATUS_CORRUPT;
+    enum status status = S_ISDIR(search.port[0].mode) ? STATUS_OK : STATUS_CORRUPT;
     while (status == STATUS_OK && search.rest != NULL) {
         status = take_name(tree, &search, follow);
     }
     if (status == STATUS_OK) {
-        *inode = search.way[search.depth];
+        *inode = search.port[search.depth];
     }
     return status;
 }

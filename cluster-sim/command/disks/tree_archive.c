@@ -10,7 +10,7 @@
 #include "include/tar_extensions.h"
 
 /* A file with more extents than one member takes gets the others by way of this one. */
-#define PART_PATH SETTINGS_FOLDER "/part"
+#define PART_PATH SETTINGS_DIRECTORY "/part"
 #define NS_PER_S 1000000000
 
 enum {

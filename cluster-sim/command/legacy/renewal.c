@@ -52,8 +52,8 @@ static const char threads_source[] =
 /* The session that looked has no further use. */
 static const char forget_source[] =
     "import eidolon\n"
-    "if hasattr(eidolon, 'stop') and '" RENEWAL_SESSION "' in eidolon.sessions():\n"
-    "    eidolon.stop('" RENEWAL_SESSION "')\n";
+    "if hasattr(eidolon, 'stop') and '" MIGRATION_SESSION "' in eidolon.sessions():\n"
+    "    eidolon.stop('" MIGRATION_SESSION "')\n";
 
 static const char refused[] = "the world said";
 
@@ -85,17 +85,17 @@ static const char end_programs_source[] = "import _thread, eidolon, time\n"
                                           "    raise RuntimeError('a program does not end')\n";
 
 /* Do `work` with the world of the cluster in `folder`, which is started for it. */
-static enum outcome with_world(const struct cluster *cluster, const char *folder,
-                               enum outcome (*work)(struct cluster *, struct renewal_objects *),
-                               struct renewal_objects *objects)
+static enum outcome with_world(const struct cluster *cluster, const char *directory,
+                               enum outcome (*work)(struct cluster *, struct migration_objects *),
+                               struct migration_objects *objects)
 {
     static struct cluster inner;
-    enum outcome outcome = inner_cluster_run(cluster, "start", folder);
+    enum outcome outcome = inner_cluster_run(cluster, "start", directory);
     if (outcome == OUTCOME_OK) {
         outcome = check_interrupt();
     }
     if (outcome == OUTCOME_OK) {
-        outcome = cluster_enter(&inner, folder);
+        outcome = cluster_enter(&inner, directory);
     }
     if (outcome == OUTCOME_OK) {
         outcome = work(&inner, objects);
@@ -106,30 +106,30 @@ static enum outcome with_world(const struct cluster *cluster, const char *folder
     return outcome;
 }
 
-static enum outcome read_old(struct cluster *old, struct renewal_objects *objects)
+static enum outcome read_old(struct cluster *old, struct migration_objects *objects)
 {
-    enum outcome outcome = renewal_ask(old, RENEWAL_SESSION, end_programs_source, refused);
-    return outcome == OUTCOME_OK ? renewal_objects_read(old, RENEWAL_READ_WITH_SOURCES, objects)
+    enum outcome outcome = migration_ask(old, MIGRATION_SESSION, end_programs_source, refused);
+    return outcome == OUTCOME_OK ? migration_objects_read(old, MIGRATION_READ_WITH_SOURCES, objects)
                                  : outcome;
 }
 
-static enum outcome write_new(struct cluster *new, struct renewal_objects *objects)
+static enum outcome write_new(struct cluster *new, struct migration_objects *objects)
 {
     enum outcome outcome = carry_objects(new, objects);
-    return outcome == OUTCOME_OK ? renewal_ask(new, "main", forget_source, refused) : outcome;
+    return outcome == OUTCOME_OK ? migration_ask(new, "main", forget_source, refused) : outcome;
 }
 
 /* All that may fail: the old world is stopped and whole, and nothing here changes that. */
 static enum outcome carry(const struct cluster *cluster, const struct wish *wish)
 {
-    struct renewal_objects objects = {.file = NULL};
-    enum outcome outcome = renewal_copy_old(cluster);
+    struct migration_objects objects = {.file = NULL};
+    enum outcome outcome = migration_copy_old(cluster);
     progress("reading the objects of the old world");
     if (outcome == OUTCOME_OK) {
-        outcome = with_world(cluster, RENEWAL_OLD, read_old, &objects);
+        outcome = with_world(cluster, MIGRATION_OLD, read_old, &objects);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = inner_cluster_remove(cluster, RENEWAL_OLD);
+        outcome = inner_cluster_remove(cluster, MIGRATION_OLD);
     }
     if (outcome == OUTCOME_OK) {
         progress("a new world takes over %u objects", objects.count - objects.left_out);
@@ -138,11 +138,11 @@ static enum outcome carry(const struct cluster *cluster, const struct wish *wish
                            carry_world_mib(cluster->world_memory_mib, wish->world_mib, &objects));
     }
     if (outcome == OUTCOME_OK) {
-        outcome = with_world(cluster, RENEWAL_NEW, write_new, &objects);
+        outcome = with_world(cluster, MIGRATION_NEW, write_new, &objects);
     }
-    renewal_objects_free(&objects);
+    migration_objects_free(&objects);
     if (outcome == OUTCOME_OK) {
-        outcome = inner_cluster_run(cluster, "stop", RENEWAL_NEW);
+        outcome = inner_cluster_run(cluster, "stop", MIGRATION_NEW);
     }
     return outcome == OUTCOME_OK ? check_interrupt() : outcome;
 }
@@ -151,7 +151,7 @@ static enum outcome carry(const struct cluster *cluster, const struct wish *wish
 
 /* Only a world with CPython knows what cannot come into one: it is made for this, and removed. */
 static enum outcome try_new_world(const struct cluster *cluster, const struct wish *wish,
-                                  struct renewal_objects *objects)
+                                  struct migration_objects *objects)
 {
     int lock;
     enum outcome outcome = swap_lock(cluster, &lock);
@@ -164,9 +164,9 @@ static enum outcome try_new_world(const struct cluster *cluster, const struct wi
         new_world_make_trial(cluster, wish->system,
                              carry_world_mib(cluster->world_memory_mib, wish->world_mib, objects));
     if (outcome == OUTCOME_OK) {
-        outcome = with_world(cluster, RENEWAL_NEW, write_new, objects);
+        outcome = with_world(cluster, MIGRATION_NEW, write_new, objects);
     }
-    enum outcome removed = inner_cluster_remove(cluster, RENEWAL_NEW);
+    enum outcome removed = inner_cluster_remove(cluster, MIGRATION_NEW);
     deadline_release_signals();
     close(lock);
     return outcome != OUTCOME_OK ? outcome : removed != OUTCOME_OK ? removed : check_interrupt();
@@ -175,20 +175,20 @@ static enum outcome try_new_world(const struct cluster *cluster, const struct wi
 /* List what cannot come along, and ask. */
 static enum outcome ask_user(const struct cluster *cluster, const struct wish *wish)
 {
-    struct renewal_objects objects;
+    struct migration_objects objects;
     progress("looking at what the world holds");
-    enum outcome outcome = renewal_objects_read(cluster, RENEWAL_READ_RUNNING, &objects);
+    enum outcome outcome = migration_objects_read(cluster, MIGRATION_READ_RUNNING, &objects);
     if (outcome == OUTCOME_OK) {
         progress("%u objects come along. Programs that run, and open connections, end:",
                  objects.count - objects.left_out);
-        outcome = renewal_ask(cluster, RENEWAL_SESSION, threads_source, refused);
+        outcome = migration_ask(cluster, MIGRATION_SESSION, threads_source, refused);
     }
-    enum outcome forgotten = renewal_ask(cluster, "main", forget_source, refused);
+    enum outcome forgotten = migration_ask(cluster, "main", forget_source, refused);
     outcome = outcome != OUTCOME_OK ? outcome : forgotten;
     if (outcome == OUTCOME_OK) {
         outcome = try_new_world(cluster, wish, &objects);
     }
-    renewal_objects_free(&objects);
+    migration_objects_free(&objects);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
@@ -203,9 +203,9 @@ static enum outcome ask_user(const struct cluster *cluster, const struct wish *w
 
 /* --- The whole way --- */
 
-static enum outcome renew_here(const struct cluster *cluster, const struct wish *wish)
+static enum outcome migrate_here(const struct cluster *cluster, const struct wish *wish)
 {
-    static const struct renewal_objects none;
+    static const struct migration_objects none;
     enum outcome outcome =
         wish->is_fresh ? new_world_make(cluster, wish->system,
                                         carry_world_mib(cluster->world_memory_mib, 0, &none))
@@ -213,16 +213,16 @@ static enum outcome renew_here(const struct cluster *cluster, const struct wish 
     return outcome == OUTCOME_OK ? swap_to_new(cluster) : outcome;
 }
 
-static enum outcome put_aside(const struct cluster *cluster, const char *folder)
+static enum outcome set_aside(const struct cluster *cluster, const char *directory)
 {
-    return rename(folder, RENEWAL_AWAY) == 0
+    return rename(directory, MIGRATION_AWAY) == 0
                ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED, "cannot rename %s/%s: %s", cluster->shown, folder,
+               : outcome_fail(OUTCOME_FAILED, "cannot rename %s/%s: %s", cluster->shown, directory,
                               strerror(errno));
 }
 
 /* The same, between two ways over the network. */
-static enum outcome renew_on_hosts(const struct cluster *cluster, const struct wish *wish)
+static enum outcome migrate_on_hosts(const struct cluster *cluster, const struct wish *wish)
 {
     static struct cluster here;
     uint64_t term = status.nodes[status.leader].term;
@@ -230,41 +230,41 @@ static enum outcome renew_on_hosts(const struct cluster *cluster, const struct w
         progress("the old world comes to this machine");
     }
     enum outcome outcome =
-        wish->is_fresh ? renewal_fetch_nothing(cluster) : renewal_fetch(cluster, &term);
+        wish->is_fresh ? migration_fetch_nothing(cluster) : migration_fetch(cluster, &term);
     if (outcome == OUTCOME_OK) {
         outcome = check_interrupt();
     }
     if (outcome == OUTCOME_OK) {
-        outcome = cluster_enter(&here, RENEWAL_HERE);
-        (void)snprintf(here.shown, sizeof here.shown, "%.*s/" RENEWAL_HERE, PATH_MAX - 32,
+        outcome = cluster_enter(&here, MIGRATION_HERE);
+        (void)snprintf(here.shown, sizeof here.shown, "%.*s/" MIGRATION_HERE, PATH_MAX - 32,
                        cluster->shown);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = renew_here(&here, wish);
+        outcome = migrate_here(&here, wish);
     }
     if (chdir(cluster->directory) != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot enter %s", cluster->shown);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = put_aside(cluster, RENEWAL_HERE "/" RENEWAL_KEPT);
+        outcome = set_aside(cluster, MIGRATION_HERE "/" MIGRATION_KEPT);
     }
     if (outcome == OUTCOME_OK) {
         progress("the new world goes to the hosts");
-        outcome = renewal_deliver(cluster, RENEWAL_HERE, term);
+        outcome = migration_deliver(cluster, MIGRATION_HERE, term);
     }
     return outcome;
 }
 
 /* From here on the world stands still. */
-static enum outcome renew(struct cluster *cluster, const struct wish *wish)
+static enum outcome migrate(struct cluster *cluster, const struct wish *wish)
 {
     deadline_catch_signals(&interrupted);
     enum outcome outcome = lifecycle_halt(cluster, "stopped by `eidolon world renew`");
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    return placement_of(cluster)->has_local_disks ? renew_here(cluster, wish)
-                                                  : renew_on_hosts(cluster, wish);
+    return placement_of(cluster)->has_local_disks ? migrate_here(cluster, wish)
+                                                  : migrate_on_hosts(cluster, wish);
 }
 
 /* Each host gets its part of the world that comes, so all have to answer. */
@@ -286,17 +286,17 @@ static enum outcome check(const struct cluster *cluster, const struct wish *wish
     struct cluster new = *cluster;
     new.world_program = BOOT_WORLD_LINUX;
     /* A swap that ended before its journal was written has left only these. */
-    if (access(RENEWAL_KEPT "/cluster", F_OK) != 0) {
-        (void)unlink(RENEWAL_KEPT "/isolated");
-        (void)unlink(RENEWAL_KEPT "/isolated.new");
-        (void)rmdir(RENEWAL_KEPT);
+    if (access(MIGRATION_KEPT "/cluster", F_OK) != 0) {
+        (void)unlink(MIGRATION_KEPT "/isolated");
+        (void)unlink(MIGRATION_KEPT "/isolated.new");
+        (void)rmdir(MIGRATION_KEPT);
     }
-    if (access(RENEWAL_KEPT, F_OK) == 0) {
+    if (access(MIGRATION_KEPT, F_OK) == 0) {
         return outcome_fail(
             OUTCOME_FAILED,
-            "the world before this one is still kept in %s/" RENEWAL_KEPT
+            "the world before this one is still kept in %s/" MIGRATION_KEPT
             ", where the next one would be; if nobody needs it any more, remove it: "
-            "%s destroy %s/" RENEWAL_KEPT,
+            "%s destroy %s/" MIGRATION_KEPT,
             cluster->shown, command_name(), cluster->shown);
     }
     /* It gets what it needs, if that is more. */
@@ -313,11 +313,11 @@ static enum outcome start_again(struct cluster *cluster)
     before = *cluster;
     enum outcome outcome = cluster_enter(cluster, before.directory);
     text_copy(cluster->shown, sizeof cluster->shown, before.shown);
-    return outcome == OUTCOME_OK ? start_cluster(cluster, START_WHILE_PROGRESS, renewal_afresh)
+    return outcome == OUTCOME_OK ? start_cluster(cluster, START_WHILE_PROGRESS, migration_afresh)
                                  : outcome;
 }
 
-enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, enum profile profile,
+enum outcome migration_command(struct cluster *cluster, unsigned world_mib, enum profile profile,
                              bool yes)
 {
     struct create_options system;
@@ -342,7 +342,7 @@ enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, enum p
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    outcome = renew(cluster, &wish);
+    outcome = migrate(cluster, &wish);
     close(lock);
     if (outcome != OUTCOME_OK) {
         progress("the old world goes on");
@@ -353,14 +353,14 @@ enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, enum p
     }
     if (outcome == OUTCOME_OK) {
         printf("the world is renewed\n");
-        progress("the old one is kept, stopped, as a cluster of its own: %s/" RENEWAL_KEPT
-                 "; back to it: %s world renew %s --back; remove it: %s destroy %s/" RENEWAL_KEPT,
+        progress("the old one is kept, stopped, as a cluster of its own: %s/" MIGRATION_KEPT
+                 "; back to it: %s world renew %s --back; remove it: %s destroy %s/" MIGRATION_KEPT,
                  cluster->shown, command_name(), cluster->shown, command_name(), cluster->shown);
     }
     return outcome != OUTCOME_OK ? outcome : started;
 }
 
-enum outcome renewal_afresh(struct cluster *cluster)
+enum outcome migration_afresh(struct cluster *cluster)
 {
     struct create_options system;
     const struct wish wish = {.is_fresh = true, .system = &system};
@@ -374,7 +374,7 @@ enum outcome renewal_afresh(struct cluster *cluster)
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    outcome = renew(cluster, &wish);
+    outcome = migrate(cluster, &wish);
     close(lock);
     return outcome == OUTCOME_OK ? start_again(cluster) : outcome;
 }
@@ -385,21 +385,21 @@ static enum outcome go_back_on_hosts(const struct cluster *cluster)
 {
     uint64_t term;
     progress("the newer world comes to this machine");
-    enum outcome outcome = renewal_fetch(cluster, &term);
+    enum outcome outcome = migration_fetch(cluster, &term);
     if (outcome == OUTCOME_OK) {
-        outcome = put_aside(cluster, RENEWAL_HERE);
+        outcome = set_aside(cluster, MIGRATION_HERE);
     }
     if (outcome == OUTCOME_OK) {
         progress("the old world goes to the hosts");
-        outcome = renewal_deliver(cluster, RENEWAL_KEPT, term);
+        outcome = migration_deliver(cluster, MIGRATION_KEPT, term);
     }
     return outcome;
 }
 
-enum outcome renewal_back(struct cluster *cluster)
+enum outcome migration_back(struct cluster *cluster)
 {
-    if (access(RENEWAL_KEPT "/cluster", F_OK) != 0) {
-        return outcome_fail(OUTCOME_FAILED, "%s has no older world: there is no %s/" RENEWAL_KEPT,
+    if (access(MIGRATION_KEPT "/cluster", F_OK) != 0) {
+        return outcome_fail(OUTCOME_FAILED, "%s has no older world: there is no %s/" MIGRATION_KEPT,
                             cluster->shown, cluster->shown);
     }
     int lock;
@@ -414,7 +414,7 @@ enum outcome renewal_back(struct cluster *cluster)
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    outcome = inner_cluster_run(cluster, "stop", RENEWAL_KEPT);
+    outcome = inner_cluster_run(cluster, "stop", MIGRATION_KEPT);
     if (outcome == OUTCOME_OK) {
         outcome = lifecycle_halt(cluster, "stopped by `eidolon world renew`");
     }
@@ -425,7 +425,7 @@ enum outcome renewal_back(struct cluster *cluster)
     close(lock);
     enum outcome started = start_again(cluster);
     if (outcome == OUTCOME_OK && (started == OUTCOME_OK || started == OUTCOME_DEGRADED)) {
-        printf("the old world is back; the newer one is kept in %s/" RENEWAL_KEPT "\n",
+        printf("the old world is back; the newer one is kept in %s/" MIGRATION_KEPT "\n",
                cluster->shown);
     }
     return outcome != OUTCOME_OK ? outcome : started;

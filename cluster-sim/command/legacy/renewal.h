@@ -14,14 +14,14 @@
 
 /* The new one has the small system and CPython (carry/carry.h). `world_mib` 0: as large as it has to
  * be. `yes`: do not ask. FAILED: the old world goes on; said. */
-MUST_CHECK enum outcome renewal_command(struct cluster *cluster, unsigned world_mib,
+MUST_CHECK enum outcome migration_command(struct cluster *cluster, unsigned world_mib,
                                         enum profile profile, bool yes);
 
 /* The same for a running cluster of an earlier release that has no world: it was never started, or
  * its world was reset. Returns as start_cluster. */
-MUST_CHECK enum outcome renewal_afresh(struct cluster *cluster);
+MUST_CHECK enum outcome migration_afresh(struct cluster *cluster);
 
 /* Let the old world that is kept take its place again. The newer one is kept then. */
-MUST_CHECK enum outcome renewal_back(struct cluster *cluster);
+MUST_CHECK enum outcome migration_back(struct cluster *cluster);
 
 #endif

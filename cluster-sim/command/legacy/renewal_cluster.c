@@ -29,7 +29,7 @@ static int copy_extent(int from, int to, off_t at, off_t end)
     return 0;
 }
 
-int renewal_copy_file(const char *from_path, const char *to_path)
+int migration_copy_file(const char *from_path, const char *to_path)
 {
     struct stat about = {.st_size = 0};
     int from = open(from_path, O_RDONLY | O_CLOEXEC);
@@ -55,47 +55,47 @@ int renewal_copy_file(const char *from_path, const char *to_path)
 }
 
 /* Copy a file of the cluster to the same place in `folder`; one that is missing is left out. */
-static int copy_into(const char *folder, const char *path)
+static int copy_into(const char *directory, const char *path)
 {
     char to[PATH_MAX];
-    snprintf(to, sizeof to, "%s/%s", folder, path);
-    int error = renewal_copy_file(path, to);
+    snprintf(to, sizeof to, "%s/%s", directory, path);
+    int error = migration_copy_file(path, to);
     return error == ENOENT ? 0 : error;
 }
 
-static int make_folders(const struct cluster *cluster, const char *folder)
+static int make_directories(const struct cluster *cluster, const char *directory)
 {
     char path[PATH_MAX];
-    int error = mkdir(folder, 0700) == 0 ? 0 : errno;
+    int error = mkdir(directory, 0700) == 0 ? 0 : errno;
     for (unsigned node = 1; node <= cluster->nodes && error == 0; node++) {
-        snprintf(path, sizeof path, "%s/node%u", folder, node);
+        snprintf(path, sizeof path, "%s/node%u", directory, node);
         error = mkdir(path, 0700) == 0 ? 0 : errno;
     }
-    snprintf(path, sizeof path, "%s/ssh", folder);
+    snprintf(path, sizeof path, "%s/ssh", directory);
     error = error != 0 ? error : mkdir(path, 0700) == 0 ? 0 : errno;
     for (unsigned at = 0; ssh_keys_files[at] != NULL && error == 0; at++) {
-        error = copy_into(folder, ssh_keys_files[at]);
+        error = copy_into(directory, ssh_keys_files[at]);
     }
     return error;
 }
 
-enum outcome renewal_copy_old(const struct cluster *cluster)
+enum outcome migration_copy_old(const struct cluster *cluster)
 {
     static const char *const files[] = {"boot.conf", "disk.img", "kernel.elf"};
     char path[NODE_PATH_BYTES];
-    int error = make_folders(cluster, RENEWAL_OLD);
+    int error = make_directories(cluster, MIGRATION_OLD);
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         for (unsigned at = 0; at < sizeof files / sizeof files[0] && error == 0; at++) {
-            error = copy_into(RENEWAL_OLD, node_path(path, node, files[at]));
+            error = copy_into(MIGRATION_OLD, node_path(path, node, files[at]));
         }
     }
-    error = error != 0 ? error : file_write(RENEWAL_OLD "/isolated", "", 0);
+    error = error != 0 ? error : file_write(MIGRATION_OLD "/isolated", "", 0);
     /* Atomically: with half of this file the copy could not be destroyed, and DIR not started. */
-    error = error != 0 ? error : cluster_write(cluster, RENEWAL_OLD "/cluster");
-    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, RENEWAL_OLD, error);
+    error = error != 0 ? error : cluster_write(cluster, MIGRATION_OLD "/cluster");
+    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, MIGRATION_OLD, error);
 }
 
-enum outcome renewal_make_new(const struct cluster *cluster, unsigned world_mib,
+enum outcome migration_make_new(const struct cluster *cluster, unsigned world_mib,
                               const struct create_heritage *heritage)
 {
     struct cluster new = *cluster;
@@ -106,25 +106,25 @@ enum outcome renewal_make_new(const struct cluster *cluster, unsigned world_mib,
         return outcome;
     }
     int error = secrets_draw(&secrets, new.nodes);
-    error = error != 0 ? error : make_folders(cluster, RENEWAL_NEW);
+    error = error != 0 ? error : make_directories(cluster, MIGRATION_NEW);
     for (unsigned node = 1; node <= new.nodes &&error == 0; node++) {
-        snprintf(path, sizeof path, RENEWAL_NEW "/node%u/boot.conf", node);
+        snprintf(path, sizeof path, MIGRATION_NEW "/node%u/boot.conf", node);
         error = disk_copy_boot_configuration(&new, node_path(from, node, "boot.conf"), path, 0,
                                              secrets.sealing_key);
         if (error == 0) {
-            snprintf(path, sizeof path, RENEWAL_NEW "/node%u/disk.img", node);
+            snprintf(path, sizeof path, MIGRATION_NEW "/node%u/disk.img", node);
             error = disk_write_first(&new, &secrets, node, path);
         }
     }
     if (error == 0) {
         error =
-            chdir(RENEWAL_NEW) == 0 ? heritage->disks(heritage->context, &new, &secrets) : errno;
+            chdir(MIGRATION_NEW) == 0 ? heritage->disks(heritage->context, &new, &secrets) : errno;
         error = chdir(cluster->directory) == 0 ? error : errno;
     }
     explicit_bzero(&secrets, sizeof secrets);
     if (error == ECANCELED) {
         return OUTCOME_FAILED;
     }
-    error = error != 0 ? error : cluster_write(&new, RENEWAL_NEW "/cluster");
-    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, RENEWAL_NEW, error);
+    error = error != 0 ? error : cluster_write(&new, MIGRATION_NEW "/cluster");
+    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, MIGRATION_NEW, error);
 }

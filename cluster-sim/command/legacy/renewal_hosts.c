@@ -95,7 +95,7 @@ static enum outcome make_here(const struct cluster *cluster, struct moving *movi
     const struct create_heritage heritage = {
         .keys = give_keys, .disks = has_world ? put_world : put_nothing, .context = moving};
     const struct create_options options = {
-        .directory = RENEWAL_HERE,
+        .directory = MIGRATION_HERE,
         .nodes = 1,
         .memory_mib = cluster->memory_mib,
         .world_memory_mib = cluster->world_memory_mib,
@@ -110,14 +110,14 @@ static enum outcome make_here(const struct cluster *cluster, struct moving *movi
     enum outcome outcome = create_cluster(&options);
     error = chdir(cluster->directory) == 0 ? 0 : errno;
     if (outcome == OUTCOME_OK && error == 0) {
-        error = file_write(RENEWAL_HERE "/isolated", "", 0);
+        error = file_write(MIGRATION_HERE "/isolated", "", 0);
     }
     return error == 0 ? outcome
                       : outcome_fail(OUTCOME_FAILED, "cannot write in %s: %s", cluster->shown,
                                      strerror(error));
 }
 
-enum outcome renewal_fetch(const struct cluster *cluster, uint64_t *term)
+enum outcome migration_fetch(const struct cluster *cluster, uint64_t *term)
 {
     static struct moving moving;
     enum outcome outcome = take_up(cluster, &moving);
@@ -129,7 +129,7 @@ enum outcome renewal_fetch(const struct cluster *cluster, uint64_t *term)
     return outcome;
 }
 
-enum outcome renewal_fetch_nothing(const struct cluster *cluster)
+enum outcome migration_fetch_nothing(const struct cluster *cluster)
 {
     static struct moving moving;
     moving.source.boot.heartbeat_ms = BOOT_CONFIG_HEARTBEAT_MS;
@@ -142,12 +142,12 @@ enum outcome renewal_fetch_nothing(const struct cluster *cluster)
 /* --- To the hosts --- */
 
 /* The boot configurations are those of the nodes, for the world of `next`. */
-static int make_folders(const struct cluster *next, uint64_t history, uint8_t sealing_key[32])
+static int make_directories(const struct cluster *next, uint64_t history, uint8_t sealing_key[32])
 {
     char path[PATH_MAX], from[NODE_PATH_BYTES];
-    int error = mkdir(RENEWAL_NEXT, 0700) == 0 ? 0 : errno;
+    int error = mkdir(MIGRATION_NEXT, 0700) == 0 ? 0 : errno;
     for (unsigned node = 1; node <= next->nodes && error == 0; node++) {
-        (void)snprintf(path, sizeof path, RENEWAL_NEXT "/node%u", node);
+        (void)snprintf(path, sizeof path, MIGRATION_NEXT "/node%u", node);
         error = mkdir(path, 0700) == 0 ? 0 : errno;
         strcat(path, "/boot.conf");
         if (error == 0) {
@@ -162,8 +162,8 @@ static enum outcome make_next(const struct cluster *next, uint64_t history, stru
 {
     struct cluster_secrets secrets = {.heartbeat_ms = 0};
     int error = secrets_draw(&secrets, next->nodes);
-    error = error != 0 ? error : make_folders(next, history, secrets.sealing_key);
-    if (error == 0 && chdir(RENEWAL_NEXT) != 0) {
+    error = error != 0 ? error : make_directories(next, history, secrets.sealing_key);
+    if (error == 0 && chdir(MIGRATION_NEXT) != 0) {
         error = errno;
     }
     if (error == 0) {
@@ -175,20 +175,20 @@ static enum outcome make_next(const struct cluster *next, uint64_t history, stru
     explicit_bzero(&secrets, sizeof secrets);
     return error == 0 || error == ECANCELED
                ? error == 0 ? OUTCOME_OK : OUTCOME_FAILED
-               : outcome_fail(OUTCOME_FAILED, "cannot write %s/" RENEWAL_NEXT ": %s%s", next->shown,
+               : outcome_fail(OUTCOME_FAILED, "cannot write %s/" MIGRATION_NEXT ": %s%s", next->shown,
                               strerror(error),
                               error == ENOSPC ? "; free some space on that file system" : "");
 }
 
 /* The first files of a world with a system, which `world reset` needs. */
-static enum outcome copy_system(const struct cluster *cluster, const char *folder)
+static enum outcome copy_system(const struct cluster *cluster, const char *directory)
 {
     static const char *const names[] = {SYSTEM_FILE, SETTINGS_FILE};
     for (unsigned at = 0; at < sizeof names / sizeof names[0]; at++) {
         char from[PATH_MAX], to[PATH_MAX];
-        (void)snprintf(from, sizeof from, "%s/%s", folder, names[at]);
-        (void)snprintf(to, sizeof to, RENEWAL_NEXT "/%s", names[at]);
-        int error = renewal_copy_file(from, to);
+        (void)snprintf(from, sizeof from, "%s/%s", directory, names[at]);
+        (void)snprintf(to, sizeof to, MIGRATION_NEXT "/%s", names[at]);
+        int error = migration_copy_file(from, to);
         if (error != 0 && error != ENOENT) {
             return outcome_fail(OUTCOME_FAILED, "cannot write %s/%s: %s", cluster->shown, to,
                                 strerror(error));
@@ -197,18 +197,18 @@ static enum outcome copy_system(const struct cluster *cluster, const char *folde
     return OUTCOME_OK;
 }
 
-enum outcome renewal_deliver(const struct cluster *cluster, const char *folder, uint64_t term)
+enum outcome migration_deliver(const struct cluster *cluster, const char *directory, uint64_t term)
 {
     static struct moving moving = {.source = {.disk = -1}};
     static struct cluster from, next;
     char path[NODE_PATH_BYTES];
     uint64_t history = 0;
-    enum outcome outcome = cluster_enter(&from, folder);
+    enum outcome outcome = cluster_enter(&from, directory);
     if (outcome == OUTCOME_OK) {
         outcome = take_up(&from, &moving);
         if (disk_read_history(node_path(path, 1, "boot.conf"), &history) != 0 ||
             chdir(cluster->directory) != 0) {
-            outcome = outcome_fail(OUTCOME_FAILED, "cannot read %s/%s", cluster->shown, folder);
+            outcome = outcome_fail(OUTCOME_FAILED, "cannot read %s/%s", cluster->shown, directory);
         }
     }
     if (outcome == OUTCOME_OK) {
@@ -223,10 +223,10 @@ enum outcome renewal_deliver(const struct cluster *cluster, const char *folder, 
     }
     put_down(&moving);
     if (outcome == OUTCOME_OK) {
-        outcome = copy_system(cluster, folder);
+        outcome = copy_system(cluster, directory);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = agents_give_bundles(cluster, RENEWAL_NEXT, NULL);
+        outcome = agents_give_bundles(cluster, MIGRATION_NEXT, NULL);
     }
     return outcome == OUTCOME_OK ? swap_on_hosts(cluster) : outcome;
 }

@@ -19,14 +19,14 @@
 #include "cluster-sim/command/state/cluster.h"
 
 /* Make RENEWAL_HERE. `*term`: the last one of the hosts' disks. */
-MUST_CHECK enum outcome renewal_fetch(const struct cluster *cluster, uint64_t *term);
+MUST_CHECK enum outcome migration_fetch(const struct cluster *cluster, uint64_t *term);
 
 /* The same where the hosts have no world. */
-MUST_CHECK enum outcome renewal_fetch_nothing(const struct cluster *cluster);
+MUST_CHECK enum outcome migration_fetch_nothing(const struct cluster *cluster);
 
 /* Let the hosts go on with the world of the cluster in `folder`, which stands on this machine, and let
  * RENEWAL_AWAY be RENEWAL_KEPT. The nodes stay down until they are started. */
-MUST_CHECK enum outcome renewal_deliver(const struct cluster *cluster, const char *folder,
+MUST_CHECK enum outcome migration_deliver(const struct cluster *cluster, const char *directory,
                                         uint64_t term);
 
 #endif

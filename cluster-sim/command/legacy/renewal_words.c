@@ -7,16 +7,16 @@
 
 /* The sources are data of this command, so that it needs no further file. */
 __asm__(".section .rodata\n"
-        ".global renewal_out_source, renewal_in_source\n"
-        "renewal_out_source: .incbin \"cluster-sim/command/legacy/renewal_out.py\"\n.byte 0\n"
-        "renewal_in_source: .incbin \"cluster-sim/command/legacy/renewal_in.py\"\n.byte 0\n"
+        ".global migration_out_source, migration_in_source\n"
+        "migration_out_source: .incbin \"cluster-sim/command/legacy/renewal_out.py\"\n.byte 0\n"
+        "migration_in_source: .incbin \"cluster-sim/command/legacy/renewal_in.py\"\n.byte 0\n"
         ".previous\n");
 
 /* --- The table --- */
 
 enum { FIRST_ROOM = 4096 };
 
-static uint32_t slot_of(const struct renewal_objects *objects, uint64_t key)
+static uint32_t slot_of(const struct migration_objects *objects, uint64_t key)
 {
     uint32_t slot = (uint32_t)((key * 0x9e3779b97f4a7c15ull) >> 32) & (objects->table_room - 1);
     while (objects->table[slot] != 0 && objects->list[objects->table[slot] - 1].key != key) {
@@ -25,10 +25,10 @@ static uint32_t slot_of(const struct renewal_objects *objects, uint64_t key)
     return slot;
 }
 
-static bool grow(struct renewal_objects *objects)
+static bool grow(struct migration_objects *objects)
 {
     uint32_t room = objects->room == 0 ? FIRST_ROOM : 2 * objects->room;
-    struct renewal_object *list =
+    struct migration_object *list =
         room > objects->room ? realloc(objects->list, room * sizeof *list) : NULL;
     if (list == NULL) {
         return false;
@@ -48,23 +48,23 @@ static bool grow(struct renewal_objects *objects)
     return true;
 }
 
-bool renewal_add(struct renewal_objects *objects, uint64_t key, uint32_t parent)
+bool migration_add(struct migration_objects *objects, uint64_t key, uint32_t parent)
 {
     if (objects->count == objects->room && !grow(objects)) {
         return false;
     }
     uint32_t slot = slot_of(objects, key);
     if (objects->table[slot] == 0) {
-        objects->list[objects->count] = (struct renewal_object){.key = key, .parent = parent};
+        objects->list[objects->count] = (struct migration_object){.key = key, .parent = parent};
         objects->table[slot] = ++objects->count;
     }
     return true;
 }
 
-bool renewal_find(const struct renewal_objects *objects, struct renewal_word word, uint32_t *number)
+bool migration_find(const struct migration_objects *objects, struct migration_word word, uint32_t *number)
 {
     uint64_t key;
-    if (!renewal_word_key(word, &key)) {
+    if (!migration_word_key(word, &key)) {
         return false;
     }
     uint32_t found = objects->table[slot_of(objects, key)];
@@ -76,7 +76,7 @@ bool renewal_find(const struct renewal_objects *objects, struct renewal_word wor
 
 /* A line in pieces: only keys are looked at, and contents may be long. */
 struct taker {
-    struct renewal_objects *objects;
+    struct migration_objects *objects;
     uint32_t number;
     char word[40];
     unsigned word_bytes;
@@ -85,9 +85,9 @@ struct taker {
 
 static enum status end_word(struct taker *taker)
 {
-    struct renewal_objects *objects = taker->objects;
-    struct renewal_word word = {taker->word, taker->word_bytes};
-    struct renewal_object *object = &objects->list[taker->number];
+    struct migration_objects *objects = taker->objects;
+    struct migration_word word = {taker->word, taker->word_bytes};
+    struct migration_object *object = &objects->list[taker->number];
     uint64_t key;
     taker->word_bytes = 0;
     if (taker->first) {
@@ -96,12 +96,12 @@ static enum status end_word(struct taker *taker)
         objects->left_out += word.text[0] == '?';
         return word.bytes == 1 ? STATUS_OK : STATUS_CORRUPT;
     }
-    return !renewal_word_key(word, &key) || renewal_add(objects, key, taker->number)
+    return !migration_word_key(word, &key) || migration_add(objects, key, taker->number)
                ? STATUS_OK
                : STATUS_NO_MEMORY;
 }
 
-enum status renewal_take(struct renewal_objects *objects, uint32_t from, uint32_t to)
+enum status migration_take(struct migration_objects *objects, uint32_t from, uint32_t to)
 {
     struct taker taker = {.objects = objects, .number = from, .first = true};
     int byte;
@@ -129,28 +129,28 @@ enum status renewal_take(struct renewal_objects *objects, uint32_t from, uint32_
 
 /* --- Words --- */
 
-struct renewal_line renewal_line(const struct renewal_objects *objects, uint32_t number)
+struct migration_line migration_line(const struct migration_objects *objects, uint32_t number)
 {
     const char *at = objects->text + objects->list[number].at;
     const char *end = memchr(at, '\n', objects->bytes - objects->list[number].at);
     end -= end > at && end[-1] == '\r';
     at += end - at > 1 ? 2 : 1;
-    return (struct renewal_line){at, end};
+    return (struct migration_line){at, end};
 }
 
-bool renewal_next_word(struct renewal_line *line, struct renewal_word *word)
+bool migration_next_word(struct migration_line *line, struct migration_word *word)
 {
     if (line->at >= line->end) {
         return false;
     }
     const char *space = memchr(line->at, ' ', (size_t)(line->end - line->at));
     const char *end = space == NULL ? line->end : space;
-    *word = (struct renewal_word){line->at, (size_t)(end - line->at)};
+    *word = (struct migration_word){line->at, (size_t)(end - line->at)};
     line->at = space == NULL ? end : end + 1;
     return true;
 }
 
-bool renewal_word_key(struct renewal_word word, uint64_t *key)
+bool migration_word_key(struct migration_word word, uint64_t *key)
 {
     uint64_t value = 0;
     if (word.bytes < 2 || word.bytes > 17 || word.text[0] != '@') {
@@ -170,11 +170,11 @@ bool renewal_word_key(struct renewal_word word, uint64_t *key)
     return true;
 }
 
-bool renewal_text(const struct renewal_objects *objects, uint32_t number, char *text, size_t bytes)
+bool migration_text(const struct migration_objects *objects, uint32_t number, char *text, size_t bytes)
 {
-    struct renewal_line line = renewal_line(objects, number);
-    struct renewal_word word;
-    if (objects->list[number].kind != 's' || !renewal_next_word(&line, &word) || word.bytes < 3) {
+    struct migration_line line = migration_line(objects, number);
+    struct migration_word word;
+    if (objects->list[number].kind != 's' || !migration_next_word(&line, &word) || word.bytes < 3) {
         return false;
     }
     char hex[256];

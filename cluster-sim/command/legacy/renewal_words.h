@@ -7,41 +7,41 @@
 #include "cluster-sim/command/legacy/renewal_objects.h"
 
 /* In both worlds, while they are at it. */
-#define RENEWAL_SESSION "eidolon-renewal"
+#define MIGRATION_SESSION "eidolon-renewal"
 
 /* The two Python sources, each with a zero behind it. */
-extern const char renewal_out_source[], renewal_in_source[];
+extern const char migration_out_source[], migration_in_source[];
 
-struct renewal_word {
+struct migration_word {
     const char *text;
     size_t bytes;
 };
 
-struct renewal_line {
+struct migration_line {
     const char *at, *end;
 };
 
 /* Give the object of that key a number, if it has none. False: no memory. */
-MUST_CHECK bool renewal_add(struct renewal_objects *objects, uint64_t key, uint32_t parent);
+MUST_CHECK bool migration_add(struct migration_objects *objects, uint64_t key, uint32_t parent);
 
 /* Take in the lines of the objects `from` to `to` - 1 from the file, and number what they name.
  * CORRUPT: they are something else, or not all there. NO_MEMORY. */
-MUST_CHECK enum status renewal_take(struct renewal_objects *objects, uint32_t from, uint32_t to);
+MUST_CHECK enum status migration_take(struct migration_objects *objects, uint32_t from, uint32_t to);
 
 /* What follows the kind of object `number`. */
-struct renewal_line renewal_line(const struct renewal_objects *objects, uint32_t number);
+struct migration_line migration_line(const struct migration_objects *objects, uint32_t number);
 
 /* False: the line is over. */
-bool renewal_next_word(struct renewal_line *line, struct renewal_word *word);
+bool migration_next_word(struct migration_line *line, struct migration_word *word);
 
 /* Is it `@KEY`? */
-bool renewal_word_key(struct renewal_word word, uint64_t *key);
+bool migration_word_key(struct migration_word word, uint64_t *key);
 
 /* The object that the word names. False: it names none. */
-bool renewal_find(const struct renewal_objects *objects, struct renewal_word word,
+bool migration_find(const struct migration_objects *objects, struct migration_word word,
                   uint32_t *number);
 
 /* A text among the objects, as far as it fits. False: it is none, or was left out. */
-bool renewal_text(const struct renewal_objects *objects, uint32_t number, char *text, size_t bytes);
+bool migration_text(const struct migration_objects *objects, uint32_t number, char *text, size_t bytes);
 
 #endif

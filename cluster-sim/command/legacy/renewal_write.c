@@ -19,7 +19,7 @@ static const char *const filling[] = {"tuvIElCfq", "Z", "poSD"};
 
 struct sender {
     const struct cluster *cluster;
-    struct renewal_objects *objects;
+    struct migration_objects *objects;
     char source[COMMAND_SOURCE_BYTES_MAX];
     size_t bytes;
     size_t line; /* where the line begins that is being written */
@@ -30,7 +30,7 @@ static const char source_begin[] = "load('''\n", source_end[] = "''')";
 
 static enum outcome run(const struct cluster *cluster, const char *session, const char *source)
 {
-    return renewal_ask(cluster, session, source,
+    return migration_ask(cluster, session, source,
                        "the new world cannot take all that the old one has");
 }
 
@@ -42,7 +42,7 @@ static enum outcome flush(struct sender *sender)
     }
     if (sender->bytes > sizeof source_begin - 1) {
         memcpy(sender->source + sender->bytes, source_end, sizeof source_end);
-        outcome = run(sender->cluster, RENEWAL_SESSION, sender->source);
+        outcome = run(sender->cluster, MIGRATION_SESSION, sender->source);
     }
     memcpy(sender->source, source_begin, sizeof source_begin);
     sender->bytes = sizeof source_begin - 1;
@@ -61,12 +61,12 @@ static void put(struct sender *sender, const char *text, size_t bytes)
     sender->bytes += bytes;
 }
 
-static void put_word(struct sender *sender, struct renewal_word word)
+static void put_word(struct sender *sender, struct migration_word word)
 {
     char text[16];
     uint32_t number;
-    if (renewal_find(sender->objects, word, &number)) {
-        word = (struct renewal_word){text, (size_t)snprintf(text, sizeof text, "#%u", number)};
+    if (migration_find(sender->objects, word, &number)) {
+        word = (struct migration_word){text, (size_t)snprintf(text, sizeof text, "#%u", number)};
     }
     put(sender, " ", 1);
     put(sender, word.text, word.bytes);
@@ -96,13 +96,13 @@ static enum outcome end_line(struct sender *sender, bool more)
 /* Contents, piece by piece; `a` has its type code before them. */
 static enum outcome make_contents(struct sender *sender, uint32_t number)
 {
-    struct renewal_line line = renewal_line(sender->objects, number);
-    struct renewal_word code = {"", 0}, data;
+    struct migration_line line = migration_line(sender->objects, number);
+    struct migration_word code = {"", 0}, data;
     enum outcome outcome = OUTCOME_OK;
     if (sender->objects->list[number].kind == 'a') {
-        (void)renewal_next_word(&line, &code);
+        (void)migration_next_word(&line, &code);
     }
-    (void)renewal_next_word(&line, &data);
+    (void)migration_next_word(&line, &data);
     size_t at = 1;
     do {
         size_t part = data.bytes - at < PIECE_BYTES ? data.bytes - at : PIECE_BYTES;
@@ -121,8 +121,8 @@ static enum outcome make_contents(struct sender *sender, uint32_t number)
 static enum outcome make_one(struct sender *sender, uint32_t number)
 {
     char kind = sender->objects->list[number].kind;
-    struct renewal_line line = renewal_line(sender->objects, number);
-    struct renewal_word word;
+    struct migration_line line = migration_line(sender->objects, number);
+    struct migration_word word;
     sender->objects->list[number].made = 1;
     if (strchr("sbya", kind) != NULL) {
         return make_contents(sender, number);
@@ -131,13 +131,13 @@ static enum outcome make_one(struct sender *sender, uint32_t number)
     if (kind == 't') {
         char count[16];
         unsigned words = 0;
-        while (renewal_next_word(&line, &word)) {
+        while (migration_next_word(&line, &word)) {
             words++;
         }
         put_word(sender,
-                 (struct renewal_word){count, (size_t)snprintf(count, sizeof count, "%u", words)});
+                 (struct migration_word){count, (size_t)snprintf(count, sizeof count, "%u", words)});
     } else if (strchr("lpoDSZv", kind) == NULL) {
-        while (renewal_next_word(&line, &word)) {
+        while (migration_next_word(&line, &word)) {
             put_word(sender, word);
         }
     }
@@ -145,15 +145,15 @@ static enum outcome make_one(struct sender *sender, uint32_t number)
 }
 
 /* Are the bases of a class there? */
-static bool has_bases(const struct renewal_objects *objects, uint32_t number)
+static bool has_bases(const struct migration_objects *objects, uint32_t number)
 {
-    struct renewal_line line = renewal_line(objects, number);
-    struct renewal_word word;
+    struct migration_line line = migration_line(objects, number);
+    struct migration_word word;
     unsigned bases = 0;
-    for (unsigned at = 0; renewal_next_word(&line, &word) && at < 3 + bases; at++) {
+    for (unsigned at = 0; migration_next_word(&line, &word) && at < 3 + bases; at++) {
         uint32_t base;
         bases = at == 2 ? (unsigned)strtoul(word.text, NULL, 10) : bases;
-        if (at > 2 && renewal_find(objects, word, &base) && !objects->list[base].made) {
+        if (at > 2 && migration_find(objects, word, &base) && !objects->list[base].made) {
             return false;
         }
     }
@@ -162,7 +162,7 @@ static bool has_bases(const struct renewal_objects *objects, uint32_t number)
 
 static enum outcome make_kinds(struct sender *sender, const char *kinds)
 {
-    struct renewal_objects *objects = sender->objects;
+    struct migration_objects *objects = sender->objects;
     enum outcome outcome = OUTCOME_OK;
     bool waits = true;
     while (waits) { /* each round makes a class at least, as a class has no heir for a base */
@@ -185,12 +185,12 @@ static enum outcome make_kinds(struct sender *sender, const char *kinds)
 /* --- Filling --- */
 
 /* Words that each line of the object repeats. */
-static unsigned count_head(char kind, struct renewal_line line)
+static unsigned count_head(char kind, struct migration_line line)
 {
-    struct renewal_word word;
+    struct migration_word word;
     if (kind == 'C') {
         for (unsigned at = 0; at < 3; at++) {
-            (void)renewal_next_word(&line, &word);
+            (void)migration_next_word(&line, &word);
         }
         return 3 + (unsigned)strtoul(word.text, NULL, 10);
     }
@@ -200,24 +200,24 @@ static unsigned count_head(char kind, struct renewal_line line)
 static enum outcome fill_one(struct sender *sender, uint32_t number)
 {
     char kind = sender->objects->list[number].kind;
-    struct renewal_line line = renewal_line(sender->objects, number), rest = line;
-    struct renewal_word word;
+    struct migration_line line = migration_line(sender->objects, number), rest = line;
+    struct migration_word word;
     unsigned head = count_head(kind, line);
     for (unsigned at = 0; at < head; at++) {
-        (void)renewal_next_word(&rest, &word);
+        (void)migration_next_word(&rest, &word);
     }
     enum outcome outcome = OUTCOME_OK;
     bool more = true;
     while (more && outcome == OUTCOME_OK) {
-        struct renewal_line again = line;
+        struct migration_line again = line;
         begin_line(sender, number, 'f');
-        for (unsigned at = 0; at < head && renewal_next_word(&again, &word); at++) {
+        for (unsigned at = 0; at < head && migration_next_word(&again, &word); at++) {
             put_word(sender, word);
         }
         size_t from = sender->bytes;
         for (unsigned at = 0; kind == 'f' || at % 2 != 0 || sender->bytes - from < PIECE_BYTES;
              at++) {
-            if (!renewal_next_word(&rest, &word)) {
+            if (!migration_next_word(&rest, &word)) {
                 break;
             }
             put_word(sender, word);
@@ -233,12 +233,12 @@ static enum outcome fill_one(struct sender *sender, uint32_t number)
 /* `root` and the names of sessions are there already. */
 static enum outcome begin(struct sender *sender)
 {
-    struct renewal_objects *objects = sender->objects;
+    struct migration_objects *objects = sender->objects;
     (void)snprintf(sender->source, sizeof sender->source,
                    "%s\nthings = [None] * %u\nthings[0] = root\nroot['\\0renewal'] = things\n",
-                   renewal_in_source, objects->count);
+                   migration_in_source, objects->count);
     objects->list[0].made = 1;
-    enum outcome outcome = run(sender->cluster, RENEWAL_SESSION, sender->source);
+    enum outcome outcome = run(sender->cluster, MIGRATION_SESSION, sender->source);
     for (unsigned at = 0; at < objects->sessions && outcome == OUTCOME_OK; at++) {
         char source[80];
         if (objects->names[at][0] == 0) {
@@ -257,10 +257,10 @@ static enum outcome end(struct sender *sender)
     static const char source[] = "import eidolon\nthings.clear()\ndel root['\\0renewal']\n"
                                  "eidolon.commit()\n";
     enum outcome outcome = flush(sender);
-    return outcome == OUTCOME_OK ? run(sender->cluster, RENEWAL_SESSION, source) : outcome;
+    return outcome == OUTCOME_OK ? run(sender->cluster, MIGRATION_SESSION, source) : outcome;
 }
 
-enum outcome renewal_objects_write(const struct cluster *cluster, struct renewal_objects *objects)
+enum outcome migration_objects_write(const struct cluster *cluster, struct migration_objects *objects)
 {
     static struct sender sender;
     sender = (struct sender){.cluster = cluster, .objects = objects};

@@ -35,8 +35,8 @@ static const char tidy[] = "import eidolon\n"
                            "for name in '\\0back', '\\0renewal':\n"
                            "    if name in root:\n"
                            "        del root[name]\n"
-                           "if '" RENEWAL_SESSION "' in eidolon.sessions():\n"
-                           "    eidolon.stop('" RENEWAL_SESSION "')\n";
+                           "if '" MIGRATION_SESSION "' in eidolon.sessions():\n"
+                           "    eidolon.stop('" MIGRATION_SESSION "')\n";
 
 static enum outcome run_with_path(const struct cluster *cluster, const char *path,
                                   const char *source)
@@ -46,7 +46,7 @@ static enum outcome run_with_path(const struct cluster *cluster, const char *pat
     (void)snprintf(all, sizeof all,
                    "names = __import__('binascii').unhexlify('%s').decode().split('/')\n%s", hex,
                    source);
-    return renewal_ask(cluster, RENEWAL_SESSION, all, "get failed: the world said");
+    return migration_ask(cluster, MIGRATION_SESSION, all, "get failed: the world said");
 }
 
 /* The session that does it is one of its own, and leaves no name in another. */
@@ -54,35 +54,35 @@ static enum outcome tidy_up(const struct cluster *cluster)
 {
     char source[sizeof tidy + 32];
     (void)snprintf(source, sizeof source, "exec(r'''%s''', {})", tidy);
-    return renewal_ask(cluster, "main", source, "get failed: the world said");
+    return migration_ask(cluster, "main", source, "get failed: the world said");
 }
 
-static enum outcome write_now(const struct thing_way *way, struct renewal_objects *objects)
+static enum outcome write_now(const struct item_transfer *transfer, struct migration_objects *objects)
 {
-    enum outcome outcome = renewal_objects_write(way->now, objects);
+    enum outcome outcome = migration_objects_write(transfer->now, objects);
     if (outcome == OUTCOME_OK) {
-        outcome = run_with_path(way->now, way->to, give_name);
+        outcome = run_with_path(transfer->now, transfer->to, give_name);
     }
-    enum outcome tidied = tidy_up(way->now);
+    enum outcome tidied = tidy_up(transfer->now);
     if (outcome == OUTCOME_OK && objects->left_out > 0) {
         progress("%u objects in it live only in a running program, and are None:",
                  objects->left_out);
-        renewal_objects_tell(objects, LISTED_MAX);
+        migration_objects_report(objects, LISTED_MAX);
     }
     return outcome == OUTCOME_OK ? tidied : outcome;
 }
 
-enum outcome thing_carry_object(const struct thing_way *way)
+enum outcome item_carry_object(const struct item_transfer *transfer)
 {
-    static struct renewal_objects objects;
-    enum outcome outcome = run_with_path(way->then, way->from, single_out);
+    static struct migration_objects objects;
+    enum outcome outcome = run_with_path(transfer->then, transfer->from, single_out);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    outcome = renewal_objects_read(way->then, RENEWAL_READ_ROOT, &objects);
-    outcome = outcome == OUTCOME_OK ? copy_turn_to(way->now) : outcome;
-    outcome = outcome == OUTCOME_OK ? write_now(way, &objects) : outcome;
-    enum outcome turned = copy_turn_to(way->then); /* its file is there */
-    renewal_objects_free(&objects);
+    outcome = migration_objects_read(transfer->then, MIGRATION_READ_ROOT, &objects);
+    outcome = outcome == OUTCOME_OK ? copy_turn_to(transfer->now) : outcome;
+    outcome = outcome == OUTCOME_OK ? write_now(transfer, &objects) : outcome;
+    enum outcome turned = copy_turn_to(transfer->then); /* its file is there */
+    migration_objects_free(&objects);
     return outcome == OUTCOME_OK ? turned : outcome;
 }

@@ -5,6 +5,6 @@
 #include "cluster-sim/command/verbs/history/thing.h"
 
 /* Begins in the directory of `way->then`. Every failure is reported. */
-MUST_CHECK enum outcome thing_carry_object(const struct thing_way *way);
+MUST_CHECK enum outcome item_carry_object(const struct item_transfer *transfer);
 
 #endif

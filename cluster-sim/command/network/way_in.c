@@ -19,11 +19,11 @@
 bool way_in_init(struct way_in *way_in,
                  void (*output)(void *context, const uint8_t *frame, size_t bytes), void *context)
 {
-    struct stat folder;
-    if (stat(".", &folder) != 0) {
+    struct stat directory;
+    if (stat(".", &directory) != 0) {
         return false;
     }
-    *way_in = (struct way_in){.owner = folder.st_uid};
+    *way_in = (struct way_in){.owner = directory.st_uid};
     stack_init(output, context);
     return true;
 }
@@ -85,9 +85,9 @@ static bool may_enter(struct way_in *way_in, int client)
         return admission == ADMISSION_GRANTED;
     }
     uint64_t now_ms = clock_ms();
-    if (way_in->refusal_told_ms == 0 ||
-        now_ms >= way_in->refusal_told_ms + COMMAND_REFUSAL_LOG_MS) {
-        way_in->refusal_told_ms = now_ms;
+    if (way_in->refusal_reported_ms == 0 ||
+        now_ms >= way_in->refusal_reported_ms + COMMAND_REFUSAL_LOG_MS) {
+        way_in->refusal_reported_ms = now_ms;
         if (admission == ADMISSION_OTHER_USER) {
             fprintf(stderr, "way in: user %u was refused at the terminal\n", (unsigned)user);
         } else {

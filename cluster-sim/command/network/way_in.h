@@ -37,7 +37,7 @@ struct way_in {
     struct tunnel *tunnel; /* carries all connections of a cluster on hosts; NULL: of another */
     uid_t owner;           /* of the cluster */
     uint64_t accept_ms;    /* clients are taken from then on */
-    uint64_t refusal_told_ms;
+    uint64_t refusal_reported_ms;
 };
 
 /* Works in the cluster's folder, whose owner may enter. `output` gets each frame that leaves; it

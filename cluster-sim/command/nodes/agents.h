@@ -27,7 +27,7 @@ MUST_CHECK enum outcome agents_start_node(const struct cluster *cluster, unsigne
 
 /* `verb`: leave, stop, kill, lose-disk or `lose-disk keep`. An agent that is too old for the first
  * takes it for the second. FAILED, TIMED_OUT: said. */
-MUST_CHECK enum outcome agents_tell_node(const struct cluster *cluster, unsigned node,
+MUST_CHECK enum outcome agents_report_node(const struct cluster *cluster, unsigned node,
                                          const char *verb);
 
 /* Let the host give its node, which is down, the sizes of `cluster`. FAILED, TIMED_OUT: said. */
@@ -45,7 +45,7 @@ MUST_CHECK enum outcome agents_give_kernel(const struct cluster *cluster, unsign
  * NULL. Until it is taken the node does not start: whoever
  * starts it has the host take it, if the node is not known yet (bundle.h), or drop it. FAILED,
  * TIMED_OUT: said; then some may have theirs, and others not. */
-MUST_CHECK enum outcome agents_give_bundles(const struct cluster *cluster, const char *folder,
+MUST_CHECK enum outcome agents_give_bundles(const struct cluster *cluster, const char *directory,
                                             const bool absent[COMMAND_NODES_MAX + 1]);
 
 /* Let all hosts drop what waits there. FAILED: one does not answer, or is of a release that cannot do
@@ -54,7 +54,7 @@ MUST_CHECK enum outcome agents_drop_bundles(const struct cluster *cluster);
 
 /* `verb` (start or stop) to all at once. Hosts that do not answer are told of; `*silent` is their
  * number. */
-void agents_tell_all(const struct cluster *cluster, const char *verb, unsigned *silent);
+void agents_report_all(const struct cluster *cluster, const char *verb, unsigned *silent);
 
 /* Add what all agents know of the past, from `since_ms` on. `reasons`: for each node why that is not
  * known; NULL: it is. They hold until the next call. */
@@ -63,7 +63,7 @@ void agents_list_events(const struct cluster *cluster, struct event_list *list, 
 
 /* From now on who holds `public_key` may look (monitor.h), and who held another one may not any more.
  * DEGRADED: a host did not hear of it. FAILED: the key was revoked. Both are reported. */
-MUST_CHECK enum outcome agents_tell_monitor(const struct cluster *cluster,
+MUST_CHECK enum outcome agents_report_monitor(const struct cluster *cluster,
                                             const uint8_t public_key[IDENTITY_PUBLIC_BYTES]);
 
 /* A backup was made: let all hosts that answer know. */

@@ -75,7 +75,7 @@ enum outcome agents_require_current(const struct cluster *cluster,
             difference = "another kernel (`upgrade`)";
         }
         if (difference != NULL) {
-            char folder[HOSTS_NODE_FOLDER_BYTES];
+            char directory[HOSTS_NODE_DIRECTORY_BYTES];
             return outcome_fail(
                 OUTCOME_FAILED,
                 "%s refused: the directory %s is out of date: node %u on %s has %s; nothing was "
@@ -83,7 +83,7 @@ enum outcome agents_require_current(const struct cluster *cluster,
                 "lost, update this one from each host: copy the files cluster, node%u/boot.conf "
                 "and node%u/kernel.elf from %s (see docs/hosts.md)",
                 what, cluster->shown, node, hosts_address_of(cluster->hosts.names[node - 1]),
-                difference, node, node, hosts_node_folder(cluster->id, node, folder));
+                difference, node, node, hosts_node_directory(cluster->id, node, directory));
         }
     }
     return OUTCOME_OK;

@@ -130,7 +130,7 @@ enum outcome agents_give_kernel(const struct cluster *cluster, unsigned node, co
     return await(&sending, 1, COMMAND_MANAGEMENT_DEADLINE_MS, "kernel");
 }
 
-enum outcome agents_give_bundles(const struct cluster *cluster, const char *folder,
+enum outcome agents_give_bundles(const struct cluster *cluster, const char *directory,
                                  const bool absent[COMMAND_NODES_MAX + 1])
 {
     struct sending sendings[COMMAND_NODES_MAX] = {{.node = 0}};
@@ -140,7 +140,7 @@ enum outcome agents_give_bundles(const struct cluster *cluster, const char *fold
     enum outcome outcome = OUTCOME_OK;
     for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
         if (absent == NULL || !absent[node]) {
-            (void)snprintf(path, sizeof path, "%s/%s", folder, bundle_name(cluster, node, name));
+            (void)snprintf(path, sizeof path, "%s/%s", directory, bundle_name(cluster, node, name));
             outcome = open_file(&sendings[count], &calls[count], node, path);
             count += outcome == OUTCOME_OK;
         }

@@ -19,7 +19,7 @@ static_assert(PIECES <= (int)CONTROL_CALLS_MAX, "they are waited for together");
 
 struct host_disk {
     unsigned node;
-    int folder; /* the cluster's: its user may work in another one by now */
+    int directory; /* the cluster's: its user may work in another one by now */
     uint64_t disk_bytes;
     uint64_t from;              /* of the window; UINT64_MAX: nothing was read */
     size_t piece_bytes[PIECES]; /* that could be read */
@@ -49,7 +49,7 @@ static bool take_piece(struct host_disk *disk, unsigned at)
 /* CLOSED: the agent does not answer. */
 static enum status read_window(struct host_disk *disk, uint64_t from)
 {
-    const int before = folder_visit(disk->folder);
+    const int before = folder_visit(disk->directory);
     if (before < 0) {
         return STATUS_CLOSED;
     }
@@ -116,7 +116,7 @@ enum status host_disk_open(struct host_disk **out, unsigned node, uint64_t *disk
         return STATUS_NO_MEMORY;
     }
     disk->node = node;
-    disk->folder = open(".", O_PATH | O_CLOEXEC);
+    disk->directory = open(".", O_PATH | O_CLOEXEC);
     if (read_window(disk, 0) != STATUS_OK) {
         text_copy(reason, REASON_BYTES_MAX,
                   disk->calls[0].status == STATUS_OK
@@ -134,7 +134,7 @@ void host_disk_free(struct host_disk *disk)
 {
     if (disk != NULL) {
         sodium_memzero(disk->window, sizeof disk->window);
-        close(disk->folder);
+        close(disk->directory);
         free(disk);
     }
 }

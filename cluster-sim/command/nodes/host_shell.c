@@ -40,7 +40,7 @@ enum outcome host_shell_explain(const char *host, int end)
     case HOST_SHELL_NO_SSH:
         return outcome_fail(OUTCOME_FAILED,
                             "ssh cannot be run here: apt-get install openssh-client");
-    case HOST_SHELL_NO_WAY:
+    case HOST_SHELL_UNREACHABLE:
         return outcome_fail(
             OUTCOME_FAILED,
             "ssh does not reach %s (see its error above); see whether this works: ssh %s true",

@@ -16,7 +16,7 @@ enum host_shell_end {
     HOST_SHELL_NO_ROOM = 94,
     HOST_SHELL_NO_NODE = 95,
     HOST_SHELL_NO_SSH = 127,
-    HOST_SHELL_NO_WAY = 255,
+    HOST_SHELL_UNREACHABLE = 255,
 };
 
 /* What a line begins with: then $eidolon is that command, and `$as` before another one runs that as

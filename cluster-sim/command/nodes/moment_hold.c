@@ -24,7 +24,7 @@ static struct hold {
 static struct background_call calls[COMMAND_NODES_MAX];
 
 /* `verb`: hold or release. All nodes are asked at once, so that silent ones cost one timeout. */
-static void tell_nodes(const char *verb)
+static void report_nodes(const char *verb)
 {
     for (unsigned node = 1; node <= hold.nodes; node++) {
         char request[MANAGEMENT_LINE_BYTES_MAX];
@@ -37,53 +37,53 @@ static void tell_nodes(const char *verb)
     hold.renew_ms = clock_ms() + RENEW_MS;
 }
 
-void moment_hold_begin(const struct cluster *cluster, uint32_t number)
+void restore_point_hold_begin(const struct cluster *cluster, uint32_t number)
 {
     CHECK(hold.number == 0);
     hold = (struct hold){.number = number,
                          .nodes = cluster->nodes,
-                         .token = nodes_draw_token(),
+                         .token = nodes_generate_token(),
                          .directory = open(".", O_PATH | O_CLOEXEC)};
-    tell_nodes("hold");
+    report_nodes("hold");
 }
 
-uint32_t moment_hold_present(const struct cluster *cluster, unsigned leader)
+uint32_t restore_point_hold_present(const struct cluster *cluster, unsigned leader)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX];
     unsigned number = 0;
     /* Releasing what nobody holds shows whether the leader knows holds. */
-    (void)snprintf(line, sizeof line, "moments release %llu 1", nodes_draw_token());
+    (void)snprintf(line, sizeof line, "moments release %llu 1", nodes_generate_token());
     if (nodes_ask(leader, line, calls) == STATUS_INVALID) {
         return 0;
     }
-    (void)snprintf(line, sizeof line, "moments keep %llu +", nodes_draw_token());
+    (void)snprintf(line, sizeof line, "moments keep %llu +", nodes_generate_token());
     if (nodes_change(cluster, line, calls) != STATUS_OK ||
         sscanf(calls[0].text, "kept 1 number %9u", &number) != 1) {
         return 0;
     }
-    moment_hold_begin(cluster, number);
+    restore_point_hold_begin(cluster, number);
     hold.is_temporary = true;
     return number;
 }
 
-void moment_hold_renew(void)
+void restore_point_hold_renew(void)
 {
     if (hold.number == 0 || clock_ms() < hold.renew_ms) {
         return;
     }
     const int before = folder_visit(hold.directory);
     if (before >= 0) {
-        tell_nodes("hold");
+        report_nodes("hold");
         const bool has_returned = folder_return(before);
         CHECK(has_returned);
     }
 }
 
-void moment_hold_end(const struct cluster *cluster)
+void restore_point_hold_end(const struct cluster *cluster)
 {
     unsigned answers = 0;
     bool is_read = false;
-    tell_nodes("release");
+    report_nodes("release");
     for (unsigned at = 0; at < hold.nodes; at++) {
         answers += calls[at].status == STATUS_OK;
         is_read |= calls[at].status == STATUS_OK && strncmp(calls[at].text, "readers 0", 9) != 0;

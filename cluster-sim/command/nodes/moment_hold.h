@@ -10,17 +10,17 @@
 #include "cluster-sim/command/state/cluster.h"
 
 /* Hold `number`. Works in the cluster's directory. */
-void moment_hold_begin(const struct cluster *cluster, uint32_t number);
+void restore_point_hold_begin(const struct cluster *cluster, uint32_t number);
 
 /* Keep the present as a temporary restore point, hold it, and return its number. 0: it cannot be
  * kept, or `leader` could not hold it. Works in the cluster's directory. */
-MUST_CHECK uint32_t moment_hold_present(const struct cluster *cluster, unsigned leader);
+MUST_CHECK uint32_t restore_point_hold_present(const struct cluster *cluster, unsigned leader);
 
 /* Call often, from any directory: once a minute it reminds the nodes, which may have restarted. */
-void moment_hold_renew(void);
+void restore_point_hold_renew(void);
 
 /* End the hold, and drop a temporary restore point unless another command reads it. Works in the
  * cluster's directory. */
-void moment_hold_end(const struct cluster *cluster);
+void restore_point_hold_end(const struct cluster *cluster);
 
 #endif

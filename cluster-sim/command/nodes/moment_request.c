@@ -13,7 +13,7 @@ enum status nodes_ask(unsigned node, const char *line, struct background_call *c
                               "manage %u %d %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, line);
 }
 
-unsigned long long nodes_draw_token(void)
+unsigned long long nodes_generate_token(void)
 {
     uint64_t token;
     CHECK(getrandom(&token, sizeof token, 0) == (ssize_t)sizeof token);

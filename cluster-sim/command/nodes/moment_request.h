@@ -10,7 +10,7 @@
 MUST_CHECK enum status nodes_ask(unsigned node, const char *line, struct background_call *call);
 
 /* For requests that are to be done once, however often they are asked. */
-unsigned long long nodes_draw_token(void);
+unsigned long long nodes_generate_token(void);
 
 /* Ask whichever node leads for `line` until its answer has 1 as its second word; that is in `call`
  * then. Says nothing. TIMED_OUT: no majority was there to do it in time, and it may still be done.

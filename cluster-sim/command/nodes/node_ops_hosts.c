@@ -31,7 +31,7 @@ static enum outcome start_all(const struct cluster *cluster,
     (void)interrupted; /* all are told at once */
     unsigned silent;
     progress("starting the nodes on their hosts");
-    agents_tell_all(cluster, "start", &silent);
+    agents_report_all(cluster, "start", &silent);
     bool known = silent < cluster->nodes;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         known = known || bundle_node_is_known(node);
@@ -50,7 +50,7 @@ static enum outcome halt_all(const struct cluster *cluster, const char *note)
     unsigned silent = 0;
     enum outcome outcome = background_process_start(cluster);
     if (outcome == OUTCOME_OK) {
-        agents_tell_all(cluster, "stop", &silent);
+        agents_report_all(cluster, "stop", &silent);
     }
     return silent == 0 ? outcome
                        : outcome_fail(OUTCOME_DEGRADED,
@@ -67,7 +67,7 @@ static enum outcome halt_present(struct cluster *cluster, const char *note,
     (void)note;
     for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
         if (!absent[node]) {
-            outcome = agents_tell_node(cluster, node, "stop");
+            outcome = agents_report_node(cluster, node, "stop");
         }
     }
     return outcome;
@@ -79,20 +79,20 @@ static enum outcome start(struct cluster *cluster, unsigned node)
     return agents_start_node(cluster, node);
 }
 
-static enum outcome tell_agent(const struct cluster *cluster, unsigned node, const char *verb)
+static enum outcome report_agent(const struct cluster *cluster, unsigned node, const char *verb)
 {
     TRY(background_process_need(cluster));
-    return agents_tell_node(cluster, node, verb);
+    return agents_report_node(cluster, node, verb);
 }
 
 static enum outcome stop(struct cluster *cluster, unsigned node)
 {
-    return tell_agent(cluster, node, "leave");
+    return report_agent(cluster, node, "leave");
 }
 
 static enum outcome kill_node(struct cluster *cluster, unsigned node)
 {
-    return tell_agent(cluster, node, "kill");
+    return report_agent(cluster, node, "kill");
 }
 
 static enum outcome lose_disk(struct cluster *cluster, unsigned node, bool keep)
@@ -102,7 +102,7 @@ static enum outcome lose_disk(struct cluster *cluster, unsigned node, bool keep)
                  "disk as node%u/" ERASED_DISK_FILE ", unless it is blank",
                  node);
     }
-    return tell_agent(cluster, node, keep ? "lose-disk keep" : "lose-disk");
+    return report_agent(cluster, node, keep ? "lose-disk keep" : "lose-disk");
 }
 
 /* --- Ask --- */
@@ -198,7 +198,7 @@ static enum outcome give_kernel(const struct cluster *cluster, unsigned node)
 static enum outcome replace_all(const struct cluster *cluster,
                                 const bool absent[COMMAND_NODES_MAX + 1])
 {
-    TRY(agents_give_bundles(cluster, RENEWAL_NEXT, absent));
+    TRY(agents_give_bundles(cluster, MIGRATION_NEXT, absent));
     TRY(swap_recovered(cluster));
     /* The background process knows the nodes by their old identities. */
     return background_process_restart(cluster);

@@ -58,7 +58,7 @@ static bool awaits_cold_reboot(const struct rolling *rolling)
 }
 
 /* Given that all nodes are whole. No upgrade or resize can fix a processor, so none waits for that. */
-static bool is_well(const struct rolling *rolling)
+static bool is_healthy(const struct rolling *rolling)
 {
     const struct cluster_status *status = rolling->status;
     bool lacks_features = false;
@@ -167,16 +167,16 @@ static enum outcome restart_refused(struct rolling *rolling)
 
 /* Until `status` is ok and every node has its whole image. DEGRADED: `blamed` and `reason` say why
  * not, or there is nobody to blame and it was said. */
-static enum outcome await_well(struct rolling *rolling)
+static enum outcome await_healthy(struct rolling *rolling)
 {
     struct cluster *cluster = rolling->cluster;
     uint64_t began_ms = clock_ms();
     uint64_t fetched = 0;
-    bool told = false;
+    bool reported = false;
     for (;;) {
         status_collect(cluster, rolling->status);
         unsigned unwell = find_unwell(rolling);
-        if (unwell == 0 && is_well(rolling)) {
+        if (unwell == 0 && is_healthy(rolling)) {
             memset(rolling->starts, 0, sizeof rolling->starts);
             return OUTCOME_OK;
         }
@@ -203,9 +203,9 @@ static enum outcome await_well(struct rolling *rolling)
             began_ms = clock_ms();
         }
         if (advances ? progress_is_due()
-                     : !told && unwell != 0 && clock_ms() > began_ms + SILENCE_MS) {
+                     : !reported && unwell != 0 && clock_ms() > began_ms + SILENCE_MS) {
             progress("waiting for node %u: %s", unwell, why(rolling, unwell));
-            told = true;
+            reported = true;
         }
         if (clock_ms() > began_ms + COMMAND_UPGRADE_NODE_MS) {
             return unwell != 0
@@ -239,7 +239,7 @@ static enum outcome move_away(struct rolling *rolling, unsigned node)
 enum outcome rolling_run(struct rolling *rolling)
 {
     for (;;) {
-        TRY(await_well(rolling));
+        TRY(await_healthy(rolling));
         unsigned node = rolling_next(rolling);
         if (node == 0) {
             return OUTCOME_OK;

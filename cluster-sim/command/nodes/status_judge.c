@@ -216,11 +216,11 @@ static enum cluster_state judge_cluster(const struct cluster *cluster,
                                         const struct cluster_status *status)
 {
     unsigned running = 0; /* or may run, on a host that does not answer */
-    bool all_well = true;
+    bool all_healthy = true;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         const struct node_status *about = &status->nodes[node];
         running += about->pid != 0 || about->host_silent;
-        all_well = all_well && about->state == NODE_UP && about->reason[0] == 0;
+        all_healthy = all_healthy && about->state == NODE_UP && about->reason[0] == 0;
     }
     if (running == 0 || status->undeployed) {
         return CLUSTER_STOPPED;
@@ -228,9 +228,9 @@ static enum cluster_state judge_cluster(const struct cluster *cluster,
     if (status->leader == 0) {
         return status->world_answers ? CLUSTER_DEGRADED : CLUSTER_NO_QUORUM;
     }
-    bool world_well = status->host != 0 && strcmp(status->world_state, "stopped") != 0 &&
+    bool world_healthy = status->host != 0 && strcmp(status->world_state, "stopped") != 0 &&
                       strcmp(status->world_state, "none") != 0;
-    return all_well && world_well && status->background_alive ? CLUSTER_OK : CLUSTER_DEGRADED;
+    return all_healthy && world_healthy && status->background_alive ? CLUSTER_OK : CLUSTER_DEGRADED;
 }
 
 void status_judge(const struct cluster *cluster, struct cluster_status *status)

@@ -24,7 +24,7 @@ void status_past_take(struct node_past *past, const char *line)
     unsigned from, lost, oldest;
     if (sscanf(line, "past started_ms %llu takeovers %llu last_ms %llu waited_ms %llu from %u",
                &started_ms, &count, &time_ms, &waited_ms, &from) == 5) {
-        past->told = true;
+        past->reported = true;
         past->up_since_ms = started_ms;
         past->takeovers = count;
         past->takeover_ms = time_ms;
@@ -61,7 +61,7 @@ unsigned status_past_last(const struct cluster_status *status)
 void status_past_print_node(const struct node_past *past, bool answered)
 {
     json_time_field("up_since", past->up_since_ms, answered && past->up_since_ms != 0);
-    json_number_field("takeovers", past->takeovers, answered && past->told);
+    json_number_field("takeovers", past->takeovers, answered && past->reported);
     json_number_field("free_bytes", past->free_bytes, past->disk_bytes != 0);
 }
 
@@ -69,12 +69,12 @@ void status_past_print(const struct cluster_status *status)
 {
     uint64_t count = 0;
     unsigned last = status_past_last(status);
-    bool told = false;
+    bool reported = false;
     for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
         count += status->nodes[node].past.takeovers;
-        told |= status->nodes[node].past.told;
+        reported |= status->nodes[node].past.reported;
     }
-    json_number_field("takeovers", count, told);
+    json_number_field("takeovers", count, reported);
     json_t *failover = last == 0 ? json_null() : json_pack("{si}", "to", (int)last);
     if (last != 0) {
         const struct node_past *past = &status->nodes[last].past;

@@ -13,7 +13,7 @@ struct cluster_status;
 
 /* Times of day are in ms since 1970; 0: never, or not known. */
 struct node_past {
-    bool told; /* by a release that does */
+    bool reported; /* by a release that does */
     uint64_t up_since_ms;
     uint64_t takeovers;
     uint64_t takeover_ms; /* the last one */

@@ -24,7 +24,7 @@ static void take_services_line(struct system_look *look, const char *line)
         look->screen = line[2] == '1' ? SCREEN_AT_BOOT : SCREEN_ON_REQUEST;
     } else if (line[0] == 'F') {
         look->failures =
-            sscanf(line, "F %u", &look->failed_count) == 1 ? FAILURES_TOLD : FAILURES_CHANGE;
+            sscanf(line, "F %u", &look->failed_count) == 1 ? FAILURES_REPORTED : FAILURES_CHANGE;
     } else if (look->failed_named < SYSTEM_FAILED_MAX &&
                sscanf(line, "f %127[!-~]", look->failed[look->failed_named]) == 1) {
         look->failed_named++;
@@ -52,7 +52,7 @@ void system_look_take_line(struct system_look *look, const char *line)
     } else if (sscanf(line, "m %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %u",
                       &look->files_bytes, &look->programs_bytes, &look->own_bytes,
                       &look->free_bytes, &look->processes) == 5) {
-        look->memory_told = true;
+        look->memory_reported = true;
     } else if (look->count < SYSTEM_PROGRAMS_MAX &&
                sscanf(line, "q %u %" SCNu64 " %15[ -~]", &program.id, &program.bytes,
                       program.name) == 3) {
@@ -142,7 +142,7 @@ static double mib(uint64_t bytes)
 
 void system_look_print(const struct system_look *look)
 {
-    if (!look->memory_told) {
+    if (!look->memory_reported) {
         return;
     }
     printf("memory: files %.0f MiB, programs %.0f, the world's own %.0f, free %.0f\n",
@@ -161,10 +161,10 @@ void system_look_print_json(const struct system_look *look)
 {
     json_string_field("system", look->state == SYSTEM_THERE ? "there" : "missing",
                       look->state != SYSTEM_UNKNOWN);
-    json_number_field("memory_files", look->files_bytes, look->memory_told);
-    json_number_field("memory_programs", look->programs_bytes, look->memory_told);
-    json_number_field("memory_own", look->own_bytes, look->memory_told);
-    json_number_field("memory_free", look->free_bytes, look->memory_told);
+    json_number_field("memory_files", look->files_bytes, look->memory_reported);
+    json_number_field("memory_programs", look->programs_bytes, look->memory_reported);
+    json_number_field("memory_own", look->own_bytes, look->memory_reported);
+    json_number_field("memory_free", look->free_bytes, look->memory_reported);
     json_t *processes = json_array();
     for (unsigned i = 0; i < look->count; i++) {
         json_t *process = json_append_object(processes);

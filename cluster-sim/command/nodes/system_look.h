@@ -29,10 +29,10 @@ struct system_look {
     unsigned cold_point; /* the restore point whose files a cold reboot has brought; 0: none */
     unsigned boots;      /* 0: the world's code cannot reboot, and tells nothing of services */
     char boot_state[SYSTEM_WORD_BYTES], manager[SYSTEM_WORD_BYTES]; /* world/boot/boot.h */
-    enum { FAILURES_UNKNOWN, FAILURES_CHANGE, FAILURES_TOLD } failures;
+    enum { FAILURES_UNKNOWN, FAILURES_CHANGE, FAILURES_REPORTED } failures;
     unsigned failed_count, failed_named;
     char failed[SYSTEM_FAILED_MAX][SYSTEM_UNIT_BYTES];
-    bool memory_told; /* not by the code of release 0.2.0 */
+    bool memory_reported; /* not by the code of release 0.2.0 */
     uint64_t files_bytes, programs_bytes, own_bytes, free_bytes;
     unsigned processes, count; /* all, and the largest ones below */
     struct system_program {

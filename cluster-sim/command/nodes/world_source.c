@@ -60,15 +60,15 @@ static void close_disk(struct world_source *source)
     source->disk = -1;
 }
 
-static enum status pin_moment(struct world_source *source, uint32_t number)
+static enum status pin_restore_point(struct world_source *source, uint32_t number)
 {
     struct store *store = store_file_store(source->file);
-    enum status status = store_file_pin_moment(source->file, number);
+    enum status status = store_file_pin_restore_point(source->file, number);
     if (status == STATUS_OK) {
         source->pages.sums = store_file_pinned_sums(source->file);
         source->record = store_pinned(store)->record;
         source->digest = store_pinned(store)->digest;
-        source->moment_ms = moment_list_find(store_moments(store), number)->time_ms;
+        source->restore_point_ms = moment_list_find(store_moments(store), number)->time_ms;
     }
     return status;
 }
@@ -77,8 +77,8 @@ static enum status pin_moment(struct world_source *source, uint32_t number)
 
 struct donor_disks {
     struct cluster cluster;
-    int folder;      /* the cluster's: the source's user may work in another one by now */
-    uint32_t moment; /* 0: the checkpoint */
+    int directory;      /* the cluster's: the source's user may work in another one by now */
+    uint32_t point; /* 0: the checkpoint */
     unsigned own;
     unsigned absent; /* a bit for each node that is not asked */
     struct world_source disks[COMMAND_NODES_MAX + 1];
@@ -91,27 +91,27 @@ static struct store_file *open_donor(void *context, unsigned node)
     struct world_source *disk = &donors->disks[node];
     char reason[REASON_BYTES_MAX];
     close_disk(disk);
-    const int before = (donors->absent >> node & 1) != 0 ? -1 : folder_visit(donors->folder);
+    const int before = (donors->absent >> node & 1) != 0 ? -1 : folder_visit(donors->directory);
     if (before < 0) {
         return NULL;
     }
     const bool is_open = open_disk(disk, &donors->cluster, node, reason) == STATUS_OK &&
-                         (donors->moment == 0 || pin_moment(disk, donors->moment) == STATUS_OK ||
+                         (donors->point == 0 || pin_restore_point(disk, donors->point) == STATUS_OK ||
                           node != donors->own);
     return folder_return(before) && is_open ? disk->file : NULL;
 }
 
 /* `present`: a bit for each node whose disk is needed, and no other is asked; 0: any will do. */
 static enum status add_rescue(struct world_source *source, const struct cluster *cluster,
-                              uint32_t moment, unsigned present)
+                              uint32_t point, unsigned present)
 {
     struct donor_disks *donors = source->donors = malloc(sizeof *donors);
     if (donors == NULL) {
         return STATUS_NO_MEMORY;
     }
     *donors = (struct donor_disks){.cluster = *cluster,
-                                   .folder = open(".", O_PATH | O_CLOEXEC),
-                                   .moment = moment,
+                                   .directory = open(".", O_PATH | O_CLOEXEC),
+                                   .point = point,
                                    .own = source->boot.node_number,
                                    .absent = present != 0 ? ~present : 0};
     for (unsigned node = 0; node <= COMMAND_NODES_MAX; node++) {
@@ -137,7 +137,7 @@ void world_source_close(struct world_source *source)
         for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
             close_disk(&source->donors->disks[node]);
         }
-        close(source->donors->folder);
+        close(source->donors->directory);
         free(source->donors);
     }
     close_disk(source);
@@ -161,12 +161,12 @@ enum status world_source_open(struct world_source *out, const struct cluster *cl
     return status;
 }
 
-enum status world_source_of_moment(struct world_source *out, const struct cluster *cluster,
+enum status world_source_of_restore_point(struct world_source *out, const struct cluster *cluster,
                                    unsigned node, uint32_t number, char reason[REASON_BYTES_MAX])
 {
     enum status status = open_disk(out, cluster, node, reason);
     if (status == STATUS_OK) {
-        status = pin_moment(out, number);
+        status = pin_restore_point(out, number);
         (void)snprintf(reason, REASON_BYTES_MAX, "the disk of node %u %s", node,
                        status == STATUS_NOT_FOUND ? "does not have it" : "has it damaged");
     }
@@ -214,7 +214,7 @@ void world_source_print_loss(const struct world_source *source)
 
 /* --- The disks of a stopped cluster --- */
 
-enum status world_source_moments(const struct cluster *cluster, struct moment_list *list,
+enum status world_source_restore_points(const struct cluster *cluster, struct moment_list *list,
                                  char reason[REASON_BYTES_MAX])
 {
     enum status status = STATUS_EMPTY;
@@ -462,7 +462,7 @@ enum status world_source_next(struct world_source *source, uint32_t *page, struc
     uint32_t lost_before, lost;
     do { /* again after a loss, as the page is zeros then, or has other sums */
         keep_on(source);
-        moment_hold_renew();
+        restore_point_hold_renew();
         lost_before = page_rescue_lost_count(source->rescue);
         status =
             page_view_next(&source->pages, source->next_page, page, sums != NULL ? sums : &unused);
@@ -486,7 +486,7 @@ enum status world_source_next(struct world_source *source, uint32_t *page, struc
 enum status world_source_read(struct world_source *source, uint32_t page, uint8_t *content)
 {
     keep_on(source);
-    moment_hold_renew();
+    restore_point_hold_renew();
     return page_view_read(&source->pages, page, content);
 }
 

@@ -142,7 +142,7 @@ static enum outcome take_from_nodes(const struct cluster *cluster, const struct 
 
 /* Is there no quorum, or has the world crashed? Waits for an election. `absent` gets the nodes
  * whose hosts do not answer. */
-static bool stands_still(const struct cluster *cluster, bool absent[COMMAND_NODES_MAX + 1])
+static bool world_is_paused(const struct cluster *cluster, bool absent[COMMAND_NODES_MAX + 1])
 {
     static struct cluster_status status;
     const uint64_t deadline_ms = clock_ms() + COMMAND_ELECTION_WAIT_MS;
@@ -204,12 +204,12 @@ static enum outcome take_from_disks(const struct cluster *cluster, const struct 
 /* --- A moment --- */
 
 /* From one disk. Sets `reason` if it returns TURN_FAILED. */
-static enum turn read_moment(const struct cluster *cluster, unsigned node, uint32_t number,
+static enum turn read_restore_point(const struct cluster *cluster, unsigned node, uint32_t number,
                              const struct world_taker *taker, char reason[REASON_BYTES_MAX])
 {
     struct world_source source;
     bool failed = false;
-    if (world_source_of_moment(&source, cluster, node, number, reason) != STATUS_OK) {
+    if (world_source_of_restore_point(&source, cluster, node, number, reason) != STATUS_OK) {
         return TURN_FAILED;
     }
     const enum status status = taker->read(taker->context, &source, &failed);
@@ -227,7 +227,7 @@ static enum turn take_present(const struct cluster *cluster, const struct world_
     char reason[REASON_BYTES_MAX];
     status_collect(cluster, &status);
     const uint32_t number = status.host != 0 && strcmp(status.world_state, "stopped") != 0
-                                ? moment_hold_present(cluster, status.host)
+                                ? restore_point_hold_present(cluster, status.host)
                                 : 0;
     if (number == 0) {
         return TURN_FAILED;
@@ -235,9 +235,9 @@ static enum turn take_present(const struct cluster *cluster, const struct world_
     enum turn result = TURN_FAILED;
     for (unsigned turn = 0, node;
          result == TURN_FAILED && (node = next_node(cluster, &status, turn)) != 0; turn++) {
-        result = read_moment(cluster, node, number, taker, reason);
+        result = read_restore_point(cluster, node, number, taker, reason);
     }
-    moment_hold_end(cluster);
+    restore_point_hold_end(cluster);
     if (result == TURN_FAILED) {
         progress("no disk gives restore point %u (%s); starting over", (unsigned)number, reason);
     }
@@ -245,14 +245,14 @@ static enum turn take_present(const struct cluster *cluster, const struct world_
 }
 
 /* It stays on the disks that have it, so no majority is needed. */
-static enum outcome take_moment(const struct cluster *cluster, const struct world_taker *taker)
+static enum outcome take_restore_point(const struct cluster *cluster, const struct world_taker *taker)
 {
     char reason[REASON_BYTES_MAX] = "";
     uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_MISSING_MS;
     do {
         for (unsigned node = taker->after_node + 1; node <= cluster->nodes; node++) {
             const enum turn result =
-                read_moment(cluster, node, (uint32_t)taker->moment, taker, reason);
+                read_restore_point(cluster, node, (uint32_t)taker->point, taker, reason);
             if (result != TURN_FAILED) {
                 return result == TURN_DONE ? OUTCOME_OK : OUTCOME_FAILED;
             }
@@ -262,20 +262,20 @@ static enum outcome take_moment(const struct cluster *cluster, const struct worl
     return outcome_fail(OUTCOME_FAILED,
                         "%s failed: no disk gives restore point %llu (%s); nothing was left "
                         "behind; see which there are: %s history %s",
-                        taker->what, (unsigned long long)taker->moment, reason, command_name(),
+                        taker->what, (unsigned long long)taker->point, reason, command_name(),
                         cluster->shown);
 }
 
 enum outcome world_take(struct cluster *cluster, const struct world_taker *taker)
 {
-    if (taker->moment != 0) {
-        moment_hold_begin(cluster, (uint32_t)taker->moment);
-        const enum outcome outcome = take_moment(cluster, taker);
-        moment_hold_end(cluster);
+    if (taker->point != 0) {
+        restore_point_hold_begin(cluster, (uint32_t)taker->point);
+        const enum outcome outcome = take_restore_point(cluster, taker);
+        restore_point_hold_end(cluster);
         return outcome;
     }
     bool absent[COMMAND_NODES_MAX + 1] = {false};
-    const bool is_paused = !node_ops(cluster)->none_runs(cluster) && stands_still(cluster, absent);
+    const bool is_paused = !node_ops(cluster)->none_runs(cluster) && world_is_paused(cluster, absent);
     enum outcome outcome = cluster_lock(cluster);
     if (outcome != OUTCOME_OK) {
         return outcome;

@@ -56,12 +56,12 @@ static enum status read_source(void *context, struct world_source *source, bool 
     return status;
 }
 
-enum outcome world_tree_read(struct cluster *cluster, const char *what, uint64_t moment,
+enum outcome world_tree_read(struct cluster *cluster, const char *what, uint64_t point,
                              world_tree_reader *reader, void *context)
 {
     struct reading reading = {.what = what, .reader = reader, .context = context};
     const struct world_taker taker = {
-        .what = what, .moment = moment, .read = read_source, .context = &reading};
+        .what = what, .point = point, .read = read_source, .context = &reading};
     if (secrets_prepare() != 0) {
         return outcome_fail(OUTCOME_FAILED, "the cryptography library cannot be initialized");
     }

@@ -13,7 +13,7 @@ typedef enum outcome world_tree_reader(void *context, struct stored_tree *tree,
 
 /* `moment`: a restore point; 0: all that is committed. `what`: the command, for messages. Returns
  * the reader's outcome, or a failure that is reported. */
-MUST_CHECK enum outcome world_tree_read(struct cluster *cluster, const char *what, uint64_t moment,
+MUST_CHECK enum outcome world_tree_read(struct cluster *cluster, const char *what, uint64_t point,
                                         world_tree_reader *reader, void *context);
 
 /* Does a node lead, while its Linux world is stopped or has not answered for several seconds?

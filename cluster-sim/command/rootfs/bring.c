@@ -57,7 +57,7 @@ static bool is_debian(enum source source)
 static enum source source_of(const char *name)
 {
     struct stat facts;
-    if (stat(name, &facts) == 0 && (S_ISREG(facts.st_mode) || folder_may_be_system(name))) {
+    if (stat(name, &facts) == 0 && (S_ISREG(facts.st_mode) || directory_may_be_system(name))) {
         return SOURCE_NAMED;
     }
     return strcmp(name, "debian") == 0    ? SOURCE_DEBIAN
@@ -105,7 +105,7 @@ static const char *open_named(const char *path, struct stretch *tar)
     if (S_ISREG(facts.st_mode)) {
         return unpack(tar);
     }
-    if (!S_ISDIR(facts.st_mode) || !folder_may_be_system(path)) {
+    if (!S_ISDIR(facts.st_mode) || !directory_may_be_system(path)) {
         return fault("%s; " KINDS,
                      S_ISDIR(facts.st_mode)
                          ? "it has no folder that a system's root has, such as usr or bin"
@@ -113,7 +113,7 @@ static const char *open_named(const char *path, struct stretch *tar)
     }
     close(tar->file);
     const char *wrong = scratch_new(tar);
-    return wrong == NULL ? folder_write(path, tar) : wrong;
+    return wrong == NULL ? directory_write(path, tar) : wrong;
 }
 
 static const char *pull_image(const char *reference, bool has_v3, struct stretch *tar,
@@ -156,7 +156,7 @@ static unsigned usual_world_mib(enum source source, unsigned system_mib)
 {
     unsigned step = COMMAND_WORLD_MIB_STEP;
     unsigned mib = system_mib + system_mib / 7 + COMMAND_WORLD_MIB_FOR_PROGRAMS +
-                   (is_debian(source) ? BRING_DEBIAN_MIB_MORE : 0);
+                   (is_debian(source) ? ROOTFS_DEBIAN_MIB_MORE : 0);
     mib = (mib + step - 1) / step * step;
     return mib < COMMAND_WORLD_MEMORY_MIB_MAX ? mib : COMMAND_WORLD_MEMORY_MIB_MAX;
 }
@@ -199,7 +199,7 @@ static enum outcome fit_size(const struct arguments *arguments, enum source sour
                              struct create_options *options)
 {
     struct cluster sizes = {.disk_mib = options->disk_mib, .world_program = BOOT_WORLD_LINUX};
-    const unsigned size_mib = arguments_mib(arguments, &create_size_option, BRING_DEBIAN_SIZE_MIB);
+    const unsigned size_mib = arguments_mib(arguments, &create_size_option, ROOTFS_DEBIAN_SIZE_MIB);
     if (size_mib < needed) {
         return outcome_fail(
             OUTCOME_USAGE,
@@ -228,10 +228,10 @@ static enum outcome fit_size(const struct arguments *arguments, enum source sour
 static enum outcome fit(const struct arguments *arguments, enum source source, uint64_t bytes,
                         struct create_options *options)
 {
-    const unsigned beside = COMMAND_WORLD_MIB_BESIDE_SYSTEM + BRING_PYTHON_WORLD_MIB;
+    const unsigned beside = COMMAND_WORLD_MIB_BESIDE_SYSTEM + ROOTFS_PYTHON_WORLD_MIB;
     unsigned mib = (unsigned)(bytes >> 20), *world_mib = &options->world_memory_mib;
     unsigned needed =
-        source == SOURCE_SMALL ? BRING_SMALL_WORLD_MIB + BRING_PYTHON_WORLD_MIB : mib + beside;
+        source == SOURCE_SMALL ? ROOTFS_SMALL_WORLD_MIB + ROOTFS_PYTHON_WORLD_MIB : mib + beside;
     const bool has_default_size =
         is_debian(source) && !arguments_has(arguments, &create_world_memory_option) &&
         !arguments_has(arguments, &create_disk_option) && kernel_named_pages();
@@ -318,7 +318,7 @@ static const char *make_settings(const struct arguments *arguments, json_t *conf
     return wrong;
 }
 
-enum outcome bring_system(const struct arguments *arguments, struct create_options *options)
+enum outcome rootfs_prepare(const struct arguments *arguments, struct create_options *options)
 {
     static char path[PATH_MAX];
     const char *named = options->system;
@@ -353,7 +353,7 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
     return OUTCOME_OK;
 }
 
-enum outcome bring_small_system(struct create_options *options)
+enum outcome rootfs_prepare_small(struct create_options *options)
 {
     static const struct arguments none;
     static char path[PATH_MAX];

@@ -9,11 +9,11 @@
 /* Fill in what `options` has of a system, and the sizes that `arguments` leave open; says them. Once:
  * what it makes lives as long as the command, and has no name until `create` keeps it.
  * FAILED: it is no system. USAGE: the sizes or a variable are wrong. Said, with what to do. */
-MUST_CHECK enum outcome bring_system(const struct arguments *arguments,
+MUST_CHECK enum outcome rootfs_prepare(const struct arguments *arguments,
                                      struct create_options *options);
 
 /* The same for the small system with Python, whatever the sizes are. `options` has its directory. */
-MUST_CHECK enum outcome bring_small_system(struct create_options *options);
+MUST_CHECK enum outcome rootfs_prepare_small(struct create_options *options);
 
 extern const struct command_option create_size_option, create_memory_option,
     create_world_memory_option, create_disk_option;

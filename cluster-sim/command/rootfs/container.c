@@ -28,7 +28,7 @@ struct container {
     char passed_over[400]; /* why the first image that does not fit was left out */
     json_t *parts;         /* by their names: [where, bytes], or the name of another one */
     json_t *layers;        /* their names, the lowest first */
-    json_t *told;          /* the image's configuration */
+    json_t *reported;          /* the image's configuration */
 };
 
 /* --- The archive's files --- */
@@ -63,10 +63,10 @@ static unsigned list_parts(struct stretch archive, json_t *parts)
          count++) {
         const char *name = plain_name(archive_entry_pathname(entry));
         const char *linked = archive_entry_hardlink(entry), *link = archive_entry_symlink(entry);
-        may_be = count < BRING_FILES_MAX && strlen(name) < PATH_MAX && !system_is_of_root(name);
+        may_be = count < ROOTFS_FILES_MAX && strlen(name) < PATH_MAX && !system_is_of_root(name);
         has_sign = has_sign || strcmp(name, DOCKER_LIST) == 0 || strcmp(name, OCI_LIST) == 0 ||
                    strcmp(name, "blobs/") == 0;
-        if (count >= BRING_PARTS_MAX) {
+        if (count >= ROOTFS_PARTS_MAX) {
             continue;
         }
         json_object_set_new(parts, name,
@@ -92,7 +92,7 @@ static const char *find_part(const struct container *container, const char *name
                              struct stretch *found)
 {
     const json_t *part = json_object_get(container->parts, plain_name(name));
-    for (unsigned links = 0; json_is_string(part) && links < BRING_LINKS_MAX; links++) {
+    for (unsigned links = 0; json_is_string(part) && links < ROOTFS_LINKS_MAX; links++) {
         part = json_object_get(container->parts, json_string_value(part));
     }
     *found =
@@ -121,7 +121,7 @@ static const char *read_json(const struct container *container, const char *name
     json_error_t error;
     const char *wrong = find_part(container, name, &part);
     *value = NULL;
-    if (wrong != NULL || part.bytes > BRING_JSON_BYTES_MAX) {
+    if (wrong != NULL || part.bytes > ROOTFS_JSON_BYTES_MAX) {
         return wrong != NULL ? wrong : fault("its part `%.200s` is too long", name);
     }
     char *text = malloc(part.bytes + 1);
@@ -179,14 +179,14 @@ static const char *explain_platform(const json_t *platform)
 static const char *offer_image(struct container *container, const char *config, json_t *layers,
                                json_t *found)
 {
-    json_t *told;
-    const char *wrong = read_json(container, config, &told);
-    if (wrong == NULL && fits(container, told)) {
-        json_array_append_new(found, json_pack("[OO?]", told, layers));
+    json_t *reported;
+    const char *wrong = read_json(container, config, &reported);
+    if (wrong == NULL && fits(container, reported)) {
+        json_array_append_new(found, json_pack("[OO?]", reported, layers));
     } else if (wrong == NULL) {
-        pass_over(container, explain_platform(told));
+        pass_over(container, explain_platform(reported));
     }
-    json_decref(told);
+    json_decref(reported);
     return wrong;
 }
 
@@ -270,7 +270,7 @@ static const char *find_images(struct container *container, const char *name, js
     const char *wrong = read_json(container, name, &value);
     const json_t *list = json_object_get(value, "manifests");
     container->manifests += 1 + (unsigned)json_array_size(value);
-    if (container->manifests > BRING_INDEXES_MAX) {
+    if (container->manifests > ROOTFS_INDEXES_MAX) {
         wrong = fault("it holds many images, and " ONE_ONLY);
     } else if (json_is_object(value)) {
         wrong = list != NULL ? search_index(container, list, found)
@@ -326,7 +326,7 @@ static const char *choose_image(struct container *container)
                     ? explain_no_image(container)
                     : fault("it holds %zu images, and " ONE_ONLY, json_array_size(found));
     }
-    container->told = json_incref(json_array_get(json_array_get(found, 0), 0));
+    container->reported = json_incref(json_array_get(json_array_get(found, 0), 0));
     container->layers = json_incref(json_array_get(json_array_get(found, 0), 1));
     json_decref(found);
     return wrong;
@@ -336,13 +336,13 @@ static const char *choose_image(struct container *container)
 
 static const char *add_layers(const struct container *container, struct layers *layers)
 {
-    const json_t *digests = json_object_get(json_object_get(container->told, "rootfs"), "diff_ids");
+    const json_t *digests = json_object_get(json_object_get(container->reported, "rootfs"), "diff_ids");
     size_t count = json_array_size(container->layers);
-    if (count == 0 || count > BRING_LAYERS_MAX || count != json_array_size(digests)) {
+    if (count == 0 || count > ROOTFS_LAYERS_MAX || count != json_array_size(digests)) {
         return fault(
             "it has %zu layers and %zu digests of layers; an image has 1 to %d, and as many "
             "of each",
-            count, json_array_size(digests), BRING_LAYERS_MAX);
+            count, json_array_size(digests), ROOTFS_LAYERS_MAX);
     }
     for (size_t at = 0; at < count; at++) {
         struct stretch layer;
@@ -362,16 +362,16 @@ static const char *add_layers(const struct container *container, struct layers *
     return NULL;
 }
 
-const char *container_add_folders(json_t *config, struct layers *layers)
+const char *container_add_directories(json_t *config, struct layers *layers)
 {
     json_t *volumes = json_object_get(config, "Volumes");
-    const char *wrong = layers_need_folder(layers, "/etc");
+    const char *wrong = layers_need_directory(layers, "/etc");
     if (wrong == NULL) {
-        wrong = layers_need_folder(layers, member_text_or(config, "WorkingDir", "/"));
+        wrong = layers_need_directory(layers, member_text_or(config, "WorkingDir", "/"));
     }
     for (void *at = json_object_iter(volumes); at != NULL && wrong == NULL;
          at = json_object_iter_next(volumes, at)) {
-        wrong = layers_need_folder(layers, json_object_iter_key(at));
+        wrong = layers_need_directory(layers, json_object_iter_key(at));
     }
     return wrong;
 }
@@ -382,7 +382,7 @@ static const char *write_image(const struct container *container, json_t *config
     struct layers *layers;
     const char *wrong = layers_new(false, &layers);
     wrong = wrong == NULL ? add_layers(container, layers) : wrong;
-    wrong = wrong == NULL ? container_add_folders(config, layers) : wrong;
+    wrong = wrong == NULL ? container_add_directories(config, layers) : wrong;
     wrong = wrong == NULL ? layers_write(layers, tar) : wrong;
     layers_free(layers);
     return wrong;
@@ -393,16 +393,16 @@ const char *container_flatten(struct stretch archive, bool has_v3, struct stretc
 {
     struct container container = {
         .file = archive.file, .level = has_v3 ? 3 : 2, .parts = json_object()};
-    const char *wrong = list_parts(archive, container.parts) <= BRING_PARTS_MAX
+    const char *wrong = list_parts(archive, container.parts) <= ROOTFS_PARTS_MAX
                             ? choose_image(&container)
                             : fault("it has more than %d parts, and an image may have %d layers: "
                                     "merge some",
-                                    BRING_PARTS_MAX, BRING_LAYERS_MAX);
-    json_t *told = json_object_get(container.told, "config");
-    *config = json_is_object(told) ? json_incref(told) : json_object();
+                                    ROOTFS_PARTS_MAX, ROOTFS_LAYERS_MAX);
+    json_t *reported = json_object_get(container.reported, "config");
+    *config = json_is_object(reported) ? json_incref(reported) : json_object();
     wrong = wrong == NULL ? write_image(&container, *config, tar) : wrong;
     json_decref(container.parts);
     json_decref(container.layers);
-    json_decref(container.told);
+    json_decref(container.reported);
     return wrong;
 }

@@ -20,6 +20,6 @@ const char *container_flatten(struct stretch archive, bool has_v3, struct stretc
 const char *container_check_platform(const json_t *configuration, bool has_v3);
 
 /* Add the directories that a runtime creates: /etc, and WorkingDir and Volumes of `config`. */
-const char *container_add_folders(json_t *config, struct layers *layers);
+const char *container_add_directories(json_t *config, struct layers *layers);
 
 #endif

@@ -12,17 +12,17 @@
 #include "cluster-sim/command/rootfs/system_file.h"
 #include "include/check.h"
 
-static bool has(const char *folder, const char *name)
+static bool has(const char *directory, const char *name)
 {
     char path[PATH_MAX];
     struct stat facts;
-    return snprintf(path, sizeof path, "%s/%s", folder, name) < PATH_MAX &&
+    return snprintf(path, sizeof path, "%s/%s", directory, name) < PATH_MAX &&
            lstat(path, &facts) == 0;
 }
 
-bool folder_may_be_system(const char *path)
+bool directory_may_be_system(const char *path)
 {
-    for (const char *const *name = system_root_folders; *name != NULL; name++) {
+    for (const char *const *name = system_root_directories; *name != NULL; name++) {
         if (has(path, *name)) {
             return true;
         }
@@ -49,7 +49,7 @@ static const char *unreadable(struct archive *disk, const char *name)
 static const char *write_member(struct archive *disk, struct archive_entry *entry,
                                 struct archive *tar)
 {
-    static char piece[BRING_PIECE_BYTES];
+    static char piece[ROOTFS_PIECE_BYTES];
     la_ssize_t got = 0;
     if (archive_write_header(tar, entry) < ARCHIVE_WARN) {
         return fault_of_archive(tar);
@@ -94,7 +94,7 @@ static const char *write_members(struct archive *disk, size_t root_bytes, struct
     return wrong;
 }
 
-const char *folder_write(const char *path, struct stretch *to)
+const char *directory_write(const char *path, struct stretch *to)
 {
     char root[PATH_MAX];
     if (snprintf(root, sizeof root, "%s/.", path) >= PATH_MAX) { /* it may be a link itself */

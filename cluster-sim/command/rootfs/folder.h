@@ -6,9 +6,9 @@
 #include "cluster-sim/command/rootfs/scratch.h"
 
 /* Has it something that a system's root has, or an image's folder? */
-bool folder_may_be_system(const char *path);
+bool directory_may_be_system(const char *path);
 
 /* Behind the end of `tar`. */
-const char *folder_write(const char *path, struct stretch *tar);
+const char *directory_write(const char *path, struct stretch *tar);
 
 #endif

@@ -31,7 +31,7 @@ static void follow_start(pid_t pid)
     }
 }
 
-enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, const char *folder)
+enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, const char *directory)
 {
     char command[PATH_MAX], line[256];
     TRY(own_file_find(OWN_FILE_COMMAND, command));
@@ -44,7 +44,7 @@ enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, 
         int log = open(INNER_CLUSTER_LOG, O_WRONLY | O_CREAT | O_APPEND, 0600);
         dup2(log, STDOUT_FILENO);
         dup2(log, STDERR_FILENO);
-        execl(command, command, verb, folder, (char *)NULL);
+        execl(command, command, verb, directory, (char *)NULL);
         _exit(OUTCOME_FAILED);
     }
     if (pid > 0 && strcmp(verb, "start") == 0) {
@@ -60,31 +60,31 @@ enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, 
         return outcome_fail(OUTCOME_FAILED, "interrupted");
     }
     file_last_line(INNER_CLUSTER_LOG, line, sizeof line);
-    return outcome_fail(OUTCOME_FAILED, "%s %s/%s failed: %s", verb, cluster->shown, folder, line);
+    return outcome_fail(OUTCOME_FAILED, "%s %s/%s failed: %s", verb, cluster->shown, directory, line);
 }
 
 /* One that is not whole yet, or no longer, has no processes. Those of RENEWAL_NEXT are the
  * hosts'. What a symbolic link leads to is not ours to remove. */
-enum outcome inner_cluster_remove(const struct cluster *cluster, const char *folder)
+enum outcome inner_cluster_remove(const struct cluster *cluster, const char *directory)
 {
     char path[PATH_MAX];
     struct stat facts;
-    if (lstat(folder, &facts) != 0 || !S_ISDIR(facts.st_mode)) {
+    if (lstat(directory, &facts) != 0 || !S_ISDIR(facts.st_mode)) {
         return OUTCOME_OK;
     }
-    snprintf(path, sizeof path, "%s/cluster", folder);
-    if (strcmp(folder, RENEWAL_NEXT) != 0 && access(path, F_OK) == 0) {
-        return inner_cluster_run(cluster, "destroy", folder);
+    snprintf(path, sizeof path, "%s/cluster", directory);
+    if (strcmp(directory, MIGRATION_NEXT) != 0 && access(path, F_OK) == 0) {
+        return inner_cluster_run(cluster, "destroy", directory);
     }
-    destroy_leftovers(folder);
+    destroy_leftovers(directory);
     return OUTCOME_OK;
 }
 
 enum outcome inner_cluster_tidy(const struct cluster *cluster, bool kept)
 {
     /* The first is what create.c leaves when it is killed. */
-    static const char *const patterns[] = {".creating-*", RENEWAL_NEXT, RENEWAL_OLD,  RENEWAL_NEW,
-                                           RENEWAL_HERE,  RENEWAL_AWAY, RENEWAL_KEPT, COPY_FOLDER};
+    static const char *const patterns[] = {".creating-*", MIGRATION_NEXT, MIGRATION_OLD,  MIGRATION_NEW,
+                                           MIGRATION_HERE,  MIGRATION_AWAY, MIGRATION_KEPT, COPY_DIRECTORY};
     glob_t found = {.gl_pathc = 0};
     int lock = -1;
     for (unsigned at = 0; at < (kept ? 8 : 6); at++) {

@@ -8,17 +8,17 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-#define COPY_FOLDER "moment-copy"       /* a restore point that is being read */
-#define RENEWAL_OLD "renewal-old"       /* a copy of the world that is being migrated */
-#define RENEWAL_HERE "renewal-here"     /* the same world, fetched from its hosts */
+#define COPY_DIRECTORY "moment-copy"       /* a restore point that is being read */
+#define MIGRATION_OLD "renewal-old"       /* a copy of the world that is being migrated */
+#define MIGRATION_HERE "renewal-here"     /* the same world, fetched from its hosts */
 #define INNER_CLUSTER_LOG "renewal.log" /* the output of the last child process */
 
 /* Run this command with a VERB and one of these clusters. FAILED: said, with its last words. */
 MUST_CHECK enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb,
-                                          const char *folder);
+                                          const char *directory);
 
 /* Remove one of them, with its processes. FAILED: said. */
-MUST_CHECK enum outcome inner_cluster_remove(const struct cluster *cluster, const char *folder);
+MUST_CHECK enum outcome inner_cluster_remove(const struct cluster *cluster, const char *directory);
 
 /* Remove what an interrupted renewal left, with its processes; `kept`: the old world, too, and a
  * copy of a moment. FAILED: a renewal is under way; said. */

@@ -32,7 +32,7 @@ struct file {
 struct name {
     const char *text;
     struct name *next; /* of all that there ever were */
-    struct name *folder, *first, *sibling;
+    struct name *directory, *first, *sibling;
     void *index;       /* of those in it, by their texts: tsearch(3) */
     struct file *file; /* NULL: it is gone, and so are all in it */
     unsigned layer;    /* the last one that had it, or something in it */
@@ -60,15 +60,15 @@ static int compare_names(const void *one, const void *other)
     return strcmp(((const struct name *)one)->text, ((const struct name *)other)->text);
 }
 
-static struct name *find_name(const struct name *folder, const char *text)
+static struct name *find_name(const struct name *directory, const char *text)
 {
-    struct name *const *found = tfind(&(struct name){.text = text}, &folder->index, compare_names);
+    struct name *const *found = tfind(&(struct name){.text = text}, &directory->index, compare_names);
     return found == NULL ? NULL : *found;
 }
 
-static struct name *need_name(struct layers *layers, struct name *folder, const char *text)
+static struct name *need_name(struct layers *layers, struct name *directory, const char *text)
 {
-    struct name *name = find_name(folder, text);
+    struct name *name = find_name(directory, text);
     if (name != NULL) {
         return name;
     }
@@ -76,11 +76,11 @@ static struct name *need_name(struct layers *layers, struct name *folder, const 
     CHECK(name != NULL);
     *name = (struct name){.text = strcpy((char *)(name + 1), text),
                           .next = layers->names,
-                          .folder = folder,
-                          .sibling = folder->first,
-                          .depth = folder->depth + 1};
-    layers->names = folder->first = name;
-    const void *added = tsearch(name, &folder->index, compare_names);
+                          .directory = directory,
+                          .sibling = directory->first,
+                          .depth = directory->depth + 1};
+    layers->names = directory->first = name;
+    const void *added = tsearch(name, &directory->index, compare_names);
     CHECK(added != NULL);
     return name;
 }
@@ -96,7 +96,7 @@ static struct file *new_file(struct layers *layers, struct archive_entry *facts)
     return layers->files = file;
 }
 
-static struct file *new_folder(struct layers *layers)
+static struct file *new_directory(struct layers *layers)
 {
     struct file *file = new_file(layers, archive_entry_new());
     archive_entry_set_mode(file->facts, AE_IFDIR | 0755);
@@ -121,7 +121,7 @@ static void put_file(struct layers *layers, struct name *name, struct file *file
         remove_older(name, UINT_MAX);
     }
     name->file = file;
-    for (; name != NULL; name = name->folder) {
+    for (; name != NULL; name = name->directory) {
         name->layer = layers->layer;
     }
 }
@@ -134,7 +134,7 @@ enum lookup {
 
 /* The folder that `path` leads to from `at`, as for a program in the image. NULL: there is none.
  * Recursion ends as *links does. */
-static struct name *find_folder(struct layers *layers, struct name *at, const char *path,
+static struct name *find_directory(struct layers *layers, struct name *at, const char *path,
                                 enum lookup lookup, unsigned *links)
 {
     const bool makes = lookup == LOOKUP_CREATE;
@@ -142,21 +142,21 @@ static struct name *find_folder(struct layers *layers, struct name *at, const ch
     at = *path == '/' ? &layers->root : at;
     for (size_t bytes; at != NULL && *(path += strspn(path, "/")) != 0; path += bytes) {
         bytes = strcspn(path, "/");
-        if (bytes > NAME_MAX || at->depth >= BRING_DEPTH_MAX || layers->count > BRING_FILES_MAX) {
+        if (bytes > NAME_MAX || at->depth >= ROOTFS_DEPTH_MAX || layers->count > ROOTFS_FILES_MAX) {
             return NULL;
         }
         (void)snprintf(text, sizeof text, "%.*s", (int)bytes, path);
         if (strcmp(text, ".") == 0 || strcmp(text, "..") == 0) {
-            at = text[1] == 0 || at->folder == NULL ? at : at->folder;
+            at = text[1] == 0 || at->directory == NULL ? at : at->directory;
             continue;
         }
         struct name *name = makes ? need_name(layers, at, text) : find_name(at, text);
         if (makes && name->file == NULL) {
-            put_file(layers, name, new_folder(layers));
+            put_file(layers, name, new_directory(layers));
         }
         if (is_kind(name, AE_IFLNK) && (lookup != LOOKUP_LOWER || name->layer < layers->layer) &&
-            ++*links <= BRING_LINKS_MAX) {
-            at = find_folder(layers, at, archive_entry_symlink(name->file->facts), lookup, links);
+            ++*links <= ROOTFS_LINKS_MAX) {
+            at = find_directory(layers, at, archive_entry_symlink(name->file->facts), lookup, links);
         } else {
             at = is_kind(name, AE_IFDIR) ? name : NULL;
         }
@@ -165,12 +165,12 @@ static struct name *find_folder(struct layers *layers, struct name *at, const ch
 }
 
 /* The folder of a member's path, and its last name: "" for the root. NULL: there is none. */
-static struct name *find_place(struct layers *layers, const char *told, enum lookup lookup,
+static struct name *find_place(struct layers *layers, const char *reported, enum lookup lookup,
                                char last[NAME_MAX + 1])
 {
     char path[PATH_MAX + 1];
     unsigned links = 0;
-    if (told == NULL || snprintf(path, sizeof path, "/%s", told) > PATH_MAX) {
+    if (reported == NULL || snprintf(path, sizeof path, "/%s", reported) > PATH_MAX) {
         return NULL;
     }
     char *slash = strrchr(path, '/');
@@ -183,14 +183,14 @@ static struct name *find_place(struct layers *layers, const char *told, enum loo
     }
     strcpy(last, strcmp(slash, "/.") == 0 ? "" : slash + 1);
     *slash = 0;
-    return find_folder(layers, &layers->root, path, lookup, &links);
+    return find_directory(layers, &layers->root, path, lookup, &links);
 }
 
 const char *layers_new(bool is_padded, struct layers **made)
 {
     struct layers *layers = *made = calloc(1, sizeof *layers);
     CHECK(layers != NULL);
-    layers->root = (struct name){.text = ".", .file = new_folder(layers)};
+    layers->root = (struct name){.text = ".", .file = new_directory(layers)};
     layers->is_padded = is_padded;
     return scratch_new(&layers->content);
 }
@@ -225,23 +225,23 @@ void layers_free(struct layers *layers)
     free(layers);
 }
 
-const char *layers_need_folder(struct layers *layers, const char *path)
+const char *layers_need_directory(struct layers *layers, const char *path)
 {
     unsigned links = 0;
-    return find_folder(layers, &layers->root, path, LOOKUP_CREATE, &links) != NULL
+    return find_directory(layers, &layers->root, path, LOOKUP_CREATE, &links) != NULL
                ? NULL
                : fault("it needs the folder %.200s, where none can be", path);
 }
 
 /* --- One layer --- */
 
-static void take_whiteout(struct layers *layers, struct name *folder, const char *last)
+static void take_whiteout(struct layers *layers, struct name *directory, const char *last)
 {
     if (strcmp(last, OPAQUE) != 0) {
-        remove_older(find_name(folder, last + strlen(WHITEOUT)), layers->layer);
+        remove_older(find_name(directory, last + strlen(WHITEOUT)), layers->layer);
         return;
     }
-    for (struct name *inside = folder->first; inside != NULL; inside = inside->sibling) {
+    for (struct name *inside = directory->first; inside != NULL; inside = inside->sibling) {
         remove_older(inside, layers->layer);
     }
 }
@@ -250,8 +250,8 @@ static void take_whiteout(struct layers *layers, struct name *folder, const char
 static struct file *find_linked(struct layers *layers, const char *path)
 {
     char last[NAME_MAX + 1];
-    const struct name *folder = find_place(layers, path, LOOKUP_EXISTING, last);
-    const struct name *name = folder == NULL ? NULL : find_name(folder, last);
+    const struct name *directory = find_place(layers, path, LOOKUP_EXISTING, last);
+    const struct name *name = directory == NULL ? NULL : find_name(directory, last);
     return name == NULL || is_kind(name, AE_IFDIR) ? NULL : name->file;
 }
 
@@ -274,13 +274,13 @@ static const char *take_facts(struct layers *layers, struct archive_entry *entry
     archive_entry_copy_symlink(facts, archive_entry_filetype(entry) == AE_IFLNK ? link : NULL);
     archive_entry_xattr_reset(entry);
     while (archive_entry_xattr_next(entry, &key, &value, &bytes) == ARCHIVE_OK) {
-        all += strlen(key) + bytes + BRING_FILE_BYTES;
-        if (all > BRING_ATTRIBUTES_BYTES_MAX) {
+        all += strlen(key) + bytes + ROOTFS_FILE_BYTES;
+        if (all > ROOTFS_ATTRIBUTES_BYTES_MAX) {
             return fault("%.200s has too many attributes", archive_entry_pathname(entry));
         }
         archive_entry_xattr_add_entry(facts, key, value, bytes);
     }
-    layers->count += (unsigned)((all + (link == NULL ? 0 : strlen(link))) / BRING_FILE_BYTES);
+    layers->count += (unsigned)((all + (link == NULL ? 0 : strlen(link))) / ROOTFS_FILE_BYTES);
     return NULL;
 }
 
@@ -303,23 +303,23 @@ static const char *take_member(struct layers *layers, struct archive *tar,
 {
     char last[NAME_MAX + 1] = "";
     const char *path = archive_entry_pathname(entry), *linked = archive_entry_hardlink(entry);
-    struct name *folder = find_place(layers, path, LOOKUP_LOWER, last);
+    struct name *directory = find_place(layers, path, LOOKUP_LOWER, last);
     const bool is_whiteout = strncmp(last, WHITEOUT, strlen(WHITEOUT)) == 0;
-    if (folder == NULL && !is_whiteout) {
-        folder = find_place(layers, path, LOOKUP_CREATE, last);
+    if (directory == NULL && !is_whiteout) {
+        directory = find_place(layers, path, LOOKUP_CREATE, last);
     }
     struct file *file = NULL;
-    if (layers->count > BRING_FILES_MAX) {
-        return fault("there are more than %d files", BRING_FILES_MAX);
+    if (layers->count > ROOTFS_FILES_MAX) {
+        return fault("there are more than %d files", ROOTFS_FILES_MAX);
     }
     layers->count += linked != NULL || is_whiteout;
     if (is_whiteout) {
-        if (folder != NULL) {
-            take_whiteout(layers, folder, last);
+        if (directory != NULL) {
+            take_whiteout(layers, directory, last);
         }
         return NULL;
     }
-    if (folder == NULL || (*last == 0 && archive_entry_filetype(entry) != AE_IFDIR)) {
+    if (directory == NULL || (*last == 0 && archive_entry_filetype(entry) != AE_IFDIR)) {
         return fault("no file can be called %.200s there", path == NULL ? "so" : path);
     }
     if (linked != NULL && (file = find_linked(layers, linked)) == NULL) {
@@ -333,7 +333,7 @@ static const char *take_member(struct layers *layers, struct archive *tar,
         wrong = take_content(layers, tar, (uint64_t)archive_entry_size(entry), file);
     }
     file->is_linked = linked != NULL;
-    put_file(layers, *last == 0 ? folder : need_name(layers, folder, last), file);
+    put_file(layers, *last == 0 ? directory : need_name(layers, directory, last), file);
     return wrong;
 }
 
@@ -345,10 +345,10 @@ struct unpacking {
 
 static la_ssize_t read_unpacked(struct archive *tar, void *context, const void **data)
 {
-    static unsigned char piece[BRING_PIECE_BYTES];
+    static unsigned char piece[ROOTFS_PIECE_BYTES];
     struct unpacking *unpacking = context;
     la_ssize_t got = archive_read_data(unpacking->unpacked, piece, sizeof piece);
-    if (got < 0 || (unpacking->bytes += (uint64_t)got) >> 20 > BRING_UNPACKED_MIB_MAX) {
+    if (got < 0 || (unpacking->bytes += (uint64_t)got) >> 20 > ROOTFS_UNPACKED_MIB_MAX) {
         archive_set_error(tar, 0, "%s", got < 0 ? "it cannot be unpacked" : "it is too large");
         return ARCHIVE_FATAL;
     }
@@ -457,7 +457,7 @@ const char *layers_walk(struct layers *layers,
 static const char *write_content(const struct layers *layers, const struct layers_entry *file,
                                  struct archive *tar)
 {
-    static char piece[BRING_PIECE_BYTES];
+    static char piece[ROOTFS_PIECE_BYTES];
     uint64_t bytes = (uint64_t)archive_entry_size(file->facts);
     for (uint64_t done = 0, part; done < bytes; done += part) {
         part = bytes - done < sizeof piece ? bytes - done : sizeof piece;

@@ -22,7 +22,7 @@ const char *layers_add(struct layers *layers, struct stretch layer,
                        const uint8_t digest[LAYER_DIGEST_BYTES]);
 
 /* A folder of root's at `path`, with those above it, if nothing is there. */
-const char *layers_need_folder(struct layers *layers, const char *path);
+const char *layers_need_directory(struct layers *layers, const char *path);
 
 /* The file with all content. A caller takes it over by setting its descriptor to -1. */
 struct stretch *layers_content(struct layers *layers);

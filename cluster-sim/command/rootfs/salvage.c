@@ -49,7 +49,7 @@ static bool admits(void *tree, const char *path, const struct stored_inode *inod
     static const char *const fresh[] = {"/dev",
                                         "/proc",
                                         "/sys",
-                                        SETTINGS_FOLDER,
+                                        SETTINGS_DIRECTORY,
                                         "/usr/lib/eidolon/loose",
                                         "/usr/lib/eidolon/shared"};
     struct stored_inode mounted = *inode;
@@ -182,7 +182,7 @@ enum outcome salvage_read(struct salvage *salvage)
     const char *wrong = scratch_new(&file);
     salvage->archive = file.file;
     return wrong != NULL ? outcome_fail(OUTCOME_FAILED, "%s failed: %s", salvage->what, wrong)
-                         : world_tree_read(salvage->cluster, salvage->what, salvage->moment,
+                         : world_tree_read(salvage->cluster, salvage->what, salvage->point,
                                            read_tree, salvage);
 }
 
@@ -244,8 +244,8 @@ static enum outcome read_survey(void *context, struct stored_tree *tree,
     return OUTCOME_OK;
 }
 
-enum outcome salvage_survey(struct cluster *cluster, const char *what, uint64_t moment,
+enum outcome salvage_survey(struct cluster *cluster, const char *what, uint64_t point,
                             struct salvage_survey *survey)
 {
-    return world_tree_read(cluster, what, moment, read_survey, survey);
+    return world_tree_read(cluster, what, point, read_survey, survey);
 }

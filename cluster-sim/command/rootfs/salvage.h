@@ -9,7 +9,7 @@
 struct salvage {
     struct cluster *cluster;
     const char *what; /* the command, for messages */
-    uint64_t moment;
+    uint64_t point;
     /* Paths without the first slash. Both NULL: the root file system, for a world that has none,
      * which then reports `cold_point` (include/system_settings.h). */
     const char *from, *to;
@@ -32,7 +32,7 @@ struct salvage_survey {
 };
 
 /* `moment` 0: the present. */
-MUST_CHECK enum outcome salvage_survey(struct cluster *cluster, const char *what, uint64_t moment,
+MUST_CHECK enum outcome salvage_survey(struct cluster *cluster, const char *what, uint64_t point,
                                        struct salvage_survey *survey);
 
 #endif

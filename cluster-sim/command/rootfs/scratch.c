@@ -16,7 +16,7 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "include/check.h"
 
-static char folder[PATH_MAX] = ".";
+static char directory_path[PATH_MAX] = ".";
 
 const char *fault(const char *format, ...)
 {
@@ -44,39 +44,39 @@ const char *fault_of_archive(struct archive *archive)
 
 void scratch_choose(const char *directory)
 {
-    text_copy(folder, sizeof folder, directory);
+    text_copy(directory_path, sizeof directory_path, directory);
     do {
-        char *slash = strrchr(folder, '/');
+        char *slash = strrchr(directory_path, '/');
         if (slash == NULL) {
-            strcpy(folder, ".");
+            strcpy(directory_path, ".");
             return;
         }
-        slash[slash == folder] = 0;
-    } while (strcmp(folder, "/") != 0 && access(folder, F_OK) != 0);
+        slash[slash == directory_path] = 0;
+    } while (strcmp(directory_path, "/") != 0 && access(directory_path, F_OK) != 0);
 }
 
 const char *scratch_new(struct stretch *made)
 {
     char path[PATH_MAX + 32];
-    *made = (struct stretch){.file = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)};
+    *made = (struct stretch){.file = open(directory_path, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)};
     if (made->file < 0 && errno == EOPNOTSUPP) {
-        (void)snprintf(path, sizeof path, "%s/.creating-XXXXXX", folder);
+        (void)snprintf(path, sizeof path, "%s/.creating-XXXXXX", directory_path);
         made->file = mkostemp(path, O_CLOEXEC);
         if (made->file >= 0) {
             unlink(path);
         }
     }
-    return made->file >= 0 ? NULL : fault("no file can be made in %s: %s", folder, strerror(errno));
+    return made->file >= 0 ? NULL : fault("no file can be made in %s: %s", directory_path, strerror(errno));
 }
 
 const char *scratch_admit(const struct stretch *file, uint64_t bytes)
 {
-    const uint64_t most = (uint64_t)BRING_UNPACKED_MIB_MAX << 20;
+    const uint64_t most = (uint64_t)ROOTFS_UNPACKED_MIB_MAX << 20;
     return bytes <= most && file->bytes <= most - bytes
                ? NULL
                : fault("it is too large: unpacked it has more than %d MiB; leave something out, "
                        "and add it with `put` later",
-                       BRING_UNPACKED_MIB_MAX);
+                       ROOTFS_UNPACKED_MIB_MAX);
 }
 
 static bool would_fill_disk(int file, size_t bytes)
@@ -85,14 +85,14 @@ static bool would_fill_disk(int file, size_t bytes)
     if (fstatvfs(file, &disk) != 0 || disk.f_blocks == 0) {
         return false;
     }
-    const uint64_t share = disk.f_blocks / 100 * disk.f_frsize, most = BRING_DISK_SPARE_MIB << 20;
+    const uint64_t share = disk.f_blocks / 100 * disk.f_frsize, most = ROOTFS_DISK_SPARE_MIB << 20;
     return disk.f_bavail * disk.f_frsize < bytes + (share < most ? share : most);
 }
 
 /* Returns 0 or an errno value. A whole piece of zeros becomes a hole. */
 static int append(int file, const char *data, size_t bytes)
 {
-    if (bytes == BRING_PIECE_BYTES && data[0] == 0 && memcmp(data, data + 1, bytes - 1) == 0) {
+    if (bytes == ROOTFS_PIECE_BYTES && data[0] == 0 && memcmp(data, data + 1, bytes - 1) == 0) {
         const off_t end = lseek(file, (off_t)bytes, SEEK_CUR);
         return end >= 0 && ftruncate(file, end) == 0 ? 0 : errno;
     }
@@ -113,12 +113,12 @@ const char *scratch_add(struct stretch *file, const void *data, size_t bytes)
         progress("  preparing the system's files: %llu MiB written",
                  (unsigned long long)(all_bytes >> 20));
     }
-    return error == 0 ? NULL : fault("it cannot be unpacked in %s: %s", folder, strerror(error));
+    return error == 0 ? NULL : fault("it cannot be unpacked in %s: %s", directory_path, strerror(error));
 }
 
 const char *scratch_add_member(struct stretch *file, struct archive *archive)
 {
-    static char piece[BRING_PIECE_BYTES];
+    static char piece[ROOTFS_PIECE_BYTES];
     const char *wrong = NULL;
     la_ssize_t got = 0;
     while (wrong == NULL && (got = archive_read_data(archive, piece, sizeof piece)) > 0) {
@@ -133,7 +133,7 @@ const char *scratch_add_member(struct stretch *file, struct archive *archive)
 /* One archive at a time reads from a file. */
 static la_ssize_t read_stretch(struct archive *archive, void *context, const void **data)
 {
-    static char piece[BRING_PIECE_BYTES];
+    static char piece[ROOTFS_PIECE_BYTES];
     struct stretch *from = context;
     size_t bytes = from->bytes < sizeof piece ? (size_t)from->bytes : sizeof piece;
     ssize_t got = pread(from->file, piece, bytes, (off_t)from->at);
@@ -223,7 +223,7 @@ struct archive *scratch_write_tar(struct stretch *to)
     archive_write_set_format_pax_restricted(tar);
     /* Names are bytes, whatever this machine's language is. */
     (void)archive_write_set_options(tar, "hdrcharset=BINARY,xattrheader=SCHILY");
-    archive_write_set_bytes_per_block(tar, BRING_PIECE_BYTES);
+    archive_write_set_bytes_per_block(tar, ROOTFS_PIECE_BYTES);
     archive_write_set_bytes_in_last_block(tar, 1);
     (void)archive_write_open(tar, to, NULL, write_scratch, NULL);
     return tar;

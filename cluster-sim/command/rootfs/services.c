@@ -54,7 +54,7 @@ enum outcome services_welcome(const struct cluster *cluster)
     enum outcome outcome = system_ask(cluster, "start", &look);
     if (outcome == OUTCOME_OK && look.state != SYSTEM_THERE) {
         outcome = cold_marker_require_none(cluster);
-        outcome = outcome == OUTCOME_OK ? system_bring(cluster) : outcome;
+        outcome = outcome == OUTCOME_OK ? rootfs_upload(cluster) : outcome;
         outcome = outcome == OUTCOME_OK ? system_ask(cluster, "start", &look) : outcome;
     }
     system_look_warn(cluster, &look);
@@ -63,7 +63,7 @@ enum outcome services_welcome(const struct cluster *cluster)
         progress("the system was halted, and boots again");
         outcome = system_reboot(cluster, "start", false);
     }
-    for (unsigned count = 0; outcome == OUTCOME_OK && count < BRING_PORTS_MAX; count++) {
+    for (unsigned count = 0; outcome == OUTCOME_OK && count < ROOTFS_PORTS_MAX; count++) {
         unsigned long port = strtoul(rest, &rest, 10);
         if (port == 0 || port > UINT16_MAX) {
             break;

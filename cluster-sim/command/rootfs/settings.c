@@ -49,14 +49,14 @@ void settings_add(FILE *settings, const char *name, const void *content, size_t 
 
 void settings_add_name(FILE *settings, const char *directory)
 {
-    char name[BRING_HOST_NAME_BYTES_MAX + 1];
+    char name[ROOTFS_HOST_NAME_BYTES_MAX + 1];
     size_t end = strlen(directory), bytes = 0;
     while (end > 0 && directory[end - 1] == '/') {
         end--;
     }
     const char *slash = memrchr(directory, '/', end);
     for (const char *at = slash == NULL ? directory : slash + 1;
-         at < directory + end && bytes < BRING_HOST_NAME_BYTES_MAX; at++) {
+         at < directory + end && bytes < ROOTFS_HOST_NAME_BYTES_MAX; at++) {
         if (isalnum((unsigned char)*at)) {
             name[bytes++] = (char)tolower(*at);
         } else if (bytes > 0 && name[bytes - 1] != '-') {
@@ -74,11 +74,11 @@ static bool add_zone(FILE *settings, const char *name)
 {
     char path[PATH_MAX], *rules;
     size_t bytes;
-    if (name == NULL || strstr(name, "..") != NULL || strlen(name) > BRING_HOST_NAME_BYTES_MAX) {
+    if (name == NULL || strstr(name, "..") != NULL || strlen(name) > ROOTFS_HOST_NAME_BYTES_MAX) {
         return false;
     }
     (void)snprintf(path, sizeof path, ZONES "%s", name);
-    if (file_load(path, BRING_ZONE_BYTES_MAX, &rules, &bytes) != 0) {
+    if (file_load(path, ROOTFS_ZONE_BYTES_MAX, &rules, &bytes) != 0) {
         return false;
     }
     settings_add(settings, SETTING_ZONE_NAME, name, strlen(name));
@@ -191,9 +191,9 @@ static const char *take_texts(json_t *config, const char *key, json_t *texts)
         }
         bytes += json_string_length(json_array_get(texts, at)) + 1;
     }
-    return bytes <= BRING_WORDS_BYTES_MAX
+    return bytes <= ROOTFS_WORDS_BYTES_MAX
                ? NULL
-               : fault("its %s has more than %d bytes", key, BRING_WORDS_BYTES_MAX);
+               : fault("its %s has more than %d bytes", key, ROOTFS_WORDS_BYTES_MAX);
 }
 
 /* Returns how many there are. */
@@ -213,12 +213,12 @@ static unsigned add_ports(FILE *settings, json_t *ports)
         } else if (port == COMMAND_WORLD_TERMINAL_PORT || port == COMMAND_WORLD_SSH_PORT) {
             progress("the image's port %lu is the world's own: its program cannot listen there",
                      port);
-        } else if (++count <= BRING_PORTS_MAX) {
+        } else if (++count <= ROOTFS_PORTS_MAX) {
             fprintf(list.file, "%lu ", port);
         }
     }
-    if (count > BRING_PORTS_MAX) {
-        progress("of the image's %u ports `start` forwards the first %d", count, BRING_PORTS_MAX);
+    if (count > ROOTFS_PORTS_MAX) {
+        progress("of the image's %u ports `start` forwards the first %d", count, ROOTFS_PORTS_MAX);
     }
     draft_end(&list, settings, SETTING_PORTS);
     return count;
@@ -226,7 +226,7 @@ static unsigned add_ports(FILE *settings, json_t *ports)
 
 static const char *write_unit(FILE *unit, const json_t *config, const json_t *words, bool serves)
 {
-    const char *user = member_text(config, "User"), *folder = member_text(config, "WorkingDir");
+    const char *user = member_text(config, "User"), *directory = member_text(config, "WorkingDir");
     const char *signal = member_text(config, "StopSignal"), *group = user + strcspn(user, ":");
     const json_t *named = json_object_get(config, "User");
     /* Either would leave the unit without a user, and the program would run as root. */
@@ -245,8 +245,8 @@ static const char *write_unit(FILE *unit, const json_t *config, const json_t *wo
     wrong = wrong != NULL ? wrong : write_value(unit, "Group", "", group, strlen(group));
     wrong = wrong != NULL ? wrong : write_value(unit, "KillSignal", "", signal, strlen(signal));
     return wrong != NULL ? wrong
-                         : write_value(unit, "WorkingDirectory", *folder == '/' ? "" : "/", folder,
-                                       strlen(folder));
+                         : write_value(unit, "WorkingDirectory", *directory == '/' ? "" : "/", directory,
+                                       strlen(directory));
 }
 
 /* An image that begins with an init is a whole system, whose own units start. */

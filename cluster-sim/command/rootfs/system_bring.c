@@ -41,7 +41,7 @@ static enum outcome send_system(const struct cluster *cluster, const char *path,
     char *kept = NULL;
     size_t settings_bytes = own->settings_bytes;
     if (error == 0 && access(SETTINGS_FILE, F_OK) == 0) { /* older and restored folders have none */
-        error = file_load(SETTINGS_FILE, BRING_SETTINGS_BYTES_MAX, &kept, &settings_bytes);
+        error = file_load(SETTINGS_FILE, ROOTFS_SETTINGS_BYTES_MAX, &kept, &settings_bytes);
     }
     const char *settings = kept != NULL ? kept : own->settings;
     (void)snprintf(first, sizeof first, "system %llu\n",
@@ -70,12 +70,12 @@ static enum outcome send_system(const struct cluster *cluster, const char *path,
     return outcome;
 }
 
-enum outcome system_bring(const struct cluster *cluster)
+enum outcome rootfs_upload(const struct cluster *cluster)
 {
     struct create_options own = {.directory = cluster->directory, .system = SYSTEM_FILE};
     bool is_own = defaults_of(cluster)->has_own_system && access(SYSTEM_FILE, F_OK) != 0;
     if (is_own) {
-        TRY(bring_small_system(&own));
+        TRY(rootfs_prepare_small(&own));
     }
     return send_system(cluster, own.system, &own);
 }

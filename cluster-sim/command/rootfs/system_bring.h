@@ -7,6 +7,6 @@
 /* Bring it if the world has none, with progress. It may be interrupted, and called again.
  * A cluster that was made without `--system` gets the command's own, if its folder has none.
  * FAILED: said, with what to do. */
-MUST_CHECK enum outcome system_bring(const struct cluster *cluster);
+MUST_CHECK enum outcome rootfs_upload(const struct cluster *cluster);
 
 #endif

@@ -13,14 +13,14 @@
 
 enum { RECORDS_BYTES = 16384 }; /* of a pax header that are read: two paths and attributes */
 
-const char *const system_root_folders[] = {"bin", "usr", "lib", "lib64", "sbin", "etc", NULL};
+const char *const system_root_directories[] = {"bin", "usr", "lib", "lib64", "sbin", "etc", NULL};
 
 bool system_is_of_root(const char *name)
 {
     name += strncmp(name, "./", 2) == 0 ? 2 : name[0] == '/';
     size_t bytes = strcspn(name, "/");
-    for (const char *const *folder = system_root_folders; *folder != NULL; folder++) {
-        if (strlen(*folder) == bytes && memcmp(name, *folder, bytes) == 0) {
+    for (const char *const *directory = system_root_directories; *directory != NULL; directory++) {
+        if (strlen(*directory) == bytes && memcmp(name, *directory, bytes) == 0) {
             return true;
         }
     }
@@ -79,13 +79,13 @@ static const char *survey_until(struct survey *survey, int tar, uint64_t until)
             return wrong;
         }
         survey->files += head.type != 'x' && head.type != 'L' && head.type != 'K';
-        if (survey->files > BRING_FILES_MAX) {
-            return fault("it has more than %d files; leave some out", BRING_FILES_MAX);
+        if (survey->files > ROOTFS_FILES_MAX) {
+            return fault("it has more than %d files; leave some out", ROOTFS_FILES_MAX);
         }
         survey->of_root = survey->of_root || system_is_of_root(head.name);
         bool is_file = head.type == '0' || head.type == 0 || head.type == 'S';
         survey->world_bytes +=
-            BRING_FILE_BYTES + (is_file ? rounded_up(size, DISK_BLOCK_BYTES) : 0);
+            ROOTFS_FILE_BYTES + (is_file ? rounded_up(size, DISK_BLOCK_BYTES) : 0);
         survey->next = before.bytes + rounded_up(size, TAR_BLOCK_BYTES);
     }
     return NULL;
@@ -93,7 +93,7 @@ static const char *survey_until(struct survey *survey, int tar, uint64_t until)
 
 const char *system_file_unpack(struct archive *packed, struct stretch *tar)
 {
-    static char piece[BRING_PIECE_BYTES];
+    static char piece[ROOTFS_PIECE_BYTES];
     struct survey survey = {0};
     const char *wrong = NULL;
     la_ssize_t got = 0;
@@ -136,7 +136,7 @@ static uint64_t end_of(struct stretch tar)
 
 static const char *add_beginning(struct stretch *to, int from, uint64_t bytes)
 {
-    static char piece[BRING_PIECE_BYTES];
+    static char piece[ROOTFS_PIECE_BYTES];
     const char *wrong = NULL;
     for (uint64_t at = 0; at < bytes && wrong == NULL; at += sizeof piece) {
         size_t part = bytes - at < sizeof piece ? (size_t)(bytes - at) : sizeof piece;

@@ -9,7 +9,7 @@
 #include "include/status.h"
 
 /* Each system's root has one of them at least; NULL stands behind them. */
-extern const char *const system_root_folders[];
+extern const char *const system_root_directories[];
 /* Is a member's name one of these, or in one? */
 bool system_is_of_root(const char *name);
 

@@ -229,7 +229,7 @@ void event_list_load(struct event_list *list, unsigned node, uint64_t since_ms)
 /* --- Following --- */
 
 struct following {
-    void (*tell)(void *context, const struct event *event);
+    void (*report)(void *context, const struct event *event);
     void *context;
     unsigned node;
 };
@@ -240,7 +240,7 @@ static void follow_line(void *context, const char *line, size_t bytes)
     char own[LINE_BYTES_MAX];
     struct event event = {.node = following->node};
     if (convert(line, bytes, own) && parse(own, &event)) {
-        following->tell(following->context, &event);
+        following->report(following->context, &event);
     }
 }
 
@@ -252,9 +252,9 @@ uint64_t event_log_end(unsigned node)
 }
 
 void event_follow(unsigned node, uint64_t *from,
-                  void (*tell)(void *context, const struct event *event), void *context)
+                  void (*report)(void *context, const struct event *event), void *context)
 {
-    struct following following = {tell, context, node};
+    struct following following = {report, context, node};
     char path[NODE_PATH_BYTES];
     *from = event_log_end(node) < *from ? 0 : *from;
     *from = read_lines(node_path(path, node, "node.log"), *from, follow_line, &following);

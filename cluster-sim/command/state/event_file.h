@@ -63,7 +63,7 @@ void event_keep(unsigned node);
 /* Call `tell` for each event that the node's log has from its byte *from on, and advance *from over
  * what is whole. A log that is shorter than that has begun anew. */
 void event_follow(unsigned node, uint64_t *from,
-                  void (*tell)(void *context, const struct event *event), void *context);
+                  void (*report)(void *context, const struct event *event), void *context);
 
 /* Where the log ends now. */
 uint64_t event_log_end(unsigned node);

@@ -193,10 +193,10 @@ enum outcome files_refuse_reserved(const char *path)
 /* --- Removal --- */
 
 /* Remove the subdirectory `name` with these files, whose first `skip` bytes are left out. */
-static void remove_below(int folder, const char *name, const char *const *files, size_t count,
+static void remove_below(int directory, const char *name, const char *const *files, size_t count,
                          size_t skip)
 {
-    const int below = openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    const int below = openat(directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (below < 0) {
         return;
     }
@@ -204,7 +204,7 @@ static void remove_below(int folder, const char *name, const char *const *files,
         unlinkat(below, files[at] + skip, 0);
     }
     close(below);
-    unlinkat(folder, name, AT_REMOVEDIR);
+    unlinkat(directory, name, AT_REMOVEDIR);
 }
 
 /* The file `cluster` goes last: until then the rest can be found and removed again. */
@@ -212,8 +212,8 @@ void destroy_leftovers(const char *path)
 {
     static struct cluster cluster;
     char name[COMMAND_HOST_NAME_BYTES_MAX + 8];
-    const int folder = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    if (folder < 0) {
+    const int directory = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (directory < 0) {
         return;
     }
     if (!cluster_read(&cluster, path)) {
@@ -221,16 +221,16 @@ void destroy_leftovers(const char *path)
     }
     for (unsigned node = 1; node <= cluster.nodes; node++) {
         (void)snprintf(name, sizeof name, "node%u", node);
-        remove_below(folder, name, node_files, NODE_FILES, 0);
+        remove_below(directory, name, node_files, NODE_FILES, 0);
     }
     for (unsigned node = 1; node <= cluster.hosts.count; node++) {
-        unlinkat(folder, bundle_name(&cluster, node, name), 0);
+        unlinkat(directory, bundle_name(&cluster, node, name), 0);
     }
-    remove_below(folder, "ssh", ssh_keys_files, SIZE_MAX, strlen("ssh/"));
+    remove_below(directory, "ssh", ssh_keys_files, SIZE_MAX, strlen("ssh/"));
     for (unsigned at = CLUSTER_FILES; at > 0; at--) {
-        unlinkat(folder, cluster_files[at - 1], 0);
+        unlinkat(directory, cluster_files[at - 1], 0);
     }
-    close(folder);
+    close(directory);
     rmdir(path);
 }
 

@@ -39,11 +39,11 @@ const char *hosts_node_name(const uint8_t *cluster_id, unsigned node,
     return name;
 }
 
-const char *hosts_node_folder(const uint8_t *cluster_id, unsigned node,
-                              char path[HOSTS_NODE_FOLDER_BYTES])
+const char *hosts_node_directory(const uint8_t *cluster_id, unsigned node,
+                              char path[HOSTS_NODE_DIRECTORY_BYTES])
 {
     char name[HOSTS_NODE_NAME_BYTES];
-    (void)snprintf(path, HOSTS_NODE_FOLDER_BYTES, HOSTS_NODE_FOLDERS "/%s",
+    (void)snprintf(path, HOSTS_NODE_DIRECTORY_BYTES, HOSTS_NODE_DIRECTORIES "/%s",
                    hosts_node_name(cluster_id, node, name));
     return path;
 }

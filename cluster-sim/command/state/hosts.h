@@ -60,12 +60,12 @@ void hosts_world_mac(const uint8_t *cluster_id, uint8_t mac[6]);
 
 /* Where a host keeps its node, unless somebody named another folder there; returns `path`. The last
  * part is the node's name for its host: the service is eidolon-NAME.service. */
-#define HOSTS_NODE_FOLDERS "/var/lib/eidolon"
-enum { HOSTS_NODE_NAME_BYTES = 24, HOSTS_NODE_FOLDER_BYTES = 48 };
+#define HOSTS_NODE_DIRECTORIES "/var/lib/eidolon"
+enum { HOSTS_NODE_NAME_BYTES = 24, HOSTS_NODE_DIRECTORY_BYTES = 48 };
 const char *hosts_node_name(const uint8_t *cluster_id, unsigned node,
                             char name[HOSTS_NODE_NAME_BYTES]);
-const char *hosts_node_folder(const uint8_t *cluster_id, unsigned node,
-                              char path[HOSTS_NODE_FOLDER_BYTES]);
+const char *hosts_node_directory(const uint8_t *cluster_id, unsigned node,
+                              char path[HOSTS_NODE_DIRECTORY_BYTES]);
 
 /* What the nodes are told of the network; all zeros for a cluster on one machine. */
 struct boot_network hosts_boot_network(const struct hosts *hosts);

@@ -148,7 +148,7 @@ static int write_private(const struct cluster *cluster, const struct identity *o
 
 /* --- Drawing --- */
 
-static int draw_owner(const struct cluster *cluster, struct boot_ssh *ssh)
+static int generate_owner(const struct cluster *cluster, struct boot_ssh *ssh)
 {
     uint8_t seed[IDENTITY_SEED_BYTES];
     char line[LINE_BYTES_MAX];
@@ -200,12 +200,12 @@ static bool is_owner(const struct cluster *cluster, const uint8_t key[32])
 }
 
 /* Write the files of *ssh that are missing or others'; a new owner's key if the old one is lost. */
-static int complete_folder(const struct cluster *cluster, struct boot_ssh *ssh)
+static int complete_directory(const struct cluster *cluster, struct boot_ssh *ssh)
 {
     char expected[LINE_BYTES_MAX], found[LINE_BYTES_MAX];
     int error = mkdir(FOLDER, 0700) != 0 && errno != EEXIST ? errno : 0;
     if (error == 0 && !is_owner(cluster, ssh->owner_key)) {
-        error = draw_owner(cluster, ssh);
+        error = generate_owner(cluster, ssh);
     }
     size_t bytes = format_known_host(cluster, ssh, expected);
     if (error == 0 && (file_read(SSH_KNOWN_HOSTS_FILE, found, sizeof found, NULL) != 0 ||
@@ -220,7 +220,7 @@ int ssh_keys_draw(const struct cluster *cluster, struct boot_ssh *ssh)
     *ssh = (struct boot_ssh){.magic = 0};
     int error = secrets_draw_bytes(ssh->host_seed, sizeof ssh->host_seed);
     if (error == 0) {
-        error = complete_folder(cluster, ssh);
+        error = complete_directory(cluster, ssh);
     }
     seal(ssh);
     return error;
@@ -237,7 +237,7 @@ int ssh_keys_take(const struct cluster *cluster, struct boot_ssh *ssh, const cha
         error = file_write(PUBLIC_FILE, public, strlen(public));
     }
     if (error == 0) {
-        error = complete_folder(cluster, ssh);
+        error = complete_directory(cluster, ssh);
     }
     seal(ssh);
     return error;
@@ -282,7 +282,7 @@ void ssh_keys_complete(const struct cluster *cluster)
     const struct boot_ssh before = ssh;
     int error = secrets_prepare();
     if (error == 0) {
-        error = ssh.magic == 0 ? ssh_keys_draw(cluster, &ssh) : complete_folder(cluster, &ssh);
+        error = ssh.magic == 0 ? ssh_keys_draw(cluster, &ssh) : complete_directory(cluster, &ssh);
     }
     seal(&ssh);
     same = same && memcmp(&ssh, &before, sizeof ssh) == 0;

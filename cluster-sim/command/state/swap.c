@@ -46,8 +46,8 @@ static int take_places(const char *from, const char *kept, unsigned nodes)
 /* What was put aside is the kept world from now on. */
 static int keep_away(void)
 {
-    destroy_leftovers(RENEWAL_KEPT);
-    return rename(RENEWAL_AWAY, RENEWAL_KEPT) == 0 ? 0 : errno;
+    destroy_leftovers(MIGRATION_KEPT);
+    return rename(MIGRATION_AWAY, MIGRATION_KEPT) == 0 ? 0 : errno;
 }
 
 /* Each file of RENEWAL_NEXT takes the place of its like. */
@@ -55,12 +55,12 @@ static int take_next(void)
 {
     glob_t found = {.gl_pathc = 0};
     struct stat about;
-    int error = glob(RENEWAL_NEXT "/node*/*", 0, NULL, &found) == GLOB_NOSPACE ? ENOMEM : 0;
-    if (error == 0 && glob(RENEWAL_NEXT "/*", GLOB_APPEND, NULL, &found) == GLOB_NOSPACE) {
+    int error = glob(MIGRATION_NEXT "/node*/*", 0, NULL, &found) == GLOB_NOSPACE ? ENOMEM : 0;
+    if (error == 0 && glob(MIGRATION_NEXT "/*", GLOB_APPEND, NULL, &found) == GLOB_NOSPACE) {
         error = ENOMEM;
     }
     for (size_t at = 0; at < found.gl_pathc && error == 0; at++) {
-        const char *path = found.gl_pathv[at], *name = path + sizeof RENEWAL_NEXT;
+        const char *path = found.gl_pathv[at], *name = path + sizeof MIGRATION_NEXT;
         if (stat(path, &about) != 0) {
             error = errno;
         } else if (S_ISREG(about.st_mode)) {
@@ -70,7 +70,7 @@ static int take_next(void)
     globfree(&found);
     /* After a failure, the remaining files may be the only ones that match the new keys. */
     if (error == 0) {
-        destroy_leftovers(RENEWAL_NEXT);
+        destroy_leftovers(MIGRATION_NEXT);
     }
     return error;
 }
@@ -79,35 +79,35 @@ static int take_next(void)
 static int finish(const char *from)
 {
     int error = 0;
-    if (strcmp(from, RENEWAL_NEW) == 0) {
-        return take_places(RENEWAL_NEW, RENEWAL_KEPT, COMMAND_NODES_MAX);
+    if (strcmp(from, MIGRATION_NEW) == 0) {
+        return take_places(MIGRATION_NEW, MIGRATION_KEPT, COMMAND_NODES_MAX);
     }
-    if (strcmp(from, RENEWAL_NEXT) == 0) {
+    if (strcmp(from, MIGRATION_NEXT) == 0) {
         error = take_next();
-    } else if (access(RENEWAL_AWAY, F_OK) == 0) {
-        error = take_places(RENEWAL_KEPT, RENEWAL_AWAY, COMMAND_NODES_MAX);
+    } else if (access(MIGRATION_AWAY, F_OK) == 0) {
+        error = take_places(MIGRATION_KEPT, MIGRATION_AWAY, COMMAND_NODES_MAX);
     }
     /* Without it all was done but for removing RENEWAL_SWITCH. */
-    return error == 0 && access(RENEWAL_AWAY, F_OK) == 0 ? keep_away() : error;
+    return error == 0 && access(MIGRATION_AWAY, F_OK) == 0 ? keep_away() : error;
 }
 
 bool swap_is_pending(void)
 {
-    return access(RENEWAL_SWITCH, F_OK) == 0;
+    return access(MIGRATION_SWITCH, F_OK) == 0;
 }
 
 int swap_finish(void)
 {
     char from[32];
-    int journal = open(RENEWAL_SWITCH, O_RDWR | O_CLOEXEC);
+    int journal = open(MIGRATION_SWITCH, O_RDWR | O_CLOEXEC);
     if (journal < 0) {
         return errno == ENOENT ? 0 : errno;
     }
     int error = flock(journal, LOCK_EX) == 0 ? 0 : errno;
     if (error == 0 && swap_is_pending()) {
-        error = file_read(RENEWAL_SWITCH, from, sizeof from, NULL);
+        error = file_read(MIGRATION_SWITCH, from, sizeof from, NULL);
         error = error != 0 ? error : finish(from);
-        error = error != 0 ? error : unlink(RENEWAL_SWITCH) == 0 ? 0 : errno;
+        error = error != 0 ? error : unlink(MIGRATION_SWITCH) == 0 ? 0 : errno;
     }
     close(journal);
     return error;
@@ -119,31 +119,31 @@ static enum outcome begin_swap(const struct cluster *cluster, const char *from, 
     snprintf(path, sizeof path, "%s/isolated", kept);
     int error = mkdir(kept, 0700) == 0 || errno == EEXIST ? 0 : errno;
     error = error != 0 ? error : file_write(path, "", 0);
-    error = error != 0 ? error : file_write(RENEWAL_SWITCH, from, strlen(from));
+    error = error != 0 ? error : file_write(MIGRATION_SWITCH, from, strlen(from));
     error = error != 0 ? error : swap_finish();
     return error == 0 ? OUTCOME_OK : files_fail_write(cluster, kept, error);
 }
 
 enum outcome swap_to_new(const struct cluster *cluster)
 {
-    return begin_swap(cluster, RENEWAL_NEW, RENEWAL_KEPT);
+    return begin_swap(cluster, MIGRATION_NEW, MIGRATION_KEPT);
 }
 
 enum outcome swap_back(const struct cluster *cluster)
 {
-    return begin_swap(cluster, RENEWAL_KEPT, RENEWAL_AWAY);
+    return begin_swap(cluster, MIGRATION_KEPT, MIGRATION_AWAY);
 }
 
 enum outcome swap_on_hosts(const struct cluster *cluster)
 {
-    return begin_swap(cluster, RENEWAL_NEXT, RENEWAL_AWAY);
+    return begin_swap(cluster, MIGRATION_NEXT, MIGRATION_AWAY);
 }
 
 enum outcome swap_recovered(const struct cluster *cluster)
 {
-    int error = file_write(RENEWAL_SWITCH, RENEWAL_NEXT, strlen(RENEWAL_NEXT));
+    int error = file_write(MIGRATION_SWITCH, MIGRATION_NEXT, strlen(MIGRATION_NEXT));
     error = error != 0 ? error : swap_finish();
-    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, RENEWAL_NEXT, error);
+    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, MIGRATION_NEXT, error);
 }
 
 enum outcome swap_lock(const struct cluster *cluster, int *descriptor)

@@ -8,11 +8,11 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-#define RENEWAL_NEW "renewal-new"   /* a migrated world, until it is complete */
-#define RENEWAL_KEPT "old-world"    /* the world before the migration, stopped and isolated */
-#define RENEWAL_AWAY "newer-world"  /* for a moment: what is to be RENEWAL_KEPT */
-#define RENEWAL_NEXT "renewal-next" /* single files that replace those of DIR */
-#define RENEWAL_SWITCH "renewal.switch"
+#define MIGRATION_NEW "renewal-new"   /* a migrated world, until it is complete */
+#define MIGRATION_KEPT "old-world"    /* the world before the migration, stopped and isolated */
+#define MIGRATION_AWAY "newer-world"  /* for a moment: what is to be RENEWAL_KEPT */
+#define MIGRATION_NEXT "renewal-next" /* single files that replace those of DIR */
+#define MIGRATION_SWITCH "renewal.switch"
 
 /* Let the new world take the place of the old one. Neither runs. FAILED: said; nothing is lost, and
  * whatever command comes next goes on with it. */

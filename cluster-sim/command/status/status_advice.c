@@ -79,10 +79,10 @@ static const struct advice waits = {"node @n: @r", NULL, NULL};
 
 static void write_file(const struct cluster *cluster, unsigned node, FILE *to)
 {
-    char folder[HOSTS_NODE_FOLDER_BYTES];
+    char directory[HOSTS_NODE_DIRECTORY_BYTES];
     const char *host = placement_host(cluster, node);
     if (host != NULL) {
-        fprintf(to, "%s/node%u/disk.img of %s", hosts_node_folder(cluster->id, node, folder), node,
+        fprintf(to, "%s/node%u/disk.img of %s", hosts_node_directory(cluster->id, node, directory), node,
                 host);
     } else {
         fprintf(to, "%s/node%u/disk.img", cluster->shown, node);

@@ -27,7 +27,7 @@ add(struct node_status *node, enum condition_kind kind, const char *format, ...)
 static void derive_from_world(struct node_status *node)
 {
     const struct world_health *health = &node->health;
-    char when[MOMENT_BYTES];
+    char when[TIMESTAMP_BYTES];
     if (health->stalled_ms >= STATUS_HANGS_MS) {
         add(node, CONDITION_WORLD_HANGS,
             "the world hangs: no program has run for %" PRIu64 " s of computing",
@@ -39,7 +39,7 @@ static void derive_from_world(struct node_status *node)
     if (health->objects_lost_ms != 0) {
         struct condition *lost = add(node, CONDITION_OBJECTS_LOST,
                                      "the world's Python has ended, and its objects are gone (%s)",
-                                     moment_text(health->objects_lost_ms / 1000, when));
+                                     timestamp_text(health->objects_lost_ms / 1000, when));
         lost->number = health->objects_point;
         lost->first_step = lost->number != 0 ? "bring them all back, and leave files as they are: "
                                                "eidolon object restore DIR NUMBER\n"
@@ -49,7 +49,7 @@ static void derive_from_world(struct node_status *node)
     if (health->damaged_ms != 0) {
         add(node, CONDITION_WORLD_DAMAGED,
             "the world may be damaged: a system call was abandoned half done (%s)",
-            moment_text(health->damaged_ms / 1000, when));
+            timestamp_text(health->damaged_ms / 1000, when));
     }
 }
 

@@ -35,9 +35,9 @@ static void metric(const char *name, const char *type, const char *help)
 /* `node` 0: of the whole cluster. */
 static void begin(const char *name, unsigned node)
 {
-    const char *folder = strrchr(about->directory, '/');
+    const char *directory = strrchr(about->directory, '/');
     printf("%s{cluster=\"", name);
-    print_text(folder != NULL ? folder + 1 : about->directory);
+    print_text(directory != NULL ? directory + 1 : about->directory);
     if (node != 0) {
         printf("\",node=\"%u", node);
     }
@@ -138,7 +138,7 @@ static void print_past(const struct cluster_status *status)
     metric("eidolon_takeovers_total", "counter",
            "Takeovers of the world by this node since it started, from a node that fell silent.");
     for (unsigned node = 1; node <= about->nodes; node++) {
-        if (status->nodes[node].past.told) {
+        if (status->nodes[node].past.reported) {
             sample("eidolon_takeovers_total", node, status->nodes[node].past.takeovers);
         }
     }

@@ -33,7 +33,7 @@ void status_print_services_json(const struct system_look *look)
     json_number_field("boots", look->boots, look->boots != 0);
     json_string_field("boot_state", look->boot_state, look->boots != 0);
     json_string_field("service_manager", look->manager, look->boots != 0);
-    json_t *failed = look->failures == FAILURES_TOLD ? json_array() : json_null();
+    json_t *failed = look->failures == FAILURES_REPORTED ? json_array() : json_null();
     for (unsigned i = 0; json_is_array(failed) && i < look->failed_named; i++) {
         json_append(failed, json_text(look->failed[i], true));
     }

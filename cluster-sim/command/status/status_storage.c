@@ -30,7 +30,7 @@ static void print_size(const struct cluster *cluster, const struct node_status *
 
 static void print_scrub(const struct cluster *cluster, const struct cluster_status *status)
 {
-    char when[MOMENT_BYTES];
+    char when[TIMESTAMP_BYTES];
     unsigned long long oldest_ms = UINT64_MAX, repaired = 0;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         const struct node_store *store = &status->nodes[node].store;
@@ -41,7 +41,7 @@ static void print_scrub(const struct cluster *cluster, const struct cluster_stat
     }
     if (oldest_ms != UINT64_MAX) {
         printf("last scrub: %s; blocks repaired: %llu\n",
-               oldest_ms == 0 ? "none yet" : moment_text(oldest_ms / 1000, when), repaired);
+               oldest_ms == 0 ? "none yet" : timestamp_text(oldest_ms / 1000, when), repaired);
     }
 }
 

@@ -124,9 +124,9 @@ static uint64_t available_bytes(const struct cluster *cluster)
         bytes = about->answered && about->past.free_bytes < bytes ? about->past.free_bytes : bytes;
     }
     for (unsigned at = 0; result == STATUS_OK && !past.is_counting && at < past.count &&
-                          past.moments[at].kind == MOMENT_SCHEDULED;
+                          past.points[at].kind == MOMENT_SCHEDULED;
          at++) {
-        bytes += past.moments[at].bytes;
+        bytes += past.points[at].bytes;
     }
     return bytes;
 }
@@ -162,7 +162,7 @@ static enum outcome check_room(const struct cluster *cluster, uint64_t bytes, un
 static enum outcome keep(const struct cluster *cluster, const char *name, unsigned *number)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX];
-    (void)snprintf(line, sizeof line, "moments keep %llu %s", nodes_draw_token(), name);
+    (void)snprintf(line, sizeof line, "moments keep %llu %s", nodes_generate_token(), name);
     const enum outcome outcome = change(cluster, line);
     return outcome != OUTCOME_OK || sscanf(call.text, "kept 1 number %9u", number) == 1
                ? outcome
@@ -324,7 +324,7 @@ static enum outcome carry_files(struct reboot *reboot)
     struct cluster *cluster = reboot->cluster;
     struct salvage files = {.cluster = cluster,
                             .what = WHAT,
-                            .moment = reboot->marker.number,
+                            .point = reboot->marker.number,
                             .cold_point = reboot->marker.undo};
     progress("reading the files from the nodes' disks");
     enum outcome outcome = salvage_read(&files);

@@ -178,11 +178,11 @@ static enum outcome create_command(const struct arguments *arguments)
     TRY(create_take_place(arguments, &options));
     TRY(check_hosts(arguments, &options));
     if (options.system != NULL) {
-        TRY(bring_system(arguments, &options));
+        TRY(rootfs_prepare(arguments, &options));
     }
-    const struct create_heritage born = birth_heritage(&options);
-    if (options.system != NULL && birth_is_possible()) {
-        options.heritage = &born;
+    const struct create_heritage booted = first_boot_heritage(&options);
+    if (options.system != NULL && first_boot_is_possible()) {
+        options.heritage = &booted;
     }
     TRY(create_cluster(&options));
     if (options.hosts.count == 0) {

@@ -30,15 +30,15 @@ static const char script[] =
                      "if ! $as test -e $folder; then "
                      "test -e /etc/systemd/system/eidolon-%s.service && exit 96; exit 95; fi; "
                      "$as \"$eidolon\" node uninstall $folder --erase" HOST_SHELL_END;
-enum { ELSEWHERE = 96, SCRIPT_BYTES = sizeof script + 2 * HOSTS_NODE_FOLDER_BYTES };
+enum { ELSEWHERE = 96, SCRIPT_BYTES = sizeof script + 2 * HOSTS_NODE_DIRECTORY_BYTES };
 
 /* False: the host still has the node; said, with what to do there. */
 static bool take_node_away(const struct cluster *cluster, unsigned node)
 {
     const char *host = cluster->hosts.names[node - 1];
-    char folder[HOSTS_NODE_FOLDER_BYTES], name[HOSTS_NODE_NAME_BYTES], line[SCRIPT_BYTES];
-    hosts_node_folder(cluster->id, node, folder);
-    (void)snprintf(line, sizeof line, script, folder, hosts_node_name(cluster->id, node, name));
+    char directory[HOSTS_NODE_DIRECTORY_BYTES], name[HOSTS_NODE_NAME_BYTES], line[SCRIPT_BYTES];
+    hosts_node_directory(cluster->id, node, directory);
+    (void)snprintf(line, sizeof line, script, directory, hosts_node_name(cluster->id, node, name));
     progress("%s: node %u", host, node);
     int end = host_shell_run(host, line, "/dev/null");
     if (end == OUTCOME_OK) {
@@ -53,7 +53,7 @@ static bool take_node_away(const struct cluster *cluster, unsigned node)
     progress(
         "%s still has node %u, with its service, its disk and its keys; as root there: eidolon "
         "node uninstall %s --erase",
-        host, node, end == ELSEWHERE ? "FOLDER" : folder);
+        host, node, end == ELSEWHERE ? "FOLDER" : directory);
     return false;
 }
 

@@ -46,12 +46,12 @@ static void print_table(const struct cluster *cluster, const struct event_list *
     for (size_t at = 0; at < list->count; at++) {
         const struct event *event = &list->events[at];
         time_t seconds = (time_t)(event->time_ms / 1000);
-        char moment[32] = "unknown";
+        char instant[32] = "unknown";
         struct tm local;
         if (event->time_ms != 0 && localtime_r(&seconds, &local) != NULL) {
-            (void)strftime(moment, sizeof moment, "%Y-%m-%d %H:%M:%S", &local);
+            (void)strftime(instant, sizeof instant, "%Y-%m-%d %H:%M:%S", &local);
         }
-        printf("%-19s  %-7s  %s\n", moment, event_level_word(event->level),
+        printf("%-19s  %-7s  %s\n", instant, event_level_word(event->level),
                status_conditions_expand(cluster, event->sentence, 0));
     }
 }
@@ -91,7 +91,7 @@ static enum outcome collect(const struct cluster *cluster, struct event_list *li
     return node_ops(cluster)->list_events(cluster, list, since_ms, reasons);
 }
 
-static enum outcome tell(const struct cluster *cluster, uint64_t since_ms, bool json)
+static enum outcome report(const struct cluster *cluster, uint64_t since_ms, bool json)
 {
     const char *reasons[COMMAND_NODES_MAX] = {NULL};
     struct event_list list = {.events = NULL};
@@ -120,7 +120,7 @@ static enum outcome events_command(struct cluster *cluster, const struct argumen
 {
     uint64_t since_ms = 0;
     TRY(take_since(arguments_option(arguments, &since_option), &since_ms));
-    return tell(cluster, since_ms, arguments_want_json(arguments));
+    return report(cluster, since_ms, arguments_want_json(arguments));
 }
 
 const struct command cmd_events = {

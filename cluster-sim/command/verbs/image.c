@@ -152,13 +152,13 @@ static const char *inside(char whole[PATH_MAX + 64], const struct workshop *work
 static int fill(const struct workshop *workshop, const struct cluster *cluster, unsigned node,
                 const char *kernel)
 {
-    static const char *const folders[] = {"tree", "tree/boot", "tree/boot/grub"};
+    static const char *const directories[] = {"tree", "tree/boot", "tree/boot/grub"};
     char to[PATH_MAX + 64];
     char from[NODE_PATH_BYTES];
     struct boot_first first;
     int error = 0;
-    for (unsigned at = 0; at < sizeof folders / sizeof folders[0] && error == 0; at++) {
-        error = mkdir(inside(to, workshop, folders[at]), 0700) == 0 ? 0 : errno;
+    for (unsigned at = 0; at < sizeof directories / sizeof directories[0] && error == 0; at++) {
+        error = mkdir(inside(to, workshop, directories[at]), 0700) == 0 ? 0 : errno;
     }
     if (error == 0) {
         error = copy_file(kernel, inside(to, workshop, "tree/boot/kernel.elf"));
@@ -273,9 +273,9 @@ static enum outcome make_in_workshop(const struct cluster *cluster, unsigned nod
                                      const char *kernel, const char *target, const char *shown)
 {
     struct workshop workshop;
-    int folder = (int)(strrchr(target, '/') - target);
+    int directory = (int)(strrchr(target, '/') - target);
     int bytes =
-        snprintf(workshop.path, sizeof workshop.path, "%.*s/.eidolon-image-XXXXXX", folder, target);
+        snprintf(workshop.path, sizeof workshop.path, "%.*s/.eidolon-image-XXXXXX", directory, target);
     if (bytes >= PATH_MAX) {
         return outcome_fail(OUTCOME_USAGE, "the name of the file is too long: %s", shown);
     }

@@ -20,7 +20,7 @@ static const struct command_option new_option = {
     "--new", .help = "generate another key and revoke the previous one"};
 
 /* The key that the owner keeps, or another one; with the nodes as they are known today. */
-static enum outcome take_key(const struct cluster *cluster, bool anew, struct monitor_key *key)
+static enum outcome take_key(const struct cluster *cluster, bool again, struct monitor_key *key)
 {
     struct boot_config boot;
     char path[NODE_PATH_BYTES];
@@ -28,7 +28,7 @@ static enum outcome take_key(const struct cluster *cluster, bool anew, struct mo
     if (error == 0) {
         error = disk_read_boot_configuration(node_path(path, 1, "boot.conf"), &boot);
     }
-    if (error == 0 && (anew || monitor_read(MONITOR_KEPT_FILE, cluster->nodes, key) != 0)) {
+    if (error == 0 && (again || monitor_read(MONITOR_KEPT_FILE, cluster->nodes, key) != 0)) {
         error = secrets_draw_bytes(key->seed, sizeof key->seed);
     }
     if (error == 0) {
@@ -47,26 +47,26 @@ static enum outcome keep_key(const struct cluster *cluster, const struct monitor
 }
 
 /* The folder is there as a whole, or not at all. */
-static enum outcome make_folder(const struct cluster *cluster, const char *name,
+static enum outcome make_directory(const struct cluster *cluster, const char *name,
                                 const struct monitor_key *key)
 {
-    char folder[PATH_MAX], file[PATH_MAX + 16];
-    if (!cluster_resolve(cluster, name, folder)) {
+    char directory[PATH_MAX], file[PATH_MAX + 16];
+    if (!cluster_resolve(cluster, name, directory)) {
         return outcome_fail(OUTCOME_USAGE, "the name of the directory is too long");
     }
-    int error = mkdir(folder, 0700) == 0 ? 0 : errno;
+    int error = mkdir(directory, 0700) == 0 ? 0 : errno;
     if (error == EEXIST) {
         return outcome_fail(OUTCOME_FAILED, "%s exists already; name another directory", name);
     }
     if (error == 0) {
-        (void)snprintf(file, sizeof file, "%s/" MONITOR_FILE, folder);
+        (void)snprintf(file, sizeof file, "%s/" MONITOR_FILE, directory);
         error = monitor_write(file, cluster->nodes, key);
-        (void)snprintf(file, sizeof file, "%s/cluster", folder);
+        (void)snprintf(file, sizeof file, "%s/cluster", directory);
         error = error != 0 ? error : cluster_write(cluster, file);
         if (error != 0) {
-            (void)snprintf(file, sizeof file, "%s/" MONITOR_FILE, folder);
+            (void)snprintf(file, sizeof file, "%s/" MONITOR_FILE, directory);
             (void)unlink(file);
-            (void)rmdir(folder);
+            (void)rmdir(directory);
         }
     }
     return error == 0 ? OUTCOME_OK
@@ -77,7 +77,7 @@ static enum outcome make_folder(const struct cluster *cluster, const char *name,
 /* `monitor-key DIR [FOLDER] [--new]`. DEGRADED: a host did not hear of the key; said. */
 static enum outcome monitor_command(struct cluster *cluster, const struct arguments *arguments)
 {
-    const char *folder = arguments_word(arguments, 1);
+    const char *directory = arguments_word(arguments, 1);
     struct monitor_key key;
     struct identity identity;
     if (!placement_of(cluster)->has_agents) {
@@ -89,18 +89,18 @@ static enum outcome monitor_command(struct cluster *cluster, const struct argume
     }
     TRY(background_process_need(cluster));
     TRY(take_key(cluster, arguments_has(arguments, &new_option), &key));
-    if (folder != NULL) {
-        TRY(make_folder(cluster, folder, &key));
+    if (directory != NULL) {
+        TRY(make_directory(cluster, directory, &key));
     }
     /* Last, so that a command that fails revokes nothing. */
     TRY(keep_key(cluster, &key));
     identity_from_seed(&identity, key.seed);
-    enum outcome outcome = agents_tell_monitor(cluster, identity.public_key);
+    enum outcome outcome = agents_report_monitor(cluster, identity.public_key);
     identity_wipe(&identity);
     explicit_bzero(&key, sizeof key);
-    if (folder != NULL && outcome != OUTCOME_FAILED) {
-        progress("%s has read-only access, wherever you copy it: %s status %s", folder,
-                 command_name(), folder);
+    if (directory != NULL && outcome != OUTCOME_FAILED) {
+        progress("%s has read-only access, wherever you copy it: %s status %s", directory,
+                 command_name(), directory);
     }
     return outcome;
 }

@@ -62,17 +62,17 @@ static enum outcome visit(unsigned node, const struct time_server *server, char 
 }
 
 /* A node that is down, or of a release that knows no time server, reads it when it starts. */
-static bool tell(unsigned node, const struct time_server *server)
+static bool report(unsigned node, const struct time_server *server)
 {
     static struct background_call call;
-    char told[TEXT_BYTES] = "none";
+    char reported[TEXT_BYTES] = "none";
     if (server->port != 0) {
         const uint8_t *at = server->address;
-        snprintf(told, sizeof told, "%u.%u.%u.%u:%u", at[0], at[1], at[2], at[3], server->port);
+        snprintf(reported, sizeof reported, "%u.%u.%u.%u:%u", at[0], at[1], at[2], at[3], server->port);
     }
     return background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500,
                               "manage %u %d time-server %s", node, COMMAND_MANAGEMENT_DEADLINE_MS,
-                              told) == STATUS_OK;
+                              reported) == STATUS_OK;
 }
 
 /* `text` NULL: print it. */
@@ -94,7 +94,7 @@ static enum outcome command_ntp(const struct cluster *cluster, const char *text)
         return outcome;
     }
     for (unsigned node = 1; node <= cluster->nodes && text != NULL; node++) {
-        if (qemu_running(node, NULL) && !tell(node, &server)) {
+        if (qemu_running(node, NULL) && !report(node, &server)) {
             fprintf(stderr, "node %u takes it when it starts next\n", node);
         }
     }
@@ -111,7 +111,7 @@ static enum outcome ask_server_again(const struct cluster *cluster)
     outcome = outcome == OUTCOME_OK ? time_server_parse(text, &server) : outcome;
     for (unsigned node = 1; node <= cluster->nodes && server.port != 0; node++) {
         if (qemu_running(node, NULL)) {
-            (void)tell(node, &server); /* a majority is enough */
+            (void)report(node, &server); /* a majority is enough */
         }
     }
     return outcome;
@@ -122,7 +122,7 @@ static enum outcome command_ntp_step(const struct cluster *cluster)
 {
     static struct cluster_status status;
     static struct background_call call;
-    char when[MOMENT_BYTES];
+    char when[TIMESTAMP_BYTES];
     unsigned long long time_ms;
     TRY(status_await_world(cluster, &status, "ntp --step", 0));
     TRY(ask_server_again(cluster));
@@ -137,7 +137,7 @@ static enum outcome command_ntp_step(const struct cluster *cluster)
                             "ntp --step failed: %s; look at: %s status %s", call.sentence,
                             command_name(), cluster->shown);
     }
-    printf("the world's clock shows %s\n", moment_text(time_ms / 1000, when));
+    printf("the world's clock shows %s\n", timestamp_text(time_ms / 1000, when));
     return OUTCOME_OK;
 }
 

@@ -21,7 +21,7 @@ static bool is_backup(const char *path)
     }
     const bool is_read = read(file, &magic, sizeof magic) == (ssize_t)sizeof magic;
     close(file);
-    return is_read && magic == SEALED_MAGIC;
+    return is_read && magic == ENCRYPTED_MAGIC;
 }
 
 enum outcome output_check(const char *path)

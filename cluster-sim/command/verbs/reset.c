@@ -66,5 +66,5 @@ enum outcome command_world_reset(const struct cluster *cluster, start_without_wo
                             call.sentence, command_name(), cluster->shown);
     }
     TRY(wait_for_fresh_world(cluster, migrate));
-    return cluster->world_program == BOOT_WORLD_LINUX ? system_bring(cluster) : OUTCOME_OK;
+    return cluster->world_program == BOOT_WORLD_LINUX ? rootfs_upload(cluster) : OUTCOME_OK;
 }

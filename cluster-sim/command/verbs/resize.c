@@ -48,8 +48,8 @@ static uint64_t find_only_copy(const struct cluster *cluster, unsigned node)
     static struct past past;
     const unsigned count = nodes_look(cluster, &status, &past) == STATUS_OK ? past.count : 0;
     for (unsigned at = 0; at < count; at++) {
-        if (past.moments[at].nodes == 1u << node) {
-            return past.moments[at].number;
+        if (past.points[at].nodes == 1u << node) {
+            return past.points[at].number;
         }
     }
     return 0;
@@ -124,9 +124,9 @@ static enum outcome check_releases(const struct cluster *cluster, const struct c
                                 "changed; first: %s upgrade %s",
                                 node, about->release, command_name(), cluster->shown);
         }
-        const enum status told =
+        const enum status reported =
             is_implied ? STATUS_OK : node_ops(cluster)->check_sizes(cluster, node);
-        if (told == STATUS_UNSUPPORTED) {
+        if (reported == STATUS_UNSUPPORTED) {
             return outcome_fail(
                 OUTCOME_FAILED,
                 "the agent of node %u is too old for these sizes; nothing was changed; install "
@@ -159,7 +159,7 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
         return outcome_fail(OUTCOME_FAILED, "the world does not answer; look at: %s status %s",
                             command_name(), cluster->shown);
     }
-    if (!is_unresponsive && !status.system.memory_told) {
+    if (!is_unresponsive && !status.system.memory_reported) {
         return outcome_fail(OUTCOME_FAILED,
                             "this world runs the code of an older release, which cannot use more "
                             "memory; make a new cluster with --world-memory, and bring its files");
@@ -175,7 +175,7 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
     return check_releases(cluster, larger);
 }
 
-static void tell(const struct cluster *cluster)
+static void report(const struct cluster *cluster)
 {
     char text[SIZES_TEXT_BYTES];
     if (cluster->program_mib != 0) {
@@ -196,7 +196,7 @@ static enum outcome grow_world(const struct cluster *cluster)
         if (status.host != 0 &&
             background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d grow",
                                status.host, COMMAND_MANAGEMENT_DEADLINE_MS) == STATUS_OK) {
-            tell(cluster);
+            report(cluster);
             return OUTCOME_OK;
         }
         if (status.host != 0 && call.status == STATUS_UNSUPPORTED) {

@@ -15,16 +15,16 @@ static const struct command_option clone_option = {
 static const struct command_option at_option = {
     "--at", "MOMENT", .help = "clone this restore point; FILE is then a cluster's directory",
     .fallback = "FILE is a backup"};
-static const struct command_option folder_only_option = {
+static const struct command_option directory_only_option = {
     "--folder-only",
     .help = "restore only the lost directory of a cluster that still runs on its hosts"};
 
 /* The first word is a cluster's folder. */
-static enum outcome restore_moment(const struct restore_options *options, const char *at)
+static enum outcome restore_from_point(const struct restore_options *options, const char *at)
 {
     static struct cluster cluster;
-    struct past_moment moment;
-    if (options->folder_only || options->passphrase_file != NULL) {
+    struct restore_point point;
+    if (options->directory_only || options->passphrase_file != NULL) {
         return outcome_fail(OUTCOME_USAGE, "--at makes a clone of a cluster and opens no backup: "
                                            "leave --folder-only and --passphrase-file out");
     }
@@ -33,8 +33,8 @@ static enum outcome restore_moment(const struct restore_options *options, const 
     if (monitor_is_here()) {
         return monitor_refuse(&cluster);
     }
-    TRY(history_find(&cluster, "restore", at, &moment));
-    return copy_clone(&cluster, &moment, options);
+    TRY(history_find(&cluster, "restore", at, &point));
+    return copy_clone(&cluster, &point, options);
 }
 
 static enum outcome restore_command(const struct arguments *arguments)
@@ -46,22 +46,22 @@ static enum outcome restore_command(const struct arguments *arguments)
         .directory = arguments_word(arguments, 1),
         .passphrase_file = arguments_option(arguments, &passphrase_file_option),
         .clone = arguments_has(arguments, &clone_option),
-        .folder_only = arguments_has(arguments, &folder_only_option),
+        .directory_only = arguments_has(arguments, &directory_only_option),
         .accel = place.accel,
         .hosts = place.hosts,
     };
     if (outcome == OUTCOME_OK && arguments_has(arguments, &at_option)) {
         return create_explain_place(
-            restore_moment(&options, arguments_option(arguments, &at_option)), &place);
+            restore_from_point(&options, arguments_option(arguments, &at_option)), &place);
     }
-    if (options.folder_only &&
+    if (options.directory_only &&
         (options.clone || options.hosts.count != 0 || arguments_has(arguments, &accel_option))) {
         return outcome_fail(OUTCOME_USAGE,
                             "--folder-only brings back the directory of a cluster that runs: its "
                             "hosts and keys are what they were, so leave the other options out");
     }
     outcome = outcome == OUTCOME_OK ? restore_cluster(&options) : outcome;
-    return options.folder_only ? outcome : create_explain_place(outcome, &place);
+    return options.directory_only ? outcome : create_explain_place(outcome, &place);
 }
 
 const struct command cmd_restore = {
@@ -71,7 +71,7 @@ const struct command cmd_restore = {
     .details = "Its programs resume when it starts; their connections have ended. Without --clone "
                "it takes over the ssh keys of the original cluster, which must not run any more. A "
                "FILE of - is standard input. " HELP_RESTORE_POINT,
-    .options = {&clone_option, &at_option, &folder_only_option, &passphrase_file_option,
+    .options = {&clone_option, &at_option, &directory_only_option, &passphrase_file_option,
                 PLACE_OPTIONS},
     .example = "restore monday.save copy --clone",
     .alone = restore_command,

@@ -59,7 +59,7 @@ static bool terminal_answers(const char *question, unsigned host_port, int *desc
 }
 
 /* What the user should know when the world does not come. */
-static void tell_nodes(const struct cluster *cluster, const struct cluster_status *status)
+static void report_nodes(const struct cluster *cluster, const struct cluster_status *status)
 {
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         const struct node_status *about = &status->nodes[node];
@@ -72,7 +72,7 @@ static enum outcome explain_no_world(const struct cluster *cluster, unsigned tim
 {
     static struct cluster_status status;
     status_collect(cluster, &status);
-    tell_nodes(cluster, &status);
+    report_nodes(cluster, &status);
     return outcome_fail(
         OUTCOME_TIMED_OUT,
         "the world did not answer in %u s (state: %s; world: %s%s%s); what was started keeps "
@@ -104,7 +104,7 @@ static enum outcome check_world_may_come(const struct cluster *cluster,
     if (able > cluster->nodes / 2) {
         return OUTCOME_OK;
     }
-    tell_nodes(cluster, status);
+    report_nodes(cluster, status);
     return outcome_fail(OUTCOME_NO_QUORUM,
                         "the world cannot start: only %u of %u nodes can take part, which is no "
                         "quorum; what to do: %s status %s",
@@ -120,7 +120,7 @@ static bool follow_nodes(const struct cluster *cluster, const struct cluster_sta
         advanced = start_progress_note(&furthest[node], &status->nodes[node]) || advanced;
     }
     if (progress_is_due()) {
-        tell_nodes(cluster, status);
+        report_nodes(cluster, status);
     }
     return advanced;
 }
@@ -131,9 +131,9 @@ static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_
     static struct cluster_status status;
     struct start_progress furthest[COMMAND_NODES_MAX + 1] = {0};
     const bool extends = timeout_s == START_WHILE_PROGRESS;
-    const uint64_t patience_ms = (uint64_t)(extends ? COMMAND_START_TIMEOUT_S : timeout_s) * 1000;
+    const uint64_t timeout_ms = (uint64_t)(extends ? COMMAND_START_TIMEOUT_S : timeout_s) * 1000;
     const uint64_t began_ms = clock_ms();
-    uint64_t deadline_ms = began_ms + patience_ms;
+    uint64_t deadline_ms = began_ms + timeout_ms;
     uint64_t next_look_ms = clock_ms() + 2000;
     int descriptor = -1;
     uint64_t attempt_deadline_ms = 0;
@@ -153,7 +153,7 @@ static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_
             status_collect(cluster, &status);
             outcome = check_world_may_come(cluster, &status);
             if (outcome == OUTCOME_OK && follow_nodes(cluster, &status, furthest) && extends) {
-                deadline_ms = clock_ms() + patience_ms;
+                deadline_ms = clock_ms() + timeout_ms;
             }
             next_look_ms = clock_ms() + 2000;
         }

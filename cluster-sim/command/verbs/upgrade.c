@@ -37,7 +37,7 @@ static char options[PATH_MAX + sizeof " --to "]; /* as they were typed */
  * which returns if the upgrade changes no node. */
 static bool is_undo;
 
-static const char *way_back(void)
+static const char *previous_kernel_path(void)
 {
     return is_undo ? KERNEL_SPARE : KERNEL_BEFORE;
 }
@@ -89,7 +89,7 @@ static bool fits(const struct cluster *cluster, const char *kernel, char reason[
 }
 
 /* Keep what the nodes run that do not have the new kernel yet: the way back. */
-static enum outcome keep_way_back(const struct cluster *cluster)
+static enum outcome keep_previous_kernel(const struct cluster *cluster)
 {
     char path[PATH_MAX];
     bool unknown = false;
@@ -105,12 +105,12 @@ static enum outcome keep_way_back(const struct cluster *cluster)
             continue;
         }
         if (node_ops(cluster)->find_kernel(&status, node, path)) {
-            return kernel_keep(cluster, path, way_back());
+            return kernel_keep(cluster, path, previous_kernel_path());
         }
         unknown = true;
     }
     if (unknown) {
-        unlink(way_back());
+        unlink(previous_kernel_path());
         progress("the kernel that the nodes run is no longer there, so they cannot go back to it");
     }
     return OUTCOME_OK;
@@ -121,7 +121,7 @@ static void settle_spare(const struct cluster *cluster, bool is_done)
 {
     bool is_unchanged = !is_done;
     for (unsigned node = 1; node <= cluster->nodes && is_unchanged; node++) {
-        is_unchanged = runs(cluster, node, way_back());
+        is_unchanged = runs(cluster, node, previous_kernel_path());
     }
     if (is_undo && !is_done && !is_unchanged) {
         return; /* for the command that finishes it */
@@ -143,8 +143,8 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
                             node, failed->reason, command_name(), cluster->shown);
     }
     char reason[REASON_BYTES_MAX];
-    if (access(way_back(), R_OK) != 0 || !fits(cluster, way_back(), reason) ||
-        !releases_may_run(cluster, way_back())) {
+    if (access(previous_kernel_path(), R_OK) != 0 || !fits(cluster, previous_kernel_path(), reason) ||
+        !releases_may_run(cluster, previous_kernel_path())) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "node %u is unhealthy under the new kernel: %s; the others keep "
                             "running; look at: %s status %s",
@@ -152,7 +152,7 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
     }
     progress("node %u is unhealthy under the new kernel: %s; rolling back to the previous one",
              node, failed->reason);
-    struct rolling back = change_to(cluster, way_back());
+    struct rolling back = change_to(cluster, previous_kernel_path());
     enum outcome outcome = down ? OUTCOME_OK : lifecycle_node_stop(cluster, node);
     /* If the only node failed to start, the background process has ended, too. */
     if (outcome == OUTCOME_OK && node_ops(cluster)->none_runs(cluster)) {
@@ -175,7 +175,7 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
                               back.blamed, back.reason, command_name(), cluster->shown);
 }
 
-static void tell_done(const struct cluster *cluster, bool changed)
+static void report_done(const struct cluster *cluster, bool changed)
 {
     const char *release = status.nodes[1].release;
     if (!changed) {
@@ -261,7 +261,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     TRY(kernel_keep(cluster, path, KERNEL_NEXT)); /* it may be built anew meanwhile */
     TRY(check_fit(cluster));
     is_undo = named != NULL && file_is_same(path, KERNEL_BEFORE);
-    TRY(keep_way_back(cluster));
+    TRY(keep_previous_kernel(cluster));
     enum outcome outcome = OUTCOME_OK;
     struct rolling change = change_to(cluster, KERNEL_NEXT);
     change.is_changed = is_upgraded;
@@ -275,7 +275,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     }
     settle_spare(cluster, outcome == OUTCOME_OK);
     if (outcome == OUTCOME_OK) {
-        tell_done(cluster, changed);
+        report_done(cluster, changed);
         report_old_background(cluster);
     }
     return outcome == OUTCOME_OK && cluster->world_program == BOOT_WORLD_LINUX

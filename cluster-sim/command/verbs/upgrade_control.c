@@ -38,18 +38,18 @@ static const char find_sessions[] = "import _browser\n"
 /* The beginning of a file of the world; empty if it cannot be read. */
 static enum outcome read_text(struct remote *remote, const char *path, char text[TEXT_BYTES])
 {
-    static struct remote_thing thing;
+    static struct remote_item item;
     static char rest[TEXT_BYTES];
     enum status status;
     bool over = true;
     memset(text, 0, TEXT_BYTES);
     TRY(remote_ask(remote, "get", path));
-    TRY(remote_take(remote, &thing, &over, &status));
+    TRY(remote_take(remote, &item, &over, &status));
     if (over) {
         return OUTCOME_OK;
     }
-    for (uint64_t done = 0, step; done < thing.bytes; done += step) {
-        step = thing.bytes - done < TEXT_BYTES - 1 ? thing.bytes - done : TEXT_BYTES - 1;
+    for (uint64_t done = 0, step; done < item.bytes; done += step) {
+        step = item.bytes - done < TEXT_BYTES - 1 ? item.bytes - done : TEXT_BYTES - 1;
         TRY(remote_read(remote, done == 0 ? text : rest, (size_t)step));
     }
     return remote_finish(remote, &status);

@@ -23,12 +23,12 @@ static enum outcome add_python(const struct cluster *cluster, const struct syste
     if (look->python != PYTHON_MISSING || look->state != SYSTEM_THERE) {
         return OUTCOME_OK;
     }
-    if (look->free_bytes >> 20 < BRING_PYTHON_FREE_MIB) {
+    if (look->free_bytes >> 20 < ROOTFS_PYTHON_FREE_MIB) {
         progress(
             "the world gets no Python prompt: that needs %d MiB, and %llu are free; `%s resize "
             "%s --world-memory %u` makes room, then `upgrade` brings it",
-            BRING_PYTHON_FREE_MIB, (unsigned long long)(look->free_bytes >> 20), command_name(),
-            cluster->shown, cluster->world_memory_mib + BRING_PYTHON_WORLD_MIB);
+            ROOTFS_PYTHON_FREE_MIB, (unsigned long long)(look->free_bytes >> 20), command_name(),
+            cluster->shown, cluster->world_memory_mib + ROOTFS_PYTHON_WORLD_MIB);
         return OUTCOME_OK;
     }
     enum outcome outcome = own_file_find(OWN_FILE_PYTHON, path);

@@ -18,20 +18,20 @@ STATE_VARIABLE(uint32_t, cgroup_count);
 
 /* --- The hierarchy ---------------------------------------------------------------------------- */
 
-static void begin(struct cgroup *group, struct node *folder)
+static void begin(struct cgroup *group, struct inode *dir)
 {
-    group->folder = folder;
+    group->dir = dir;
     group->references = 1;
     group->depth_max = group->descendants_max = CGROUP_UNLIMITED;
     cgroup_reset_controllers(group, 0);
-    folder->bound = group;
-    folder->opened++;
+    dir->bound = group;
+    dir->open_count++;
 }
 
 struct cgroup *cgroup_root(void)
 {
     struct cgroup *root = &STATE(root_cgroup);
-    if (root->folder == NULL)
+    if (root->dir == NULL)
         begin(root, volume_of_type(VOLUME_CGROUPS)->root);
     return root;
 }
@@ -72,7 +72,7 @@ static bool admits_child(const struct cgroup *group)
     return shortage_admits(SHORTAGE_CGROUPS, STATE(cgroup_count), CGROUPS_MAX - 1);
 }
 
-int64_t cgroup_new(struct cgroup *parent, struct node *folder, struct cgroup **made)
+int64_t cgroup_new(struct cgroup *parent, struct inode *dir, struct cgroup **made)
 {
     if (!admits_child(parent))
         return -EAGAIN;
@@ -84,7 +84,7 @@ int64_t cgroup_new(struct cgroup *parent, struct node *folder, struct cgroup **m
         group->number++;
     STATE(cgroups)[group->number] = group;
     STATE(cgroup_count)++;
-    begin(group, folder);
+    begin(group, dir);
     cgroup_hold(parent);
     for (; parent != NULL; parent = parent->parent)
         parent->descendants++;
@@ -97,7 +97,7 @@ void cgroup_remove(struct cgroup *group)
     for (struct cgroup *above = group->parent; above != NULL; above = above->parent)
         above->descendants--;
     group->is_removed = true;
-    group->folder->bound = NULL;
+    group->dir->bound = NULL;
     cgroup_reset_controllers(group, 0);
     cgroup_release(group);
 }
@@ -117,8 +117,8 @@ void cgroup_release(struct cgroup *group)
         shortage_released(SHORTAGE_CGROUPS, --STATE(cgroup_count), CGROUPS_MAX - 1);
         if (STATE(cgroup_count) == 0)
             memcg_free_owners();
-        group->folder->opened--;
-        node_release(group->folder);
+        group->dir->open_count--;
+        inode_release(group->dir);
         free(group);
         group = parent;
     }

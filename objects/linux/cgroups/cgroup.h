@@ -25,7 +25,7 @@ struct cgroup_pids {
 
 struct cgroup {
     struct cgroup *parent; /* NULL: it is the root */
-    struct node *folder;   /* whose `bound` leads back here until the group is removed */
+    struct inode *dir;   /* whose `bound` leads back here until the group is removed */
     uint32_t number;       /* below CGROUPS_MAX; 0: the root */
     uint32_t references;   /* its name, children, processes and namespaces */
     uint32_t living;       /* processes in and below it; not counted for the root */
@@ -52,7 +52,7 @@ bool cgroup_is_within(const struct cgroup *group, const struct cgroup *top);
 uint32_t cgroup_controllers(const struct cgroup *group);
 
 /* A child, which takes a use of `folder`. 0; -EAGAIN: a limit is reached; -ENOMEM. */
-int64_t cgroup_new(struct cgroup *parent, struct node *folder, struct cgroup **made);
+int64_t cgroup_new(struct cgroup *parent, struct inode *dir, struct cgroup **made);
 /* It has no living process and no child. */
 void cgroup_remove(struct cgroup *group);
 void cgroup_hold(struct cgroup *group);

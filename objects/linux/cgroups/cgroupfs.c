@@ -21,74 +21,74 @@ static struct cgroup *namespace_root(void)
     return root != NULL ? root : cgroup_root();
 }
 
-struct node *cgroupfs_root(void)
+struct inode *cgroupfs_root(void)
 {
-    return interface_update(cgroup_root()) == 0 ? namespace_root()->folder : NULL;
+    return interface_update(cgroup_root()) == 0 ? namespace_root()->dir : NULL;
 }
 
-struct cgroup *cgroupfs_group(const struct node *node)
+struct cgroup *cgroupfs_group(const struct inode *inode)
 {
-    bool is_ours = node != NULL && S_ISDIR(node->mode) && volume_of(node)->type == VOLUME_CGROUPS;
-    return is_ours ? node->bound : NULL;
+    bool is_ours = inode != NULL && S_ISDIR(inode->mode) && volume_of(inode)->type == VOLUME_CGROUPS;
+    return is_ours ? inode->bound : NULL;
 }
 
 /* --- Directories ------------------------------------------------------------------------------ */
 
 static void remove_group(struct cgroup *group)
 {
-    struct node *folder = group->folder;
-    while (folder->first != NULL)
-        interface_remove(folder->first);
-    if (folder->names != NULL)
-        interface_remove(folder->names);
+    struct inode *dir = group->dir;
+    while (dir->first != NULL)
+        interface_remove(dir->first);
+    if (dir->aliases != NULL)
+        interface_remove(dir->aliases);
     cgroup_remove(group);
 }
 
-static int64_t cgroupfs_mkdir(const struct place *place, uint32_t mode)
+static int64_t cgroupfs_mkdir(const struct path_lookup *lookup, uint32_t mode)
 {
-    int64_t error = place->node != NULL ? -EEXIST : mount_may_write(place->folder_mount);
+    int64_t error = lookup->inode != NULL ? -EEXIST : mount_may_write(lookup->dir_mount);
     if (error == 0)
-        error = identity_may(identity_current(), place->folder, MAY_WRITE | MAY_EXEC);
-    if (error != 0 || strchr(place->name, '\n') != NULL)
+        error = credentials_permit(credentials_current(), lookup->dir, MAY_WRITE | MAY_EXEC);
+    if (error != 0 || strchr(lookup->name, '\n') != NULL)
         return error != 0 ? error : -EINVAL;
-    struct node *folder = tree_add(place, mode);
-    if (folder == NULL)
+    struct inode *dir = tree_add(lookup, mode);
+    if (dir == NULL)
         return -ENOMEM;
     struct cgroup *group;
-    error = cgroup_new(cgroupfs_group(place->folder), folder, &group);
+    error = cgroup_new(cgroupfs_group(lookup->dir), dir, &group);
     if (error != 0) {
-        entry_remove(folder->names);
+        dentry_remove(dir->aliases);
         return error;
     }
     error = interface_update(group);
     if (error != 0)
         remove_group(group);
     else
-        inotify_notify_name(place->folder, place->name, folder, IN_CREATE, 0);
+        inotify_notify_name(lookup->dir, lookup->name, dir, IN_CREATE, 0);
     return error;
 }
 
-static int64_t cgroupfs_rmdir(const struct place *place)
+static int64_t cgroupfs_rmdir(const struct path_lookup *lookup)
 {
-    struct cgroup *group = cgroupfs_group(place->node);
-    int64_t error = identity_may(identity_current(), place->folder, MAY_WRITE | MAY_EXEC);
+    struct cgroup *group = cgroupfs_group(lookup->inode);
+    int64_t error = credentials_permit(credentials_current(), lookup->dir, MAY_WRITE | MAY_EXEC);
     if (error != 0)
         return error;
-    if ((place->folder->mode & S_ISVTX) != 0 && !identity_owns(place->folder) &&
-        !identity_owns(place->node))
+    if ((lookup->dir->mode & S_ISVTX) != 0 && !credentials_own_inode(lookup->dir) &&
+        !credentials_own_inode(lookup->inode))
         return -EPERM;
-    if (place_is_covered(place))
+    if (lookup_is_mount_point(lookup))
         return -EBUSY;
     if (group == NULL)
         return -ENOTDIR;
     if (group->living > 0 || group->descendants > 0)
         return -EBUSY;
-    inotify_notify_name(place->folder, place->name, place->node, IN_DELETE, 0);
+    inotify_notify_name(lookup->dir, lookup->name, lookup->inode, IN_DELETE, 0);
     remove_group(group);
     return 0;
 }
 
-const struct node_operations cgroupfs_operations = {.mkdir = cgroupfs_mkdir,
+const struct inode_operations cgroupfs_operations = {.mkdir = cgroupfs_mkdir,
                                                     .rmdir = cgroupfs_rmdir};
 
 void cgroupfs_reset(void)
@@ -109,13 +109,13 @@ void cgroupfs_reset(void)
 
 /* --- Delegation ------------------------------------------------------------------------------- */
 
-static int64_t may_write_procs(const struct identity *who, const struct cgroup *group)
+static int64_t may_write_procs(const struct credentials *who, const struct cgroup *group)
 {
-    const struct entry *procs = folder_entry(group->folder, "cgroup.procs");
-    return procs == NULL ? -EACCES : identity_may(who, procs->node, MAY_WRITE);
+    const struct dentry *procs = directory_lookup(group->dir, "cgroup.procs");
+    return procs == NULL ? -EACCES : credentials_permit(who, procs->inode, MAY_WRITE);
 }
 
-int64_t cgroupfs_may_move(const struct identity *who, const struct cgroup *from,
+int64_t cgroupfs_may_move(const struct credentials *who, const struct cgroup *from,
                           const struct cgroup *to)
 {
     const struct cgroup *common = from;
@@ -126,13 +126,13 @@ int64_t cgroupfs_may_move(const struct identity *who, const struct cgroup *from,
     return error == 0 && is_inner ? -EBUSY : error;
 }
 
-int64_t cgroupfs_find_for_child(int number, struct cgroup **group)
+int64_t cgroupfs_find_for_child(int fd, struct cgroup **group)
 {
-    const struct file *file = file_or_path_of(number);
-    struct cgroup *to = file == NULL ? NULL : cgroupfs_group(file->node);
-    int64_t error = to == NULL ? -EBADF : may_write_procs(identity_current(), to);
+    const struct file *file = file_or_path_of(fd);
+    struct cgroup *to = file == NULL ? NULL : cgroupfs_group(file->inode);
+    int64_t error = to == NULL ? -EBADF : may_write_procs(credentials_current(), to);
     if (error == 0)
-        error = cgroupfs_may_move(identity_current(), cgroup_of(process_current()), to);
+        error = cgroupfs_may_move(credentials_current(), cgroup_of(process_current()), to);
     if (error == 0)
         *group = to;
     return error;
@@ -143,17 +143,17 @@ int64_t cgroupfs_find_for_child(int number, struct cgroup **group)
 void cgroupfs_add_path(struct text *text, const struct cgroup *group)
 {
     const struct cgroup *top = namespace_root();
-    const struct node *folders[CGROUP_DEPTH_MAX];
+    const struct inode *directories[CGROUP_DEPTH_MAX];
     unsigned count = 0;
     if (group == top)
         text_add(text, "/");
     for (; !cgroup_is_within(group, top); top = top->parent)
         text_add(text, "/..");
     for (const struct cgroup *step = group; step != top; step = step->parent)
-        folders[count++] = step->folder;
+        directories[count++] = step->dir;
     while (count > 0) {
-        const struct node *folder = folders[--count];
-        text_add(text, "/%s", (folder->names != NULL ? folder->names : folder->lost_name)->name);
+        const struct inode *dir = directories[--count];
+        text_add(text, "/%s", (dir->aliases != NULL ? dir->aliases : dir->unlinked_dentry)->name);
     }
     if (group->is_removed)
         text_add(text, " (deleted)");

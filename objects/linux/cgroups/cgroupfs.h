@@ -7,18 +7,18 @@
 struct text;
 
 /* What a new mount shows: the root of the caller's cgroup namespace. NULL: there is no memory. */
-struct node *cgroupfs_root(void);
+struct inode *cgroupfs_root(void);
 /* The group of a directory. NULL: the node is NULL or something else, or the group was removed. */
-struct cgroup *cgroupfs_group(const struct node *node);
+struct cgroup *cgroupfs_group(const struct inode *inode);
 
 /* Of the directory of a group. */
-extern const struct node_operations cgroupfs_operations;
+extern const struct inode_operations cgroupfs_operations;
 /* For the fuzzer: moves all processes to the root group and removes all others. */
 void cgroupfs_reset(void);
 
 /* Whether `who` may move a process between these groups: 0, -EACCES, or -EBUSY: `to` has handed
  * its memory to its children. */
-int64_t cgroupfs_may_move(const struct identity *who, const struct cgroup *from,
+int64_t cgroupfs_may_move(const struct credentials *who, const struct cgroup *from,
                           const struct cgroup *to);
 /* The group of a file descriptor, for CLONE_INTO_CGROUP. 0, -EBADF, or as cgroupfs_may_move. */
 int64_t cgroupfs_find_for_child(int number, struct cgroup **group);

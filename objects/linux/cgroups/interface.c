@@ -26,7 +26,7 @@
 /* One write. */
 struct setting {
     struct cgroup *group;
-    const struct identity *opener;
+    const struct credentials *opener;
     const char *text; /* without spaces at its ends */
     uint64_t *value;  /* the member of the group that the file stands for */
 };
@@ -44,7 +44,7 @@ struct interface_file {
 struct open_interface {
     struct text text;
     uint64_t changes_read;
-    struct identity opener; /* decides, so that a privileged program cannot be tricked to write */
+    struct credentials opener; /* decides, so that a privileged program cannot be tricked to write */
     uint64_t reserved[2];
 };
 
@@ -370,7 +370,7 @@ static bool is_readable(const struct interface_file *row)
 /* NULL: the file was removed. */
 static struct cgroup *group_of(const struct file *file)
 {
-    return file->node->links == 0 ? NULL : cgroupfs_group(file->node->parent);
+    return file->inode->nlink == 0 ? NULL : cgroupfs_group(file->inode->parent);
 }
 
 static int64_t interface_open(struct file *file)
@@ -378,15 +378,15 @@ static int64_t interface_open(struct file *file)
     struct open_interface *open = malloc(sizeof *open);
     if (open == NULL)
         return -ENOMEM;
-    *open = (struct open_interface){.changes_read = UINT64_MAX, .opener = *identity_current()};
+    *open = (struct open_interface){.changes_read = UINT64_MAX, .opener = *credentials_current()};
     file->state = open;
-    file_await(file, file->node, NULL);
+    file_await(file, file->inode, NULL);
     return 0;
 }
 
 static int64_t interface_read(struct file *file, void *buffer, size_t bytes)
 {
-    const struct interface_file *row = &files[file->node->item];
+    const struct interface_file *row = &files[file->inode->item];
     struct open_interface *open = file->state;
     struct text *text = &open->text;
     struct cgroup *group = group_of(file);
@@ -394,7 +394,7 @@ static int64_t interface_read(struct file *file, void *buffer, size_t bytes)
         return group == NULL ? -ENODEV : -EINVAL;
     if (file->position == 0 || text->at == NULL) {
         text_free(text);
-        open->changes_read = file->node->births;
+        open->changes_read = file->inode->dentries_created;
         if (row->show != NULL)
             row->show(text, group);
         else if (*value_of(group, row) == CGROUP_UNLIMITED)
@@ -412,7 +412,7 @@ static int64_t interface_read(struct file *file, void *buffer, size_t bytes)
 
 static int64_t interface_write(struct file *file, const void *data, size_t bytes)
 {
-    const struct interface_file *row = &files[file->node->item];
+    const struct interface_file *row = &files[file->inode->item];
     const struct open_interface *open = file->state;
     struct cgroup *group = group_of(file);
     char text[CGROUP_WRITE_BYTES_MAX + 1] = {0};
@@ -432,7 +432,7 @@ static int64_t interface_write(struct file *file, const void *data, size_t bytes
 static unsigned interface_ready(struct file *file)
 {
     const struct open_interface *open = file->state;
-    bool has_changed = group_of(file) == NULL || open->changes_read != file->node->births;
+    bool has_changed = group_of(file) == NULL || open->changes_read != file->inode->dentries_created;
     return POLLIN | POLLOUT | (has_changed ? POLLERR | POLLPRI : 0u);
 }
 
@@ -444,53 +444,53 @@ static void interface_close(struct file *file)
 }
 
 KEPT(004)
-static const struct file_kind interface_kind = {.seeks = true,
+static const struct file_operations interface_kind = {.seeks = true,
                                                 .mode = S_IFREG | 0644,
                                                 .open = interface_open,
                                                 .read = interface_read,
                                                 .write = interface_write,
-                                                .ready = interface_ready,
+                                                .poll = interface_ready,
                                                 .close = interface_close};
 
 int64_t interface_update(struct cgroup *group)
 {
     for (unsigned i = 0; i < sizeof files / sizeof *files; i++) {
         const struct interface_file *row = &files[i];
-        struct entry *entry = folder_entry(group->folder, row->name);
-        bool exists = entry != NULL && entry->node->device == &interface_kind;
+        struct dentry *dentry = directory_lookup(group->dir, row->name);
+        bool exists = dentry != NULL && dentry->inode->device == &interface_kind;
         bool is_wanted = group->parent == NULL
                              ? row->is_in_root
                              : (row->controller & ~cgroup_controllers(group)) == 0;
         if (exists && !is_wanted)
-            interface_remove(entry);
+            interface_remove(dentry);
         if (exists || !is_wanted)
             continue;
-        if (entry != NULL)
+        if (dentry != NULL)
             return -EEXIST;
         uint32_t rights = (is_readable(row) ? 0444u : 0) | (row->store != NULL ? 0200u : 0);
-        struct node *node = folder_add(group->folder, row->name, S_IFREG | rights);
-        if (node == NULL)
+        struct inode *inode = directory_add(group->dir, row->name, S_IFREG | rights);
+        if (inode == NULL)
             return -ENOMEM;
-        node->device = &interface_kind;
-        node->item = (int)i;
+        inode->device = &interface_kind;
+        inode->item = (int)i;
     }
     return 0;
 }
 
-void interface_remove(struct entry *entry)
+void interface_remove(struct dentry *dentry)
 {
-    entry->node->births++;
-    task_event(entry->node);
-    mounts_forget_point(entry->node);
-    folder_remove(entry->folder, entry->name);
+    dentry->inode->dentries_created++;
+    task_event(dentry->inode);
+    mounts_forget_point(dentry->inode);
+    directory_remove(dentry->dir, dentry->name);
 }
 
 void interface_notify(const struct cgroup *group, const char *name)
 {
-    const struct entry *entry = folder_entry(group->folder, name);
-    if (entry == NULL)
+    const struct dentry *dentry = directory_lookup(group->dir, name);
+    if (dentry == NULL)
         return;
-    entry->node->births++;
-    inotify_notify(entry->node, IN_MODIFY);
-    task_event(entry->node);
+    dentry->inode->dentries_created++;
+    inotify_notify(dentry->inode, IN_MODIFY);
+    task_event(dentry->inode);
 }

@@ -8,13 +8,13 @@
 #include <stdint.h>
 
 struct cgroup;
-struct entry;
+struct dentry;
 
 /* Adds and removes files as the group's controllers require. New ones belong to the caller.
  * 0; -ENOMEM, or -EEXIST (a child has a file's name): some are missing. */
 int64_t interface_update(struct cgroup *group);
 /* Removes a name. Who has the file open gets ENODEV from now on. */
-void interface_remove(struct entry *entry);
+void interface_remove(struct dentry *dentry);
 /* The content of this file has changed: inotify reports IN_MODIFY, and poll POLLPRI. */
 void interface_notify(const struct cgroup *group, const char *name);
 

@@ -115,20 +115,20 @@ uint64_t memcg_take_frames(uint64_t *count, enum charge charge)
     return *count == 0 ? 0 : first;
 }
 
-bool memcg_counts(const struct node *node)
+bool memcg_counts(const struct inode *inode)
 {
-    bool is_anonymous = node->links == 0 && node->lost_name == NULL && node->writers == 0;
-    return node->volume != NULL || is_anonymous;
+    bool is_anonymous = inode->nlink == 0 && inode->unlinked_dentry == NULL && inode->writers == 0;
+    return inode->volume != NULL || is_anonymous;
 }
 
-uint64_t memcg_take_page(struct node *node, uint64_t number)
+uint64_t memcg_take_page(struct inode *inode, uint64_t number)
 {
-    if (!memcg_counts(node) || payer() == NULL || pages_find(&node->pages, number) != 0)
-        return pages_take(&node->pages, number);
-    uint64_t frame = memcg_find_full() != NULL ? 0 : pages_take(&node->pages, number);
+    if (!memcg_counts(inode) || payer() == NULL || pages_find(&inode->pages, number) != 0)
+        return pages_take(&inode->pages, number);
+    uint64_t frame = memcg_find_full() != NULL ? 0 : pages_take(&inode->pages, number);
     if (frame == 0 || charge_frames(payer(), frame, 1, CHARGE_SHMEM) == 1)
         return frame;
-    pages_drop(&node->pages, number, number + 1);
+    pages_drop(&inode->pages, number, number + 1);
     return 0;
 }
 

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 struct cgroup;
-struct node;
+struct inode;
 
 enum charge { CHARGE_ANON, CHARGE_SHMEM, CHARGE_TABLE };
 #define CHARGES_MAX 4
@@ -31,9 +31,9 @@ struct cgroup_memory {
 /* As frames_take_some, within the caller's limits and the owner's bound. O(depth of its group). */
 uint64_t memcg_take_frames(uint64_t *count, enum charge charge);
 /* Whether the file's pages are charged. */
-bool memcg_counts(const struct node *node);
+bool memcg_counts(const struct inode *inode);
 /* As pages_take of the node's pages, within the caller's limits. */
-uint64_t memcg_take_page(struct node *node, uint64_t number);
+uint64_t memcg_take_page(struct inode *inode, uint64_t number);
 /* The charge of `from` moves to `to`, which has none. False: there is no memory. */
 bool memcg_migrate(uint64_t from, uint64_t to);
 /* The frame has become free. */

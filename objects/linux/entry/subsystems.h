@@ -21,12 +21,12 @@ struct subsystems {
     /* Adds the terminal devices and /proc to the file tree. */
     void (*populate_tree)(void);
     /* The driver of a character device with the major number 5, or NULL. */
-    const struct file_kind *(*tty_driver)(uint32_t device);
+    const struct file_operations *(*tty_driver)(uint32_t device);
     /* For mount(2): the message queues of the caller's IPC namespace. */
     struct volume *(*mqueue_volume)(void);
     /* For mount(2): the root of a new file system. NULL: there is no memory. */
-    struct node *(*new_devpts)(void);
-    struct node *(*new_proc)(void);
+    struct inode *(*new_devpts)(void);
+    struct inode *(*new_proc)(void);
 
     /* The leader of the session has exited. */
     void (*release_terminal)(int session);

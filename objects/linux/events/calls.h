@@ -17,7 +17,7 @@ int64_t linux_eventfd2(unsigned value, int flags);
 
 /* timerfd.c */
 int64_t linux_timerfd_create(int clock, uint32_t flags);
-int64_t linux_timerfd_gettime(int number, uint64_t told);
+int64_t linux_timerfd_gettime(int number, uint64_t user_at);
 int64_t linux_timerfd_settime(int number, int flags, uint64_t new, uint64_t old);
 
 /* poll.c */

@@ -216,12 +216,12 @@ static void epoll_describe(const struct file *file, struct text *text)
 }
 
 KEPT(137)
-static const struct file_kind epoll_kind = {.name = "[eventpoll]",
+static const struct file_operations epoll_kind = {.name = "[eventpoll]",
                                             .mode = 0600,
-                                            .ready = epoll_ready,
+                                            .poll = epoll_ready,
                                             .due_ns = epoll_due_ns,
                                             .close = epoll_close,
-                                            .describe = epoll_describe};
+                                            .show_fdinfo = epoll_describe};
 
 void epolls_forget(struct file *file)
 {
@@ -243,7 +243,7 @@ int64_t linux_epoll_create1(uint32_t flags)
     struct file *file = epoll->file = file_new(&epoll_kind, O_RDWR, epoll);
     if (file == NULL)
         free(epoll);
-    return file_number(file, 0, (flags & O_CLOEXEC) != 0);
+    return file_install_fd(file, 0, (flags & O_CLOEXEC) != 0);
 }
 
 int64_t linux_epoll_create(int size)
@@ -342,15 +342,15 @@ static bool fits_exclusive(int operation, uint32_t events, const struct file *fi
            (file->kind != &epoll_kind && (events & ~(allowed | EPOLLEXCLUSIVE)) == 0);
 }
 
-int64_t linux_epoll_ctl(int number, int operation, int watched_number, uint64_t event_at)
+int64_t linux_epoll_ctl(int fd, int operation, int watched_number, uint64_t event_at)
 {
     struct epoll_event event = {0};
     if (operation != EPOLL_CTL_DEL && !program_take(&event, event_at, sizeof event))
         return -EFAULT;
-    struct file *file = file_of(number), *other = file_of(watched_number);
+    struct file *file = file_of(fd), *other = file_of(watched_number);
     if (file == NULL || other == NULL)
         return -EBADF;
-    if (other->kind->ready == NULL)
+    if (other->kind->poll == NULL)
         return -EPERM;
     if (file->kind != &epoll_kind || file == other || operation < EPOLL_CTL_ADD ||
         operation > EPOLL_CTL_MOD)
@@ -379,9 +379,9 @@ int64_t linux_epoll_ctl(int number, int operation, int watched_number, uint64_t 
 
 /* --- Waiting ---------------------------------------------------------------------------------- */
 
-static int64_t wait_for_events(int number, uint64_t events, int count, uint64_t deadline_ns)
+static int64_t wait_for_events(int fd, uint64_t events, int count, uint64_t deadline_ns)
 {
-    struct file *file = file_of(number);
+    struct file *file = file_of(fd);
     if (file == NULL || file->kind != &epoll_kind || count <= 0)
         return file == NULL ? -EBADF : -EINVAL;
     for (int64_t error = 0;;) {

@@ -15,7 +15,7 @@ enum { EFD_SEMAPHORE = 1 };
 
 struct eventfd {
     uint64_t value;
-    bool one_by_one;
+    bool is_semaphore;
 };
 
 static int64_t eventfd_read(struct file *file, void *buffer, size_t bytes)
@@ -25,11 +25,11 @@ static int64_t eventfd_read(struct file *file, void *buffer, size_t bytes)
         return -EINVAL;
     if (counter->value == 0)
         return -EAGAIN;
-    uint64_t told = counter->one_by_one ? 1 : counter->value;
-    memcpy(buffer, &told, sizeof told);
-    counter->value -= told;
+    uint64_t reported = counter->is_semaphore ? 1 : counter->value;
+    memcpy(buffer, &reported, sizeof reported);
+    counter->value -= reported;
     task_event(file->awaited);
-    return sizeof told;
+    return sizeof reported;
 }
 
 static int64_t eventfd_write(struct file *file, const void *data, size_t bytes)
@@ -65,17 +65,17 @@ static void eventfd_describe(const struct file *file, struct text *text)
 }
 
 KEPT(067)
-static const struct file_kind eventfd_kind = {.name = "[eventfd]",
+static const struct file_operations eventfd_kind = {.name = "[eventfd]",
                                               .mode = 0600,
                                               .read = eventfd_read,
                                               .write = eventfd_write,
-                                              .ready = eventfd_ready,
+                                              .poll = eventfd_ready,
                                               .close = free_state,
-                                              .describe = eventfd_describe};
+                                              .show_fdinfo = eventfd_describe};
 
-int64_t eventfd_add(int number, uint64_t more)
+int64_t eventfd_add(int fd, uint64_t more)
 {
-    struct file *file = file_of(number);
+    struct file *file = file_of(fd);
     if (file == NULL || file->kind != &eventfd_kind)
         return file == NULL ? -EBADF : -EINVAL;
     if (more > 0)
@@ -95,8 +95,8 @@ int64_t linux_eventfd2(unsigned value, int flags)
         free(counter);
         return -ENOMEM;
     }
-    *counter = (struct eventfd){.value = value, .one_by_one = (wanted & EFD_SEMAPHORE) != 0};
-    return file_number(file, 0, (wanted & O_CLOEXEC) != 0);
+    *counter = (struct eventfd){.value = value, .is_semaphore = (wanted & EFD_SEMAPHORE) != 0};
+    return file_install_fd(file, 0, (wanted & O_CLOEXEC) != 0);
 }
 
 int64_t linux_eventfd(unsigned value)

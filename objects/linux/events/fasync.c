@@ -61,9 +61,9 @@ int64_t listener_switch(struct file *file, int number, bool on)
     return 0;
 }
 
-static bool may_signal(uint32_t user, const struct identity *target)
+static bool may_signal(uint32_t user, const struct credentials *target)
 {
-    return user == 0 || user == target->users[REAL] || user == target->users[SAVED];
+    return user == 0 || user == target->uids[REAL] || user == target->uids[SAVED];
 }
 
 static int64_t set_owner(struct file *file, int kind, int id)
@@ -71,14 +71,14 @@ static int64_t set_owner(struct file *file, int kind, int id)
     bool exists = id == 0 || (kind == F_OWNER_TID ? task_of(id) != NULL : process_of(id) != NULL);
     for (const struct process *process = processes_next(NULL);
          kind == F_OWNER_PGRP && process != NULL; process = processes_next(process))
-        exists = exists || process->group == id;
+        exists = exists || process->pgid == id;
     if (!exists)
         return -ESRCH;
     struct listener *listener = listener_of(file);
     if (listener == NULL)
         return -ENOMEM;
-    const struct identity *own = identity_current();
-    listener->user = own->users[may_signal(own->users[EFFECTIVE], own) ? EFFECTIVE : REAL];
+    const struct credentials *own = credentials_current();
+    listener->user = own->uids[may_signal(own->uids[EFFECTIVE], own) ? EFFECTIVE : REAL];
     listener->kind = kind;
     listener->id = id;
     return 0;
@@ -142,7 +142,7 @@ int64_t listener_ioctl(struct file *file, uint32_t request, uint64_t argument)
         return program_take(&id, argument, sizeof id) ? set_by_sign(file, id) : -EFAULT;
     case FIOGETOWN:
     case SIOCGPGRP:
-        return control_tell(argument, by_sign(file->listener));
+        return ioctl_put_int(argument, by_sign(file->listener));
     default:
         return -ENOTTY;
     }
@@ -152,26 +152,26 @@ static void signal_owner(const struct listener *listener, const struct signal_in
 {
     if (listener->kind == F_OWNER_TID) {
         struct task *task = task_of(listener->id);
-        if (task != NULL && may_signal(listener->user, &task->identity))
+        if (task != NULL && may_signal(listener->user, &task->cred))
             signal_send_info(task->process, task, info);
         return;
     }
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if ((listener->kind == F_OWNER_PGRP ? process->group : process->id) == listener->id &&
-            may_signal(listener->user, &process->identity))
+        if ((listener->kind == F_OWNER_PGRP ? process->pgid : process->id) == listener->id &&
+            may_signal(listener->user, &process->cred))
             signal_send_info(process, NULL, info);
     }
 }
 
-void listener_tell_urgent(const struct file *file)
+void listener_report_urgent(const struct file *file)
 {
     const struct signal_info info = {.number = SIGURG, .code = SI_KERNEL};
     if (file->listener != NULL && file->listener->id != 0)
         signal_owner(file->listener, &info);
 }
 
-static void tell(const struct listener *listener, unsigned ready)
+static void report(const struct listener *listener, unsigned ready)
 {
     int number = listener->signal == 0 ? SIGIO : listener->signal;
     struct signal_info info = {.number = number, .code = SI_KERNEL};
@@ -197,7 +197,7 @@ bool listener_begin_lease(struct file *file, int number)
 void listener_break_lease(const struct file *file)
 {
     if (file->listener->id != 0)
-        tell(file->listener, POLLIN | POLLRDNORM | POLLMSG);
+        report(file->listener, POLLIN | POLLRDNORM | POLLMSG);
 }
 
 void listener_end_lease(struct file *file)
@@ -208,11 +208,11 @@ void listener_end_lease(struct file *file)
 /* A signal may be an event, too: of a file that tells signals. */
 void listener_note_change(const struct observer *observer)
 {
-    static bool tells;
+    static bool reports;
     const struct listener *listener = (const struct listener *)observer;
-    if (tells || listener->id == 0)
+    if (reports || listener->id == 0)
         return;
-    tells = true;
-    tell(listener, file_ready(observer->file));
-    tells = false;
+    reports = true;
+    report(listener, file_ready(observer->file));
+    reports = false;
 }

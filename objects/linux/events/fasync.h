@@ -19,7 +19,7 @@ bool listener_begin_lease(struct file *file, int number);
 void listener_break_lease(const struct file *file);
 void listener_end_lease(struct file *file);
 /* SIGURG to the socket's owner, if it has one. */
-void listener_tell_urgent(const struct file *file);
+void listener_report_urgent(const struct file *file);
 /* The file has changed (observers.h). */
 void listener_note_change(const struct observer *observer);
 

@@ -26,8 +26,8 @@
 #define NAME_ALIGNED(bytes) (((bytes) + 15) & ~(size_t)15)
 
 /* What a program will read: a struct inotify_event, then a name with zeros behind it. */
-struct told {
-    struct told *next;
+struct queued_event {
+    struct queued_event *next;
     size_t bytes;
     uint32_t event[]; /* as large as told */
 };
@@ -36,7 +36,7 @@ struct watch {
     struct watch *next, **link; /* of the same node */
     struct watch *next_of_watcher, **link_of_watcher;
     struct watcher *watcher;
-    struct node *node;
+    struct inode *inode;
     int number;
     uint32_t mask;
 };
@@ -44,8 +44,8 @@ struct watch {
 struct watcher {
     struct watch *watches;
     int last_number;
-    struct told *first, *last;
-    struct told *overflow; /* made with the watcher; NULL: it is told already */
+    struct queued_event *first, *last;
+    struct queued_event *overflow; /* made with the watcher; NULL: it is told already */
     unsigned count;
     size_t bytes;
     int last_free; /* the numbers after last_number are free up to it; 0: up to INT32_MAX */
@@ -56,47 +56,47 @@ static unsigned watcher_count, watch_count;
 
 /* --- Telling ---------------------------------------------------------------------------------- */
 
-static struct told *told_new(int number, uint32_t mask, uint32_t cookie, const char *name)
+static struct queued_event *reported_new(int number, uint32_t mask, uint32_t cookie, const char *name)
 {
     size_t name_bytes = name == NULL ? 0 : NAME_ALIGNED(strlen(name) + 1);
     size_t bytes = sizeof(struct inotify_event) + name_bytes;
-    struct told *told = calloc(1, sizeof *told + bytes);
-    if (told == NULL)
+    struct queued_event *reported = calloc(1, sizeof *reported + bytes);
+    if (reported == NULL)
         return NULL;
-    struct inotify_event *event = (void *)told->event;
-    told->bytes = bytes;
+    struct inotify_event *event = (void *)reported->event;
+    reported->bytes = bytes;
     event->wd = number;
     event->mask = mask;
     event->cookie = cookie;
     event->len = (uint32_t)name_bytes;
     if (name != NULL)
         memcpy(event->name, name, strlen(name));
-    return told;
+    return reported;
 }
 
 /* Without room for it the program is told that it misses some, once until it has read that. */
-static void tell(struct watcher *watcher, int number, uint32_t mask, uint32_t cookie,
+static void report(struct watcher *watcher, int number, uint32_t mask, uint32_t cookie,
                  const char *name)
 {
-    struct told *told = watcher->count >= sysctl_get(SYSCTL_INOTIFY_EVENTS)
+    struct queued_event *reported = watcher->count >= sysctl_get(SYSCTL_INOTIFY_EVENTS)
                             ? NULL
-                            : told_new(number, mask, cookie, name);
-    const struct told *last = watcher->last;
-    if (told != NULL && last != NULL && last->bytes == told->bytes &&
-        memcmp(last->event, told->event, told->bytes) == 0) {
-        free(told); /* the same once more */
+                            : reported_new(number, mask, cookie, name);
+    const struct queued_event *last = watcher->last;
+    if (reported != NULL && last != NULL && last->bytes == reported->bytes &&
+        memcmp(last->event, reported->event, reported->bytes) == 0) {
+        free(reported); /* the same once more */
         return;
     }
-    if (told == NULL) {
-        told = watcher->overflow;
+    if (reported == NULL) {
+        reported = watcher->overflow;
         watcher->overflow = NULL;
     }
-    if (told == NULL)
+    if (reported == NULL)
         return;
-    *(watcher->last == NULL ? &watcher->first : &watcher->last->next) = told;
-    watcher->last = told;
+    *(watcher->last == NULL ? &watcher->first : &watcher->last->next) = reported;
+    watcher->last = reported;
     watcher->count++;
-    watcher->bytes += told->bytes;
+    watcher->bytes += reported->bytes;
     task_event(watcher);
 }
 
@@ -108,52 +108,52 @@ static void remove_watch(struct watch *watch)
     *watch->link_of_watcher = watch->next_of_watcher;
     if (watch->next_of_watcher != NULL)
         watch->next_of_watcher->link_of_watcher = watch->link_of_watcher;
-    tell(watch->watcher, watch->number, IN_IGNORED, 0, NULL);
+    report(watch->watcher, watch->number, IN_IGNORED, 0, NULL);
     watch_count--;
     shortage_released(SHORTAGE_INOTIFY_WATCHES, watch_count, sysctl_get(SYSCTL_INOTIFY_WATCHES));
     free(watch);
 }
 
 /* To the watches of `node`; `name`: what it happened to there. */
-static void tell_watches(const struct node *node, const char *name, const struct node *subject,
+static void notify_watches(const struct inode *inode, const char *name, const struct inode *subject,
                          uint32_t what, uint32_t cookie)
 {
     bool by_file = (what & (FILE_ITSELF | IN_ATTRIB | IN_DELETE | IN_DELETE_SELF)) == 0;
     what &= ~(uint32_t)FILE_ITSELF;
     uint32_t mask = what | (S_ISDIR(subject->mode) && what != IN_DELETE_SELF ? IN_ISDIR : 0);
-    for (struct watch *watch = node->watches, *next; watch != NULL; watch = next) {
+    for (struct watch *watch = inode->watches, *next; watch != NULL; watch = next) {
         next = watch->next;
-        bool leaves_out = (watch->mask & IN_EXCL_UNLINK) != 0 && subject->links == 0 && by_file;
+        bool leaves_out = (watch->mask & IN_EXCL_UNLINK) != 0 && subject->nlink == 0 && by_file;
         if ((watch->mask & what) == 0 || leaves_out)
             continue;
-        tell(watch->watcher, watch->number, mask, cookie, name);
+        report(watch->watcher, watch->number, mask, cookie, name);
         if ((watch->mask & IN_ONESHOT) != 0)
             remove_watch(watch);
     }
 }
 
-void inotify_notify_name(const struct node *folder, const char *name, const struct node *node,
+void inotify_notify_name(const struct inode *dir, const char *name, const struct inode *inode,
                          uint32_t what, uint32_t cookie)
 {
-    tell_watches(folder, name, node, what, cookie);
+    notify_watches(dir, name, inode, what, cookie);
 }
 
-void inotify_notify(const struct node *node, uint32_t what)
+void inotify_notify(const struct inode *inode, uint32_t what)
 {
-    if (watch_count == 0 || node == NULL)
+    if (watch_count == 0 || inode == NULL)
         return;
-    const struct entry *name = node->names != NULL ? node->names : node->lost_name;
+    const struct dentry *name = inode->aliases != NULL ? inode->aliases : inode->unlinked_dentry;
     if (name != NULL)
-        tell_watches(name->folder, name->name, node, what, 0);
-    tell_watches(node, NULL, node, what, 0);
+        notify_watches(name->dir, name->name, inode, what, 0);
+    notify_watches(inode, NULL, inode, what, 0);
 }
 
-void inotify_end_node(const struct node *node)
+void inotify_end_inode(const struct inode *inode)
 {
-    for (struct watch *watch = node->watches, *next; watch != NULL; watch = next) {
+    for (struct watch *watch = inode->watches, *next; watch != NULL; watch = next) {
         next = watch->next;
         if ((watch->mask & IN_DELETE_SELF) != 0)
-            tell(watch->watcher, watch->number, IN_DELETE_SELF, 0, NULL);
+            report(watch->watcher, watch->number, IN_DELETE_SELF, 0, NULL);
         remove_watch(watch);
     }
 }
@@ -162,17 +162,17 @@ void inotify_end_node(const struct node *node)
 
 static void drop_first(struct watcher *watcher)
 {
-    struct told *told = watcher->first;
-    watcher->first = told->next;
+    struct queued_event *reported = watcher->first;
+    watcher->first = reported->next;
     if (watcher->first == NULL)
         watcher->last = NULL;
     watcher->count--;
-    watcher->bytes -= told->bytes;
-    told->next = NULL;
-    if (((const struct inotify_event *)(const void *)told->event)->mask == IN_Q_OVERFLOW)
-        watcher->overflow = told;
+    watcher->bytes -= reported->bytes;
+    reported->next = NULL;
+    if (((const struct inotify_event *)(const void *)reported->event)->mask == IN_Q_OVERFLOW)
+        watcher->overflow = reported;
     else
-        free(told);
+        free(reported);
 }
 
 static int64_t watcher_read(struct file *file, void *buffer, size_t bytes)
@@ -198,7 +198,7 @@ static int64_t watcher_control(struct file *file, uint64_t request, uint64_t arg
 {
     if ((uint32_t)request != FIONREAD)
         return -ENOTTY;
-    return control_tell(argument, (int32_t)((const struct watcher *)file->state)->bytes);
+    return ioctl_put_int(argument, (int32_t)((const struct watcher *)file->state)->bytes);
 }
 
 static void watcher_close(struct file *file)
@@ -222,18 +222,18 @@ static void watcher_describe(const struct file *file, struct text *text)
     const struct watch *watch = ((const struct watcher *)file->state)->watches;
     for (unsigned i = 0; watch != NULL && i < FDINFO_LINES_MAX; watch = watch->next_of_watcher, i++)
         text_add(text, "inotify wd:%x ino:%lx sdev:%x mask:%x ignored_mask:0\n",
-                 (unsigned)watch->number, watch->node->number, volume_of(watch->node)->number,
+                 (unsigned)watch->number, watch->inode->ino, volume_of(watch->inode)->number,
                  watch->mask);
 }
 
 KEPT(140)
-static const struct file_kind watcher_kind = {.name = "inotify",
+static const struct file_operations watcher_kind = {.name = "inotify",
                                               .mode = 0600,
                                               .read = watcher_read,
-                                              .ready = watcher_ready,
-                                              .control = watcher_control,
+                                              .poll = watcher_ready,
+                                              .ioctl = watcher_control,
                                               .close = watcher_close,
-                                              .describe = watcher_describe};
+                                              .show_fdinfo = watcher_describe};
 
 /* --- Calls ------------------------------------------------------------------------------------ */
 
@@ -245,7 +245,7 @@ int64_t linux_inotify_init1(uint32_t flags)
                          sysctl_get(SYSCTL_INOTIFY_INSTANCES)))
         return -EMFILE;
     struct watcher *watcher = calloc(1, sizeof *watcher);
-    struct told *overflow = told_new(-1, IN_Q_OVERFLOW, 0, NULL);
+    struct queued_event *overflow = reported_new(-1, IN_Q_OVERFLOW, 0, NULL);
     struct file *file = watcher == NULL || overflow == NULL
                             ? NULL
                             : file_new(&watcher_kind, flags & O_NONBLOCK, watcher);
@@ -256,7 +256,7 @@ int64_t linux_inotify_init1(uint32_t flags)
     }
     watcher->overflow = overflow;
     watcher_count++;
-    return file_number(file, 0, (flags & O_CLOEXEC) != 0);
+    return file_install_fd(file, 0, (flags & O_CLOEXEC) != 0);
 }
 
 int64_t linux_inotify_init(void)
@@ -265,9 +265,9 @@ int64_t linux_inotify_init(void)
 }
 
 /* -EBADF, -EINVAL: the number is no watcher's. */
-static int64_t watcher_of(int number, struct watcher **watcher)
+static int64_t watcher_of(int fd, struct watcher **watcher)
 {
-    const struct file *file = file_of(number);
+    const struct file *file = file_of(fd);
     if (file == NULL || file->kind != &watcher_kind)
         return file == NULL ? -EBADF : -EINVAL;
     *watcher = file->state;
@@ -295,26 +295,26 @@ static int new_number(struct watcher *watcher)
     return watcher->last_number = first;
 }
 
-static int64_t add_watch(struct watcher *watcher, struct node *node, uint32_t mask)
+static int64_t add_watch(struct watcher *watcher, struct inode *inode, uint32_t mask)
 {
     bool has_room =
         shortage_admits(SHORTAGE_INOTIFY_WATCHES, watch_count, sysctl_get(SYSCTL_INOTIFY_WATCHES));
     struct watch *watch = has_room ? calloc(1, sizeof *watch) : NULL;
     if (watch == NULL)
         return -ENOSPC;
-    *watch = (struct watch){.next = node->watches,
-                            .link = &node->watches,
+    *watch = (struct watch){.next = inode->watches,
+                            .link = &inode->watches,
                             .next_of_watcher = watcher->watches,
                             .link_of_watcher = &watcher->watches,
                             .watcher = watcher,
-                            .node = node,
+                            .inode = inode,
                             .number = new_number(watcher),
                             .mask = mask};
     if (watch->next != NULL)
         watch->next->link = &watch->next;
     if (watch->next_of_watcher != NULL)
         watch->next_of_watcher->link_of_watcher = &watch->next_of_watcher;
-    node->watches = watcher->watches = watch;
+    inode->watches = watcher->watches = watch;
     watch_count++;
     return watch->number;
 }
@@ -322,25 +322,25 @@ static int64_t add_watch(struct watcher *watcher, struct node *node, uint32_t ma
 int64_t linux_inotify_add_watch(int number, uint64_t path, uint32_t mask)
 {
     struct watcher *watcher;
-    struct place place;
+    struct path_lookup lookup;
     if ((mask & (IN_ALL_EVENTS | IN_ONESHOT | IN_ONLYDIR | IN_DONT_FOLLOW | IN_MASK_ADD)) == 0 ||
         (mask & (IN_MASK_ADD | IN_MASK_CREATE)) == (IN_MASK_ADD | IN_MASK_CREATE))
         return -EINVAL;
     int64_t error = watcher_of(number, &watcher);
     if (error == 0)
-        error = path_find(AT_FDCWD, path, (mask & IN_DONT_FOLLOW) == 0, &place);
+        error = path_find(AT_FDCWD, path, (mask & IN_DONT_FOLLOW) == 0, &lookup);
     if (error == 0)
-        error = identity_may(identity_current(), place.node, MAY_READ);
-    if (error == 0 && (mask & IN_ONLYDIR) != 0 && !S_ISDIR(place.node->mode))
+        error = credentials_permit(credentials_current(), lookup.inode, MAY_READ);
+    if (error == 0 && (mask & IN_ONLYDIR) != 0 && !S_ISDIR(lookup.inode->mode))
         error = -ENOTDIR;
     if (error != 0)
         return error;
     uint32_t kept = mask & (IN_ALL_EVENTS | IN_ONESHOT | IN_EXCL_UNLINK);
-    struct watch *watch = place.node->watches;
+    struct watch *watch = lookup.inode->watches;
     while (watch != NULL && watch->watcher != watcher)
         watch = watch->next;
     if (watch == NULL)
-        return add_watch(watcher, place.node, kept);
+        return add_watch(watcher, lookup.inode, kept);
     if ((mask & IN_MASK_CREATE) != 0)
         return -EEXIST;
     watch->mask = (mask & IN_MASK_ADD) != 0 ? watch->mask | kept : kept;

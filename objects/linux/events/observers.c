@@ -90,7 +90,7 @@ void file_await(struct file *file, const void *what, const void *what_too)
 
 /* Nobody who is told changes who observes: tasks run later. An epoll may watch another one, a few
  * deep (epoll.c); each is told once. */
-static void tell(struct file *file)
+static void report(struct file *file)
 {
     for (struct observer *observer = file->observers; observer != NULL; observer = observer->next) {
         struct file *epoll;
@@ -100,9 +100,9 @@ static void tell(struct file *file)
             break;
         case OBSERVER_EPOLL:
             epoll = epoll_note_change(observer);
-            if (epoll->told != events) {
-                epoll->told = events;
-                tell(epoll);
+            if (epoll->reported != events) {
+                epoll->reported = events;
+                report(epoll);
             }
             break;
         case OBSERVER_LISTENER:
@@ -115,7 +115,7 @@ static void tell(struct file *file)
 void observers_note_change(struct file *file)
 {
     events++;
-    tell(file);
+    report(file);
 }
 
 void observers_note_event(const void *what)
@@ -124,6 +124,6 @@ void observers_note_event(const void *what)
     for (const struct awaiting *awaiting = *row_of(what); awaiting != NULL;
          awaiting = awaiting->next) {
         if (awaiting->what == what)
-            tell(awaiting->file);
+            report(awaiting->file);
     }
 }

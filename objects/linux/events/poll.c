@@ -24,10 +24,10 @@ int64_t poll_block(uint64_t mask, size_t mask_bytes)
         return -EINVAL;
     if (!program_take(&wanted, mask, sizeof wanted))
         return -EFAULT;
-    if (task->keeps_blocked)
+    if (task->restores_sigmask)
         return 0;
-    task->kept_blocked = task->blocked;
-    task->keeps_blocked = true;
+    task->saved_sigmask = task->blocked;
+    task->restores_sigmask = true;
     task->blocked = wanted;
     return 0;
 }
@@ -130,11 +130,11 @@ static int64_t poll_program(uint64_t at, uint64_t count, uint64_t deadline_ns)
     if (!program_take(polled, at, bytes))
         return -EFAULT;
     int64_t ready = poll_until(polled, count, deadline_ns);
-    struct pollfd *told = ready < 0 ? NULL : program_write(at, &reached);
+    struct pollfd *reported = ready < 0 ? NULL : program_write(at, &reached);
     if (ready >= 0 && reached < bytes)
         return -EFAULT;
     for (size_t i = 0; i < count && ready >= 0; i++)
-        told[i].revents = polled[i].revents; /* and nothing else: other threads may change it */
+        reported[i].revents = polled[i].revents; /* and nothing else: other threads may change it */
     return ready;
 }
 
@@ -187,9 +187,9 @@ static int64_t take_sets(struct selected *selected, int count)
 }
 
 /* What is not ready leaves its sets. Returns how often files stand in them still. */
-static int64_t tell_sets(struct selected *selected, int64_t used)
+static int64_t notify_sets(struct selected *selected, int64_t used)
 {
-    int64_t told = 0;
+    int64_t reported = 0;
     for (int64_t i = 0; i < used; i++) {
         const struct pollfd *polled = &selected->polled[i];
         uint64_t bit = 1ull << (polled->fd % 64);
@@ -198,12 +198,12 @@ static int64_t tell_sets(struct selected *selected, int64_t used)
             if ((*word & bit) == 0)
                 continue;
             if (((unsigned)polled->revents & set_events[set]) != 0)
-                told++;
+                reported++;
             else
                 *word &= ~bit;
         }
     }
-    return told;
+    return reported;
 }
 
 static int64_t select_until(int count, const uint64_t at[SETS], uint64_t deadline_ns)
@@ -226,7 +226,7 @@ static int64_t select_until(int count, const uint64_t at[SETS], uint64_t deadlin
     int64_t ready = used < 0 ? used : poll_until(selected.polled, (size_t)used, deadline_ns);
     if (ready < 0)
         return ready;
-    ready = tell_sets(&selected, used);
+    ready = notify_sets(&selected, used);
     for (unsigned set = 0; set < SETS; set++) {
         if (at[set] != 0 && !program_give(at[set], selected.words[set], bytes))
             return -EFAULT;

@@ -84,11 +84,11 @@ static void timer_close(struct file *file)
 }
 
 KEPT(068)
-static const struct file_kind timer_kind = {.name = "[timerfd]",
+static const struct file_operations timer_kind = {.name = "[timerfd]",
                                             .mode = 0600,
                                             .read = timer_read,
                                             .write = timer_write,
-                                            .ready = timer_ready,
+                                            .poll = timer_ready,
                                             .close = timer_close};
 
 int64_t linux_timerfd_create(int clock, uint32_t flags)
@@ -111,12 +111,12 @@ int64_t linux_timerfd_create(int clock, uint32_t flags)
     timer->clock = (uint8_t)clock;
     if (timer->by_wall_clock)
         file_await(file, timer, timelines_steps());
-    return file_number(file, 0, (flags & O_CLOEXEC) != 0);
+    return file_install_fd(file, 0, (flags & O_CLOEXEC) != 0);
 }
 
-static int64_t timer_of(int number, struct timer **timer)
+static int64_t timer_of(int fd, struct timer **timer)
 {
-    const struct file *file = file_of(number);
+    const struct file *file = file_of(fd);
     if (file == NULL || file->kind != &timer_kind)
         return file == NULL ? -EBADF : -EINVAL;
     *timer = file->state;
@@ -133,14 +133,14 @@ static struct linux_timer_setting setting_of(const struct timer *timer)
                                             linux_time_of(next_ns > now_ns ? next_ns - now_ns : 0)};
 }
 
-int64_t linux_timerfd_gettime(int number, uint64_t told)
+int64_t linux_timerfd_gettime(int number, uint64_t user_at)
 {
     struct timer *timer;
     int64_t error = timer_of(number, &timer);
     if (error != 0)
         return error;
     const struct linux_timer_setting setting = setting_of(timer);
-    return program_give(told, &setting, sizeof setting) ? 0 : -EFAULT;
+    return program_give(user_at, &setting, sizeof setting) ? 0 : -EFAULT;
 }
 
 int64_t linux_timerfd_settime(int number, int flags, uint64_t new, uint64_t old)

@@ -66,10 +66,10 @@ static uint32_t rights_of(const struct attribute *list)
     return rights;
 }
 
-static void drop_if_plain(struct node *node, const struct attribute *list)
+static void drop_if_plain(struct inode *inode, const struct attribute *list)
 {
     if (count_of(list->bytes) == 3)
-        (void)attributes_drop(&node->attributes, XATTR_NAME_POSIX_ACL_ACCESS);
+        (void)attributes_drop(&inode->xattrs, XATTR_NAME_POSIX_ACL_ACCESS);
 }
 
 bool acl_is_name(const char *name)
@@ -78,71 +78,71 @@ bool acl_is_name(const char *name)
            strcmp(name, XATTR_NAME_POSIX_ACL_DEFAULT) == 0;
 }
 
-int64_t acl_set(struct node *node, const char *name, const void *value, size_t bytes)
+int64_t acl_set(struct inode *inode, const char *name, const void *value, size_t bytes)
 {
     bool is_own = strcmp(name, XATTR_NAME_POSIX_ACL_ACCESS) == 0;
     int64_t kinds = bytes == 0 ? 0 : check(value, bytes);
     if (kinds <= 0) {
         if (kinds == 0)
-            (void)attributes_drop(&node->attributes, name);
+            (void)attributes_drop(&inode->xattrs, name);
         return kinds;
     }
-    if (!is_own && !S_ISDIR(node->mode))
+    if (!is_own && !S_ISDIR(inode->mode))
         return -EACCES;
-    if (!attributes_set(&node->attributes, name, value, bytes))
+    if (!attributes_set(&inode->xattrs, name, value, bytes))
         return -ENOSPC;
-    const struct attribute *list = attributes_find(node->attributes, name);
+    const struct attribute *list = attributes_find(inode->xattrs, name);
     struct acl *acl = (struct acl *)list->value;
     for (size_t i = 0; i < count_of(bytes); i++)
         acl->entries[i].id = (acl->entries[i].whose & NAMED) != 0 ? acl->entries[i].id : NO_ID;
     if (is_own) {
-        node->mode = (node->mode & ~0777u) | rights_of(list);
-        drop_if_plain(node, list);
+        inode->mode = (inode->mode & ~0777u) | rights_of(list);
+        drop_if_plain(inode, list);
     }
     return 0;
 }
 
-unsigned acl_drop_invalid(struct node *node)
+unsigned acl_drop_invalid(struct inode *inode)
 {
     unsigned dropped = 0;
     for (unsigned i = 0; i < 2; i++) {
         const char *name = i == 0 ? XATTR_NAME_POSIX_ACL_ACCESS : XATTR_NAME_POSIX_ACL_DEFAULT;
-        const struct attribute *list = attributes_find(node->attributes, name);
+        const struct attribute *list = attributes_find(inode->xattrs, name);
         if (list != NULL && check((const struct acl *)list->value, list->bytes) <= 0)
-            dropped += attributes_drop(&node->attributes, name);
+            dropped += attributes_drop(&inode->xattrs, name);
     }
-    acl_note_mode(node);
+    acl_note_mode(inode);
     return dropped;
 }
 
-void acl_note_mode(struct node *node)
+void acl_note_mode(struct inode *inode)
 {
-    const struct attribute *list = attributes_find(node->attributes, XATTR_NAME_POSIX_ACL_ACCESS);
+    const struct attribute *list = attributes_find(inode->xattrs, XATTR_NAME_POSIX_ACL_ACCESS);
     for (unsigned shift = 0; list != NULL && shift <= 6; shift += 3)
-        entry_for(list, shift)->rights = node->mode >> shift & 7;
+        entry_for(list, shift)->rights = inode->mode >> shift & 7;
 }
 
-bool acl_inherit(struct node *node, const struct node *folder)
+bool acl_inherit(struct inode *inode, const struct inode *dir)
 {
     const struct attribute *list =
-        attributes_find(folder->attributes, XATTR_NAME_POSIX_ACL_DEFAULT);
-    if (list == NULL || S_ISLNK(node->mode))
+        attributes_find(dir->xattrs, XATTR_NAME_POSIX_ACL_DEFAULT);
+    if (list == NULL || S_ISLNK(inode->mode))
         return true;
-    if (!attributes_set(&node->attributes, XATTR_NAME_POSIX_ACL_ACCESS, list->value, list->bytes) ||
-        (S_ISDIR(node->mode) && !attributes_set(&node->attributes, XATTR_NAME_POSIX_ACL_DEFAULT,
+    if (!attributes_set(&inode->xattrs, XATTR_NAME_POSIX_ACL_ACCESS, list->value, list->bytes) ||
+        (S_ISDIR(inode->mode) && !attributes_set(&inode->xattrs, XATTR_NAME_POSIX_ACL_DEFAULT,
                                                 list->value, list->bytes)))
         return false;
-    node->mode &= ~0777u | rights_of(list);
-    acl_note_mode(node);
-    drop_if_plain(node, list);
+    inode->mode &= ~0777u | rights_of(list);
+    acl_note_mode(inode);
+    drop_if_plain(inode, list);
     return true;
 }
 
-bool acl_decides(const struct node *node, const struct identity *identity, unsigned wanted,
+bool acl_decides(const struct inode *inode, const struct credentials *cred, unsigned wanted,
                  bool *allows)
 {
-    const struct attribute *list = attributes_find(node->attributes, XATTR_NAME_POSIX_ACL_ACCESS);
-    unsigned mask = node->mode >> 3 & 7;
+    const struct attribute *list = attributes_find(inode->xattrs, XATTR_NAME_POSIX_ACL_ACCESS);
+    unsigned mask = inode->mode >> 3 & 7;
     if (list == NULL || mask == 0)
         return false;
     const struct acl *acl = (const struct acl *)list->value;
@@ -150,16 +150,16 @@ bool acl_decides(const struct node *node, const struct identity *identity, unsig
     *allows = false;
     for (size_t i = 0; i < count_of(list->bytes) && !*allows; i++) {
         const struct acl_entry entry = acl->entries[i];
-        bool is_user = entry.whose == ACL_USER && entry.id == identity->users[FOR_FILES];
+        bool is_user = entry.whose == ACL_USER && entry.id == cred->uids[FILE_SYSTEM];
         bool is_group =
             (entry.whose & (ACL_GROUP_OBJ | ACL_GROUP)) != 0 &&
-            identity_has_group(identity, entry.whose == ACL_GROUP ? entry.id : node->group);
+            credentials_has_group(cred, entry.whose == ACL_GROUP ? entry.id : inode->gid);
         is_meant = is_meant || is_user || is_group;
         *allows = (is_user || is_group) && (wanted & ~(entry.rights & mask)) == 0;
         if (is_user)
             break;
     }
     if (!is_meant)
-        *allows = (wanted & ~node->mode) == 0;
+        *allows = (wanted & ~inode->mode) == 0;
     return true;
 }

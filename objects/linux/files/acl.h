@@ -11,22 +11,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct identity;
-struct node;
+struct credentials;
+struct inode;
 
 bool acl_is_name(const char *name);
 /* One without entries takes the list away. The mode follows the node's own list, which is not kept
  * if it says no more. 0; -EINVAL, -EOPNOTSUPP: it is none; -EACCES: only folders have a second;
  * -ENOSPC. */
-int64_t acl_set(struct node *node, const char *name, const void *value, size_t bytes);
+int64_t acl_set(struct inode *inode, const char *name, const void *value, size_t bytes);
 /* The node's attributes came from an archive: what is no list goes. Returns how many did. */
-unsigned acl_drop_invalid(struct node *node);
+unsigned acl_drop_invalid(struct inode *inode);
 /* The node has another mode. */
-void acl_note_mode(struct node *node);
+void acl_note_mode(struct inode *inode);
 /* A new node, with the mode that was asked for. False: there is no memory. */
-bool acl_inherit(struct node *node, const struct node *folder);
+bool acl_inherit(struct inode *inode, const struct inode *dir);
 /* Of who is not the owner. False: it has no list, and the mode decides. */
-bool acl_decides(const struct node *node, const struct identity *identity, unsigned wanted,
+bool acl_decides(const struct inode *inode, const struct credentials *cred, unsigned wanted,
                  bool *allows);
 
 #endif

@@ -33,81 +33,81 @@ _Static_assert(sizeof(struct ring_head) == sizeof(struct io_event), "it takes on
 
 static uint32_t results_wanted; /* by all contexts; each has its part in node->item */
 
-static void ring_end(struct node *ring)
+static void ring_end(struct inode *ring)
 {
     results_wanted -= (uint32_t)ring->item;
     shortage_released(SHORTAGE_AIO, results_wanted, sysctl_get(SYSCTL_AIO_MAX_NR));
 }
 
 KEPT(182)
-static const struct file_kind ring_kind = {.mode = S_IFREG, .end = ring_end};
+static const struct file_operations ring_kind = {.mode = S_IFREG, .evict = ring_end};
 
 /* --- Rings ------------------------------------------------------------------------------------ */
 
-bool aio_is_ring(const struct node *node)
+bool aio_is_ring(const struct inode *inode)
 {
-    return node != NULL && node->device == &ring_kind;
+    return inode != NULL && inode->device == &ring_kind;
 }
 
 /* NULL: there is none. */
-static struct node *ring_of(uint64_t context)
+static struct inode *ring_of(uint64_t context)
 {
     const struct region *region = space_region(process_current()->space, context);
     bool is_one = region != NULL && region->first == context && region->offset == 0 &&
-                  aio_is_ring(region->node);
-    return is_one ? region->node : NULL;
+                  aio_is_ring(region->inode);
+    return is_one ? region->inode : NULL;
 }
 
-static uint32_t places_of(const struct node *ring)
+static uint32_t lookups_of(const struct inode *ring)
 {
-    return (uint32_t)(ring->bytes / sizeof(struct io_event) - 1);
+    return (uint32_t)(ring->size / sizeof(struct io_event) - 1);
 }
 
-static struct ring_head head_of(const struct node *ring)
+static struct ring_head head_of(const struct inode *ring)
 {
     struct ring_head head;
-    (void)node_read(ring, 0, &head, sizeof head);
-    head.first %= places_of(ring);
-    head.end %= places_of(ring);
+    (void)inode_read(ring, 0, &head, sizeof head);
+    head.first %= lookups_of(ring);
+    head.end %= lookups_of(ring);
     return head;
 }
 
-static uint32_t results_of(const struct node *ring)
+static uint32_t results_of(const struct inode *ring)
 {
     const struct ring_head head = head_of(ring);
-    return (head.end + places_of(ring) - head.first) % places_of(ring);
+    return (head.end + lookups_of(ring) - head.first) % lookups_of(ring);
 }
 
 /* With all its pages. NULL: there is no memory. */
-static struct node *ring_new(uint32_t results)
+static struct inode *ring_new(uint32_t results)
 {
-    struct node *ring = node_new(S_IFREG);
-    if (ring == NULL || !node_set_text(ring, "[aio]", sizeof "[aio]" - 1)) {
-        node_release(ring);
+    struct inode *ring = inode_new(S_IFREG);
+    if (ring == NULL || !inode_set_target(ring, "[aio]", sizeof "[aio]" - 1)) {
+        inode_release(ring);
         return NULL;
     }
-    ring->bytes = PAGE_UP((results + 2) * sizeof(struct io_event));
-    for (uint64_t i = 0; i < ring->bytes / PAGE_BYTES; i++) {
-        if (node_page(ring, i, true) == 0) {
-            node_release(ring);
+    ring->size = PAGE_UP((results + 2) * sizeof(struct io_event));
+    for (uint64_t i = 0; i < ring->size / PAGE_BYTES; i++) {
+        if (inode_page(ring, i, true) == 0) {
+            inode_release(ring);
             return NULL;
         }
     }
-    const struct ring_head head = {.places = places_of(ring),
+    const struct ring_head head = {.places = lookups_of(ring),
                                    .magic = AIO_RING_MAGIC,
                                    .features = 1,
                                    .head_bytes = sizeof head};
-    (void)node_write(ring, 0, &head, sizeof head);
+    (void)inode_write(ring, 0, &head, sizeof head);
     ring->device = &ring_kind;
     ring->item = (int)results;
     results_wanted += results;
     return ring;
 }
 
-int64_t linux_io_setup(uint32_t results, uint64_t told)
+int64_t linux_io_setup(uint32_t results, uint64_t user_at)
 {
     uint64_t context;
-    if (!program_take(&context, told, sizeof context))
+    if (!program_take(&context, user_at, sizeof context))
         return -EFAULT;
     if (context != 0 || results == 0 || results > INT32_MAX)
         return -EINVAL;
@@ -117,18 +117,18 @@ int64_t linux_io_setup(uint32_t results, uint64_t told)
     if (results > most || results > AIO_RESULTS_MAX ||
         !shortage_admits(SHORTAGE_AIO, (uint64_t)results_wanted + results - 1, limit))
         return -EAGAIN;
-    const struct region what = {.node = ring_new(results),
+    const struct region what = {.inode = ring_new(results),
                                 .shared = true,
-                                .rights = PROT_READ | PROT_WRITE,
+                                .prot = PROT_READ | PROT_WRITE,
                                 .at_fork = FORK_LEAVES_OUT};
-    if (what.node == NULL)
+    if (what.inode == NULL)
         return -ENOMEM;
-    int64_t at = space_map(process_current()->space, 0, what.node->bytes, false, &what);
+    int64_t at = space_map(process_current()->space, 0, what.inode->size, false, &what);
     if (at < 0) {
-        node_release(what.node);
+        inode_release(what.inode);
         return at;
     }
-    if (program_give(told, &at, sizeof at))
+    if (program_give(user_at, &at, sizeof at))
         return 0;
     (void)linux_io_destroy((uint64_t)at);
     return -EFAULT;
@@ -136,11 +136,11 @@ int64_t linux_io_setup(uint32_t results, uint64_t told)
 
 int64_t linux_io_destroy(uint64_t context)
 {
-    const struct node *ring = ring_of(context);
+    const struct inode *ring = ring_of(context);
     if (ring == NULL)
         return -EINVAL;
     task_event(ring);
-    return space_unmap(process_current()->space, context, ring->bytes);
+    return space_unmap(process_current()->space, context, ring->size);
 }
 
 /* --- Orders ----------------------------------------------------------------------------------- */
@@ -163,7 +163,7 @@ static bool is_flush(const struct iocb *order)
 /* What Linux refuses at once; other errors are results. */
 static int64_t check_order(const struct iocb *order, const struct file *file)
 {
-    struct piece *pieces;
+    struct user_iovec *iovecs;
     if (is_flush(order))
         return order->aio_buf != 0 || order->aio_offset != 0 || order->aio_nbytes != 0 ||
                        order->aio_rw_flags != 0 || !file->kind->seeks
@@ -175,10 +175,10 @@ static int64_t check_order(const struct iocb *order, const struct file *file)
         return -EOPNOTSUPP;
     if (!file_allows(file, is_writing(order)))
         return -EBADF;
-    if (file->kind == &file_folder || order->aio_offset < 0)
+    if (file->kind == &file_directory || order->aio_offset < 0)
         return -EINVAL;
     if (has_pieces(order))
-        return pieces_take(order->aio_buf, (int64_t)order->aio_nbytes, &pieces);
+        return iovecs_import(order->aio_buf, (int64_t)order->aio_nbytes, &iovecs);
     return program_could_have(order->aio_buf, order->aio_nbytes) ? 0 : -EFAULT;
 }
 
@@ -196,16 +196,16 @@ static int64_t carry_out(const struct iocb *order, const struct file *file)
     if (position < 0)
         return (is_writing(order) ? linux_write : linux_read)(number, at, bytes);
     if (is_writing(order) && (flags & RWF_APPEND) != 0)
-        position = (int64_t)file->node->bytes;
+        position = (int64_t)file->inode->size;
     return (is_writing(order) ? linux_pwrite64 : linux_pread64)(number, at, bytes,
                                                                 (uint64_t)position);
 }
 
-static void put_result(struct node *ring, const struct io_event *result)
+static void put_result(struct inode *ring, const struct io_event *result)
 {
-    uint32_t end = head_of(ring).end, next = (end + 1) % places_of(ring);
-    (void)node_write(ring, (end + 1) * sizeof *result, result, sizeof *result);
-    (void)node_write(ring, offsetof(struct ring_head, end), &next, sizeof next);
+    uint32_t end = head_of(ring).end, next = (end + 1) % lookups_of(ring);
+    (void)inode_write(ring, (end + 1) * sizeof *result, result, sizeof *result);
+    (void)inode_write(ring, offsetof(struct ring_head, end), &next, sizeof next);
     task_event(ring);
 }
 
@@ -217,8 +217,8 @@ static int64_t submit(uint64_t context, uint64_t at, bool is_first)
         return -EFAULT;
     if (order.aio_reserved2 != 0 || (int64_t)order.aio_nbytes < 0)
         return -EINVAL;
-    struct node *ring = ring_of(context);
-    if (ring == NULL || results_of(ring) + 1 == places_of(ring))
+    struct inode *ring = ring_of(context);
+    if (ring == NULL || results_of(ring) + 1 == lookups_of(ring))
         return -EAGAIN;
     const struct file *file = file_of((int)order.aio_fildes);
     bool counts = (order.aio_flags & IOCB_FLAG_RESFD) != 0;
@@ -231,7 +231,7 @@ static int64_t submit(uint64_t context, uint64_t at, bool is_first)
     if (error != 0 || (!file->kind->seeks && !is_first))
         return error != 0 ? error : -EAGAIN;
     int64_t done = carry_out(&order, file);
-    if (done < 0 && task_current()->record.taken_back)
+    if (done < 0 && task_current()->record.is_unwinding)
         return done;
     const struct io_event result = {
         .data = order.aio_data, .obj = at, .res = done == -ERESTARTSYS ? -EINTR : done};
@@ -273,15 +273,15 @@ int64_t linux_io_cancel(uint64_t context, uint64_t at)
 
 /* --- Results ---------------------------------------------------------------------------------- */
 
-static int64_t give_results(struct node *ring, int64_t most, uint64_t to)
+static int64_t give_results(struct inode *ring, int64_t most, uint64_t to)
 {
     int64_t given = 0;
     for (struct io_event result; given < most && results_of(ring) > 0; given++) {
-        uint32_t first = head_of(ring).first, next = (first + 1) % places_of(ring);
-        (void)node_read(ring, (first + 1) * sizeof result, &result, sizeof result);
+        uint32_t first = head_of(ring).first, next = (first + 1) % lookups_of(ring);
+        (void)inode_read(ring, (first + 1) * sizeof result, &result, sizeof result);
         if (!program_give(to + (uint64_t)given * sizeof result, &result, sizeof result))
             return given > 0 ? given : -EFAULT;
-        (void)node_write(ring, offsetof(struct ring_head, first), &next, sizeof next);
+        (void)inode_write(ring, offsetof(struct ring_head, first), &next, sizeof next);
     }
     return given;
 }
@@ -293,11 +293,11 @@ int64_t linux_io_getevents(uint64_t context, int64_t least, int64_t most, uint64
     int64_t error = poll_deadline(timeout, &deadline_ns);
     if (error != 0 || least < 0 || least > most)
         return error != 0 ? error : -EINVAL;
-    struct node *ring;
+    struct inode *ring;
     while ((ring = ring_of(context)) != NULL && error == 0 && results_of(ring) < least &&
-           results_of(ring) + 1 < places_of(ring) && abi_clock() < deadline_ns)
+           results_of(ring) + 1 < lookups_of(ring) && abi_clock() < deadline_ns)
         error = task_wait(ring, deadline_ns);
-    if (ring == NULL || (error != 0 && task_current()->record.taken_back))
+    if (ring == NULL || (error != 0 && task_current()->record.is_unwinding))
         return ring == NULL ? -EINVAL : error;
     int64_t given = give_results(ring, most, to);
     return given != 0 ? given : error;

@@ -13,19 +13,19 @@
 
 /* Of a file that is copied to its own end, what was just written is read next: the same bytes again
  * and again. Returns how many there are now, as many as are wanted. */
-static size_t repeat(char *piece, size_t got, size_t wanted)
+static size_t repeat(char *chunk, size_t got, size_t wanted)
 {
     for (size_t at = got; at < wanted; at++)
-        piece[at] = piece[at - got];
+        chunk[at] = chunk[at - got];
     return wanted;
 }
 
 /* At `position`, which others must not see as the file's. A file with content never waits. */
-static int64_t write_at(struct file *target, uint64_t position, const char *piece, size_t bytes)
+static int64_t write_at(struct file *target, uint64_t position, const char *chunk, size_t bytes)
 {
     uint64_t before = target->position;
     target->position = position;
-    int64_t written = file_write_own(target, piece, bytes);
+    int64_t written = file_write_own(target, chunk, bytes);
     target->position = before;
     return written;
 }
@@ -33,9 +33,9 @@ static int64_t write_at(struct file *target, uint64_t position, const char *piec
 static int64_t prefault(struct file *target, uint64_t to, struct file *source, uint64_t from,
                         size_t bytes)
 {
-    const uint64_t left = from < source->node->bytes ? source->node->bytes - from : 0;
-    const int64_t error = prefault_piece(target, to, 0, bytes < left ? bytes : left, true);
-    return error != 0 ? error : prefault_piece(source, from, 0, bytes, false);
+    const uint64_t left = from < source->inode->size ? source->inode->size - from : 0;
+    const int64_t error = prefault_chunk(target, to, 0, bytes < left ? bytes : left, true);
+    return error != 0 ? error : prefault_chunk(source, from, 0, bytes, false);
 }
 
 /* In pieces, until the source's end or a short one. The target waits as it does for a write; both
@@ -46,23 +46,23 @@ static int64_t copy(struct file *target, const uint64_t *to_position, struct fil
     file_hold(source);
     file_hold(target);
     bytes = bytes < CALL_BYTES_MAX ? bytes : CALL_BYTES_MAX;
-    char *piece = task_scratch(COPIED_AT_ONCE);
+    char *chunk = task_scratch(COPIED_AT_ONCE);
     size_t done = 0;
-    int64_t moved = piece == NULL ? -ENOMEM : 1;
+    int64_t moved = chunk == NULL ? -ENOMEM : 1;
     while (moved > 0 && done < bytes) {
         size_t left = bytes - done, wanted = left < COPIED_AT_ONCE ? left : COPIED_AT_ONCE;
         moved = prefault(target, to_position != NULL ? *to_position + done : target->position,
                          source, position + done, wanted);
         if (moved == -EIO || (moved != 0 && done > 0))
             break;
-        size_t got = node_read(source->node, position + done, piece, wanted);
+        size_t got = inode_read(source->inode, position + done, chunk, wanted);
         uint64_t to = to_position != NULL ? *to_position + done : target->position;
-        if (got > 0 && source->node == target->node && to == position + done + got &&
+        if (got > 0 && source->inode == target->inode && to == position + done + got &&
             (target->flags & O_APPEND) == 0)
-            got = repeat(piece, got, wanted);
+            got = repeat(chunk, got, wanted);
         moved = got == 0              ? 0
-                : to_position != NULL ? write_at(target, to, piece, got)
-                                      : file_write_own(target, piece, got);
+                : to_position != NULL ? write_at(target, to, chunk, got)
+                                      : file_write_own(target, chunk, got);
         done += moved > 0 ? (size_t)moved : 0;
         moved = moved == (int64_t)got ? moved : moved < 0 ? moved : 0;
         if (moved > 0 && !file_pause(target, done, got))
@@ -71,7 +71,7 @@ static int64_t copy(struct file *target, const uint64_t *to_position, struct fil
     /* This includes what the call wrote before a live update restarted it. */
     const int64_t written = (int64_t)task_current()->record.done;
     if (written > 0)
-        inotify_notify(source->node, IN_ACCESS);
+        inotify_notify(source->inode, IN_ACCESS);
     return moved < 0 ? task_part(written, moved) : written;
 }
 
@@ -120,7 +120,7 @@ int64_t linux_copy_file_range(int from, uint64_t from_at, int to, uint64_t to_at
         return -EBADF;
     if (flags != 0)
         return -EINVAL;
-    if (source->kind == &file_folder || target->kind == &file_folder)
+    if (source->kind == &file_directory || target->kind == &file_directory)
         return -EISDIR;
     if (source->kind != &file_regular || target->kind != &file_regular)
         return -EINVAL;
@@ -137,11 +137,11 @@ int64_t linux_copy_file_range(int from, uint64_t from_at, int to, uint64_t to_at
         return -EOVERFLOW;
     if (position == INT64_MAX)
         return -EFBIG;
-    const uint64_t left = first < source->node->bytes ? source->node->bytes - first : 0;
+    const uint64_t left = first < source->inode->size ? source->inode->size - first : 0;
     bytes = bytes < left ? bytes : left;
     bytes = bytes < INT64_MAX - position ? bytes : INT64_MAX - position;
     bool overlaps = first < position + bytes && position < first + bytes;
-    if (source->node == target->node && overlaps)
+    if (source->inode == target->inode && overlaps)
         return -EINVAL;
     int64_t copied = copy(target, &position, source, first, bytes);
     if (copied > 0) {

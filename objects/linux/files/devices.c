@@ -82,31 +82,31 @@ static int64_t write_full(struct file *file, const void *data, size_t bytes)
 }
 
 KEPT(132)
-static const struct file_kind null_kind = {
+static const struct file_operations null_kind = {
     .seeks = true, .mode = S_IFCHR | 0666, .read = read_nothing, .write = write_away};
 KEPT(133)
-static const struct file_kind full_kind = {
+static const struct file_operations full_kind = {
     .seeks = true, .mode = S_IFCHR | 0666, .read = read_zeros, .write = write_full};
 KEPT(134)
-static const struct file_kind zero_kind = {
+static const struct file_operations zero_kind = {
     .seeks = true, .mode = S_IFCHR | 0666, .read = read_zeros, .write = write_away};
 KEPT(135)
-static const struct file_kind random_kind = {.seeks = true,
+static const struct file_operations random_kind = {.seeks = true,
                                              .mode = S_IFCHR | 0666,
                                              .read = read_random,
                                              .write = write_away,
-                                             .ready = ready};
+                                             .poll = ready};
 KEPT(136)
-const struct file_kind file_terminal = {.mode = S_IFCHR | 0620,
+const struct file_operations file_terminal = {.mode = S_IFCHR | 0620,
                                         .open = open_log,
                                         .read = read_nothing,
                                         .write = write_log,
-                                        .ready = ready};
+                                        .poll = ready};
 
 /* By the number that Linux gives such a device. NULL: there is none. */
-const struct file_kind *device_of(uint32_t number)
+const struct file_operations *device_of(uint32_t number)
 {
-    static const struct file_kind *const memory[10] = {[3] = &null_kind,
+    static const struct file_operations *const memory[10] = {[3] = &null_kind,
                                                        [5] = &zero_kind,
                                                        [7] = &full_kind,
                                                        [8] = &random_kind,
@@ -120,14 +120,14 @@ const struct file_kind *device_of(uint32_t number)
 
 static bool exists(const char *path)
 {
-    struct place place;
-    return tree_find(tree_root(), path, false, &place) == 0 && place.node != NULL;
+    struct path_lookup lookup;
+    return tree_find(tree_root(), path, false, &lookup) == 0 && lookup.inode != NULL;
 }
 
 static void add_text(const char *path, const char *text)
 {
-    struct place place;
-    if (tree_find(tree_root(), path, true, &place) != 0 || place.node == NULL)
+    struct path_lookup lookup;
+    if (tree_find(tree_root(), path, true, &lookup) != 0 || lookup.inode == NULL)
         (void)tree_make(path, S_IFREG | 0644, text, strlen(text));
 }
 
@@ -135,18 +135,18 @@ void devices_init(void)
 {
     static const struct {
         const char *path;
-        const struct file_kind *kind;
+        const struct file_operations *kind;
         uint32_t number;
     } devices[] = {{"/dev/null", &null_kind, 0x103},      {"/dev/zero", &zero_kind, 0x105},
                    {"/dev/full", &full_kind, 0x107},      {"/dev/random", &random_kind, 0x108},
                    {"/dev/urandom", &random_kind, 0x109}, {"/dev/console", &file_terminal, 0x501}};
     mounts_add_usual();
     for (unsigned i = 0; i < sizeof devices / sizeof *devices; i++) {
-        struct node *node = tree_make(devices[i].path, devices[i].kind->mode, NULL, 0);
-        if (node == NULL)
+        struct inode *inode = tree_make(devices[i].path, devices[i].kind->mode, NULL, 0);
+        if (inode == NULL)
             continue; /* a system without this device is better than none */
-        node->device = devices[i].kind;
-        node->device_number = devices[i].number;
+        inode->device = devices[i].kind;
+        inode->rdev = devices[i].number;
     }
     subsystems.populate_tree();
     (void)tree_make("/dev/fd", S_IFLNK | 0777, "/proc/self/fd", 13);

@@ -26,211 +26,211 @@ static uint32_t hash_of(const char *name)
 }
 
 /* Where the index has the name, or would have it. */
-static struct entry **find_link(struct entry **link, uint32_t hash, const char *name)
+static struct dentry **find_link(struct dentry **link, uint32_t hash, const char *name)
 {
     for (unsigned bit = 0; *link != NULL; bit = (bit + 1) % HASH_BITS) {
         if ((*link)->hash == hash && strcmp((*link)->name, name) == 0)
             break;
-        link = &(*link)->below[hash >> bit & 1];
+        link = &(*link)->children[hash >> bit & 1];
     }
     return link;
 }
 
-struct entry *folder_entry(const struct node *folder, const char *name)
+struct dentry *directory_lookup(const struct inode *dir, const char *name)
 {
-    struct entry *top = folder->index;
+    struct dentry *top = dir->index;
     return *find_link(&top, hash_of(name), name);
 }
 
-bool entry_is_resident(const struct entry *entry, struct probe *probe)
+bool dentry_is_resident(const struct dentry *dentry, struct probe *probe)
 {
-    if (!paging_probe(probe, entry, offsetof(struct entry, name) + 1))
+    if (!paging_probe(probe, dentry, offsetof(struct dentry, name) + 1))
         return false;
-    const size_t left = PAGE_BYTES - (uintptr_t)entry->name % PAGE_BYTES;
-    return left > NAME_BYTES_MAX || memchr(entry->name, 0, left) != NULL ||
-           paging_probe(probe, entry->name + left, 1);
+    const size_t left = PAGE_BYTES - (uintptr_t)dentry->name % PAGE_BYTES;
+    return left > NAME_BYTES_MAX || memchr(dentry->name, 0, left) != NULL ||
+           paging_probe(probe, dentry->name + left, 1);
 }
 
-bool folder_is_resident(const struct node *folder, const char *name, struct probe *probe)
+bool directory_is_resident(const struct inode *dir, const char *name, struct probe *probe)
 {
     const uint32_t hash = hash_of(name);
-    const struct entry *entry = folder->index;
-    for (unsigned bit = 0; entry != NULL; bit = (bit + 1) % HASH_BITS) {
-        if (!entry_is_resident(entry, probe))
+    const struct dentry *dentry = dir->index;
+    for (unsigned bit = 0; dentry != NULL; bit = (bit + 1) % HASH_BITS) {
+        if (!dentry_is_resident(dentry, probe))
             return false;
-        if (entry->hash == hash && strcmp(entry->name, name) == 0)
-            return paging_probe(probe, entry->node, sizeof *entry->node);
-        entry = entry->below[hash >> bit & 1];
+        if (dentry->hash == hash && strcmp(dentry->name, name) == 0)
+            return paging_probe(probe, dentry->inode, sizeof *dentry->inode);
+        dentry = dentry->children[hash >> bit & 1];
     }
     return true;
 }
 
-bool folder_has_room(const struct node *folder, const char *name)
+bool directory_has_room(const struct inode *dir, const char *name)
 {
     uint32_t hash = hash_of(name);
-    const struct entry *entry = folder->index;
-    for (unsigned depth = 0; entry != NULL && depth < INDEX_DEPTH_MAX; depth++)
-        entry = entry->below[hash >> depth % HASH_BITS & 1];
-    return entry == NULL;
+    const struct dentry *dentry = dir->index;
+    for (unsigned depth = 0; dentry != NULL && depth < INDEX_DEPTH_MAX; depth++)
+        dentry = dentry->children[hash >> depth % HASH_BITS & 1];
+    return dentry == NULL;
 }
 
-void folder_note_name(const struct node *folder, const char *name, struct node *node)
+void directory_note_name(const struct inode *dir, const char *name, struct inode *inode)
 {
-    if (node->names == NULL || node->names->next_name == NULL)
+    if (inode->aliases == NULL || inode->aliases->next_alias == NULL)
         return;
-    struct entry **link = &node->names, *entry = folder_entry(folder, name);
-    while (*link != NULL && *link != entry)
-        link = &(*link)->next_name;
+    struct dentry **link = &inode->aliases, *dentry = directory_lookup(dir, name);
+    while (*link != NULL && *link != dentry)
+        link = &(*link)->next_alias;
     if (*link == NULL)
         return;
-    *link = entry->next_name;
-    entry->next_name = node->names;
-    node->names = entry;
+    *link = dentry->next_alias;
+    dentry->next_alias = inode->aliases;
+    inode->aliases = dentry;
 }
 
-struct entry *folder_after(struct node *folder, uint64_t number)
+struct dentry *directory_after(struct inode *dir, uint64_t number)
 {
-    const struct entry *listed = folder->listed;
-    struct entry *entry = listed != NULL && listed->number <= number ? listed->next : folder->first;
-    while (entry != NULL && entry->number <= number)
-        entry = entry->next;
-    return entry;
+    const struct dentry *listed = dir->listed;
+    struct dentry *dentry = listed != NULL && listed->number <= number ? listed->next : dir->first;
+    while (dentry != NULL && dentry->number <= number)
+        dentry = dentry->next;
+    return dentry;
 }
 
 /* --- Changing --------------------------------------------------------------------------------- */
 
-struct entry *entry_new(const char *name)
+struct dentry *dentry_new(const char *name)
 {
     size_t bytes = strlen(name) + 1;
-    struct entry *entry = malloc(sizeof *entry + bytes);
-    if (entry == NULL)
+    struct dentry *dentry = malloc(sizeof *dentry + bytes);
+    if (dentry == NULL)
         return NULL;
-    *entry = (struct entry){.hash = hash_of(name)};
-    memcpy(entry->name, name, bytes);
-    return entry;
+    *dentry = (struct dentry){.hash = hash_of(name)};
+    memcpy(dentry->name, name, bytes);
+    return dentry;
 }
 
-static void name_node(struct entry *entry, struct node *node)
+static void name_inode(struct dentry *dentry, struct inode *inode)
 {
-    entry->node = node;
-    entry->next_name = node->names;
-    node->names = entry;
-    node->links++;
-    volume_join(node, entry->folder);
-    node->can_be_named = false;
-    node->parent = entry->folder;
-    entry->folder->folders += S_ISDIR(node->mode);
+    dentry->inode = inode;
+    dentry->next_alias = inode->aliases;
+    inode->aliases = dentry;
+    inode->nlink++;
+    volume_join(inode, dentry->dir);
+    inode->is_linkable = false;
+    inode->parent = dentry->dir;
+    dentry->dir->directories += S_ISDIR(inode->mode);
 }
 
-static void unname_node(struct entry *entry)
+static void unname_inode(struct dentry *dentry)
 {
-    struct node *node = entry->node;
-    struct entry **link = &node->names;
-    while (*link != entry)
-        link = &(*link)->next_name;
-    *link = entry->next_name;
-    node->links--;
-    entry->folder->folders -= S_ISDIR(node->mode);
-    if (node->names != NULL)
-        node->parent = node->names->folder;
+    struct inode *inode = dentry->inode;
+    struct dentry **link = &inode->aliases;
+    while (*link != dentry)
+        link = &(*link)->next_alias;
+    *link = dentry->next_alias;
+    inode->nlink--;
+    dentry->dir->directories -= S_ISDIR(inode->mode);
+    if (inode->aliases != NULL)
+        inode->parent = inode->aliases->dir;
 }
 
-void folder_put(struct node *folder, struct entry *entry, struct node *node)
+void directory_insert(struct inode *dir, struct dentry *dentry, struct inode *inode)
 {
-    entry->folder = folder;
-    entry->number = ++folder->births + 2;
-    entry->next = NULL;
-    entry->previous = folder->last;
-    *(folder->last == NULL ? &folder->first : &folder->last->next) = entry;
-    folder->last = entry;
-    entry->below[0] = entry->below[1] = NULL;
-    *find_link(&folder->index, entry->hash, entry->name) = entry;
-    folder->entries++;
-    name_node(entry, node);
+    dentry->dir = dir;
+    dentry->number = ++dir->dentries_created + 2;
+    dentry->next = NULL;
+    dentry->previous = dir->last;
+    *(dir->last == NULL ? &dir->first : &dir->last->next) = dentry;
+    dir->last = dentry;
+    dentry->children[0] = dentry->children[1] = NULL;
+    *find_link(&dir->index, dentry->hash, dentry->name) = dentry;
+    dir->entries++;
+    name_inode(dentry, inode);
 }
 
-static void leave_index(struct node *folder, struct entry *entry)
+static void leave_index(struct inode *dir, struct dentry *dentry)
 {
-    struct entry **link = find_link(&folder->index, entry->hash, entry->name), **last_link = link;
-    struct entry *last = entry;
-    for (struct entry **next; *(next = &last->below[last->below[0] == NULL]) != NULL;) {
+    struct dentry **link = find_link(&dir->index, dentry->hash, dentry->name), **last_link = link;
+    struct dentry *last = dentry;
+    for (struct dentry **next; *(next = &last->children[last->children[0] == NULL]) != NULL;) {
         last_link = next;
         last = *next;
     }
     *last_link = NULL;
-    if (last == entry)
+    if (last == dentry)
         return;
-    memcpy(last->below, entry->below, sizeof last->below);
+    memcpy(last->children, dentry->children, sizeof last->children);
     *link = last;
 }
 
-struct entry *entry_after_subtree(const struct entry *entry)
+struct dentry *dentry_after_subtree(const struct dentry *dentry)
 {
-    while (entry != NULL && entry->next == NULL)
-        entry = entry->folder->names;
-    return entry == NULL ? NULL : entry->next;
+    while (dentry != NULL && dentry->next == NULL)
+        dentry = dentry->dir->aliases;
+    return dentry == NULL ? NULL : dentry->next;
 }
 
-STATE_VARIABLE(struct entry *, walk_cursor);
+STATE_VARIABLE(struct dentry *, walk_cursor);
 
-struct entry **directory_cursor(void)
+struct dentry **directory_cursor(void)
 {
     return &STATE(walk_cursor);
 }
 
-void entry_remove(struct entry *entry)
+void dentry_remove(struct dentry *dentry)
 {
-    struct node *folder = entry->folder, *node = entry->node;
-    if (STATE(walk_cursor) == entry)
-        STATE(walk_cursor) = entry_after_subtree(entry);
-    leave_index(folder, entry);
-    *(entry->previous == NULL ? &folder->first : &entry->previous->next) = entry->next;
-    *(entry->next == NULL ? &folder->last : &entry->next->previous) = entry->previous;
-    if (folder->listed == entry)
-        folder->listed = entry->previous;
-    folder->entries--;
-    unname_node(entry);
-    if (node->names == NULL && node->opened > 0) { /* who has it open may ask where it was */
-        node->lost_name = entry;
-        folder->opened++;
+    struct inode *dir = dentry->dir, *inode = dentry->inode;
+    if (STATE(walk_cursor) == dentry)
+        STATE(walk_cursor) = dentry_after_subtree(dentry);
+    leave_index(dir, dentry);
+    *(dentry->previous == NULL ? &dir->first : &dentry->previous->next) = dentry->next;
+    *(dentry->next == NULL ? &dir->last : &dentry->next->previous) = dentry->previous;
+    if (dir->listed == dentry)
+        dir->listed = dentry->previous;
+    dir->entries--;
+    unname_inode(dentry);
+    if (inode->aliases == NULL && inode->open_count > 0) { /* who has it open may ask where it was */
+        inode->unlinked_dentry = dentry;
+        dir->open_count++;
     } else {
-        free(entry);
+        free(dentry);
     }
-    node_release(node);
+    inode_release(inode);
 }
 
-void entries_exchange(struct entry *one, struct entry *other)
+void dentries_exchange(struct dentry *one, struct dentry *other)
 {
-    struct node *first = one->node, *second = other->node;
-    unname_node(one);
-    unname_node(other);
-    name_node(one, second);
-    name_node(other, first);
+    struct inode *first = one->inode, *second = other->inode;
+    unname_inode(one);
+    unname_inode(other);
+    name_inode(one, second);
+    name_inode(other, first);
 }
 
-struct node *folder_add(struct node *folder, const char *name, uint32_t mode)
+struct inode *directory_add(struct inode *dir, const char *name, uint32_t mode)
 {
-    struct entry *entry = entry_new(name);
-    struct node *node = entry == NULL ? NULL : node_new(mode);
-    if (node == NULL)
-        free(entry);
+    struct dentry *dentry = dentry_new(name);
+    struct inode *inode = dentry == NULL ? NULL : inode_new(mode);
+    if (inode == NULL)
+        free(dentry);
     else
-        folder_put(folder, entry, node);
-    return node;
+        directory_insert(dir, dentry, inode);
+    return inode;
 }
 
-void folder_remove(struct node *folder, const char *name)
+void directory_remove(struct inode *dir, const char *name)
 {
-    struct entry *top = folder_entry(folder, name);
+    struct dentry *top = directory_lookup(dir, name);
     if (top == NULL)
         return;
-    for (struct entry *entry = top;;) {
-        while (S_ISDIR(entry->node->mode) && entry->node->first != NULL)
-            entry = entry->node->first;
-        struct entry *above = entry == top ? NULL : entry->folder->names;
-        entry_remove(entry);
+    for (struct dentry *dentry = top;;) {
+        while (S_ISDIR(dentry->inode->mode) && dentry->inode->first != NULL)
+            dentry = dentry->inode->first;
+        struct dentry *above = dentry == top ? NULL : dentry->dir->aliases;
+        dentry_remove(dentry);
         if (above == NULL)
             return;
-        entry = above;
+        dentry = above;
     }
 }

@@ -24,7 +24,7 @@ STATE_VARIABLE(struct deferred *, deferred_pages);
 
 bool dropping_defer(struct pages *pages)
 {
-    if (pages_tail(pages, DROP_PIECE_PAGES) == 0)
+    if (pages_tail(pages, DROP_CHUNK_PAGES) == 0)
         return false;
     struct deferred *deferred = malloc(sizeof *deferred);
     if (deferred == NULL)
@@ -37,10 +37,10 @@ bool dropping_defer(struct pages *pages)
 }
 
 /* False: that was the last piece. */
-static bool drop_piece(struct deferred **link)
+static bool drop_chunk(struct deferred **link)
 {
     struct deferred *deferred = *link;
-    const uint64_t first = pages_tail(&deferred->pages, DROP_PIECE_PAGES);
+    const uint64_t first = pages_tail(&deferred->pages, DROP_CHUNK_PAGES);
     pages_drop(&deferred->pages, first, PAGES_NONE);
     if (first == 0) {
         *link = deferred->next;
@@ -69,15 +69,15 @@ uint64_t dropping_poll(uint64_t now_ns)
     if (*link == NULL)
         return UINT64_MAX;
     if (dropping_is_due())
-        (void)drop_piece(link);
+        (void)drop_chunk(link);
     return *first_unattended() != NULL ? now_ns + DROP_RETRY_NS : UINT64_MAX;
 }
 
 /* False: writers are throttled, and the task cannot wait. */
-static bool pause_after_piece(void)
+static bool pause_after_chunk(void)
 {
     pause_if_overdue();
-    return paging_admit_writes(DROP_PIECE_PAGES);
+    return paging_admit_writes(DROP_CHUNK_PAGES);
 }
 
 /* Apart, so that a system call with nothing to drop saves no registers. */
@@ -91,10 +91,10 @@ static __attribute__((noinline)) void drop_own(void)
             link = &deferred->next;
             continue;
         }
-        const bool has_more = drop_piece(link);
+        const bool has_more = drop_chunk(link);
         if (has_more)
             deferred->is_attended = true;
-        goes_on = pause_after_piece();
+        goes_on = pause_after_chunk();
         if (has_more)
             deferred->is_attended = false;
         link = &STATE(deferred_pages);
@@ -108,32 +108,32 @@ void dropping_finish(void)
 }
 
 /* From the end, so that a reader never finds zeros where data was. */
-void dropping_shrink(struct node *node, uint64_t bytes)
+void dropping_shrink(struct inode *inode, uint64_t bytes)
 {
-    while (bytes < node->bytes && (node->seals & F_SEAL_SHRINK) == 0) {
-        const uint64_t first = pages_tail(&node->pages, DROP_PIECE_PAGES);
+    while (bytes < inode->size && (inode->seals & F_SEAL_SHRINK) == 0) {
+        const uint64_t first = pages_tail(&inode->pages, DROP_CHUNK_PAGES);
         if (first * PAGE_BYTES <= bytes)
             return;
-        if (first * PAGE_BYTES < node->bytes)
-            (void)node_resize(node, first * PAGE_BYTES);
+        if (first * PAGE_BYTES < inode->size)
+            (void)inode_resize(inode, first * PAGE_BYTES);
         else
-            node_drop_pages(node, first, PAGES_NONE);
-        (void)pause_after_piece();
+            inode_drop_pages(inode, first, PAGES_NONE);
+        (void)pause_after_chunk();
     }
 }
 
-void dropping_punch(struct node *node, uint64_t first, uint64_t end)
+void dropping_punch(struct inode *inode, uint64_t first, uint64_t end)
 {
-    while ((node->seals & (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)) == 0) {
+    while ((inode->seals & (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)) == 0) {
         uint64_t behind = first;
-        for (unsigned i = 0; i < DROP_PIECE_PAGES && behind < end; i++) {
-            behind = pages_next(&node->pages, behind);
+        for (unsigned i = 0; i < DROP_CHUNK_PAGES && behind < end; i++) {
+            behind = pages_next(&inode->pages, behind);
             behind += behind != PAGES_NONE;
         }
         if (behind >= end)
             return;
-        node_drop_pages(node, first, behind);
+        inode_drop_pages(inode, first, behind);
         first = behind;
-        (void)pause_after_piece();
+        (void)pause_after_chunk();
     }
 }

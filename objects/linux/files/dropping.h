@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct node;
+struct inode;
 struct pages;
 
 /* For a caller that cannot pause: takes all of `pages`, which is empty afterwards. False: they are
@@ -21,7 +21,7 @@ void dropping_finish(void);
 
 /* These pause, and the caller holds `node`. Each does all but the last piece of the work: of
  * shrinking the file to `bytes`, and of making holes of the pages from `first` to before `end`. */
-void dropping_shrink(struct node *node, uint64_t bytes);
-void dropping_punch(struct node *node, uint64_t first, uint64_t end);
+void dropping_shrink(struct inode *inode, uint64_t bytes);
+void dropping_punch(struct inode *inode, uint64_t first, uint64_t end);
 
 #endif

@@ -25,7 +25,7 @@ static uint64_t less(uint64_t one, uint64_t other)
 /* NULL: a pipe, a socket, a memfd or the like. */
 static const struct volume *volume_of_file(const struct file *file)
 {
-    return file->mount == NULL || file->node == NULL ? NULL : volume_of(file->node);
+    return file->mount == NULL || file->inode == NULL ? NULL : volume_of(file->inode);
 }
 
 static int64_t check_files(const struct file *target, const struct file *source)
@@ -34,7 +34,7 @@ static int64_t check_files(const struct file *target, const struct file *source)
         return -EBADF;
     if (volume_of_file(target) != volume_of_file(source))
         return -EXDEV;
-    if (target->kind == &file_folder || source->kind == &file_folder)
+    if (target->kind == &file_directory || source->kind == &file_directory)
         return -EISDIR;
     if (!S_ISREG(target->kind->mode) || !S_ISREG(source->kind->mode))
         return -EINVAL;
@@ -47,14 +47,14 @@ static int64_t check_files(const struct file *target, const struct file *source)
 }
 
 /* Returns the bytes to clone, or a negative error number. */
-static int64_t check_range(const struct node *target, const struct node *source,
+static int64_t check_range(const struct inode *target, const struct inode *source,
                            struct file_clone_range range)
 {
     const uint64_t from = range.src_offset, to = range.dest_offset;
-    if (from > source->bytes || range.src_length > source->bytes - from ||
+    if (from > source->size || range.src_length > source->size - from ||
         to > INT64_MAX - range.src_length)
         return -EINVAL;
-    const uint64_t bytes = range.src_length != 0 ? range.src_length : source->bytes - from;
+    const uint64_t bytes = range.src_length != 0 ? range.src_length : source->size - from;
     if (bytes == 0)
         return 0;
     if (from % PAGE_BYTES != 0 || to % PAGE_BYTES != 0)
@@ -62,26 +62,26 @@ static int64_t check_range(const struct node *target, const struct node *source,
     const uint64_t allowed = file_limit_write(to, bytes);
     if (allowed < bytes)
         return allowed == 0 ? -EFBIG : -EINVAL;
-    if (bytes % PAGE_BYTES != 0 && (from + bytes < source->bytes || to + bytes < target->bytes))
+    if (bytes % PAGE_BYTES != 0 && (from + bytes < source->size || to + bytes < target->size))
         return -EINVAL;
     return source == target && from < to + bytes && to < from + bytes ? -EINVAL : (int64_t)bytes;
 }
 
 /* --- Cloning ---------------------------------------------------------------------------------- */
 
-static void unmap_if_mapped(const struct node *node, uint64_t first, uint64_t count)
+static void unmap_if_mapped(const struct inode *inode, uint64_t first, uint64_t count)
 {
     for (uint64_t number = first; number < first + count; number++) {
-        const uint64_t frame = pages_find(&node->pages, number);
-        if (frame != 0 && pages_mapping_count(&node->pages, frame) > 0) {
-            rmap_unmap(node, number, first + count);
+        const uint64_t frame = pages_find(&inode->pages, number);
+        if (frame != 0 && pages_mapping_count(&inode->pages, frame) > 0) {
+            rmap_unmap(inode, number, first + count);
             return;
         }
     }
 }
 
 /* All in pages. Returns how many are cloned: fewer if memory ends. */
-static uint64_t clone_pages(struct node *target, uint64_t to, struct node *source, uint64_t from,
+static uint64_t clone_pages(struct inode *target, uint64_t to, struct inode *source, uint64_t from,
                             uint64_t count)
 {
     unmap_if_mapped(source, from, count);
@@ -103,24 +103,24 @@ static uint64_t clone_pages(struct node *target, uint64_t to, struct node *sourc
 
 /* Skips the holes that both files begin with, and clones one piece. Returns the bytes of both, or a
  * negative error number. */
-static int64_t clone_piece(struct node *target, uint64_t to, struct node *source, uint64_t from,
+static int64_t clone_chunk(struct inode *target, uint64_t to, struct inode *source, uint64_t from,
                            uint64_t bytes)
 {
-    if (bytes % PAGE_BYTES != 0 && to + bytes < target->bytes)
+    if (bytes % PAGE_BYTES != 0 && to + bytes < target->size)
         return -EINVAL; /* another task has changed a size */
-    if (to >= target->bytes && !node_clear_tail(target))
+    if (to >= target->size && !inode_clear_tail(target))
         return -ENOSPC;
     const uint64_t to_page = to / PAGE_BYTES, from_page = from / PAGE_BYTES;
     const uint64_t all = PAGE_UP(bytes) / PAGE_BYTES;
     const uint64_t holes = less(all, less(pages_next(&source->pages, from_page) - from_page,
                                           pages_next(&target->pages, to_page) - to_page));
     const uint64_t count = clone_pages(target, to_page + holes, source, from_page + holes,
-                                       less(all - holes, CLONE_PIECE_PAGES));
+                                       less(all - holes, CLONE_CHUNK_PAGES));
     bytes = less(bytes, (holes + count) * PAGE_BYTES);
     if (bytes == 0)
         return -ENOSPC;
-    if (to + bytes >= target->bytes) {
-        target->bytes = to + bytes;
+    if (to + bytes >= target->size) {
+        target->size = to + bytes;
         target->pages.has_stale_tail = bytes % PAGE_BYTES != 0;
     }
     file_note_write(target);
@@ -128,18 +128,18 @@ static int64_t clone_piece(struct node *target, uint64_t to, struct node *source
 }
 
 /* It ends early if another task shrinks the source. */
-static int64_t clone_range(struct node *target, uint64_t to, struct node *source, uint64_t from,
+static int64_t clone_range(struct inode *target, uint64_t to, struct inode *source, uint64_t from,
                            uint64_t bytes)
 {
     uint64_t done = 0;
-    int64_t piece = 0;
-    while (done < bytes && from + done < source->bytes) {
+    int64_t chunk = 0;
+    while (done < bytes && from + done < source->size) {
         const uint64_t free_before = frames_free();
-        piece = clone_piece(target, to + done, source, from + done,
-                            less(bytes, source->bytes - from) - done);
-        if (piece < 0)
+        chunk = clone_chunk(target, to + done, source, from + done,
+                            less(bytes, source->size - from) - done);
+        if (chunk < 0)
             break;
-        done += (uint64_t)piece;
+        done += (uint64_t)chunk;
         if (done == bytes || done % PAGE_BYTES != 0)
             break;
         /* For the node, a discarded page is a written one. */
@@ -151,7 +151,7 @@ static int64_t clone_range(struct node *target, uint64_t to, struct node *source
         inotify_notify(source, IN_ACCESS);
         inotify_notify(target, IN_MODIFY);
     }
-    return piece < 0 ? piece : 0;
+    return chunk < 0 ? chunk : 0;
 }
 
 int64_t ficlone_ioctl(struct file *target, uint32_t request, uint64_t argument)
@@ -161,11 +161,11 @@ int64_t ficlone_ioctl(struct file *target, uint32_t request, uint64_t argument)
         return -EFAULT;
     struct file *source = file_of((int)range.src_fd);
     const int64_t error = check_files(target, source);
-    const int64_t bytes = error != 0 ? error : check_range(target->node, source->node, range);
+    const int64_t bytes = error != 0 ? error : check_range(target->inode, source->inode, range);
     if (bytes <= 0)
         return bytes;
     file_hold(target);
     file_hold(source);
-    return clone_range(target->node, range.dest_offset, source->node, range.src_offset,
+    return clone_range(target->inode, range.dest_offset, source->inode, range.src_offset,
                        (uint64_t)bytes);
 }

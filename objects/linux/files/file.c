@@ -36,7 +36,7 @@
 
 /* --- Numbers ---------------------------------------------------------------------------------- */
 
-struct file *file_new(const struct file_kind *kind, uint32_t flags, void *state)
+struct file *file_new(const struct file_operations *kind, uint32_t flags, void *state)
 {
     struct file *file = calloc(1, sizeof *file);
     if (file != NULL)
@@ -53,18 +53,18 @@ void file_release(struct file *file)
     epolls_forget(file);
     lease_drop(file);
     listener_forget(file);
-    if (file->node != NULL) {
-        file->node->writers -= file_is_writer(file);
-        locks_drop(file->node, file);
+    if (file->inode != NULL) {
+        file->inode->writers -= file_is_writer(file);
+        locks_drop(file->inode, file);
         if (!file_is_path(file))
-            inotify_notify(file->node, (file->flags & O_ACCMODE) == O_RDONLY ? IN_CLOSE_NOWRITE
+            inotify_notify(file->inode, (file->flags & O_ACCMODE) == O_RDONLY ? IN_CLOSE_NOWRITE
                                                                              : IN_CLOSE_WRITE);
     }
     if (file->kind->close != NULL)
         file->kind->close(file);
-    if (file->node != NULL) {
-        file->node->opened--;
-        node_release(file->node);
+    if (file->inode != NULL) {
+        file->inode->open_count--;
+        inode_release(file->inode);
     }
     mount_release(file->mount);
     load_counters()->open_files -= load_counters()->open_files > 0;
@@ -76,9 +76,9 @@ struct file *file_or_path_of(int number)
     return number_file(process_current(), number);
 }
 
-struct file *file_of(int number)
+struct file *file_of(int fd)
 {
-    struct file *file = file_or_path_of(number);
+    struct file *file = file_or_path_of(fd);
     return file == NULL || file_is_path(file) ? NULL : file;
 }
 
@@ -88,30 +88,30 @@ bool file_allows(const struct file *file, bool writes)
     return mode == O_RDWR || mode == (writes ? O_WRONLY : O_RDONLY);
 }
 
-struct node *file_node(struct file *file)
+struct inode *file_inode(struct file *file)
 {
-    if (file->node == NULL && (file->node = node_new(file->kind->mode)) != NULL)
-        file->node->opened++;
-    return file->node;
+    if (file->inode == NULL && (file->inode = inode_new(file->kind->mode)) != NULL)
+        file->inode->open_count++;
+    return file->inode;
 }
 
-int64_t file_spot(struct file *file, struct spot *spot)
+int64_t file_location(struct file *file, struct path *location)
 {
     if (file == NULL)
         return -EBADF;
-    *spot = (struct spot){file->mount, file_node(file)};
-    return spot->node == NULL ? -ENOMEM : 0;
+    *location = (struct path){file->mount, file_inode(file)};
+    return location->inode == NULL ? -ENOMEM : 0;
 }
 
-int64_t file_number(struct file *file, int least, bool closes_at_exec)
+int64_t file_install_fd(struct file *file, int least, bool cloexec)
 {
     if (file == NULL)
         return -ENOMEM;
     const bool is_refused = file->references == 1 &&
                             load_counters()->open_files > sysctl_get(SYSCTL_FILE_MAX) &&
-                            !identity_can(identity_current(), CAP_SYS_ADMIN);
+                            !credentials_capable(credentials_current(), CAP_SYS_ADMIN);
     int64_t number =
-        is_refused ? -ENFILE : number_give(process_current(), file, least, closes_at_exec);
+        is_refused ? -ENFILE : number_give(process_current(), file, least, cloexec);
     if (number < 0)
         file_release(file);
     return number;
@@ -119,10 +119,10 @@ int64_t file_number(struct file *file, int least, bool closes_at_exec)
 
 void file_leave(struct file *file, const struct process *process)
 {
-    if (file->node != NULL && !file_is_path(file))
-        locks_drop(file->node, process);
-    if (file->kind->leave != NULL)
-        file->kind->leave(file, process);
+    if (file->inode != NULL && !file_is_path(file))
+        locks_drop(file->inode, process);
+    if (file->kind->flush != NULL)
+        file->kind->flush(file, process);
 }
 
 static void close_number(struct process *process, int number)
@@ -173,9 +173,9 @@ void files_close_for_exit(void)
         close_and_pause(i, &closed);
 }
 
-int64_t linux_close(int number)
+int64_t linux_close(int fd)
 {
-    struct file *file = file_or_path_of(number);
+    struct file *file = file_or_path_of(fd);
     if (file == NULL)
         return -EBADF;
     if (process_current()->is_builtin)
@@ -183,7 +183,7 @@ int64_t linux_close(int number)
     const bool lingers = file->kind->must_linger != NULL && file->kind->must_linger(file);
     if (lingers)
         file_hold(file);
-    close_number(process_current(), number);
+    close_number(process_current(), fd);
     if (lingers)
         file->kind->linger(file);
     return 0;
@@ -246,7 +246,7 @@ static int64_t control_number(struct file *file, int number, int command, uint64
         if (argument >= process_limit(process_current(), RLIMIT_NOFILE))
             return -EINVAL;
         file->references++;
-        return file_number(file, (int)argument, command == F_DUPFD_CLOEXEC);
+        return file_install_fd(file, (int)argument, command == F_DUPFD_CLOEXEC);
     case F_GETFD:
         return number_closes(process_current(), number);
     case F_SETFD:
@@ -259,12 +259,12 @@ static int64_t control_number(struct file *file, int number, int command, uint64
     }
 }
 
-int64_t linux_fcntl(int number, int command, uint64_t argument)
+int64_t linux_fcntl(int fd, int command, uint64_t argument)
 {
-    struct file *file = file_or_path_of(number);
+    struct file *file = file_or_path_of(fd);
     if (file == NULL)
         return -EBADF;
-    int64_t result = control_number(file, number, command, argument);
+    int64_t result = control_number(file, fd, command, argument);
     if (result != -ENOSYS)
         return result;
     if (file_is_path(file))
@@ -273,14 +273,14 @@ int64_t linux_fcntl(int number, int command, uint64_t argument)
     case F_GETLEASE:
         return lease_get(file);
     case F_SETLEASE:
-        return lease_set(file, number, (int)argument);
+        return lease_set(file, fd, (int)argument);
     case F_SETFL:
-        if ((argument & ~file->flags & O_NOATIME) != 0 && file->node != NULL &&
-            !identity_owns(file->node))
+        if ((argument & ~file->flags & O_NOATIME) != 0 && file->inode != NULL &&
+            !credentials_own_inode(file->inode))
             return -EPERM;
         file->flags = (file->flags & ~(uint32_t)(CHANGEABLE | FASYNC)) |
                       ((uint32_t)argument & (CHANGEABLE | FASYNC));
-        return listener_switch(file, number, (argument & FASYNC) != 0);
+        return listener_switch(file, fd, (argument & FASYNC) != 0);
     case F_SETPIPE_SZ:
     case F_GETPIPE_SZ:
         return pipe_control_bytes(file, command == F_SETPIPE_SZ, argument);
@@ -301,9 +301,9 @@ int64_t linux_fcntl(int number, int command, uint64_t argument)
 
 /* --- Bytes ------------------------------------------------------------------------------------ */
 
-uint64_t file_deadline(uint64_t patience_ns)
+uint64_t file_deadline(uint64_t timeout_ns)
 {
-    return patience_ns == 0 ? ABI_NEVER : abi_clock() + patience_ns;
+    return timeout_ns == 0 ? ABI_NEVER : abi_clock() + timeout_ns;
 }
 
 void file_hold(struct file *file)
@@ -318,7 +318,7 @@ void file_hold(struct file *file)
     *place = file;
 }
 
-void files_let_go(struct task *task)
+void files_release_held(struct task *task)
 {
     for (unsigned i = 0; i < 2; i++) {
         struct file *file = task->held[i];
@@ -352,7 +352,7 @@ bool file_pause(struct file *file, uint64_t done, uint64_t moved)
     /* A key at a terminal can cost as much as a page of a file. Short writes stay whole. */
     const bool is_overdue =
         entry_watch.tick_is_due && S_ISCHR(file->kind->mode) && done > PIPE_WHOLE_BYTES;
-    if ((done / READ_PIECE_BYTES == (done - moved) / READ_PIECE_BYTES && !is_overdue) ||
+    if ((done / READ_CHUNK_BYTES == (done - moved) / READ_CHUNK_BYTES && !is_overdue) ||
         !thread_yield_is_due())
         return true;
     file_hold(file);
@@ -365,16 +365,16 @@ bool file_pause(struct file *file, uint64_t done, uint64_t moved)
 static int64_t read_once(struct file *file, uint64_t to, size_t bytes)
 {
     for (size_t done = 0;;) {
-        size_t piece = bytes - done < READ_PIECE_BYTES ? bytes - done : READ_PIECE_BYTES;
-        size_t room = piece;
+        size_t chunk = bytes - done < READ_CHUNK_BYTES ? bytes - done : READ_CHUNK_BYTES;
+        size_t room = chunk;
         void *buffer = program_write(to + done, &room);
-        int64_t got = room == 0 && piece > 0 ? -EFAULT : file->kind->read(file, buffer, room);
+        int64_t got = room == 0 && chunk > 0 ? -EFAULT : file->kind->read(file, buffer, room);
         if (got < 0)
             return done > 0 ? (int64_t)done : got;
         done += (size_t)got;
-        if ((size_t)got < piece || done == bytes || !file->kind->seeks ||
-            !file_pause(file, done, piece) ||
-            prefault_piece(file, file->position, to + done, bytes - done, false) == -EIO)
+        if ((size_t)got < chunk || done == bytes || !file->kind->seeks ||
+            !file_pause(file, done, chunk) ||
+            prefault_chunk(file, file->position, to + done, bytes - done, false) == -EIO)
             return (int64_t)done;
     }
 }
@@ -386,11 +386,11 @@ int64_t file_read(struct file *file, uint64_t to, size_t bytes)
     if (!program_could_have(to, bytes))
         return -EFAULT;
     bytes = bytes < CALL_BYTES_MAX ? bytes : CALL_BYTES_MAX;
-    uint64_t deadline_ns = file_deadline(file->read_patience_ns);
+    uint64_t deadline_ns = file_deadline(file->read_timeout_ns);
     for (;;) {
         int64_t got = read_once(file, to, bytes);
-        if (got > 0 && file->node != NULL)
-            inotify_notify(file->node, IN_ACCESS);
+        if (got > 0 && file->inode != NULL)
+            inotify_notify(file->inode, IN_ACCESS);
         if (got != -EAGAIN || (file->flags & O_NONBLOCK) != 0)
             return got;
         if (deadline_ns != ABI_NEVER && abi_clock() >= deadline_ns)
@@ -406,15 +406,15 @@ int64_t file_read(struct file *file, uint64_t to, size_t bytes)
 static int64_t write_once(struct file *file, const void *own, uint64_t from, size_t bytes)
 {
     bool in_parts = file->kind->seeks || file->kind == &file_pipe;
-    if ((in_parts || file->kind == &file_terminal) && bytes > READ_PIECE_BYTES)
-        bytes = READ_PIECE_BYTES;
+    if ((in_parts || file->kind == &file_terminal) && bytes > READ_CHUNK_BYTES)
+        bytes = READ_CHUNK_BYTES;
     size_t reached = bytes;
     const void *data = own != NULL ? own : program_read(from, &reached);
     if (reached < bytes && (reached == 0 || !in_parts))
         return -EFAULT;
     int64_t taken = file->kind->write(file, data, reached);
-    if (taken > 0 && file->node != NULL)
-        inotify_notify(file->node, IN_MODIFY);
+    if (taken > 0 && file->inode != NULL)
+        inotify_notify(file->inode, IN_MODIFY);
     return taken;
 }
 
@@ -442,7 +442,7 @@ static int64_t write_all(struct file *file, const char *own, uint64_t from, size
     if (own == NULL && !program_could_have(from, bytes))
         return -EFAULT;
     bytes = bytes < CALL_BYTES_MAX ? bytes : CALL_BYTES_MAX;
-    uint64_t deadline_ns = file_deadline(file->write_patience_ns);
+    uint64_t deadline_ns = file_deadline(file->write_timeout_ns);
     struct call_record *record = &task_current()->record;
     size_t done = written_before(bytes);
     if (done > 0 && done == bytes)
@@ -457,12 +457,12 @@ static int64_t write_all(struct file *file, const char *own, uint64_t from, size
             if (done >= bytes || taken == 0 || is_anonymous(file) ||
                 !file_pause(file, done, (size_t)taken))
                 return (int64_t)done;
-            if (own == NULL && taken == READ_PIECE_BYTES &&
-                prefault_piece(file, file->position, from + done, bytes - done, true) == -EIO)
+            if (own == NULL && taken == READ_CHUNK_BYTES &&
+                prefault_chunk(file, file->position, from + done, bytes - done, true) == -EIO)
                 return (int64_t)done;
             continue;
         }
-        if (taken == -EPIPE && !file->quiet && (done == 0 || file->kind == &file_pipe))
+        if (taken == -EPIPE && !file->no_sigpipe && (done == 0 || file->kind == &file_pipe))
             signal_send(process_current(), NULL, SIGPIPE);
         bool waits = taken == -EAGAIN && (file->flags & O_NONBLOCK) == 0 &&
                      (deadline_ns == ABI_NEVER || abi_clock() < deadline_ns);
@@ -485,7 +485,7 @@ int64_t file_write_own(struct file *file, const void *data, size_t bytes)
 
 unsigned file_ready(struct file *file)
 {
-    unsigned ready = file->kind->ready == NULL ? POLLIN | POLLOUT : file->kind->ready(file);
+    unsigned ready = file->kind->poll == NULL ? POLLIN | POLLOUT : file->kind->poll(file);
     return ready | ((ready & POLLIN) != 0 ? POLLRDNORM : 0) |
            ((ready & POLLOUT) != 0 ? POLLWRNORM : 0);
 }
@@ -495,9 +495,9 @@ uint64_t file_due_ns(const struct file *file)
     return file->kind->due_ns == NULL ? ABI_NEVER : file->kind->due_ns(file);
 }
 
-int64_t linux_read(int number, uint64_t to, size_t bytes)
+int64_t linux_read(int fd, uint64_t to, size_t bytes)
 {
-    struct file *file = file_of(number);
+    struct file *file = file_of(fd);
     if (file == NULL || !file_allows(file, false))
         return -EBADF;
     if (file->kind->read_call != NULL)
@@ -505,9 +505,9 @@ int64_t linux_read(int number, uint64_t to, size_t bytes)
     return file_read(file, to, bytes);
 }
 
-int64_t linux_write(int number, uint64_t from, size_t bytes)
+int64_t linux_write(int fd, uint64_t from, size_t bytes)
 {
-    struct file *file = file_of(number);
+    struct file *file = file_of(fd);
     if (file == NULL || !file_allows(file, true))
         return -EBADF;
     return file_write(file, from, bytes);
@@ -515,12 +515,12 @@ int64_t linux_write(int number, uint64_t from, size_t bytes)
 
 /* --- Several pieces at once ------------------------------------------------------------------- */
 
-int64_t pieces_take(uint64_t at, int64_t count, struct piece **pieces)
+int64_t iovecs_import(uint64_t at, int64_t count, struct user_iovec **iovecs)
 {
-    if (count < 0 || count > PIECES_MAX)
+    if (count < 0 || count > IOVECS_MAX)
         return -EINVAL;
-    size_t bytes = (size_t)count * sizeof **pieces, left = CALL_BYTES_MAX;
-    struct piece *taken = task_scratch(bytes);
+    size_t bytes = (size_t)count * sizeof **iovecs, left = CALL_BYTES_MAX;
+    struct user_iovec *taken = task_scratch(bytes);
     if (taken == NULL)
         return -ENOMEM;
     if (!program_take(taken, at, bytes))
@@ -530,94 +530,94 @@ int64_t pieces_take(uint64_t at, int64_t count, struct piece **pieces)
             return -EINVAL;
     }
     for (int64_t i = 0; i < count; i++) {
-        if (!program_could_have(taken[i].at, taken[i].bytes))
+        if (!program_could_have(taken[i].base, taken[i].bytes))
             return -EFAULT;
         taken[i].bytes = taken[i].bytes < left ? taken[i].bytes : left;
         left -= taken[i].bytes;
     }
-    *pieces = taken;
+    *iovecs = taken;
     return 0;
 }
 
 /* What is written to a pipe at once stands there without a gap, whoever else writes. */
-static int64_t write_together(struct file *file, const struct piece *pieces, int count,
+static int64_t write_together(struct file *file, const struct user_iovec *iovecs, int count,
                               size_t bytes)
 {
     size_t taken = 0;
     char *all = task_scratch(bytes);
     if (all == NULL)
         return -ENOMEM;
-    for (int i = 0; i < count; taken += pieces[i++].bytes) {
-        if (!program_take(all + taken, pieces[i].at, pieces[i].bytes))
+    for (int i = 0; i < count; taken += iovecs[i++].bytes) {
+        if (!program_take(all + taken, iovecs[i].base, iovecs[i].bytes))
             return -EFAULT;
     }
     return file_write_own(file, all, bytes);
 }
 
 /* One after the other; a short one is the last. Only the first one waits for something to read. */
-static int64_t move_pieces(int number, uint64_t at, int count, bool writes)
+static int64_t move_iovecs(int fd, uint64_t at, int count, bool writes)
 {
-    struct piece *pieces;
+    struct user_iovec *iovecs;
     size_t bytes = 0;
-    struct file *file = file_of(number);
+    struct file *file = file_of(fd);
     if (file == NULL || !file_allows(file, writes))
         return -EBADF;
     if (file->kind->readv_call != NULL)
         return (writes ? file->kind->writev_call : file->kind->readv_call)(file, at, count);
-    int64_t done = 0, error = pieces_take(at, count, &pieces);
+    int64_t done = 0, error = iovecs_import(at, count, &iovecs);
     if (error != 0)
         return error;
     for (int i = 0; i < count; i++)
-        bytes += pieces[i].bytes;
+        bytes += iovecs[i].bytes;
     if (writes && !file->kind->seeks && !is_anonymous(file) && bytes > 0 &&
         bytes <= PIPE_WHOLE_BYTES)
-        return write_together(file, pieces, count, bytes);
+        return write_together(file, iovecs, count, bytes);
     struct call_record *record = &task_current()->record;
     record->has_read_packet = false;
     for (int i = 0; i < count; i++) {
-        if (pieces[i].bytes == 0)
+        if (iovecs[i].bytes == 0)
             continue;
         if (!writes && done > 0 && (record->has_read_packet || (file_ready(file) & POLLIN) == 0))
             break;
-        record->has_more_room = (size_t)done + pieces[i].bytes < bytes;
-        int64_t moved = writes ? file_write(file, pieces[i].at, pieces[i].bytes)
-                               : file_read(file, pieces[i].at, pieces[i].bytes);
+        record->has_more_room = (size_t)done + iovecs[i].bytes < bytes;
+        int64_t moved = writes ? file_write(file, iovecs[i].base, iovecs[i].bytes)
+                               : file_read(file, iovecs[i].base, iovecs[i].bytes);
         if (moved < 0)
             return task_part(done, moved);
         done += moved;
-        if ((size_t)moved < pieces[i].bytes || !file_pause(file, (size_t)done, (size_t)moved))
+        if ((size_t)moved < iovecs[i].bytes || !file_pause(file, (size_t)done, (size_t)moved))
             break;
     }
     return done;
 }
 
-int64_t linux_readv(int number, uint64_t pieces, int count)
+int64_t linux_readv(int fd, uint64_t iovecs, int count)
 {
-    return move_pieces(number, pieces, count, false);
+    return move_iovecs(fd, iovecs, count, false);
 }
 
-int64_t linux_writev(int number, uint64_t pieces, int count)
+int64_t linux_writev(int fd, uint64_t iovecs, int count)
 {
-    return move_pieces(number, pieces, count, true);
+    return move_iovecs(fd, iovecs, count, true);
 }
 
-int64_t linux_fsync(int number)
+int64_t linux_fsync(int fd)
 {
-    const struct file *file = file_of(number);
+    const struct file *file = file_of(fd);
     if (file == NULL)
         return -EBADF;
-    bool is_kept = file->kind == &file_regular || file->kind == &file_folder;
+    bool is_kept = file->kind == &file_regular || file->kind == &file_directory;
     return is_kept ? 0 : -EINVAL; /* what a world has said is committed, all of it */
 }
 
-int64_t linux_syncfs(int number)
+int64_t linux_syncfs(int fd)
 {
-    return file_of(number) == NULL ? -EBADF : 0;
+    return file_of(fd) == NULL ? -EBADF : 0;
 }
 
 /* --- ioctl ------------------------------------------------------------------------------------ */
 
-int64_t control_tell(uint64_t argument, int32_t value)
+int64_t ioctl_put_int(uint64_t argument, int32_t value)
 {
     return program_give(argument, &value, sizeof value) ? 0 : -EFAULT;
 }
@@ -631,28 +631,28 @@ static int64_t set_flag(struct file *file, int number, uint32_t flag, uint64_t a
     return flag == FASYNC ? listener_switch(file, number, on != 0) : 0;
 }
 
-int64_t linux_ioctl(int number, uint64_t request, uint64_t argument)
+int64_t linux_ioctl(int fd, uint64_t request, uint64_t argument)
 {
-    struct file *file = file_of(number);
+    struct file *file = file_of(fd);
     if (file == NULL)
         return -EBADF;
     switch ((uint32_t)request) {
     case FIONBIO:
-        return set_flag(file, number, O_NONBLOCK, argument);
+        return set_flag(file, fd, O_NONBLOCK, argument);
     case FIOASYNC:
-        return set_flag(file, number, FASYNC, argument);
+        return set_flag(file, fd, FASYNC, argument);
     case FICLONE:
     case FICLONERANGE:
         return ficlone_ioctl(file, (uint32_t)request, argument);
     case FIONCLEX:
     case FIOCLEX:
-        number_set_closes(process_current(), number, (uint32_t)request == FIOCLEX);
+        number_set_closes(process_current(), fd, (uint32_t)request == FIOCLEX);
         return 0;
     default:
         break;
     }
     int64_t result = listener_ioctl(file, (uint32_t)request, argument);
-    if (result != -ENOTTY || file->kind->control == NULL)
+    if (result != -ENOTTY || file->kind->ioctl == NULL)
         return result;
-    return file->kind->control(file, request, argument);
+    return file->kind->ioctl(file, request, argument);
 }

@@ -13,10 +13,10 @@
 #include "objects/linux/process/task.h"
 
 struct file;
-struct node;
+struct inode;
 struct text;
 
-struct file_kind {
+struct file_operations {
     const char *name; /* as /proc tells it, where there is no node; NULL: as its type */
     bool seeks;       /* it has positions */
     bool has_no_end;  /* lseek(2) refuses SEEK_END */
@@ -25,14 +25,14 @@ struct file_kind {
     int64_t (*read)(struct file *file, void *buffer, size_t bytes);
     int64_t (*write)(struct file *file, const void *data, size_t bytes);
     /* POLLIN, POLLOUT, ... NULL: always for both, and no epoll can watch it */
-    unsigned (*ready)(struct file *file);
+    unsigned (*poll)(struct file *file);
     uint64_t (*due_ns)(const struct file *file); /* when it becomes ready by itself; NULL: never */
     /* ioctl, with its argument as the program gave it; NULL: there are none */
-    int64_t (*control)(struct file *file, uint64_t request, uint64_t argument);
+    int64_t (*ioctl)(struct file *file, uint64_t request, uint64_t argument);
     void (*close)(struct file *file);
-    void (*leave)(struct file *file, const struct process *process); /* it closes a number of it */
-    void (*end)(struct node *node); /* a node with this kind is freed */
-    void (*describe)(const struct file *file, struct text *text); /* more lines of fdinfo */
+    void (*flush)(struct file *file, const struct process *process); /* it closes a number of it */
+    void (*evict)(struct inode *inode); /* a node with this kind is freed */
+    void (*show_fdinfo)(const struct file *file, struct text *text); /* more lines of fdinfo */
 
     /* The rest may be NULL, and may wait. These replace the generic read(2), and (both or neither)
      * readv(2) and writev(2). Addresses are the program's. */
@@ -45,20 +45,20 @@ struct file_kind {
 };
 
 struct file {
-    const struct file_kind *kind;
+    const struct file_operations *kind;
     unsigned references;
     uint32_t flags; /* O_ACCMODE, O_NONBLOCK, O_APPEND */
     uint64_t position;
-    struct node *node;   /* NULL: it has no name */
+    struct inode *inode;   /* NULL: it has no name */
     void *state;         /* the kind's */
     const void *awaited; /* who waits for the file is parked for this, */
     const void
         *awaited_too; /* ... or, to write, for this, if it is not NULL: file_await sets both */
     struct observer *observers;
-    uint64_t told;               /* the last event of which they heard, of an epoll */
+    uint64_t reported;               /* the last event of which they heard, of an epoll */
     struct awaiting awaiting[2]; /* where it stands by them while it is observed */
-    uint64_t read_patience_ns, write_patience_ns; /* of those who wait; 0: they wait for ever */
-    bool quiet;                /* who writes when nobody reads any more gets no signal */
+    uint64_t read_timeout_ns, write_timeout_ns; /* of those who wait; 0: they wait for ever */
+    bool no_sigpipe;                /* who writes when nobody reads any more gets no signal */
     struct listener *listener; /* gets a signal when something changes; NULL: nobody */
     struct mount *mount;       /* by which it was opened; NULL: by none */
     uint64_t due_search;       /* of an epoll: the last search for its due time, */
@@ -66,14 +66,14 @@ struct file {
 };
 
 /* A part of a program's memory, as calls with several name it (struct iovec). */
-struct piece {
-    uint64_t at, bytes;
+struct user_iovec {
+    uint64_t base, bytes;
 };
 
-extern const struct file_kind file_regular, file_folder, file_terminal, file_pipe;
+extern const struct file_operations file_regular, file_directory, file_terminal, file_pipe;
 
 /* NULL: there is no memory. `state` is what is awaited, too. */
-struct file *file_new(const struct file_kind *kind, uint32_t flags, void *state);
+struct file *file_new(const struct file_operations *kind, uint32_t flags, void *state);
 void file_release(struct file *file);
 /* NULL: there is none, or (the first) it is but a name, opened with O_PATH. */
 struct file *file_of(int number);
@@ -84,11 +84,11 @@ bool file_allows(const struct file *file, bool writes);
 /* It counts among its node's `writers`. */
 bool file_is_writer(const struct file *file);
 /* Its node; one without a name gets one. NULL: there is no memory. */
-struct node *file_node(struct file *file);
+struct inode *file_inode(struct file *file);
 /* Likewise, with its mount. 0, -ENOMEM, or -EBADF: `file` is NULL. */
-int64_t file_spot(struct file *file, struct spot *spot);
+int64_t file_location(struct file *file, struct path *location);
 /* The lowest free number from `least` on, -EMFILE or -ENFILE; takes the reference. */
-int64_t file_number(struct file *file, int least, bool closes_at_exec);
+int64_t file_install_fd(struct file *file, int least, bool cloexec);
 /* The process gives up a descriptor of it, and with that its record locks. */
 void file_leave(struct file *file, const struct process *process);
 void files_close_all(struct process *process);
@@ -102,9 +102,9 @@ int64_t file_write(struct file *file, uint64_t from, size_t bytes);
 /* Likewise from the personality's own memory, which must stay as it is while the call waits. */
 int64_t file_write_own(struct file *file, const void *data, size_t bytes);
 /* The program's list of pieces, which belongs to the call. As Linux has it there are 1,024 at most. */
-int64_t pieces_take(uint64_t at, int64_t count, struct piece **pieces);
+int64_t iovecs_import(uint64_t at, int64_t count, struct user_iovec **iovecs);
 /* A number as the answer to an ioctl: 0 or -EFAULT. */
-int64_t control_tell(uint64_t argument, int32_t value);
+int64_t ioctl_put_int(uint64_t argument, int32_t value);
 /* Keeps the file open until the call ends, whoever closes it. A call can hold two files. */
 void file_hold(struct file *file);
 /* A call has moved `moved` more bytes, `done` in all. After each READ_PIECE_BYTES others run, while
@@ -115,31 +115,31 @@ int64_t file_wait(struct file *file, const void *what, uint64_t deadline_ns);
 /* Wait until the file's observers are told of a change. */
 int64_t file_wait_for_change(struct file *file, uint64_t deadline_ns);
 /* The call has ended: files that it waited for may be closed. */
-void files_let_go(struct task *task);
-uint64_t file_deadline(uint64_t patience_ns);
+void files_release_held(struct task *task);
+uint64_t file_deadline(uint64_t timeout_ns);
 unsigned file_ready(struct file *file);
 uint64_t file_due_ns(const struct file *file);
 
 /* How many of the bytes RLIMIT_FSIZE allows at `position`. If none, the task gets SIGXFSZ. */
 size_t file_limit_write(uint64_t position, size_t bytes);
 /* The content has changed: sets the times, and clears set-ID bits and file capabilities. */
-void file_note_write(struct node *node);
+void file_note_write(struct inode *inode);
 /* Another length of a file with content. */
-int64_t file_set_bytes(struct node *node, uint64_t bytes);
+int64_t file_truncate(struct inode *inode, uint64_t bytes);
 /* F_ADD_SEALS and F_GET_SEALS. */
 int64_t file_control_seals(const struct file *file, bool adds, uint32_t seals);
 /* A number for it, whatever its rights; the second for one that no path has led to. */
-int64_t spot_open(struct spot spot, uint32_t flags);
-int64_t node_open(struct node *node, uint32_t flags);
+int64_t path_open(struct path location, uint32_t flags);
+int64_t inode_open(struct inode *inode, uint32_t flags);
 
 /* To the eventfd with this number, if it has room. 0, -EBADF, or -EINVAL: it is none. */
 int64_t eventfd_add(int number, uint64_t more);
 
 /* Whether it is the ring of an AIO context. `node` may be NULL. */
-bool aio_is_ring(const struct node *node);
+bool aio_is_ring(const struct inode *inode);
 
 /* Devices, into the tree. */
 void devices_init(void);
-const struct file_kind *device_of(uint32_t number);
+const struct file_operations *device_of(uint32_t number);
 
 #endif

@@ -36,12 +36,12 @@ struct list {
 };
 
 /* `next`: where a listing goes on behind it. */
-static bool put(struct list *list, const struct node *node, const char *name, uint64_t next)
+static bool put(struct list *list, const struct inode *inode, const char *name, uint64_t next)
 {
-    struct listed listed = {.number = node->number, .next = next};
+    struct listed listed = {.number = inode->ino, .next = next};
     size_t name_bytes = strlen(name) + 1;
     size_t head = offsetof(struct listed, old) + 1 + name_bytes, bytes = (head + 7) & ~(size_t)7;
-    uint8_t type = (uint8_t)(node->mode >> 12 & 15);
+    uint8_t type = (uint8_t)(inode->mode >> 12 & 15);
     listed.bytes = (uint16_t)bytes;
     memcpy(list->old ? listed.old.name : listed.new.name, name, name_bytes);
     if (list->old)
@@ -60,48 +60,48 @@ static bool put(struct list *list, const struct node *node, const char *name, ui
 /* The positions before the first entry's number are those of the folder itself and of its parent. */
 static void put_all(struct list *list, struct file *file)
 {
-    struct node *folder = file->node;
+    struct inode *dir = file->inode;
     while (file->position < 2) {
         bool own = file->position == 0;
-        if (!put(list, own ? folder : folder->parent, own ? "." : "..", file->position + 1))
+        if (!put(list, own ? dir : dir->parent, own ? "." : "..", file->position + 1))
             return;
         file->position++;
     }
-    for (struct entry *entry = folder_after(folder, file->position); entry != NULL;
-         entry = entry->next) {
-        if (!entry->hidden && !put(list, entry->node, entry->name, entry->number))
+    for (struct dentry *dentry = directory_after(dir, file->position); dentry != NULL;
+         dentry = dentry->next) {
+        if (!dentry->hidden && !put(list, dentry->inode, dentry->name, dentry->number))
             return;
-        file->position = entry->number;
-        folder->listed = entry;
+        file->position = dentry->number;
+        dir->listed = dentry;
     }
 }
 
-static int64_t list_folder(int number, uint64_t at, unsigned bytes, bool old)
+static int64_t list_directory(int fd, uint64_t at, unsigned bytes, bool old)
 {
-    struct file *file = file_of(number);
-    if (file == NULL || file->node == NULL || !S_ISDIR(file->node->mode))
+    struct file *file = file_of(fd);
+    if (file == NULL || file->inode == NULL || !S_ISDIR(file->inode->mode))
         return file == NULL ? -EBADF : -ENOTDIR;
-    struct node *folder = file->node;
+    struct inode *dir = file->inode;
     if ((int)bytes < 0)
         return -EINVAL;
-    if (folder->links == 0 || (folder->owner != 0 && process_of(folder->owner) == NULL))
+    if (dir->nlink == 0 || (dir->owner != 0 && process_of(dir->owner) == NULL))
         return -ENOENT;
-    if (node_operations_of(folder)->list != NULL)
-        node_operations_of(folder)->list(folder);
+    if (inode_operations_of(dir)->list != NULL)
+        inode_operations_of(dir)->list(dir);
     bytes = bytes < LISTED_BYTES_MAX ? bytes : LISTED_BYTES_MAX;
     struct list list = {.at = at, .room = bytes, .old = old};
     put_all(&list, file);
-    node_note_access(folder);
-    inotify_notify(folder, IN_ACCESS);
+    inode_note_access(dir);
+    inotify_notify(dir, IN_ACCESS);
     return list.filled == 0 ? list.error : (int64_t)list.filled;
 }
 
 int64_t linux_getdents64(int number, uint64_t at, unsigned bytes)
 {
-    return list_folder(number, at, bytes, false);
+    return list_directory(number, at, bytes, false);
 }
 
 int64_t linux_getdents(int number, uint64_t at, unsigned bytes)
 {
-    return list_folder(number, at, bytes, true);
+    return list_directory(number, at, bytes, true);
 }

@@ -98,8 +98,8 @@ static size_t format_line(uint64_t sequence, bool for_device, char line[LINE_BYT
 
 static bool may_read(void)
 {
-    return identity_can(identity_current(), CAP_SYSLOG) ||
-           identity_can(identity_current(), CAP_SYS_ADMIN);
+    return credentials_capable(credentials_current(), CAP_SYSLOG) ||
+           credentials_capable(credentials_current(), CAP_SYS_ADMIN);
 }
 
 /* --- /dev/kmsg -------------------------------------------------------------------------------- */
@@ -152,11 +152,11 @@ static unsigned kmsg_ready(struct file *file)
 }
 
 KEPT(080)
-const struct file_kind file_kmsg = {.mode = S_IFCHR | 0644,
+const struct file_operations file_kmsg = {.mode = S_IFCHR | 0644,
                                     .open = kmsg_open,
                                     .read = kmsg_read,
                                     .write = kmsg_write,
-                                    .ready = kmsg_ready};
+                                    .poll = kmsg_ready};
 
 int64_t kmsg_seek(struct file *file, int64_t offset, int from)
 {

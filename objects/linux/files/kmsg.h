@@ -17,7 +17,7 @@ enum kmsg_level { KERN_ERR = 3, KERN_WARNING, KERN_NOTICE, KERN_INFO };
 __attribute__((format(printf, 2, 3))) void kmsg_print(enum kmsg_level level, const char *format,
                                                       ...);
 
-extern const struct file_kind file_kmsg;
+extern const struct file_operations file_kmsg;
 /* lseek(2) of such a file. */
 int64_t kmsg_seek(struct file *file, int64_t offset, int from);
 

@@ -44,23 +44,23 @@ static struct lease *lease_of(const struct file *file)
 /* Whether a lease of this type would conflict with an open file, or keep an opener waiting. */
 static bool is_busy(const struct file *file, int type)
 {
-    const struct node *node = file->node;
+    const struct inode *inode = file->inode;
     for (struct lease *at = STATE(leases); at < STATE(leases) + STATE(lease_count); at++) {
-        if (at->file->node == node && type_of(at) != at->target && at->target != type)
+        if (at->file->inode == inode && type_of(at) != at->target && at->target != type)
             return true;
     }
     if (type == F_RDLCK)
-        return node->writers > 0 || file_allows(file, true) || uses_map_to_write(node);
-    return node->opened > (node->locks != NULL ? 2u : 1u); /* locks.c holds it, too */
+        return inode->writers > 0 || file_allows(file, true) || uses_map_to_write(inode);
+    return inode->open_count > (inode->locks != NULL ? 2u : 1u); /* locks.c holds it, too */
 }
 
 int64_t lease_set(struct file *file, int number, int type)
 {
-    const struct identity *identity = identity_current();
+    const struct credentials *cred = credentials_current();
     struct lease *lease = lease_of(file);
     if (file->kind != &file_regular)
         return -EINVAL;
-    if (file->node->user != identity->users[FOR_FILES] && !identity_can(identity, CAP_LEASE))
+    if (file->inode->uid != cred->uids[FILE_SYSTEM] && !credentials_capable(cred, CAP_LEASE))
         return -EACCES;
     if (type == F_UNLCK) {
         lease_drop(file);
@@ -76,7 +76,7 @@ int64_t lease_set(struct file *file, int number, int type)
     if (lease == NULL)
         lease = &STATE(leases)[STATE(lease_count)++];
     *lease = (struct lease){.file = file, .type = type, .target = type};
-    task_event(&file->node->writers);
+    task_event(&file->inode->writers);
     return 0;
 }
 
@@ -93,15 +93,15 @@ void lease_drop(const struct file *file)
         return;
     listener_end_lease(lease->file);
     *lease = STATE(leases)[--STATE(lease_count)];
-    task_event(&file->node->writers);
+    task_event(&file->inode->writers);
 }
 
-int64_t leases_break(struct node *node, bool writes, bool waits)
+int64_t leases_break(struct inode *inode, bool writes, bool waits)
 {
     const int target = writes ? F_UNLCK : F_RDLCK;
     uint64_t deadline_ns = ABI_NEVER;
     for (struct lease *at = STATE(leases); at < STATE(leases) + STATE(lease_count); at++) {
-        if (at->file->node != node || type_of(at) == F_UNLCK || at->type == target)
+        if (at->file->inode != inode || type_of(at) == F_UNLCK || at->type == target)
             continue;
         if (at->target != target && at->target != F_UNLCK) {
             at->target = target;
@@ -113,12 +113,12 @@ int64_t leases_break(struct node *node, bool writes, bool waits)
     if (deadline_ns == ABI_NEVER || !waits)
         return deadline_ns == ABI_NEVER ? 0 : -EAGAIN;
     /* The caller counts as an opener, or the holder could take a new lease before it runs again. */
-    node->opened++;
-    node->writers += writes;
-    const int64_t error = task_wait(&node->writers, deadline_ns);
-    node->writers -= writes;
-    node->opened--;
-    node_release(node);
+    inode->open_count++;
+    inode->writers += writes;
+    const int64_t error = task_wait(&inode->writers, deadline_ns);
+    inode->writers -= writes;
+    inode->open_count--;
+    inode_release(inode);
     return error != 0 ? -ERESTARTSYS : LEASE_RETRY;
 }
 

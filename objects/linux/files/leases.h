@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 struct file;
-struct node;
+struct inode;
 
 /* F_SETLEASE on the descriptor `number`, and F_GETLEASE. */
 int64_t lease_set(struct file *file, int number, int type);
@@ -19,7 +19,7 @@ void lease_drop(const struct file *file);
 
 /* Before the node is opened or truncated. 0: no lease conflicts. Otherwise the holders are
  * told, and it returns -EAGAIN, or, if it `waits`, LEASE_RETRY or -ERESTARTSYS. */
-int64_t leases_break(struct node *node, bool writes, bool waits);
+int64_t leases_break(struct inode *inode, bool writes, bool waits);
 
 struct table_use table_use_leases(void);
 

@@ -22,13 +22,13 @@
 /* Of FICLONE. A page that has so many clones is copied instead, so no count overflows. */
 #define PAGE_CLONES_MAX 65535u
 #define UNSHARE_PAGES_MAX 128u  /* copied for one search of mappings; 1 KiB of stack */
-#define CLONE_PIECE_PAGES 1024u /* that are cloned before others may run */
+#define CLONE_CHUNK_PAGES 1024u /* that are cloned before others may run */
 
 /* Of open files; processes have their numbers in process/limits.h. */
 #define CALL_BYTES_MAX 0x7ffff000u     /* that one call reads or writes, as on Linux */
-#define PIECES_MAX 1024                /* of memory that one call names, likewise */
-#define READ_PIECE_BYTES (1u << 20)    /* between two of them others run; a pipe has no more */
-#define DROP_PIECE_PAGES 1024u         /* of a file, that are given back before others may run */
+#define IOVECS_MAX 1024                /* of memory that one call names, likewise */
+#define READ_CHUNK_BYTES (1u << 20)    /* between two of them others run; a pipe has no more */
+#define DROP_CHUNK_PAGES 1024u         /* of a file, that are given back before others may run */
 #define DROP_RETRY_NS 10000000ull      /* ... when no task does it, and writers are throttled */
 #define LISTED_BYTES_MAX (128u << 10)  /* of a directory, that one call returns */
 #define CLOSES_AT_ONCE 64              /* of descriptors, before others may run */
@@ -39,7 +39,7 @@
 #define PIPE_WHOLE_BYTES 4096u         /* what others write never stands within so much */
 #define AIO_RESULTS_MAX 65536u         /* of one context of io_setup, and by default of all */
 
-#define RANDOM_PIECE_BYTES (128u << 10) /* that getrandom makes before others run */
+#define RANDOM_CHUNK_BYTES (128u << 10) /* that getrandom makes before others run */
 
 /* The kernel log takes 32 KiB. Its messages are rare: a process was killed, a call is absent. */
 #define KMSG_RECORDS 128

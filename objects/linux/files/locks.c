@@ -33,7 +33,7 @@ struct lock {
 /* A process that waits, and for what: so that two do not wait for each other. */
 struct waiting {
     struct waiting *next;
-    const struct node *node;
+    const struct inode *inode;
     const struct lock *wanted;
 };
 
@@ -44,33 +44,33 @@ static uint32_t lock_count;
 
 enum { BUCKETS = 251, PART_LINES = 64 };
 
-struct locked_node {
-    struct locked_node *next;
-    struct node *node; /* held */
+struct locked_inode {
+    struct locked_inode *next;
+    struct inode *inode; /* held */
 };
 
 /* Without those for which there was no memory, or that an earlier release has locked. */
-STATE_VARIABLE(struct locked_node *[BUCKETS], locked_nodes);
+STATE_VARIABLE(struct locked_inode *[BUCKETS], locked_inodes);
 
 /* The node's locks have changed. The caller has it open. */
-static void note_change(struct node *node)
+static void note_change(struct inode *inode)
 {
-    struct locked_node **link = &STATE(locked_nodes)[(uintptr_t)node % BUCKETS];
-    while (*link != NULL && (*link)->node != node)
+    struct locked_inode **link = &STATE(locked_inodes)[(uintptr_t)inode % BUCKETS];
+    while (*link != NULL && (*link)->inode != inode)
         link = &(*link)->next;
-    struct locked_node *found = *link;
-    if (found != NULL && node->locks == NULL) {
+    struct locked_inode *found = *link;
+    if (found != NULL && inode->locks == NULL) {
         *link = found->next;
         free(found);
-        node->opened--;
-    } else if (found == NULL && node->locks != NULL && (*link = malloc(sizeof **link)) != NULL) {
-        **link = (struct locked_node){.node = node};
-        node->opened++;
+        inode->open_count--;
+    } else if (found == NULL && inode->locks != NULL && (*link = malloc(sizeof **link)) != NULL) {
+        **link = (struct locked_inode){.inode = inode};
+        inode->open_count++;
     }
-    task_event(&node->locks);
+    task_event(&inode->locks);
 }
 
-static void add_line(struct text *text, uint64_t line, const struct node *node,
+static void add_line(struct text *text, uint64_t line, const struct inode *inode,
                      const struct lock *lock, const struct pid_namespace *pids)
 {
     const int pid = pid_in(pids, lock->whole ? ~lock->process : lock->process);
@@ -78,7 +78,7 @@ static void add_line(struct text *text, uint64_t line, const struct node *node,
         return;
     const char *kind = lock->whole ? "FLOCK " : lock->process < 0 ? "OFDLCK" : "POSIX ";
     text_add(text, "%lu: %s ADVISORY  %s %d 00:%02x:%lu %ld ", line, kind,
-             lock->writes ? "WRITE" : "READ", pid, volume_of(node)->number, node->number,
+             lock->writes ? "WRITE" : "READ", pid, volume_of(inode)->number, inode->ino,
              lock->first);
     if (lock->end == END)
         text_add(text, "EOF\n");
@@ -86,14 +86,14 @@ static void add_line(struct text *text, uint64_t line, const struct node *node,
         text_add(text, "%ld\n", lock->end - 1);
 }
 
-int64_t proc_fill_locks(struct text *text, const struct node *node, uint64_t *next)
+int64_t proc_fill_locks(struct text *text, const struct inode *inode, uint64_t *next)
 {
     uint64_t line = 0, first = *next;
     for (unsigned i = 0; i < BUCKETS; i++) {
-        for (const struct locked_node *at = STATE(locked_nodes)[i]; at != NULL; at = at->next) {
-            for (const struct lock *lock = at->node->locks; lock != NULL; lock = lock->next) {
+        for (const struct locked_inode *at = STATE(locked_inodes)[i]; at != NULL; at = at->next) {
+            for (const struct lock *lock = at->inode->locks; lock != NULL; lock = lock->next) {
                 if (line++ >= first)
-                    add_line(text, ++*next, at->node, lock, volume_pid_namespace(node));
+                    add_line(text, ++*next, at->inode, lock, volume_pid_namespace(inode));
                 if (*next == first + PART_LINES)
                     return 1;
             }
@@ -109,9 +109,9 @@ static bool is_kin(const struct lock *lock, const struct lock *other)
     return lock->owner == other->owner && lock->whole == other->whole;
 }
 
-static const struct lock *find_other(const struct node *node, const struct lock *wanted)
+static const struct lock *find_other(const struct inode *inode, const struct lock *wanted)
 {
-    const struct lock *lock = node->locks;
+    const struct lock *lock = inode->locks;
     while (lock != NULL && (lock->owner == wanted->owner || lock->whole != wanted->whole ||
                             lock->first >= wanted->end || wanted->first >= lock->end ||
                             (!lock->writes && !wanted->writes)))
@@ -135,9 +135,9 @@ static void lock_free(struct lock *lock)
 }
 
 /* Whether `wanted` lies strictly inside a lock of its owner, which may become two. */
-static bool splits(const struct node *node, const struct lock *wanted)
+static bool splits(const struct inode *inode, const struct lock *wanted)
 {
-    const struct lock *lock = node->locks;
+    const struct lock *lock = inode->locks;
     while (lock != NULL &&
            !(is_kin(lock, wanted) && lock->first < wanted->first && lock->end > wanted->end))
         lock = lock->next;
@@ -145,9 +145,9 @@ static bool splits(const struct node *node, const struct lock *wanted)
 }
 
 /* Behind the owner's lower ones: who asks is told of the lowest, as on Linux. */
-static void add(struct node *node, struct lock *lock, const struct lock *what)
+static void add(struct inode *inode, struct lock *lock, const struct lock *what)
 {
-    struct lock **link = &node->locks;
+    struct lock **link = &inode->locks;
     while (*link != NULL && !is_kin(*link, what))
         link = &(*link)->next;
     while (*link != NULL && is_kin(*link, what) && (*link)->first < what->first)
@@ -159,9 +159,9 @@ static void add(struct node *node, struct lock *lock, const struct lock *what)
 
 /* The owner's locks end where `wanted` begins. One that goes on behind it needs *rest, which is NULL
  * then. Those of the same kind that touch it become a part of it, unless it unlocks. */
-static void cut(struct node *node, struct lock *wanted, bool unlocks, struct lock **rest)
+static void cut(struct inode *inode, struct lock *wanted, bool unlocks, struct lock **rest)
 {
-    for (struct lock **link = &node->locks; *link != NULL;) {
+    for (struct lock **link = &inode->locks; *link != NULL;) {
         struct lock *lock = *link;
         bool joins = !unlocks && lock->writes == wanted->writes;
         if (!is_kin(lock, wanted) || lock->first > wanted->end || wanted->first > lock->end ||
@@ -178,7 +178,7 @@ static void cut(struct node *node, struct lock *wanted, bool unlocks, struct loc
             lock->end = wanted->first;
             link = &lock->next;
             if (behind.first < behind.end && *rest != NULL) {
-                add(node, *rest, &behind);
+                add(inode, *rest, &behind);
                 *rest = NULL;
             }
             continue;
@@ -192,10 +192,10 @@ static void cut(struct node *node, struct lock *wanted, bool unlocks, struct loc
     }
 }
 
-void locks_drop(struct node *node, const void *owner)
+void locks_drop(struct inode *inode, const void *owner)
 {
     bool dropped = false;
-    for (struct lock **link = &node->locks; *link != NULL;) {
+    for (struct lock **link = &inode->locks; *link != NULL;) {
         struct lock *lock = *link;
         if (lock->owner != owner) {
             link = &lock->next;
@@ -206,16 +206,16 @@ void locks_drop(struct node *node, const void *owner)
         dropped = true;
     }
     if (dropped)
-        note_change(node);
+        note_change(inode);
 }
 
 /* --- Waiting ---------------------------------------------------------------------------------- */
 
 /* Who has what is wanted waits for somebody who waits ... for who wants it. As on Linux files' own
  * locks do not count, nor do longer circles. */
-static bool is_circle(const struct node *node, const struct lock *wanted)
+static bool is_circle(const struct inode *inode, const struct lock *wanted)
 {
-    const struct lock *other = find_other(node, wanted);
+    const struct lock *other = find_other(inode, wanted);
     for (unsigned i = 0; i < CIRCLE_MAX && other != NULL && other->process >= 0; i++) {
         if (other->owner == wanted->owner)
             return true;
@@ -225,18 +225,18 @@ static bool is_circle(const struct node *node, const struct lock *wanted)
         if (waiting == NULL)
             return false;
         const struct lock *theirs = waiting->wanted;
-        other = find_other(waiting->node, theirs);
+        other = find_other(waiting->inode, theirs);
     }
     return false;
 }
 
 static int64_t wait(struct file *file, const struct lock *wanted)
 {
-    if (wanted->process >= 0 && is_circle(file->node, wanted))
+    if (wanted->process >= 0 && is_circle(file->inode, wanted))
         return -EDEADLK;
-    struct waiting waiting = {.next = all_waiting, .node = file->node, .wanted = wanted};
+    struct waiting waiting = {.next = all_waiting, .inode = file->inode, .wanted = wanted};
     all_waiting = &waiting;
-    int64_t error = file_wait(file, &file->node->locks, ABI_NEVER);
+    int64_t error = file_wait(file, &file->inode->locks, ABI_NEVER);
     struct waiting **link = &all_waiting;
     while (*link != &waiting)
         link = &(*link)->next;
@@ -246,43 +246,43 @@ static int64_t wait(struct file *file, const struct lock *wanted)
 
 static int64_t set(struct file *file, struct lock *wanted, bool unlocks, bool waits)
 {
-    struct node *node = file->node;
-    while (!unlocks && find_other(node, wanted) != NULL) {
+    struct inode *inode = file->inode;
+    while (!unlocks && find_other(inode, wanted) != NULL) {
         int64_t error = waits ? wait(file, wanted) : -EAGAIN;
         if (error != 0)
             return error;
     }
     /* Only what is needed, so that unlocking works when the table is full. */
-    bool needs_rest = splits(node, wanted);
+    bool needs_rest = splits(inode, wanted);
     struct lock *lock = unlocks ? NULL : lock_new(), *rest = needs_rest ? lock_new() : NULL;
     bool done = (unlocks || lock != NULL) && (!needs_rest || rest != NULL);
     if (done)
-        cut(node, wanted, unlocks, &rest);
+        cut(inode, wanted, unlocks, &rest);
     if (done && !unlocks) {
-        add(node, lock, wanted);
+        add(inode, lock, wanted);
         lock = NULL;
     }
     lock_free(lock);
     lock_free(rest);
-    note_change(node);
+    note_change(inode);
     return done ? 0 : -ENOLCK;
 }
 
 /* --- Calls ------------------------------------------------------------------------------------ */
 
-static int64_t range_of(const struct file *file, const struct flock *told, struct lock *lock)
+static int64_t range_of(const struct file *file, const struct flock *reported, struct lock *lock)
 {
-    int64_t base = told->l_whence == SEEK_SET   ? 0
-                   : told->l_whence == SEEK_CUR ? (int64_t)file->position
-                                                : (int64_t)file->node->bytes;
-    if (told->l_whence < SEEK_SET || told->l_whence > SEEK_END)
+    int64_t base = reported->l_whence == SEEK_SET   ? 0
+                   : reported->l_whence == SEEK_CUR ? (int64_t)file->position
+                                                : (int64_t)file->inode->size;
+    if (reported->l_whence < SEEK_SET || reported->l_whence > SEEK_END)
         return -EINVAL;
-    if (__builtin_add_overflow(base, told->l_start, &lock->first))
+    if (__builtin_add_overflow(base, reported->l_start, &lock->first))
         return -EOVERFLOW;
     lock->end = END;
-    if (told->l_len != 0 && __builtin_add_overflow(lock->first, told->l_len, &lock->end))
-        return told->l_len < 0 ? -EINVAL : -EOVERFLOW;
-    if (told->l_len < 0) { /* it tells what stands before */
+    if (reported->l_len != 0 && __builtin_add_overflow(lock->first, reported->l_len, &lock->end))
+        return reported->l_len < 0 ? -EINVAL : -EOVERFLOW;
+    if (reported->l_len < 0) { /* it tells what stands before */
         int64_t end = lock->first;
         lock->first = lock->end;
         lock->end = end;
@@ -290,56 +290,56 @@ static int64_t range_of(const struct file *file, const struct flock *told, struc
     return lock->first < 0 ? -EINVAL : 0;
 }
 
-static void tell_lock(const struct lock *lock, struct flock *told)
+static void report_lock(const struct lock *lock, struct flock *reported)
 {
     if (lock == NULL) {
-        told->l_type = F_UNLCK;
+        reported->l_type = F_UNLCK;
         return;
     }
     /* Member by member, so that the padding stays the program's own. */
-    told->l_type = lock->writes ? F_WRLCK : F_RDLCK;
-    told->l_whence = SEEK_SET;
-    told->l_start = lock->first;
-    told->l_len = lock->end == END ? 0 : lock->end - lock->first;
-    told->l_pid = pid_of(lock->process);
+    reported->l_type = lock->writes ? F_WRLCK : F_RDLCK;
+    reported->l_whence = SEEK_SET;
+    reported->l_start = lock->first;
+    reported->l_len = lock->end == END ? 0 : lock->end - lock->first;
+    reported->l_pid = pid_of(lock->process);
 }
 
 int64_t locks_control(struct file *file, int command, uint64_t at)
 {
-    struct flock told;
+    struct flock reported;
     bool by_file = command == F_OFD_GETLK || command == F_OFD_SETLK || command == F_OFD_SETLKW;
     bool asks = command == F_GETLK || command == F_OFD_GETLK;
-    if (!program_take(&told, at, sizeof told))
+    if (!program_take(&reported, at, sizeof reported))
         return -EFAULT;
-    if (file_node(file) == NULL)
+    if (file_inode(file) == NULL)
         return -ENOLCK;
-    if (told.l_type != F_RDLCK && told.l_type != F_WRLCK && told.l_type != F_UNLCK)
+    if (reported.l_type != F_RDLCK && reported.l_type != F_WRLCK && reported.l_type != F_UNLCK)
         return -EINVAL;
-    if ((by_file && told.l_pid != 0) || (asks && told.l_type == F_UNLCK))
+    if ((by_file && reported.l_pid != 0) || (asks && reported.l_type == F_UNLCK))
         return -EINVAL;
     struct lock wanted = {.owner = by_file ? (const void *)file : process_current(),
                           .process = by_file ? -1 : process_current()->id,
-                          .writes = told.l_type == F_WRLCK};
-    int64_t error = range_of(file, &told, &wanted);
+                          .writes = reported.l_type == F_WRLCK};
+    int64_t error = range_of(file, &reported, &wanted);
     if (error != 0)
         return error;
     if (asks) {
-        tell_lock(find_other(file->node, &wanted), &told);
-        return program_give(at, &told, sizeof told) ? 0 : -EFAULT;
+        report_lock(find_other(file->inode, &wanted), &reported);
+        return program_give(at, &reported, sizeof reported) ? 0 : -EFAULT;
     }
-    if (told.l_type != F_UNLCK && !file_allows(file, told.l_type == F_WRLCK))
+    if (reported.l_type != F_UNLCK && !file_allows(file, reported.l_type == F_WRLCK))
         return -EBADF;
-    return set(file, &wanted, told.l_type == F_UNLCK,
+    return set(file, &wanted, reported.l_type == F_UNLCK,
                command == F_SETLKW || command == F_OFD_SETLKW);
 }
 
-int64_t linux_flock(int number, int operation)
+int64_t linux_flock(int fd, int operation)
 {
-    struct file *file = file_of(number);
+    struct file *file = file_of(fd);
     int kind = operation & ~LOCK_NB;
     if (kind != LOCK_SH && kind != LOCK_EX && kind != LOCK_UN)
         return -EINVAL;
-    if (file == NULL || file_node(file) == NULL ||
+    if (file == NULL || file_inode(file) == NULL ||
         (kind != LOCK_UN && (file->flags & O_ACCMODE) == O_ACCMODE))
         return -EBADF;
     struct lock wanted = {.owner = file,
@@ -347,7 +347,7 @@ int64_t linux_flock(int number, int operation)
                           .whole = true,
                           .writes = kind == LOCK_EX,
                           .end = END};
-    const struct lock *own = file->node->locks;
+    const struct lock *own = file->inode->locks;
     while (own != NULL && !is_kin(own, &wanted))
         own = own->next;
     if (own != NULL && own->writes == wanted.writes && kind != LOCK_UN)

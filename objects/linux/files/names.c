@@ -15,51 +15,51 @@
 
 /* --- Going ------------------------------------------------------------------------------------ */
 
-static void take_away(struct place *place)
+static void take_away(struct path_lookup *lookup)
 {
-    struct node *node = place->node;
-    node->opened++;
-    mounts_forget_point(node);
-    tree_unlink(place);
-    if (!S_ISDIR(node->mode))
-        inotify_notify_name(node, NULL, node, IN_ATTRIB, 0);
-    struct node named = {.mode = node->mode, .links = 1}; /* the other one may be gone by then */
-    node->opened--;
-    node_release(node);
-    inotify_notify_name(place->folder, place->name, &named, IN_DELETE, 0);
+    struct inode *inode = lookup->inode;
+    inode->open_count++;
+    mounts_forget_point(inode);
+    tree_unlink(lookup);
+    if (!S_ISDIR(inode->mode))
+        inotify_notify_name(inode, NULL, inode, IN_ATTRIB, 0);
+    struct inode named = {.mode = inode->mode, .nlink = 1}; /* the other one may be gone by then */
+    inode->open_count--;
+    inode_release(inode);
+    inotify_notify_name(lookup->dir, lookup->name, &named, IN_DELETE, 0);
 }
 
 int64_t linux_unlinkat(int from, uint64_t path, int flags)
 {
-    struct place place;
+    struct path_lookup lookup;
     if ((flags & ~AT_REMOVEDIR) != 0)
         return -EINVAL;
-    int64_t error = path_look_name(from, path, &place);
-    if (error == 0 && place.folder != NULL && !place.is_dot)
-        error = mount_may_write(place.folder_mount);
-    if (error == 0 && place.node == NULL)
+    int64_t error = path_resolve_name(from, path, &lookup);
+    if (error == 0 && lookup.dir != NULL && !lookup.is_dot)
+        error = mount_may_write(lookup.dir_mount);
+    if (error == 0 && lookup.inode == NULL)
         error = -ENOENT;
-    if (error == 0 && place.folder == NULL)
+    if (error == 0 && lookup.dir == NULL)
         error = flags == 0 ? -EISDIR : -EBUSY;
     if (error != 0)
         return error;
-    bool is_folder = S_ISDIR(place.node->mode), wants_folder = (flags & AT_REMOVEDIR) != 0;
-    if (wants_folder && place.is_dot)
-        return strcmp(place.name, ".") == 0 ? -EINVAL : -ENOTEMPTY;
-    if (place.is_dot)
+    bool is_directory = S_ISDIR(lookup.inode->mode), wants_directory = (flags & AT_REMOVEDIR) != 0;
+    if (wants_directory && lookup.is_dot)
+        return strcmp(lookup.name, ".") == 0 ? -EINVAL : -ENOTEMPTY;
+    if (lookup.is_dot)
         return -EISDIR;
-    if (wants_folder && node_operations_of(place.folder)->rmdir != NULL)
-        return node_operations_of(place.folder)->rmdir(&place);
-    error = place_may_remove(&place);
+    if (wants_directory && inode_operations_of(lookup.dir)->rmdir != NULL)
+        return inode_operations_of(lookup.dir)->rmdir(&lookup);
+    error = lookup_may_remove(&lookup);
     if (error != 0)
         return error;
-    if (is_folder != wants_folder || (place.slash && !is_folder))
-        return is_folder ? -EISDIR : -ENOTDIR;
-    if (place_is_covered(&place))
+    if (is_directory != wants_directory || (lookup.slash && !is_directory))
+        return is_directory ? -EISDIR : -ENOTDIR;
+    if (lookup_is_mount_point(&lookup))
         return -EBUSY;
-    if (is_folder && place.node->entries > 0)
+    if (is_directory && lookup.inode->entries > 0)
         return -ENOTEMPTY;
-    take_away(&place);
+    take_away(&lookup);
     return 0;
 }
 
@@ -75,96 +75,96 @@ int64_t linux_rmdir(uint64_t path)
 
 /* --- Moving ----------------------------------------------------------------------------------- */
 
-static int64_t may_replace(const struct place *old, const struct place *new)
+static int64_t may_replace(const struct path_lookup *old, const struct path_lookup *new)
 {
-    bool is_folder = S_ISDIR(old->node->mode);
-    if (S_ISDIR(new->node->mode) != is_folder)
-        return is_folder ? -ENOTDIR : -EISDIR;
-    return is_folder && new->node->entries > 0 ? -ENOTEMPTY : place_may_remove(new);
+    bool is_directory = S_ISDIR(old->inode->mode);
+    if (S_ISDIR(new->inode->mode) != is_directory)
+        return is_directory ? -ENOTDIR : -EISDIR;
+    return is_directory && new->inode->entries > 0 ? -ENOTEMPTY : lookup_may_remove(new);
 }
 
-static void tell_of_move(const struct place *old, const struct place *new, const struct node *node)
+static void notify_move(const struct path_lookup *old, const struct path_lookup *new, const struct inode *inode)
 {
     static uint32_t cookie;
     cookie = cookie == 0 ? COUNTER_START : cookie == UINT32_MAX ? 1 : cookie + 1;
-    inotify_notify_name(old->folder, old->name, node, IN_MOVED_FROM, cookie);
-    inotify_notify_name(new->folder, new->name, node, IN_MOVED_TO, cookie);
-    inotify_notify_name(node, NULL, node, IN_MOVE_SELF, 0);
+    inotify_notify_name(old->dir, old->name, inode, IN_MOVED_FROM, cookie);
+    inotify_notify_name(new->dir, new->name, inode, IN_MOVED_TO, cookie);
+    inotify_notify_name(inode, NULL, inode, IN_MOVE_SELF, 0);
 }
 
-static int64_t exchange(const struct place *old, const struct place *new)
+static int64_t exchange(const struct path_lookup *old, const struct path_lookup *new)
 {
-    if (new->node == NULL)
+    if (new->inode == NULL)
         return -ENOENT;
-    if (node_is_within(old->folder, new->node))
+    if (inode_is_within(old->dir, new->inode))
         return -EINVAL;
-    int64_t error = new->slash && !S_ISDIR(new->node->mode) ? -ENOTDIR : place_may_remove(new);
-    if (error == 0 && S_ISDIR(new->node->mode) && new->folder != old->folder)
-        error = identity_may(identity_current(), new->node, MAY_WRITE); /* its `..` changes */
+    int64_t error = new->slash && !S_ISDIR(new->inode->mode) ? -ENOTDIR : lookup_may_remove(new);
+    if (error == 0 && S_ISDIR(new->inode->mode) && new->dir != old->dir)
+        error = credentials_permit(credentials_current(), new->inode, MAY_WRITE); /* its `..` changes */
     if (error != 0)
         return error;
     tree_exchange(old, new);
-    tell_of_move(old, new, old->node);
-    tell_of_move(new, old, new->node);
+    notify_move(old, new, old->inode);
+    notify_move(new, old, new->inode);
     return 0;
 }
 
 /* Whether paths and flags can mean a move at all, whoever asks. */
-static int64_t check_move(const struct place *old, const struct place *new, unsigned flags)
+static int64_t check_move(const struct path_lookup *old, const struct path_lookup *new, unsigned flags)
 {
     bool keeps = (flags & RENAME_NOREPLACE) != 0, exchanges = (flags & RENAME_EXCHANGE) != 0;
-    if (old->folder != NULL && new->folder != NULL && old->folder_mount != new->folder_mount)
+    if (old->dir != NULL && new->dir != NULL && old->dir_mount != new->dir_mount)
         return -EXDEV;
     if (new->is_dot && keeps)
         return -EEXIST;
-    if (old->folder == NULL || new->folder == NULL || old->is_dot || new->is_dot)
+    if (old->dir == NULL || new->dir == NULL || old->is_dot || new->is_dot)
         return -EBUSY;
-    if (mount_has(old->folder_mount, ST_RDONLY))
+    if (mount_has(old->dir_mount, ST_RDONLY))
         return -EROFS;
-    if (old->node == NULL)
+    if (old->inode == NULL)
         return -ENOENT;
-    if (new->node != NULL && keeps)
+    if (new->inode != NULL && keeps)
         return -EEXIST;
-    if ((old->slash || (new->slash && !exchanges)) && !S_ISDIR(old->node->mode))
+    if ((old->slash || (new->slash && !exchanges)) && !S_ISDIR(old->inode->mode))
         return -ENOTDIR;
-    if (node_is_within(new->folder, old->node))
+    if (inode_is_within(new->dir, old->inode))
         return -EINVAL; /* it would be in itself */
-    if (new->node != NULL && node_is_within(old->folder, new->node) && !exchanges)
+    if (new->inode != NULL && inode_is_within(old->dir, new->inode) && !exchanges)
         return -ENOTEMPTY;
-    bool leaves_folder = S_ISDIR(old->node->mode) && new->folder != old->folder;
-    return leaves_folder ? identity_may(identity_current(), old->node, MAY_WRITE)
+    bool leaves_directory = S_ISDIR(old->inode->mode) && new->dir != old->dir;
+    return leaves_directory ? credentials_permit(credentials_current(), old->inode, MAY_WRITE)
                          : 0; /* its `..` */
 }
 
 int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsigned flags)
 {
-    struct place old, new;
+    struct path_lookup old, new;
     if ((flags & ~(unsigned)(RENAME_NOREPLACE | RENAME_EXCHANGE)) != 0 ||
         flags == (RENAME_NOREPLACE | RENAME_EXCHANGE))
         return -EINVAL;
-    int64_t error = path_look_name(from, path, &old);
+    int64_t error = path_resolve_name(from, path, &old);
     if (error == 0)
-        error = path_look_name(to, new_path, &new);
+        error = path_resolve_name(to, new_path, &new);
     if (error == 0)
         error = check_move(&old, &new, flags);
-    if (error == 0 && old.node == new.node)
+    if (error == 0 && old.inode == new.inode)
         return 0;
     if (error == 0)
-        error = place_may_remove(&old);
+        error = lookup_may_remove(&old);
     if (error == 0)
-        error = place_may_change(&new);
-    if (error == 0 && (place_is_covered(&old) || place_is_covered(&new)))
+        error = lookup_may_change(&new);
+    if (error == 0 && (lookup_is_mount_point(&old) || lookup_is_mount_point(&new)))
         error = -EBUSY;
     if (error != 0 || (flags & RENAME_EXCHANGE) != 0)
         return error != 0 ? error : exchange(&old, &new);
-    if (new.node != NULL)
+    if (new.inode != NULL)
         error = may_replace(&old, &new);
-    if (error == 0 && new.node != NULL)
-        mounts_forget_point(new.node);
+    if (error == 0 && new.inode != NULL)
+        mounts_forget_point(new.inode);
     if (error == 0)
         error = tree_move(&old, &new);
     if (error == 0)
-        tell_of_move(&old, &new, old.node);
+        notify_move(&old, &new, old.inode);
     return error;
 }
 

@@ -8,31 +8,31 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct file_kind;
-struct node;
-struct place;
-struct spot;
+struct file_operations;
+struct inode;
+struct path_lookup;
+struct path;
 
 /* A member is NULL where the node behaves like a stored one. */
-struct node_operations {
+struct inode_operations {
     /* Brings the entries of a directory up to date. Nobody else adds any. */
-    void (*list)(struct node *folder);
+    void (*list)(struct inode *dir);
     /* Comes with `list`, and does that at least for one name. */
-    void (*lookup)(struct node *folder, const char *name);
+    void (*lookup)(struct inode *dir, const char *name);
     /* What open(2) gives, unless the node has a `device`. */
-    const struct file_kind *kind;
+    const struct file_operations *kind;
     /* The text of a symbolic link. Returns its bytes, or a negative error number. */
-    int64_t (*read_link)(const struct node *link, char *text, size_t bytes_max);
+    int64_t (*read_link)(const struct inode *link, char *text, size_t bytes_max);
     /* Where a magic link leads. Returns 0, or a negative error number. */
-    int64_t (*follow)(const struct node *link, struct spot *target);
+    int64_t (*follow)(const struct inode *link, struct path *target);
     /* The process that the node stands for in pidfd_send_signal(2); 0: none. */
-    int (*process_id)(const struct node *node);
+    int (*process_id)(const struct inode *inode);
     /* These replace mkdir(2) and rmdir(2) in this directory. 0, or a negative error number. */
-    int64_t (*mkdir)(const struct place *place, uint32_t mode);
-    int64_t (*rmdir)(const struct place *place);
+    int64_t (*mkdir)(const struct path_lookup *place, uint32_t mode);
+    int64_t (*rmdir)(const struct path_lookup *place);
 };
 
 /* Never NULL. */
-const struct node_operations *node_operations_of(const struct node *node);
+const struct inode_operations *inode_operations_of(const struct inode *inode);
 
 #endif

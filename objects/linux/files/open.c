@@ -31,7 +31,7 @@
 
 /* Only a name for the file: it can be looked at, and be the beginning of a path. */
 KEPT(138)
-static const struct file_kind path_kind = {.mode = S_IFREG};
+static const struct file_operations path_kind = {.mode = S_IFREG};
 
 bool file_is_path(const struct file *file)
 {
@@ -51,46 +51,46 @@ static unsigned rights_for(uint32_t flags)
     return rights[flags & O_ACCMODE] | ((flags & O_TRUNC) != 0 ? MAY_WRITE : 0);
 }
 
-static int64_t create(const struct place *place, uint32_t flags, uint32_t mode, struct node **node)
+static int64_t create(const struct path_lookup *lookup, uint32_t flags, uint32_t mode, struct inode **inode)
 {
     if ((flags & O_CREAT) == 0)
         return -ENOENT;
-    if (place->slash)
+    if (lookup->slash)
         return -EISDIR;
-    int64_t error = place_may_change(place);
+    int64_t error = lookup_may_change(lookup);
     if (error != 0)
         return error;
-    *node = tree_add(place, folder_mode_for_new(place->folder, S_IFREG | (mode & 07777)));
-    if (*node == NULL)
+    *inode = tree_add(lookup, directory_mode_for_new(lookup->dir, S_IFREG | (mode & 07777)));
+    if (*inode == NULL)
         return -ENOSPC;
-    inotify_notify_name(place->folder, place->name, *node, IN_CREATE, 0);
+    inotify_notify_name(lookup->dir, lookup->name, *inode, IN_CREATE, 0);
     return 0;
 }
 
 /* What may not be opened so, whoever asks. */
-static int64_t check_kind(const struct node *node, const struct place *place, uint32_t flags)
+static int64_t check_kind(const struct inode *inode, const struct path_lookup *lookup, uint32_t flags)
 {
-    if (S_ISLNK(node->mode))
+    if (S_ISLNK(inode->mode))
         return (flags & O_DIRECTORY) != 0 ? -ENOTDIR : -ELOOP;
-    if (S_ISDIR(node->mode) && ((flags & (O_ACCMODE | O_TRUNC | O_CREAT)) != O_RDONLY))
+    if (S_ISDIR(inode->mode) && ((flags & (O_ACCMODE | O_TRUNC | O_CREAT)) != O_RDONLY))
         return -EISDIR;
-    if (!S_ISDIR(node->mode) && ((flags & O_DIRECTORY) != 0 || place->slash))
+    if (!S_ISDIR(inode->mode) && ((flags & O_DIRECTORY) != 0 || lookup->slash))
         return -ENOTDIR;
-    if ((S_ISCHR(node->mode) || S_ISBLK(node->mode)) && mount_has(place->mount, ST_NODEV))
+    if ((S_ISCHR(inode->mode) || S_ISBLK(inode->mode)) && mount_has(lookup->mount, ST_NODEV))
         return -EACCES;
-    if (S_ISREG(node->mode) && (rights_for(flags) & MAY_WRITE) != 0)
-        return mount_may_write(place->mount);
-    return S_ISSOCK(node->mode) ? -ENXIO : 0;
+    if (S_ISREG(inode->mode) && (rights_for(flags) & MAY_WRITE) != 0)
+        return mount_may_write(lookup->mount);
+    return S_ISSOCK(inode->mode) ? -ENXIO : 0;
 }
 
-static const struct file_kind *kind_of(const struct node *node)
+static const struct file_operations *kind_of(const struct inode *inode)
 {
-    const struct file_kind *generated = node_operations_of(node)->kind;
-    return node->device != NULL   ? node->device
-           : S_ISDIR(node->mode)  ? &file_folder
-           : S_ISFIFO(node->mode) ? &file_pipe
+    const struct file_operations *generated = inode_operations_of(inode)->kind;
+    return inode->device != NULL   ? inode->device
+           : S_ISDIR(inode->mode)  ? &file_directory
+           : S_ISFIFO(inode->mode) ? &file_pipe
            : generated != NULL    ? generated
-           : S_ISREG(node->mode)  ? &file_regular
+           : S_ISREG(inode->mode)  ? &file_regular
                                   : NULL;
 }
 
@@ -106,10 +106,10 @@ static int64_t begin(struct file *file)
     return error;
 }
 
-int64_t spot_open(struct spot spot, uint32_t flags)
+int64_t path_open(struct path location, uint32_t flags)
 {
-    struct node *node = spot.node;
-    const struct file_kind *kind = (flags & O_PATH) != 0 ? &path_kind : kind_of(node);
+    struct inode *inode = location.inode;
+    const struct file_operations *kind = (flags & O_PATH) != 0 ? &path_kind : kind_of(inode);
     if (kind == NULL)
         return -ENXIO;
     bool is_path = kind == &path_kind;
@@ -120,10 +120,10 @@ int64_t spot_open(struct spot spot, uint32_t flags)
     if (file == NULL)
         return -ENOMEM;
     file->awaited = file;
-    file->node = node;
-    file->mount = spot.mount;
-    spot_hold(spot);
-    node->writers += file_is_writer(file);
+    file->inode = inode;
+    file->mount = location.mount;
+    path_hold(location);
+    inode->writers += file_is_writer(file);
     int64_t error = begin(file);
     if (error != 0) {
         file->kind = file->state == NULL ? &path_kind : file->kind;
@@ -132,49 +132,49 @@ int64_t spot_open(struct spot spot, uint32_t flags)
     }
     file->flags &= ~(uint32_t)O_NOCTTY;
     if (!is_path)
-        inotify_notify(node, IN_OPEN);
-    return file_number(file, 0, (flags & O_CLOEXEC) != 0);
+        inotify_notify(inode, IN_OPEN);
+    return file_install_fd(file, 0, (flags & O_CLOEXEC) != 0);
 }
 
-int64_t node_open(struct node *node, uint32_t flags)
+int64_t inode_open(struct inode *inode, uint32_t flags)
 {
-    return spot_open((struct spot){NULL, node}, flags);
+    return path_open((struct path){NULL, inode}, flags);
 }
 
 /* Of a new node, which ends if it cannot be opened. */
-static int64_t open_new(struct spot spot, uint32_t flags)
+static int64_t open_new(struct path location, uint32_t flags)
 {
-    spot.node->opened++;
-    int64_t number = spot_open(spot, flags);
-    spot.node->opened--;
-    node_release(spot.node);
+    location.inode->open_count++;
+    int64_t number = path_open(location, flags);
+    location.inode->open_count--;
+    inode_release(location.inode);
     return number;
 }
 
 /* A file in that folder which gets a name later, or never. */
-static int64_t open_unnamed(const struct place *place, uint32_t flags, uint32_t mode)
+static int64_t open_unnamed(const struct path_lookup *lookup, uint32_t flags, uint32_t mode)
 {
-    const struct node *folder = place->node;
-    if (folder == NULL || !S_ISDIR(folder->mode))
-        return folder == NULL ? -ENOENT : -ENOTDIR;
-    int64_t error = mount_may_write(place->mount);
+    const struct inode *dir = lookup->inode;
+    if (dir == NULL || !S_ISDIR(dir->mode))
+        return dir == NULL ? -ENOENT : -ENOTDIR;
+    int64_t error = mount_may_write(lookup->mount);
     if (error == 0)
-        error = identity_may(identity_current(), folder, MAY_WRITE | MAY_EXEC);
-    if (error == 0 && !volume_is_for_programs(volume_of(folder)))
+        error = credentials_permit(credentials_current(), dir, MAY_WRITE | MAY_EXEC);
+    if (error == 0 && !volume_is_for_programs(volume_of(dir)))
         error = -EOPNOTSUPP;
     if (error != 0)
         return error;
-    struct node *node =
-        tree_add_unnamed(folder, folder_mode_for_new(folder, S_IFREG | (mode & 07777)));
-    if (node == NULL)
+    struct inode *inode =
+        tree_add_unnamed(dir, directory_mode_for_new(dir, S_IFREG | (mode & 07777)));
+    if (inode == NULL)
         return -ENOSPC;
-    node->can_be_named = (flags & O_EXCL) == 0;
-    return open_new((struct spot){place->mount, node}, flags);
+    inode->is_linkable = (flags & O_EXCL) == 0;
+    return open_new((struct path){lookup->mount, inode}, flags);
 }
 
 static int64_t try_open(int from, uint64_t path, uint32_t flags, uint32_t mode, uint32_t bounds)
 {
-    struct place place;
+    struct path_lookup lookup;
     bool is_path = (flags & O_PATH) != 0, is_new = false;
     if (is_path)
         flags &= PATH_FLAGS;
@@ -183,38 +183,38 @@ static int64_t try_open(int from, uint64_t path, uint32_t flags, uint32_t mode, 
     if ((flags & (O_CREAT | O_DIRECTORY)) == (O_CREAT | O_DIRECTORY) ||
         (is_unnamed && ((flags & O_DIRECTORY) == 0 || (flags & O_ACCMODE) == O_RDONLY)))
         return -EINVAL;
-    int64_t error = path_look_within(from, path, follow, bounds, &place);
+    int64_t error = path_resolve_within(from, path, follow, bounds, &lookup);
     if (error == -ENOTDIR && (flags & O_CREAT) != 0 && bounds == 0 &&
-        path_look_name(from, path, &place) == 0 && place.slash)
+        path_resolve_name(from, path, &lookup) == 0 && lookup.slash)
         return -EISDIR;
     if (error != 0 || is_unnamed)
-        return error != 0 ? error : open_unnamed(&place, flags, mode);
-    struct node *node = place.node;
-    if (node == NULL) {
-        error = create(&place, flags, mode, &node);
+        return error != 0 ? error : open_unnamed(&lookup, flags, mode);
+    struct inode *inode = lookup.inode;
+    if (inode == NULL) {
+        error = create(&lookup, flags, mode, &inode);
         is_new = error == 0;
     } else if ((flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL)) {
         error = -EEXIST;
     } else if (is_path) {
-        error = (flags & O_DIRECTORY) != 0 && !S_ISDIR(node->mode) ? -ENOTDIR : 0;
+        error = (flags & O_DIRECTORY) != 0 && !S_ISDIR(inode->mode) ? -ENOTDIR : 0;
     } else {
-        error = check_kind(node, &place, flags);
+        error = check_kind(inode, &lookup, flags);
     }
     if (error == 0 && !is_new && !is_path)
-        error = identity_may(identity_current(), node, rights_for(flags));
-    if (error == 0 && node->runners > 0 && !is_path && (rights_for(flags) & MAY_WRITE) != 0)
+        error = credentials_permit(credentials_current(), inode, rights_for(flags));
+    if (error == 0 && inode->exec_count > 0 && !is_path && (rights_for(flags) & MAY_WRITE) != 0)
         error = -ETXTBSY;
-    if (error == 0 && (flags & O_NOATIME) != 0 && !identity_owns(node))
+    if (error == 0 && (flags & O_NOATIME) != 0 && !credentials_own_inode(inode))
         error = -EPERM;
     if (error == 0 && !is_path)
-        error = leases_break(node, (rights_for(flags) & MAY_WRITE) != 0, (flags & O_NONBLOCK) == 0);
-    if (error == 0 && (flags & O_TRUNC) != 0 && kind_of(node) == &file_regular && !is_new)
-        error = file_set_bytes(node, 0);
+        error = leases_break(inode, (rights_for(flags) & MAY_WRITE) != 0, (flags & O_NONBLOCK) == 0);
+    if (error == 0 && (flags & O_TRUNC) != 0 && kind_of(inode) == &file_regular && !is_new)
+        error = file_truncate(inode, 0);
     if (error != 0)
         return error;
-    if (place.folder != NULL)
-        folder_note_name(place.folder, place.name, node);
-    return spot_open((struct spot){place.mount, node}, flags);
+    if (lookup.dir != NULL)
+        directory_note_name(lookup.dir, lookup.name, inode);
+    return path_open((struct path){lookup.mount, inode}, flags);
 }
 
 static int64_t open_within(int from, uint64_t path, uint32_t flags, uint32_t mode, uint32_t bounds)
@@ -230,10 +230,10 @@ int64_t linux_openat(int from, uint64_t path, uint32_t flags, uint32_t mode)
     return open_within(from, path, flags, mode, 0);
 }
 
-int64_t linux_openat2(int from, uint64_t path, uint64_t told, size_t bytes)
+int64_t linux_openat2(int from, uint64_t path, uint64_t user_at, size_t bytes)
 {
     struct open_how how;
-    int64_t error = program_take_growing(&how, sizeof how, told, bytes, sizeof how);
+    int64_t error = program_take_growing(&how, sizeof how, user_at, bytes, sizeof how);
     if (error != 0)
         return error;
     const uint64_t scopes = RESOLVE_BENEATH | RESOLVE_IN_ROOT;
@@ -260,20 +260,20 @@ int64_t linux_creat(uint64_t path, uint32_t mode)
 int64_t linux_memfd_create(uint64_t name, unsigned flags)
 {
     static const char first[] = "memfd:";
-    char told[sizeof first + MEMORY_NAME_BYTES_MAX];
-    strcpy(told, first);
-    int64_t bytes = program_take_text(told + strlen(first), name, MEMORY_NAME_BYTES_MAX + 1);
+    char reported[sizeof first + MEMORY_NAME_BYTES_MAX];
+    strcpy(reported, first);
+    int64_t bytes = program_take_text(reported + strlen(first), name, MEMORY_NAME_BYTES_MAX + 1);
     if ((flags & ~(MFD_CLOEXEC | MFD_ALLOW_SEALING)) != 0 || bytes == -ENAMETOOLONG)
         return -EINVAL;
     if (bytes < 0)
         return bytes;
-    struct node *node = node_new(S_IFREG | 0777);
-    if (node == NULL || !node_set_text(node, told, strlen(told))) {
-        node_release(node);
+    struct inode *inode = inode_new(S_IFREG | 0777);
+    if (inode == NULL || !inode_set_target(inode, reported, strlen(reported))) {
+        inode_release(inode);
         return -ENOMEM;
     }
-    node->bytes = 0;
-    node->takes_seals = (flags & MFD_ALLOW_SEALING) != 0;
-    return open_new((struct spot){NULL, node},
+    inode->size = 0;
+    inode->takes_seals = (flags & MFD_ALLOW_SEALING) != 0;
+    return open_new((struct path){NULL, inode},
                     O_RDWR | ((flags & MFD_CLOEXEC) != 0 ? O_CLOEXEC : 0));
 }

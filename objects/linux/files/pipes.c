@@ -22,10 +22,10 @@ struct pipe {
     size_t capacity, first, bytes;
     size_t ring_bytes; /* memory that there is: it grows with what waits, up to the capacity */
     unsigned readers, writers;
-    unsigned readers_born, writers_born; /* all that ever were: who opens waits for another one */
+    unsigned read_opens, write_opens; /* all that ever were: who opens waits for another one */
     bool wanted;                         /* somebody found it empty since something was put */
     bool zeroes;                         /* pipe_zero_when_read */
-    struct node *node;                   /* that has it as `bound`; NULL: it has no name */
+    struct inode *inode;                   /* that has it as `bound`; NULL: it has no name */
     uint8_t *ring;
 };
 
@@ -42,7 +42,7 @@ struct pipe_packets {
 /* NULL: no packet waits. */
 static struct pipe_packets *packets_of(const struct pipe *pipe)
 {
-    struct pipe_packets *packets = pipe->node == NULL ? NULL : pipe->node->packets;
+    struct pipe_packets *packets = pipe->inode == NULL ? NULL : pipe->inode->packets;
     return packets != NULL && packets->count > 0 ? packets : NULL;
 }
 
@@ -63,7 +63,7 @@ struct pipe *pipe_new(void)
     if (pipe == NULL)
         return NULL;
     pipe->capacity = PIPE_BYTES;
-    pipe->readers = pipe->writers = pipe->readers_born = pipe->writers_born = 1;
+    pipe->readers = pipe->writers = pipe->read_opens = pipe->write_opens = 1;
     return pipe;
 }
 
@@ -71,10 +71,10 @@ static void free_if_unused(struct pipe *pipe)
 {
     if (pipe->readers > 0 || pipe->writers > 0)
         return;
-    if (pipe->node != NULL) {
-        free(pipe->node->packets);
-        pipe->node->packets = NULL;
-        pipe->node->bound = NULL;
+    if (pipe->inode != NULL) {
+        free(pipe->inode->packets);
+        pipe->inode->packets = NULL;
+        pipe->inode->bound = NULL;
     }
     free(pipe->ring);
     free(pipe);
@@ -96,9 +96,9 @@ int64_t pipe_peek(const struct pipe *pipe, void *buffer, size_t bytes)
     if (pipe->bytes == 0)
         return pipe->writers == 0 ? 0 : -EAGAIN;
     size_t got = bytes < pipe->bytes ? bytes : pipe->bytes, to_end = pipe->ring_bytes - pipe->first;
-    size_t piece = got < to_end ? got : to_end;
-    memcpy(buffer, pipe->ring + pipe->first, piece);
-    memcpy((char *)buffer + piece, pipe->ring, got - piece);
+    size_t chunk = got < to_end ? got : to_end;
+    memcpy(buffer, pipe->ring + pipe->first, chunk);
+    memcpy((char *)buffer + chunk, pipe->ring, got - chunk);
     return (int64_t)got;
 }
 
@@ -133,9 +133,9 @@ void pipe_zero_when_read(struct pipe *pipe)
 static void consume(struct pipe *pipe, size_t bytes)
 {
     if (pipe->zeroes) {
-        size_t to_end = pipe->ring_bytes - pipe->first, piece = bytes < to_end ? bytes : to_end;
-        memset(pipe->ring + pipe->first, 0, piece);
-        memset(pipe->ring, 0, bytes - piece);
+        size_t to_end = pipe->ring_bytes - pipe->first, chunk = bytes < to_end ? bytes : to_end;
+        memset(pipe->ring + pipe->first, 0, chunk);
+        memset(pipe->ring, 0, bytes - chunk);
     }
     struct pipe_packets *packets = packets_of(pipe);
     if (packets != NULL) {
@@ -174,9 +174,9 @@ int64_t pipe_put(struct pipe *pipe, const void *data, size_t bytes)
     if (!pipe_reserve(pipe, taken))
         return -ENOMEM;
     size_t at = (pipe->first + pipe->bytes) % pipe->ring_bytes, to_end = pipe->ring_bytes - at;
-    size_t piece = taken < to_end ? taken : to_end;
-    memcpy(pipe->ring + at, data, piece);
-    memcpy(pipe->ring, (const char *)data + piece, taken - piece);
+    size_t chunk = taken < to_end ? taken : to_end;
+    memcpy(pipe->ring + at, data, chunk);
+    memcpy(pipe->ring, (const char *)data + chunk, taken - chunk);
     pipe->bytes += taken;
     pipe->wanted = false;
     task_event(pipe);
@@ -208,7 +208,7 @@ unsigned pipe_ready(const struct pipe *pipe, bool reader)
 {
     if (reader)
         return (pipe->bytes > 0 ? POLLIN : 0) |
-               (pipe->writers == 0 && pipe->writers_born > 0 ? POLLHUP : 0);
+               (pipe->writers == 0 && pipe->write_opens > 0 ? POLLHUP : 0);
     return (pipe_room(pipe) >= PIPE_WHOLE_BYTES ? POLLOUT : 0) | (pipe->readers == 0 ? POLLERR : 0);
 }
 
@@ -242,15 +242,15 @@ static int64_t file_pipe_read(struct file *file, void *buffer, size_t bytes)
 
 static int64_t put_packet(struct pipe *pipe, const void *data, size_t bytes)
 {
-    struct node *node = pipe->node;
+    struct inode *inode = pipe->inode;
     if (pipe_room(pipe) < PIPE_WHOLE_BYTES)
         return -EAGAIN;
-    if (node->packets == NULL && (node->packets = calloc(1, sizeof *node->packets)) == NULL)
+    if (inode->packets == NULL && (inode->packets = calloc(1, sizeof *inode->packets)) == NULL)
         return -ENOMEM;
     const int64_t put = pipe_put(pipe, data, bytes < PIPE_WHOLE_BYTES ? bytes : PIPE_WHOLE_BYTES);
     if (put < 0)
         return put;
-    struct pipe_packets *packets = node->packets;
+    struct pipe_packets *packets = inode->packets;
     packets->ring[(packets->first + packets->count++) % PIPE_PACKETS_MAX] =
         (struct pipe_packet){packets->position + (uint32_t)pipe->bytes, (uint32_t)put};
     packets->unused_bytes += PIPE_WHOLE_BYTES - (uint32_t)put;
@@ -262,7 +262,7 @@ static int64_t file_pipe_write(struct file *file, const void *data, size_t bytes
     struct pipe *pipe = file->state;
     if (bytes == 0)
         return 0;
-    const bool is_packet = (file->flags & O_DIRECT) != 0 && pipe->readers > 0 && pipe->node != NULL;
+    const bool is_packet = (file->flags & O_DIRECT) != 0 && pipe->readers > 0 && pipe->inode != NULL;
     return is_packet ? put_packet(pipe, data, bytes) : pipe_put(pipe, data, bytes);
 }
 
@@ -278,7 +278,7 @@ static int64_t file_pipe_control(struct file *file, uint64_t request, uint64_t a
 {
     if ((uint32_t)request != FIONREAD)
         return -ENOTTY;
-    return control_tell(argument, (int32_t)pipe_bytes(file->state));
+    return ioctl_put_int(argument, (int32_t)pipe_bytes(file->state));
 }
 
 static void file_pipe_close(struct file *file)
@@ -295,34 +295,34 @@ static void file_pipe_close(struct file *file)
 /* Who opens a name waits for the other end, unless it is both, or does not want to wait. */
 static int64_t file_pipe_open(struct file *file)
 {
-    struct pipe *pipe = file->node->bound;
-    bool waits = (file->flags & O_NONBLOCK) == 0 && file->node->links > 0;
+    struct pipe *pipe = file->inode->bound;
+    bool waits = (file->flags & O_NONBLOCK) == 0 && file->inode->nlink > 0;
     if (file->state != NULL) {
-        unsigned born = reads(file) ? pipe->writers_born : pipe->readers_born;
+        unsigned born = reads(file) ? pipe->write_opens : pipe->read_opens;
         return born != file->position || (reads(file) ? pipe->writers : pipe->readers) > 0
                    ? 0
                    : -EAGAIN;
     }
     if ((file->flags & O_ACCMODE) == O_ACCMODE)
         return -EINVAL;
-    if (!reads(file) && !waits && file->node->links > 0 && (pipe == NULL || pipe->readers == 0))
+    if (!reads(file) && !waits && file->inode->nlink > 0 && (pipe == NULL || pipe->readers == 0))
         return -ENXIO;
     if (pipe == NULL) {
         pipe = pipe_new();
         if (pipe == NULL)
             return -ENOMEM;
-        pipe->readers = pipe->writers = pipe->readers_born = pipe->writers_born = 0;
-        pipe->node = file->node;
-        file->node->bound = pipe;
+        pipe->readers = pipe->writers = pipe->read_opens = pipe->write_opens = 0;
+        pipe->inode = file->inode;
+        file->inode->bound = pipe;
     }
     file->state = pipe;
     file->flags &= ~(uint32_t)O_DIRECT; /* only pipe2 and fcntl select packet mode */
     file_await(file, pipe, NULL);
-    file->position = reads(file) ? pipe->writers_born : pipe->readers_born;
+    file->position = reads(file) ? pipe->write_opens : pipe->read_opens;
     pipe->readers += reads(file);
-    pipe->readers_born += reads(file);
+    pipe->read_opens += reads(file);
     pipe->writers += writes(file);
-    pipe->writers_born += writes(file);
+    pipe->write_opens += writes(file);
     task_event(pipe);
     if ((reads(file) && writes(file)) || !waits)
         return 0;
@@ -330,20 +330,20 @@ static int64_t file_pipe_open(struct file *file)
 }
 
 KEPT(139)
-const struct file_kind file_pipe = {.name = "pipe",
+const struct file_operations file_pipe = {.name = "pipe",
                                     .mode = S_IFIFO | 0600,
                                     .open = file_pipe_open,
                                     .read = file_pipe_read,
                                     .write = file_pipe_write,
-                                    .ready = file_pipe_ready,
-                                    .control = file_pipe_control,
+                                    .poll = file_pipe_ready,
+                                    .ioctl = file_pipe_control,
                                     .close = file_pipe_close};
 
 /* What linux_pipe2 does, without a process. */
 bool pipe_files(struct file *ends[2])
 {
-    struct node *node = node_new(S_IFIFO | 0600);
-    struct pipe *pipe = node == NULL ? NULL : pipe_new();
+    struct inode *inode = inode_new(S_IFIFO | 0600);
+    struct pipe *pipe = inode == NULL ? NULL : pipe_new();
     ends[0] = pipe == NULL ? NULL : file_new(&file_pipe, O_RDONLY, pipe);
     ends[1] = pipe == NULL ? NULL : file_new(&file_pipe, O_WRONLY, pipe);
     if (ends[0] == NULL || ends[1] == NULL) {
@@ -353,14 +353,14 @@ bool pipe_files(struct file *ends[2])
             pipe->readers = pipe->writers = 0;
             free_if_unused(pipe);
         }
-        if (node != NULL)
-            node_release(node);
+        if (inode != NULL)
+            inode_release(inode);
         return false;
     }
-    pipe->node = node;
-    node->bound = pipe;
-    node->opened += 2;
-    ends[0]->node = ends[1]->node = node;
+    pipe->inode = inode;
+    inode->bound = pipe;
+    inode->open_count += 2;
+    ends[0]->inode = ends[1]->inode = inode;
     return true;
 }
 
@@ -382,7 +382,7 @@ int64_t pipe_control_bytes(struct file *file, bool sets, uint64_t bytes)
     while (capacity < bytes)
         capacity *= 2;
     if (capacity > sysctl_get(SYSCTL_PIPE_MAX_SIZE) &&
-        !identity_can(identity_current(), CAP_SYS_RESOURCE))
+        !credentials_capable(credentials_current(), CAP_SYS_RESOURCE))
         return -EPERM;
     if (capacity < used_bytes(pipe))
         return -EBUSY;
@@ -393,21 +393,21 @@ int64_t pipe_control_bytes(struct file *file, bool sets, uint64_t bytes)
     return (int64_t)capacity;
 }
 
-int64_t linux_pipe2(uint64_t told, uint32_t flags)
+int64_t linux_pipe2(uint64_t user_at, uint32_t flags)
 {
     if ((flags & ~(uint32_t)(O_NONBLOCK | O_CLOEXEC | O_DIRECT)) != 0)
         return -EINVAL;
-    struct node *node = node_new(S_IFIFO | 0600);
-    if (node == NULL)
+    struct inode *inode = inode_new(S_IFIFO | 0600);
+    if (inode == NULL)
         return -ENOMEM;
-    node->opened++;
-    int64_t first = node_open(node, (flags & O_CLOEXEC) | O_NONBLOCK | O_RDONLY);
+    inode->open_count++;
+    int64_t first = inode_open(inode, (flags & O_CLOEXEC) | O_NONBLOCK | O_RDONLY);
     int64_t second =
-        first < 0 ? first : node_open(node, (flags & O_CLOEXEC) | O_NONBLOCK | O_WRONLY);
-    node->opened--;
-    node_release(node);
+        first < 0 ? first : inode_open(inode, (flags & O_CLOEXEC) | O_NONBLOCK | O_WRONLY);
+    inode->open_count--;
+    inode_release(inode);
     const int32_t numbers[2] = {(int32_t)first, (int32_t)second};
-    int64_t error = second < 0 ? second : program_give(told, numbers, sizeof numbers) ? 0 : -EFAULT;
+    int64_t error = second < 0 ? second : program_give(user_at, numbers, sizeof numbers) ? 0 : -EFAULT;
     if (error != 0) {
         (void)linux_close(numbers[0]);
         (void)linux_close(numbers[1]);
@@ -418,7 +418,7 @@ int64_t linux_pipe2(uint64_t told, uint32_t flags)
     return 0;
 }
 
-int64_t linux_pipe(uint64_t told)
+int64_t linux_pipe(uint64_t user_at)
 {
-    return linux_pipe2(told, 0);
+    return linux_pipe2(user_at, 0);
 }

@@ -31,7 +31,7 @@ int64_t linux_getrandom(uint64_t to, size_t bytes, unsigned flags)
     while (done < bytes) {
         if (done > 0 && (!pause_for_others() || signal_is_due(task_current())))
             break;
-        size_t room = bytes - done < RANDOM_PIECE_BYTES ? bytes - done : RANDOM_PIECE_BYTES;
+        size_t room = bytes - done < RANDOM_CHUNK_BYTES ? bytes - done : RANDOM_CHUNK_BYTES;
         void *buffer = program_write(to + done, &room);
         if (room == 0)
             return done > 0 ? (int64_t)done : -EFAULT;

@@ -40,7 +40,7 @@ static int64_t at_offset(const struct file *file, uint64_t offset, size_t bytes,
 }
 
 /* Where the program goes on, by what was moved. */
-static void tell_offset(uint64_t offset, int64_t moved)
+static void report_offset(uint64_t offset, int64_t moved)
 {
     uint64_t position;
     if (offset == 0 || moved <= 0 || !program_take(&position, offset, sizeof position))
@@ -67,11 +67,11 @@ static int64_t from_pipe(struct file *from, struct file *to, struct file *at, si
     for (;;) {
         int64_t got = pipe_peek(pipe, buffer, bytes < PIECE_BYTES ? bytes : PIECE_BYTES);
         int64_t taken = got <= 0 ? got : to->kind->write(at, buffer, (size_t)got);
-        if (taken > 0 && to->node != NULL)
-            inotify_notify(to->node, IN_MODIFY);
+        if (taken > 0 && to->inode != NULL)
+            inotify_notify(to->inode, IN_MODIFY);
         if (taken > 0)
             return pipe_take(pipe, buffer, (size_t)taken);
-        if (taken == -EPIPE && !to->quiet)
+        if (taken == -EPIPE && !to->no_sigpipe)
             signal_send(process_current(), NULL, SIGPIPE);
         if (taken != -EAGAIN)
             return taken;
@@ -89,7 +89,7 @@ static int64_t to_pipe(struct file *from, struct file *to, struct file *at, size
     if (buffer == NULL)
         return -ENOMEM;
     for (;;) {
-        size_t room = pipe_room(pipe), piece = bytes < room ? bytes : room;
+        size_t room = pipe_room(pipe), chunk = bytes < room ? bytes : room;
         int64_t error;
         if ((pipe_ready(pipe, false) & POLLERR) != 0) { /* nobody reads */
             signal_send(process_current(), NULL, SIGPIPE);
@@ -97,14 +97,14 @@ static int64_t to_pipe(struct file *from, struct file *to, struct file *at, size
         }
         if (room < PAGE_BYTES) { /* what comes this way takes whole pages, as on Linux */
             error = wait(to, pipe, flags);
-        } else if (!pipe_reserve(pipe, piece < PIECE_BYTES ? piece : PIECE_BYTES)) {
+        } else if (!pipe_reserve(pipe, chunk < PIECE_BYTES ? chunk : PIECE_BYTES)) {
             return -ENOMEM;
         } else {
-            int64_t got = from->kind->read(at, buffer, piece < PIECE_BYTES ? piece : PIECE_BYTES);
+            int64_t got = from->kind->read(at, buffer, chunk < PIECE_BYTES ? chunk : PIECE_BYTES);
             for (int64_t done = 0; done < got;) /* 4096 and less are put whole only */
                 done += pipe_put(pipe, buffer + done, (size_t)(got - done));
-            if (got > 0 && from->node != NULL)
-                inotify_notify(from->node, IN_ACCESS);
+            if (got > 0 && from->inode != NULL)
+                inotify_notify(from->inode, IN_ACCESS);
             if (got != -EAGAIN)
                 return got;
             error = wait(from, from->awaited, flags);
@@ -137,8 +137,8 @@ int64_t linux_splice(int from, uint64_t from_at, int to, uint64_t to_at, size_t 
     int64_t moved = reads
                         ? from_pipe(source, target, to_at == 0 ? target : &target_at, bytes, flags)
                         : to_pipe(source, target, from_at == 0 ? source : &source_at, bytes, flags);
-    tell_offset(from_at, moved);
-    tell_offset(to_at, moved);
+    report_offset(from_at, moved);
+    report_offset(to_at, moved);
     return moved;
 }
 
@@ -159,8 +159,8 @@ int64_t linux_tee(int from, int to, size_t bytes, unsigned flags)
             signal_send(process_current(), NULL, SIGPIPE);
             return -EPIPE;
         }
-        size_t room = pipe_room(copy), piece = bytes < room ? bytes : room;
-        int64_t got = pipe_peek(pipe, buffer, piece < PIECE_BYTES ? piece : PIECE_BYTES);
+        size_t room = pipe_room(copy), chunk = bytes < room ? bytes : room;
+        int64_t got = pipe_peek(pipe, buffer, chunk < PIECE_BYTES ? chunk : PIECE_BYTES);
         if (got == 0 && room > 0)
             return 0;
         if (got > 0)
@@ -172,14 +172,14 @@ int64_t linux_tee(int from, int to, size_t bytes, unsigned flags)
     return buffer == NULL ? -ENOMEM : 0;
 }
 
-int64_t linux_vmsplice(int number, uint64_t pieces, uint64_t count, unsigned flags)
+int64_t linux_vmsplice(int fd, uint64_t iovecs, uint64_t count, unsigned flags)
 {
-    const struct file *file = file_of(number);
+    const struct file *file = file_of(fd);
     if (file == NULL || pipe_of(file) == NULL)
         return -EBADF;
     if ((flags & ~(unsigned)SPLICE_F_ALL) != 0 || count > INT32_MAX)
         return -EINVAL;
     task_current()->record.must_not_wait = (flags & SPLICE_F_NONBLOCK) != 0;
-    return (file->flags & O_ACCMODE) == O_RDONLY ? linux_readv(number, pieces, (int)count)
-                                                 : linux_writev(number, pieces, (int)count);
+    return (file->flags & O_ACCMODE) == O_RDONLY ? linux_readv(fd, iovecs, (int)count)
+                                                 : linux_writev(fd, iovecs, (int)count);
 }

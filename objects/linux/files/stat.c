@@ -27,19 +27,19 @@ enum { UTIME_NOW = 0x3fffffff, UTIME_OMIT = 0x3ffffffe };
 
 /* --- Telling ---------------------------------------------------------------------------------- */
 
-uint64_t node_now_ns(void)
+uint64_t inode_now_ns(void)
 {
     return (uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0);
 }
 
-static uint64_t links_of(const struct node *node)
+static uint64_t links_of(const struct inode *inode)
 {
-    return S_ISDIR(node->mode) && node->links > 0 ? 2 + node->folders : node->links;
+    return S_ISDIR(inode->mode) && inode->nlink > 0 ? 2 + inode->directories : inode->nlink;
 }
 
-static uint64_t bytes_of(const struct node *node)
+static uint64_t bytes_of(const struct inode *inode)
 {
-    return S_ISDIR(node->mode) ? PAGE_BYTES : node->bytes;
+    return S_ISDIR(inode->mode) ? PAGE_BYTES : inode->size;
 }
 
 /* Times of files may lie before 1970. */
@@ -51,24 +51,24 @@ static struct statx_timestamp time_of(uint64_t ns)
                                         (uint32_t)(rest < 0 ? rest + (int64_t)NS_PER_S : rest)};
 }
 
-static int64_t tell(struct node *node, uint64_t to)
+static int64_t report(struct inode *inode, uint64_t to)
 {
-    if (S_ISDIR(node->mode) && node_operations_of(node)->list != NULL)
-        node_operations_of(node)->list(node);
-    uint32_t volume = volume_of(node)->number;
-    const struct statx_timestamp accessed = time_of(node->accessed_ns),
-                                 changed = time_of(node->changed_ns),
-                                 state = time_of(node->state_ns);
+    if (S_ISDIR(inode->mode) && inode_operations_of(inode)->list != NULL)
+        inode_operations_of(inode)->list(inode);
+    uint32_t volume = volume_of(inode)->number;
+    const struct statx_timestamp accessed = time_of(inode->atime_ns),
+                                 changed = time_of(inode->mtime_ns),
+                                 state = time_of(inode->ctime_ns);
     const struct stat stat = {.st_dev = (volume & 255) | (uint64_t)(volume & ~255u) << 12,
-                              .st_ino = node->number,
-                              .st_nlink = links_of(node),
-                              .st_mode = node->mode,
-                              .st_uid = node->user,
-                              .st_gid = node->group,
-                              .st_rdev = node->device_number,
-                              .st_size = (int64_t)bytes_of(node),
+                              .st_ino = inode->ino,
+                              .st_nlink = links_of(inode),
+                              .st_mode = inode->mode,
+                              .st_uid = inode->uid,
+                              .st_gid = inode->gid,
+                              .st_rdev = inode->rdev,
+                              .st_size = (int64_t)bytes_of(inode),
                               .st_blksize = PAGE_BYTES,
-                              .st_blocks = (int64_t)(node->pages.count * PAGE_BYTES / 512),
+                              .st_blocks = (int64_t)(inode->pages.count * PAGE_BYTES / 512),
                               .st_atime = (uint64_t)accessed.tv_sec,
                               .st_atime_nsec = accessed.tv_nsec,
                               .st_mtime = (uint64_t)changed.tv_sec,
@@ -78,24 +78,24 @@ static int64_t tell(struct node *node, uint64_t to)
     return program_give(to, &stat, sizeof stat) ? 0 : -EFAULT;
 }
 
-static int64_t find(int from, uint64_t path, int flags, struct place *place)
+static int64_t find(int from, uint64_t path, int flags, struct path_lookup *lookup)
 {
     const int known = AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_SYNC_TYPE;
-    return (flags & ~known) != 0 ? -EINVAL : path_find_flags(from, path, flags, place);
+    return (flags & ~known) != 0 ? -EINVAL : path_find_flags(from, path, flags, lookup);
 }
 
 int64_t linux_newfstatat(int from, uint64_t path, uint64_t to, int flags)
 {
-    struct place place;
-    int64_t error = find(from, path, flags, &place);
-    return error != 0 ? error : tell(place.node, to);
+    struct path_lookup lookup;
+    int64_t error = find(from, path, flags, &lookup);
+    return error != 0 ? error : report(lookup.inode, to);
 }
 
-int64_t linux_fstat(int number, uint64_t to)
+int64_t linux_fstat(int fd, uint64_t to)
 {
-    struct spot spot;
-    int64_t error = file_spot(file_or_path_of(number), &spot);
-    return error != 0 ? error : tell(spot.node, to);
+    struct path location;
+    int64_t error = file_location(file_or_path_of(fd), &location);
+    return error != 0 ? error : report(location.inode, to);
 }
 
 int64_t linux_stat(uint64_t path, uint64_t to)
@@ -112,64 +112,64 @@ int64_t linux_statx(int from, uint64_t path, int flags, unsigned mask, uint64_t 
 {
     if ((mask & STATX__RESERVED) != 0 || (flags & AT_STATX_SYNC_TYPE) == AT_STATX_SYNC_TYPE)
         return -EINVAL;
-    struct place place;
-    int64_t error = find(from, path, flags, &place);
+    struct path_lookup lookup;
+    int64_t error = find(from, path, flags, &lookup);
     if (error != 0)
         return error;
-    struct node *node = place.node;
-    if (S_ISDIR(node->mode) && node_operations_of(node)->list != NULL)
-        node_operations_of(node)->list(node);
-    bool is_root = place.mount != NULL && node == place.mount->root;
-    const struct statx told = {.stx_mask = STATX_BASIC_STATS | STATX_MNT_ID |
-                                           (node->born_ns != 0 ? mask & STATX_BTIME : 0),
+    struct inode *inode = lookup.inode;
+    if (S_ISDIR(inode->mode) && inode_operations_of(inode)->list != NULL)
+        inode_operations_of(inode)->list(inode);
+    bool is_root = lookup.mount != NULL && inode == lookup.mount->root;
+    const struct statx reported = {.stx_mask = STATX_BASIC_STATS | STATX_MNT_ID |
+                                           (inode->btime_ns != 0 ? mask & STATX_BTIME : 0),
                                .stx_blksize = PAGE_BYTES,
                                .stx_attributes = is_root ? STATX_ATTR_MOUNT_ROOT : 0,
                                .stx_attributes_mask = STATX_ATTR_MOUNT_ROOT,
-                               .stx_nlink = (uint32_t)links_of(node),
-                               .stx_mode = (uint16_t)node->mode,
-                               .stx_ino = node->number,
-                               .stx_uid = node->user,
-                               .stx_gid = node->group,
-                               .stx_size = bytes_of(node),
-                               .stx_blocks = node->pages.count * PAGE_BYTES / 512,
-                               .stx_rdev_major = node->device_number >> 8 & 0xfff,
-                               .stx_rdev_minor = (node->device_number & 255) |
-                                                 (node->device_number >> 12 & ~255u),
-                               .stx_dev_minor = volume_of(node)->number,
-                               .stx_mnt_id = place.mount == NULL ? 0 : place.mount->number,
-                               .stx_atime = time_of(node->accessed_ns),
-                               .stx_btime = time_of(node->born_ns),
-                               .stx_mtime = time_of(node->changed_ns),
-                               .stx_ctime = time_of(node->state_ns)};
-    return program_give(to, &told, sizeof told) ? 0 : -EFAULT;
+                               .stx_nlink = (uint32_t)links_of(inode),
+                               .stx_mode = (uint16_t)inode->mode,
+                               .stx_ino = inode->ino,
+                               .stx_uid = inode->uid,
+                               .stx_gid = inode->gid,
+                               .stx_size = bytes_of(inode),
+                               .stx_blocks = inode->pages.count * PAGE_BYTES / 512,
+                               .stx_rdev_major = inode->rdev >> 8 & 0xfff,
+                               .stx_rdev_minor = (inode->rdev & 255) |
+                                                 (inode->rdev >> 12 & ~255u),
+                               .stx_dev_minor = volume_of(inode)->number,
+                               .stx_mnt_id = lookup.mount == NULL ? 0 : lookup.mount->number,
+                               .stx_atime = time_of(inode->atime_ns),
+                               .stx_btime = time_of(inode->btime_ns),
+                               .stx_mtime = time_of(inode->mtime_ns),
+                               .stx_ctime = time_of(inode->ctime_ns)};
+    return program_give(to, &reported, sizeof reported) ? 0 : -EFAULT;
 }
 
 /* By the real user, unless the program wants it as it is for files. */
 int64_t linux_faccessat2(int from, uint64_t path, int mode, int flags)
 {
-    struct place place;
+    struct path_lookup lookup;
     if ((mode & ~7) != 0 || (flags & ~(AT_EACCESS | AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH)) != 0)
         return -EINVAL;
-    const struct identity own = *identity_current();
-    struct identity identity = own;
+    const struct credentials own = *credentials_current();
+    struct credentials cred = own;
     if ((flags & AT_EACCESS) == 0) {
-        identity.users[FOR_FILES] = identity.users[REAL];
-        identity.groups[FOR_FILES] = identity.groups[REAL];
-        if (identity.users[EFFECTIVE] != identity.users[REAL])
-            identity.effective = identity.users[REAL] == 0 ? identity.permitted : 0;
+        cred.uids[FILE_SYSTEM] = cred.uids[REAL];
+        cred.gids[FILE_SYSTEM] = cred.gids[REAL];
+        if (cred.uids[EFFECTIVE] != cred.uids[REAL])
+            cred.effective = cred.uids[REAL] == 0 ? cred.permitted : 0;
     }
     /* The directories on the way are searched with these ids, too. A search never waits. */
-    task_current()->identity = identity;
-    int64_t error = path_find_flags(from, path, flags, &place);
-    task_current()->identity = own;
+    task_current()->cred = cred;
+    int64_t error = path_find_flags(from, path, flags, &lookup);
+    task_current()->cred = own;
     if (error != 0 || mode == 0)
         return error;
-    uint32_t type = place.node->mode;
-    if ((mode & MAY_EXEC) != 0 && S_ISREG(type) && mount_has(place.mount, ST_NOEXEC))
+    uint32_t type = lookup.inode->mode;
+    if ((mode & MAY_EXEC) != 0 && S_ISREG(type) && mount_has(lookup.mount, ST_NOEXEC))
         return -EACCES;
-    error = identity_may(&identity, place.node, (unsigned)mode);
+    error = credentials_permit(&cred, lookup.inode, (unsigned)mode);
     bool changes = (mode & MAY_WRITE) != 0 && (S_ISREG(type) || S_ISDIR(type) || S_ISLNK(type));
-    return error == 0 && changes ? mount_may_write(place.mount) : error;
+    return error == 0 && changes ? mount_may_write(lookup.mount) : error;
 }
 
 int64_t linux_faccessat(int from, uint64_t path, int mode)
@@ -184,42 +184,42 @@ int64_t linux_access(uint64_t path, int mode)
 
 /* --- Changing --------------------------------------------------------------------------------- */
 
-static void state_changed_by(struct node *node, uint32_t what)
+static void state_changed_by(struct inode *inode, uint32_t what)
 {
-    node->state_ns = node_now_ns();
-    inotify_notify(node, what | FILE_ITSELF);
+    inode->ctime_ns = inode_now_ns();
+    inotify_notify(inode, what | FILE_ITSELF);
 }
 
-static void state_changed(struct node *node)
+static void state_changed(struct inode *inode)
 {
-    state_changed_by(node, IN_ATTRIB);
+    state_changed_by(inode, IN_ATTRIB);
 }
 
-static int64_t set_mode(struct spot spot, uint32_t mode)
+static int64_t set_mode(struct path location, uint32_t mode)
 {
-    struct node *node = spot.node;
-    if (mount_has(spot.mount, ST_RDONLY))
+    struct inode *inode = location.inode;
+    if (mount_has(location.mount, ST_RDONLY))
         return -EROFS;
-    if (S_ISLNK(node->mode))
+    if (S_ISLNK(inode->mode))
         return -EOPNOTSUPP;
-    const struct identity *identity = identity_current();
-    if (!identity_owns(node))
+    const struct credentials *cred = credentials_current();
+    if (!credentials_own_inode(inode))
         return -EPERM;
-    if (!identity_has_group(identity, node->group) && !identity_can(identity, CAP_FSETID))
+    if (!credentials_has_group(cred, inode->gid) && !credentials_capable(cred, CAP_FSETID))
         mode &= ~(uint32_t)S_ISGID;
-    node->mode = (node->mode & S_IFMT) | (mode & 07777);
-    acl_note_mode(node);
-    state_changed(node);
+    inode->mode = (inode->mode & S_IFMT) | (mode & 07777);
+    acl_note_mode(inode);
+    state_changed(inode);
     return 0;
 }
 
 int64_t linux_fchmodat2(int from, uint64_t path, uint32_t mode, int flags)
 {
-    struct place place;
+    struct path_lookup lookup;
     if ((flags & ~(AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW)) != 0)
         return -EINVAL;
-    int64_t error = path_find_flags(from, path, flags, &place);
-    return error != 0 ? error : set_mode(place_spot(&place), mode);
+    int64_t error = path_find_flags(from, path, flags, &lookup);
+    return error != 0 ? error : set_mode(lookup_location(&lookup), mode);
 }
 
 int64_t linux_fchmodat(int from, uint64_t path, uint32_t mode)
@@ -227,11 +227,11 @@ int64_t linux_fchmodat(int from, uint64_t path, uint32_t mode)
     return linux_fchmodat2(from, path, mode, 0);
 }
 
-int64_t linux_fchmod(int number, uint32_t mode)
+int64_t linux_fchmod(int fd, uint32_t mode)
 {
-    struct spot spot;
-    int64_t error = file_spot(file_of(number), &spot);
-    return error != 0 ? error : set_mode(spot, mode);
+    struct path location;
+    int64_t error = file_location(file_of(fd), &location);
+    return error != 0 ? error : set_mode(location, mode);
 }
 
 int64_t linux_chmod(uint64_t path, uint32_t mode)
@@ -239,44 +239,44 @@ int64_t linux_chmod(uint64_t path, uint32_t mode)
     return linux_fchmodat(AT_FDCWD, path, mode);
 }
 
-static int64_t set_owner(struct spot spot, uint32_t user, uint32_t group)
+static int64_t set_owner(struct path location, uint32_t user, uint32_t group)
 {
-    struct node *node = spot.node;
-    if (mount_has(spot.mount, ST_RDONLY))
+    struct inode *inode = location.inode;
+    if (mount_has(location.mount, ST_RDONLY))
         return -EROFS;
-    const struct identity *identity = identity_current();
-    bool own = node->user == identity->users[FOR_FILES];
+    const struct credentials *cred = credentials_current();
+    bool own = inode->uid == cred->uids[FILE_SYSTEM];
     bool may =
-        (user == KEEP || (own && user == node->user)) &&
-        (group == KEEP || (own && (identity_has_group(identity, group) || group == node->group)));
-    if (!may && !identity_can(identity, CAP_CHOWN))
+        (user == KEEP || (own && user == inode->uid)) &&
+        (group == KEEP || (own && (credentials_has_group(cred, group) || group == inode->gid)));
+    if (!may && !credentials_capable(cred, CAP_CHOWN))
         return -EPERM;
-    uint32_t lost = S_ISDIR(node->mode) ? 0 : S_ISUID | ((node->mode & S_IXGRP) != 0 ? S_ISGID : 0);
-    if ((node->mode & lost) != 0 && !identity_owns(node))
+    uint32_t lost = S_ISDIR(inode->mode) ? 0 : S_ISUID | ((inode->mode & S_IXGRP) != 0 ? S_ISGID : 0);
+    if ((inode->mode & lost) != 0 && !credentials_own_inode(inode))
         return -EPERM; /* that is a change of mode, even if both ids stay */
-    node->user = user != KEEP ? user : node->user;
-    node->group = group != KEEP ? group : node->group;
-    node->mode &= ~lost;
-    if (!S_ISDIR(node->mode))
-        (void)attributes_drop(&node->attributes, XATTR_NAME_CAPS);
-    state_changed(node);
+    inode->uid = user != KEEP ? user : inode->uid;
+    inode->gid = group != KEEP ? group : inode->gid;
+    inode->mode &= ~lost;
+    if (!S_ISDIR(inode->mode))
+        (void)attributes_drop(&inode->xattrs, XATTR_NAME_CAPS);
+    state_changed(inode);
     return 0;
 }
 
 int64_t linux_fchownat(int from, uint64_t path, uint32_t user, uint32_t group, int flags)
 {
-    struct place place;
+    struct path_lookup lookup;
     if ((flags & ~(AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW)) != 0)
         return -EINVAL;
-    int64_t error = path_find_flags(from, path, flags, &place);
-    return error != 0 ? error : set_owner(place_spot(&place), user, group);
+    int64_t error = path_find_flags(from, path, flags, &lookup);
+    return error != 0 ? error : set_owner(lookup_location(&lookup), user, group);
 }
 
-int64_t linux_fchown(int number, uint32_t user, uint32_t group)
+int64_t linux_fchown(int fd, uint32_t user, uint32_t group)
 {
-    struct spot spot;
-    int64_t error = file_spot(file_of(number), &spot);
-    return error != 0 ? error : set_owner(spot, user, group);
+    struct path location;
+    int64_t error = file_location(file_of(fd), &location);
+    return error != 0 ? error : set_owner(location, user, group);
 }
 
 int64_t linux_chown(uint64_t path, uint32_t user, uint32_t group)
@@ -301,7 +301,7 @@ static void set_time(uint64_t *ns, const struct linux_time *time)
     const int64_t most = INT64_MAX / (int64_t)NS_PER_S - 1;
     int64_t s = time->s > most ? most : time->s < -most ? -most : time->s;
     if (time->ns == UTIME_NOW)
-        *ns = node_now_ns();
+        *ns = inode_now_ns();
     else if (time->ns != UTIME_OMIT)
         *ns = (uint64_t)s * NS_PER_S + (uint64_t)time->ns;
 }
@@ -312,22 +312,22 @@ static bool is_time(const struct linux_time *time)
            (time->ns >= 0 && time->ns < (int64_t)NS_PER_S);
 }
 
-static int64_t set_times(struct spot spot, const struct times *times)
+static int64_t set_times(struct path location, const struct times *times)
 {
-    struct node *node = spot.node;
+    struct inode *inode = location.inode;
     if (!is_time(&times->accessed) || !is_time(&times->changed))
         return -EINVAL;
-    if (mount_has(spot.mount, ST_RDONLY))
+    if (mount_has(location.mount, ST_RDONLY))
         return -EROFS;
     bool to_now = times->accessed.ns == UTIME_NOW && times->changed.ns == UTIME_NOW;
-    int64_t error = identity_owns(node) ? 0
-                    : to_now            ? identity_may(identity_current(), node, MAY_WRITE)
+    int64_t error = credentials_own_inode(inode) ? 0
+                    : to_now            ? credentials_permit(credentials_current(), inode, MAY_WRITE)
                                         : -EPERM;
     if (error != 0)
         return error;
-    set_time(&node->accessed_ns, &times->accessed);
-    set_time(&node->changed_ns, &times->changed);
-    state_changed_by(node, times->changed.ns == UTIME_OMIT    ? IN_ACCESS
+    set_time(&inode->atime_ns, &times->accessed);
+    set_time(&inode->mtime_ns, &times->changed);
+    state_changed_by(inode, times->changed.ns == UTIME_OMIT    ? IN_ACCESS
                            : times->accessed.ns == UTIME_OMIT ? IN_MODIFY
                                                               : IN_ATTRIB);
     return 0;
@@ -335,14 +335,14 @@ static int64_t set_times(struct spot spot, const struct times *times)
 
 static int64_t find_and_set(int from, uint64_t path, const struct times *times, int flags)
 {
-    struct place place;
+    struct path_lookup lookup;
     if (path == 0 && from != AT_FDCWD) {
-        struct spot spot;
-        int64_t error = flags != 0 ? -EINVAL : file_spot(file_of(from), &spot);
-        return error != 0 ? error : set_times(spot, times);
+        struct path location;
+        int64_t error = flags != 0 ? -EINVAL : file_location(file_of(from), &location);
+        return error != 0 ? error : set_times(location, times);
     }
-    int64_t error = path_find_flags(from, path, flags, &place);
-    return error != 0 ? error : set_times(place_spot(&place), times);
+    int64_t error = path_find_flags(from, path, flags, &lookup);
+    return error != 0 ? error : set_times(lookup_location(&lookup), times);
 }
 
 int64_t linux_utimensat(int from, uint64_t path, uint64_t at, int flags)

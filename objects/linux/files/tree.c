@@ -14,16 +14,16 @@
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/identity.h"
 
-static struct node root;
+static struct inode root;
 
 void tree_init(void)
 {
-    root = (struct node){.mode = S_IFDIR | 0755, .number = 2, .links = 1, .parent = &root};
-    node_touch(&root);
+    root = (struct inode){.mode = S_IFDIR | 0755, .ino = 2, .nlink = 1, .parent = &root};
+    inode_touch(&root);
     mounts_init(&root);
 }
 
-struct node *tree_root(void)
+struct inode *tree_root(void)
 {
     return &root;
 }
@@ -39,7 +39,7 @@ struct walk {
 };
 
 /* Returns the bytes of the next name; 0: there is none, and *slash: there was one behind the last. */
-static size_t next_name(struct walk *walk, const char **name, bool *slash)
+static size_t next_alias(struct walk *walk, const char **name, bool *slash)
 {
     for (*slash = false;; walk->depth--) {
         const char **rest = &walk->rests[walk->depth];
@@ -62,80 +62,80 @@ static bool is_at_end(const struct walk *walk)
 }
 
 /* The path goes on there. */
-static int64_t arrive(const struct walk *walk, struct spot spot, struct place *place)
+static int64_t arrive(const struct walk *walk, struct path location, struct path_lookup *lookup)
 {
-    if (spot.mount != place->mount && (walk->search->bounds & RESOLVE_NO_XDEV) != 0)
+    if (location.mount != lookup->mount && (walk->search->resolve_flags & RESOLVE_NO_XDEV) != 0)
         return -EXDEV;
-    place->mount = spot.mount;
-    place->node = spot.node;
+    lookup->mount = location.mount;
+    lookup->inode = location.inode;
     return 0;
 }
 
-static const struct entry *name_of(const struct node *node);
+static const struct dentry *name_of(const struct inode *inode);
 
 /* A directory may have been moved out of a bind mount, through another mount of its volume. */
-static bool is_in_its_mount(struct walk *walk, struct spot spot)
+static bool is_in_its_mount(struct walk *walk, struct path location)
 {
-    const struct node *node = spot.node, *top = spot.mount->root;
-    if (top == spot.mount->volume->root)
+    const struct inode *inode = location.inode, *top = location.mount->root;
+    if (top == location.mount->volume->root)
         return true;
-    for (; node != top && name_of(node) != NULL; walk->cost++)
-        node = name_of(node)->folder;
-    return node == top;
+    for (; inode != top && name_of(inode) != NULL; walk->cost++)
+        inode = name_of(inode)->dir;
+    return inode == top;
 }
 
-static int64_t go_up(struct walk *walk, struct place *place)
+static int64_t go_up(struct walk *walk, struct path_lookup *lookup)
 {
     const struct search *search = walk->search;
-    struct spot spot = place_spot(place);
-    while (!spot_is(spot, search->root) && spot.node == spot.mount->root &&
-           spot.mount->point.mount != NULL)
-        spot = spot.mount->point;
-    if (spot_is(spot, search->root) || spot.node == spot.mount->root)
-        return (search->bounds & RESOLVE_BENEATH) != 0 ? -EXDEV : 0;
-    spot.node = spot.node->parent;
-    return is_in_its_mount(walk, spot) ? arrive(walk, spot_top(spot), place) : -ENOENT;
+    struct path location = lookup_location(lookup);
+    while (!path_equal(location, search->root) && location.inode == location.mount->root &&
+           location.mount->point.mount != NULL)
+        location = location.mount->point;
+    if (path_equal(location, search->root) || location.inode == location.mount->root)
+        return (search->resolve_flags & RESOLVE_BENEATH) != 0 ? -EXDEV : 0;
+    location.inode = location.inode->parent;
+    return is_in_its_mount(walk, location) ? arrive(walk, path_follow_mounts(location), lookup) : -ENOENT;
 }
 
-static int64_t go_down(const struct walk *walk, struct place *place)
+static int64_t go_down(const struct walk *walk, struct path_lookup *lookup)
 {
-    struct node *folder = place->folder;
+    struct inode *dir = lookup->dir;
     struct probe *probe = walk->search->probe;
-    if (probe != NULL && (node_operations_of(folder)->list != NULL ||
-                          !folder_is_resident(folder, place->name, probe)))
+    if (probe != NULL && (inode_operations_of(dir)->list != NULL ||
+                          !directory_is_resident(dir, lookup->name, probe)))
         return -EAGAIN;
-    if (node_operations_of(folder)->lookup != NULL)
-        node_operations_of(folder)->lookup(folder, place->name);
-    const struct entry *entry = folder_entry(folder, place->name);
-    place->node = entry == NULL ? NULL : entry->node;
-    if (place->node == NULL || place->node->mounts == NULL)
+    if (inode_operations_of(dir)->lookup != NULL)
+        inode_operations_of(dir)->lookup(dir, lookup->name);
+    const struct dentry *dentry = directory_lookup(dir, lookup->name);
+    lookup->inode = dentry == NULL ? NULL : dentry->inode;
+    if (lookup->inode == NULL || lookup->inode->mounts == NULL)
         return 0;
-    return arrive(walk, spot_top(place_spot(place)), place);
+    return arrive(walk, path_follow_mounts(lookup_location(lookup)), lookup);
 }
 
 /* By a magic link, which leads to a node, not to a path. */
-static int64_t jump(const struct walk *walk, struct place *place)
+static int64_t jump(const struct walk *walk, struct path_lookup *lookup)
 {
-    uint32_t bounds = walk->search->bounds;
-    struct spot target;
-    int64_t error = node_operations_of(place->node)->follow(place->node, &target);
+    uint32_t bounds = walk->search->resolve_flags;
+    struct path target;
+    int64_t error = inode_operations_of(lookup->inode)->follow(lookup->inode, &target);
     if (error != 0)
         return error;
     if ((bounds & RESOLVE_NO_MAGICLINKS) != 0)
         return -ELOOP;
     if ((bounds & (RESOLVE_BENEATH | RESOLVE_IN_ROOT)) != 0)
         return -EXDEV;
-    place->folder = NULL;
-    return arrive(walk, target, place);
+    lookup->dir = NULL;
+    return arrive(walk, target, lookup);
 }
 
 /* fs.protected_symlinks = 1: in a sticky directory that all may write to, a path's last link is
  * followed only if it belongs to the caller or to the directory's owner. */
-static bool may_follow(const struct walk *walk, const struct place *place)
+static bool may_follow(const struct walk *walk, const struct path_lookup *lookup)
 {
-    const struct node *link = place->node, *folder = place->folder;
-    if ((folder->mode & (S_ISVTX | S_IWOTH)) != (S_ISVTX | S_IWOTH) || link->user == folder->user ||
-        link->user == identity_current()->users[FOR_FILES])
+    const struct inode *link = lookup->inode, *dir = lookup->dir;
+    if ((dir->mode & (S_ISVTX | S_IWOTH)) != (S_ISVTX | S_IWOTH) || link->uid == dir->uid ||
+        link->uid == credentials_current()->uids[FILE_SYSTEM])
         return true;
     for (unsigned depth = 0; depth <= walk->depth; depth++) {
         const char *rest = walk->rests[depth];
@@ -145,71 +145,71 @@ static bool may_follow(const struct walk *walk, const struct place *place)
     return false;
 }
 
-static int64_t follow_link(struct walk *walk, struct place *place)
+static int64_t follow_link(struct walk *walk, struct path_lookup *lookup)
 {
-    struct node *link = place->node;
+    struct inode *link = lookup->inode;
     const struct search *search = walk->search;
-    if (++walk->links > LINKS_FOLLOWED_MAX || (search->bounds & RESOLVE_NO_SYMLINKS) != 0 ||
-        mount_has(place->mount, ST_NOSYMFOLLOW))
+    if (++walk->links > LINKS_FOLLOWED_MAX || (search->resolve_flags & RESOLVE_NO_SYMLINKS) != 0 ||
+        mount_has(lookup->mount, ST_NOSYMFOLLOW))
         return -ELOOP;
-    if (!may_follow(walk, place))
+    if (!may_follow(walk, lookup))
         return -EACCES;
-    if (search->probe != NULL && (link->made != 0 || link->text == NULL ||
-                                  !paging_probe(search->probe, link->text, link->bytes + 1)))
+    if (search->probe != NULL && (link->generator != 0 || link->target == NULL ||
+                                  !paging_probe(search->probe, link->target, link->size + 1)))
         return -EAGAIN;
-    if (node_operations_of(link)->follow != NULL)
-        return jump(walk, place);
-    int64_t error = node_refresh(link);
-    if (node_operations_of(link)->read_link == NULL && search->probe == NULL)
-        node_note_access(link);
-    if (error == 0 && link->bytes == 0)
+    if (inode_operations_of(link)->follow != NULL)
+        return jump(walk, lookup);
+    int64_t error = inode_refresh(link);
+    if (inode_operations_of(link)->read_link == NULL && search->probe == NULL)
+        inode_note_access(link);
+    if (error == 0 && link->size == 0)
         error = -ENOENT;
     if (error != 0)
         return error;
-    walk->rests[++walk->depth] = link->text;
-    if (*link->text != '/')
-        return arrive(walk, (struct spot){place->folder_mount, place->folder}, place);
-    place->folder = NULL;
-    return (search->bounds & RESOLVE_BENEATH) != 0 ? -EXDEV : arrive(walk, search->root, place);
+    walk->rests[++walk->depth] = link->target;
+    if (*link->target != '/')
+        return arrive(walk, (struct path){lookup->dir_mount, lookup->dir}, lookup);
+    lookup->dir = NULL;
+    return (search->resolve_flags & RESOLVE_BENEATH) != 0 ? -EXDEV : arrive(walk, search->root, lookup);
 }
 
 /* One name further, which has so many bytes. */
-static int64_t go_on(struct walk *walk, const char *name, size_t bytes, struct place *place)
+static int64_t go_on(struct walk *walk, const char *name, size_t bytes, struct path_lookup *lookup)
 {
-    struct node *folder = place->node;
+    struct inode *dir = lookup->inode;
     struct probe *probe = walk->search->probe;
-    if (probe != NULL && folder != NULL && !paging_probe(probe, folder, sizeof *folder))
+    if (probe != NULL && dir != NULL && !paging_probe(probe, dir, sizeof *dir))
         return -EAGAIN;
-    if (folder == NULL || !S_ISDIR(folder->mode))
-        return folder == NULL ? -ENOENT : -ENOTDIR;
-    walk->cost += WALK_STEP_COST + attributes_bytes(folder->attributes);
+    if (dir == NULL || !S_ISDIR(dir->mode))
+        return dir == NULL ? -ENOENT : -ENOTDIR;
+    walk->cost += WALK_STEP_COST + attributes_bytes(dir->xattrs);
     if (walk->cost > WALK_COST_MAX)
         return -ELOOP;
-    if (identity_may(identity_current(), folder, MAY_EXEC) != 0)
+    if (credentials_permit(credentials_current(), dir, MAY_EXEC) != 0)
         return -EACCES;
     if (bytes > NAME_BYTES_MAX)
         return -ENAMETOOLONG;
-    memcpy(place->name, name, bytes);
-    place->name[bytes] = 0;
-    place->is_dot = name[0] == '.' && (bytes == 1 || (bytes == 2 && name[1] == '.'));
-    place->folder = folder;
-    place->folder_mount = place->mount;
-    if (place->is_dot)
-        return bytes == 1 ? 0 : go_up(walk, place);
-    int64_t error = go_down(walk, place);
-    if (error != 0 || place->node == NULL || !S_ISLNK(place->node->mode) ||
+    memcpy(lookup->name, name, bytes);
+    lookup->name[bytes] = 0;
+    lookup->is_dot = name[0] == '.' && (bytes == 1 || (bytes == 2 && name[1] == '.'));
+    lookup->dir = dir;
+    lookup->dir_mount = lookup->mount;
+    if (lookup->is_dot)
+        return bytes == 1 ? 0 : go_up(walk, lookup);
+    int64_t error = go_down(walk, lookup);
+    if (error != 0 || lookup->inode == NULL || !S_ISLNK(lookup->inode->mode) ||
         (!walk->search->follow && is_at_end(walk)))
         return error;
-    return follow_link(walk, place);
+    return follow_link(walk, lookup);
 }
 
-int64_t tree_search(const struct search *search, const char *path, struct place *place)
+int64_t tree_search(const struct search *search, const char *path, struct path_lookup *lookup)
 {
     if (strlen(path) >= PATH_BYTES_MAX)
         return -ENAMETOOLONG;
     if (*path == 0)
         return -ENOENT;
-    if (*path == '/' && (search->bounds & RESOLVE_BENEATH) != 0)
+    if (*path == '/' && (search->resolve_flags & RESOLVE_BENEATH) != 0)
         return -EXDEV;
     struct walk walk;
     walk.rests[0] = path;
@@ -217,31 +217,31 @@ int64_t tree_search(const struct search *search, const char *path, struct place 
     walk.cost = 0;
     walk.search = search;
     const char *name;
-    struct spot first = *path == '/' ? search->root : search->from;
-    *place = (struct place){.node = first.node, .mount = first.mount};
-    for (size_t bytes; (bytes = next_name(&walk, &name, &place->slash)) > 0;) {
-        int64_t error = go_on(&walk, name, bytes, place);
+    struct path first = *path == '/' ? search->root : search->from;
+    *lookup = (struct path_lookup){.inode = first.inode, .mount = first.mount};
+    for (size_t bytes; (bytes = next_alias(&walk, &name, &lookup->slash)) > 0;) {
+        int64_t error = go_on(&walk, name, bytes, lookup);
         if (error != 0)
             return error;
     }
-    bool is_file = place->node != NULL && !S_ISDIR(place->node->mode);
-    return place->slash && is_file ? -ENOTDIR : 0;
+    bool is_file = lookup->inode != NULL && !S_ISDIR(lookup->inode->mode);
+    return lookup->slash && is_file ? -ENOTDIR : 0;
 }
 
-int64_t tree_find(struct node *from, const char *path, bool follow, struct place *place)
+int64_t tree_find(struct inode *from, const char *path, bool follow, struct path_lookup *lookup)
 {
     const struct search search = {
         .root = {mount_first(), &root}, .from = {mount_of(from), from}, .follow = follow};
-    return search.from.mount == NULL ? -ENOENT : tree_search(&search, path, place);
+    return search.from.mount == NULL ? -ENOENT : tree_search(&search, path, lookup);
 }
 
-bool place_is_covered(const struct place *place)
+bool lookup_is_mount_point(const struct path_lookup *lookup)
 {
-    if (place->node == NULL || place->mount != place->folder_mount)
-        return place->node != NULL;
-    const struct mount *mount = place->node->mounts;
-    while (mount != NULL && mount_is_attached(place->mount) &&
-           mount->namespace != place->mount->namespace)
+    if (lookup->inode == NULL || lookup->mount != lookup->dir_mount)
+        return lookup->inode != NULL;
+    const struct mount *mount = lookup->inode->mounts;
+    while (mount != NULL && mount_is_attached(lookup->mount) &&
+           mount->namespace != lookup->mount->namespace)
         mount = mount->next_here;
     return mount != NULL;
 }
@@ -249,98 +249,98 @@ bool place_is_covered(const struct place *place)
 /* --- Changing --------------------------------------------------------------------------------- */
 
 /* NULL: there is no memory, or no room in the folder's index. */
-static struct entry *entry_for(const struct place *place)
+static struct dentry *entry_for(const struct path_lookup *lookup)
 {
-    bool has_room = place->node != NULL || folder_has_room(place->folder, place->name);
-    return has_room ? entry_new(place->name) : NULL;
+    bool has_room = lookup->inode != NULL || directory_has_room(lookup->dir, lookup->name);
+    return has_room ? dentry_new(lookup->name) : NULL;
 }
 
-static void put_entry(const struct place *place, struct entry *entry, struct node *node)
+static void put_entry(const struct path_lookup *lookup, struct dentry *dentry, struct inode *inode)
 {
-    folder_put(place->folder, entry, node);
-    node_touch(place->folder);
-    node->state_ns = place->folder->state_ns;
+    directory_insert(lookup->dir, dentry, inode);
+    inode_touch(lookup->dir);
+    inode->ctime_ns = lookup->dir->ctime_ns;
 }
 
-int64_t tree_link(const struct place *place, struct node *node)
+int64_t tree_link(const struct path_lookup *lookup, struct inode *inode)
 {
-    if (node->links >= NAMES_OF_FILE_MAX)
+    if (inode->nlink >= NAMES_OF_FILE_MAX)
         return -EMLINK;
-    struct entry *entry = entry_for(place);
-    if (entry == NULL)
+    struct dentry *dentry = entry_for(lookup);
+    if (dentry == NULL)
         return -ENOSPC;
-    put_entry(place, entry, node);
+    put_entry(lookup, dentry, inode);
     return 0;
 }
 
-struct node *tree_add_unnamed(const struct node *folder, uint32_t mode)
+struct inode *tree_add_unnamed(const struct inode *dir, uint32_t mode)
 {
-    struct node *node = volume_lacks_nodes(folder->volume) ? NULL : node_new(mode);
-    if (node == NULL)
+    struct inode *inode = volume_lacks_inodes(dir->volume) ? NULL : inode_new(mode);
+    if (inode == NULL)
         return NULL;
-    volume_join(node, folder);
-    if ((folder->mode & S_ISGID) != 0) { /* the folder gives its group */
-        node->group = folder->group;
-        node->mode |= S_ISDIR(mode) ? S_ISGID : 0;
+    volume_join(inode, dir);
+    if ((dir->mode & S_ISGID) != 0) { /* the folder gives its group */
+        inode->gid = dir->gid;
+        inode->mode |= S_ISDIR(mode) ? S_ISGID : 0;
     }
-    if (acl_inherit(node, folder))
-        return node;
-    node_release(node);
+    if (acl_inherit(inode, dir))
+        return inode;
+    inode_release(inode);
     return NULL;
 }
 
-struct node *tree_add(const struct place *place, uint32_t mode)
+struct inode *tree_add(const struct path_lookup *lookup, uint32_t mode)
 {
-    struct entry *entry = entry_for(place);
-    struct node *node = entry == NULL ? NULL : tree_add_unnamed(place->folder, mode);
-    if (node == NULL)
-        free(entry);
+    struct dentry *dentry = entry_for(lookup);
+    struct inode *inode = dentry == NULL ? NULL : tree_add_unnamed(lookup->dir, mode);
+    if (inode == NULL)
+        free(dentry);
     else
-        put_entry(place, entry, node);
-    return node;
+        put_entry(lookup, dentry, inode);
+    return inode;
 }
 
-void tree_unlink(const struct place *place)
+void tree_unlink(const struct path_lookup *lookup)
 {
-    node_touch(place->folder);
-    place->node->state_ns = place->folder->state_ns;
-    entry_remove(folder_entry(place->folder, place->name));
+    inode_touch(lookup->dir);
+    lookup->inode->ctime_ns = lookup->dir->ctime_ns;
+    dentry_remove(directory_lookup(lookup->dir, lookup->name));
 }
 
-int64_t tree_move(const struct place *old, const struct place *new)
+int64_t tree_move(const struct path_lookup *old, const struct path_lookup *new)
 {
-    struct entry *entry = entry_for(new);
-    if (entry == NULL)
+    struct dentry *dentry = entry_for(new);
+    if (dentry == NULL)
         return -ENOSPC;
-    if (new->node != NULL)
+    if (new->inode != NULL)
         tree_unlink(new);
-    put_entry(new, entry, old->node);
+    put_entry(new, dentry, old->inode);
     tree_unlink(old);
     return 0;
 }
 
-void tree_exchange(const struct place *one, const struct place *other)
+void tree_exchange(const struct path_lookup *one, const struct path_lookup *other)
 {
-    entries_exchange(folder_entry(one->folder, one->name),
-                     folder_entry(other->folder, other->name));
-    node_touch(one->folder);
-    node_touch(other->folder);
-    one->node->state_ns = other->node->state_ns = other->folder->state_ns;
+    dentries_exchange(directory_lookup(one->dir, one->name),
+                     directory_lookup(other->dir, other->name));
+    inode_touch(one->dir);
+    inode_touch(other->dir);
+    one->inode->ctime_ns = other->inode->ctime_ns = other->dir->ctime_ns;
 }
 
-int64_t tree_make_folders(const char *path)
+int64_t tree_make_directories(const char *path)
 {
-    char folder[PATH_BYTES_MAX];
-    struct place place;
+    char dir[PATH_BYTES_MAX];
+    struct path_lookup lookup;
     for (const char *end = strchr(path + 1, '/'); end != NULL; end = strchr(end + 1, '/')) {
-        if ((size_t)(end - path) >= sizeof folder)
+        if ((size_t)(end - path) >= sizeof dir)
             return -ENAMETOOLONG;
-        memcpy(folder, path, (size_t)(end - path));
-        folder[end - path] = 0;
-        int64_t error = tree_find(&root, folder, true, &place);
-        if (error == 0 && place.node == NULL && node_operations_of(place.folder)->list != NULL)
+        memcpy(dir, path, (size_t)(end - path));
+        dir[end - path] = 0;
+        int64_t error = tree_find(&root, dir, true, &lookup);
+        if (error == 0 && lookup.inode == NULL && inode_operations_of(lookup.dir)->list != NULL)
             error = -EACCES;
-        if (error == 0 && place.node == NULL && tree_add(&place, S_IFDIR | 0755) == NULL)
+        if (error == 0 && lookup.inode == NULL && tree_add(&lookup, S_IFDIR | 0755) == NULL)
             error = -ENOSPC;
         if (error != 0)
             return error;
@@ -348,26 +348,26 @@ int64_t tree_make_folders(const char *path)
     return 0;
 }
 
-struct node *tree_make(const char *path, uint32_t mode, const void *data, size_t bytes)
+struct inode *tree_make(const char *path, uint32_t mode, const void *data, size_t bytes)
 {
-    struct place place;
-    if (tree_make_folders(path) != 0 || tree_find(&root, path, false, &place) != 0)
+    struct path_lookup lookup;
+    if (tree_make_directories(path) != 0 || tree_find(&root, path, false, &lookup) != 0)
         return NULL;
-    if (place.node != NULL && S_ISDIR(place.node->mode))
-        return S_ISDIR(mode) ? place.node : NULL;
-    if (place.folder == NULL || place_is_covered(&place))
+    if (lookup.inode != NULL && S_ISDIR(lookup.inode->mode))
+        return S_ISDIR(mode) ? lookup.inode : NULL;
+    if (lookup.dir == NULL || lookup_is_mount_point(&lookup))
         return NULL;
-    if (place.node != NULL)
-        tree_unlink(&place);
-    struct node *node = tree_add(&place, mode);
-    if (node == NULL)
+    if (lookup.inode != NULL)
+        tree_unlink(&lookup);
+    struct inode *inode = tree_add(&lookup, mode);
+    if (inode == NULL)
         return NULL;
-    bool is_whole = S_ISLNK(mode) ? node_set_text(node, data, bytes)
-                                  : node_write(node, 0, data, bytes) == bytes;
-    place.node = node;
+    bool is_whole = S_ISLNK(mode) ? inode_set_target(inode, data, bytes)
+                                  : inode_write(inode, 0, data, bytes) == bytes;
+    lookup.inode = inode;
     if (!is_whole)
-        tree_unlink(&place);
-    return is_whole ? node : NULL;
+        tree_unlink(&lookup);
+    return is_whole ? inode : NULL;
 }
 
 /* --- Telling ---------------------------------------------------------------------------------- */
@@ -384,43 +384,43 @@ static bool put_before(char *path, size_t *at, const char *name)
     return true;
 }
 
-static const struct entry *name_of(const struct node *node)
+static const struct dentry *name_of(const struct inode *inode)
 {
-    return node->names != NULL ? node->names : node->lost_name;
+    return inode->aliases != NULL ? inode->aliases : inode->unlinked_dentry;
 }
 
 /* One step towards the top: to what its mount covers, or to its folder. False: there is none. */
-static bool step_up(struct spot *spot, const struct entry **name)
+static bool step_up(struct path *location, const struct dentry **name)
 {
-    *name = spot->node == spot->mount->root ? NULL : name_of(spot->node);
+    *name = location->inode == location->mount->root ? NULL : name_of(location->inode);
     if (*name != NULL)
-        spot->node = (*name)->folder;
-    else if (spot->node == spot->mount->root && spot->mount->point.mount != NULL)
-        *spot = spot->mount->point;
+        location->inode = (*name)->dir;
+    else if (location->inode == location->mount->root && location->mount->point.mount != NULL)
+        *location = location->mount->point;
     else
         return false;
     return true;
 }
 
-size_t spot_path(struct spot root_spot, struct spot spot, char *path, size_t bytes_max)
+size_t path_format(struct path root_location, struct path location, char *path, size_t bytes_max)
 {
     static const char gone[] = " (deleted)";
-    const struct node *node = spot.node;
+    const struct inode *inode = location.inode;
     char made[PATH_BYTES_MAX];
     size_t at = sizeof made;
-    spot.mount = spot.mount != NULL ? spot.mount : mount_of(node);
-    if (spot.mount == NULL)
+    location.mount = location.mount != NULL ? location.mount : mount_of(inode);
+    if (location.mount == NULL)
         return 0;
-    if (node->links == 0 && node->lost_name == NULL &&
-        (node->text == NULL || !put_before(made, &at, node->text)))
+    if (inode->nlink == 0 && inode->unlinked_dentry == NULL &&
+        (inode->target == NULL || !put_before(made, &at, inode->target)))
         return 0;
-    for (const struct entry *name; !spot_is(spot, root_spot) && step_up(&spot, &name);) {
+    for (const struct dentry *name; !path_equal(location, root_location) && step_up(&location, &name);) {
         if (name != NULL && !put_before(made, &at, name->name))
             return 0;
     }
     if (at == sizeof made)
         made[--at] = '/';
-    size_t bytes = sizeof made - at, more = node->links == 0 ? sizeof gone - 1 : 0;
+    size_t bytes = sizeof made - at, more = inode->nlink == 0 ? sizeof gone - 1 : 0;
     if (bytes + more + 1 > bytes_max)
         return 0;
     memcpy(path, made + at, bytes);
@@ -429,24 +429,24 @@ size_t spot_path(struct spot root_spot, struct spot spot, char *path, size_t byt
     return bytes + more;
 }
 
-size_t node_path(const struct node *node, char *path, size_t bytes_max)
+size_t inode_path(const struct inode *inode, char *path, size_t bytes_max)
 {
-    const struct spot spot = {NULL, (struct node *)(uintptr_t)node};
-    return spot_path((struct spot){0}, spot, path, bytes_max);
+    const struct path location = {NULL, (struct inode *)(uintptr_t)inode};
+    return path_format((struct path){0}, location, path, bytes_max);
 }
 
-bool spot_is_within(struct spot spot, struct spot top)
+bool path_is_within(struct path location, struct path top)
 {
-    for (const struct entry *name; !spot_is(spot, top);) {
-        if (!step_up(&spot, &name))
+    for (const struct dentry *name; !path_equal(location, top);) {
+        if (!step_up(&location, &name))
             return false;
     }
     return true;
 }
 
-bool node_is_within(const struct node *node, const struct node *top)
+bool inode_is_within(const struct inode *inode, const struct inode *top)
 {
-    while (node != top && name_of(node) != NULL)
-        node = name_of(node)->folder;
-    return node == top;
+    while (inode != top && name_of(inode) != NULL)
+        inode = name_of(inode)->dir;
+    return inode == top;
 }

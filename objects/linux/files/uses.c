@@ -19,7 +19,7 @@ bool uses_write(const struct volume *volume, const struct mount *mount)
 }
 
 /* Any file of the volume; or, if that is NULL, this one for writing. */
-static bool is_mapped(const struct volume *volume, const struct node *node)
+static bool is_mapped(const struct volume *volume, const struct inode *inode)
 {
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
@@ -27,8 +27,8 @@ static bool is_mapped(const struct volume *volume, const struct node *node)
             process->space == NULL ? NULL : space_region(process->space, 0);
         for (; region != NULL; region = region->next) {
             bool writes = region->shared && (region->refused & PROT_WRITE) == 0;
-            if (region->node != NULL &&
-                (volume != NULL ? region->node->volume == volume : region->node == node && writes))
+            if (region->inode != NULL &&
+                (volume != NULL ? region->inode->volume == volume : region->inode == inode && writes))
                 return true;
         }
     }
@@ -40,7 +40,7 @@ bool uses_map(const struct volume *volume)
     return is_mapped(volume, NULL);
 }
 
-bool uses_map_to_write(const struct node *node)
+bool uses_map_to_write(const struct inode *inode)
 {
-    return is_mapped(NULL, node);
+    return is_mapped(NULL, inode);
 }

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 struct mount;
-struct node;
+struct inode;
 struct volume;
 
 /* A file of the volume is open for writing; by this mount, unless it is NULL. */
@@ -13,6 +13,6 @@ bool uses_write(const struct volume *volume, const struct mount *mount);
 /* A file of the volume is mapped. */
 bool uses_map(const struct volume *volume);
 /* The file is mapped so that it is, or could be, written to. */
-bool uses_map_to_write(const struct node *node);
+bool uses_map_to_write(const struct inode *inode);
 
 #endif

@@ -38,17 +38,17 @@ int64_t ipc_namespace_new(void **content)
     return 0;
 }
 
-static void remove_keyed(uint32_t number)
+static void remove_queue_by_perm(uint32_t number)
 {
     segments_remove_all(number);
     semaphores_remove_all(number);
-    keyed_queues_remove_all(number);
+    msg_queues_remove_all(number);
 }
 
 void ipc_namespace_free(void *content)
 {
     struct ipc_namespace *namespace = content;
-    remove_keyed(namespace->number);
+    remove_queue_by_perm(namespace->number);
     STATE(ipc_numbers_taken)[namespace->number] = false;
     if (--namespace->queues->mounts == 0)
         volume_clear(namespace->queues);

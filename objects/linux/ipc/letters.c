@@ -9,65 +9,65 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/shortage.h"
 
-static size_t letters_bytes;
+static size_t ipc_messages_bytes;
 
-int64_t letter_new(uint64_t from, size_t bytes, int64_t mark, struct letter **letter)
+int64_t ipc_message_new(uint64_t from, size_t bytes, int64_t mark, struct ipc_message **message)
 {
-    size_t all = sizeof **letter + bytes;
-    if (!shortage_admits(SHORTAGE_MESSAGES, letters_bytes + all - 1, MESSAGES_ALL_BYTES_MAX)) {
+    size_t all = sizeof **message + bytes;
+    if (!shortage_admits(SHORTAGE_MESSAGES, ipc_messages_bytes + all - 1, MESSAGES_ALL_BYTES_MAX)) {
         /* One huge message is no shortage. */
-        shortage_released(SHORTAGE_MESSAGES, letters_bytes, MESSAGES_ALL_BYTES_MAX);
+        shortage_released(SHORTAGE_MESSAGES, ipc_messages_bytes, MESSAGES_ALL_BYTES_MAX);
         return -ENOMEM;
     }
-    struct letter *made = malloc(all);
+    struct ipc_message *made = malloc(all);
     if (made == NULL)
         return -ENOMEM;
-    *made = (struct letter){.mark = mark, .bytes = bytes};
+    *made = (struct ipc_message){.mark = mark, .bytes = bytes};
     if (!program_take(made->data, from, bytes)) {
         free(made);
         return -EFAULT;
     }
-    letters_bytes += all;
-    *letter = made;
+    ipc_messages_bytes += all;
+    *message = made;
     return 0;
 }
 
-void letter_free(struct letter *letter)
+void ipc_message_free(struct ipc_message *message)
 {
-    letters_bytes -= sizeof *letter + letter->bytes;
-    shortage_released(SHORTAGE_MESSAGES, letters_bytes, MESSAGES_ALL_BYTES_MAX);
-    free(letter);
+    ipc_messages_bytes -= sizeof *message + message->bytes;
+    shortage_released(SHORTAGE_MESSAGES, ipc_messages_bytes, MESSAGES_ALL_BYTES_MAX);
+    free(message);
 }
 
-void letters_put(struct letters *letters, struct letter *before, struct letter *letter)
+void ipc_messages_insert(struct ipc_messages *messages, struct ipc_message *before, struct ipc_message *message)
 {
-    struct letter **link = before == NULL ? &letters->first : &before->next;
-    letter->next = *link;
-    *link = letter;
-    if (letter->next == NULL)
-        letters->last = letter;
-    letters->count++;
-    letters->bytes += letter->bytes;
+    struct ipc_message **link = before == NULL ? &messages->first : &before->next;
+    message->next = *link;
+    *link = message;
+    if (message->next == NULL)
+        messages->last = message;
+    messages->count++;
+    messages->bytes += message->bytes;
 }
 
-struct letter *letters_take(struct letters *letters, struct letter *before)
+struct ipc_message *ipc_messages_remove(struct ipc_messages *messages, struct ipc_message *before)
 {
-    struct letter **link = before == NULL ? &letters->first : &before->next, *letter = *link;
-    *link = letter->next;
-    if (letter->next == NULL)
-        letters->last = before;
-    letters->count--;
-    letters->bytes -= letter->bytes;
-    return letter;
+    struct ipc_message **link = before == NULL ? &messages->first : &before->next, *message = *link;
+    *link = message->next;
+    if (message->next == NULL)
+        messages->last = before;
+    messages->count--;
+    messages->bytes -= message->bytes;
+    return message;
 }
 
-void letters_clear(struct letters *letters)
+void ipc_messages_clear(struct ipc_messages *messages)
 {
-    while (letters->first != NULL)
-        letter_free(letters_take(letters, NULL));
+    while (messages->first != NULL)
+        ipc_message_free(ipc_messages_remove(messages, NULL));
 }
 
 struct table_use table_use_message_bytes(void)
 {
-    return (struct table_use){letters_bytes, MESSAGES_ALL_BYTES_MAX};
+    return (struct table_use){ipc_messages_bytes, MESSAGES_ALL_BYTES_MAX};
 }

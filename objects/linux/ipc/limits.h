@@ -3,10 +3,10 @@
 #ifndef OBJECTS_LINUX_IPC_LIMITS_H
 #define OBJECTS_LINUX_IPC_LIMITS_H
 
-#define KEYED_MAX 32000   /* of each kind, as on Linux; places that were never used cost nothing */
+#define IPC_IDS_MAX 32000   /* of each kind, as on Linux; places that were never used cost nothing */
 #define SEGMENTS_MAX 4096 /* likewise */
 #define SEGMENT_BYTES_MAX (UINT64_MAX - (1u << 24)) /* as Linux tells it */
-#define KEYED_PART_LINES 64 /* of a file in /proc/sysvipc that are made at a time */
+#define IPC_IDS_PART_LINES 64 /* of a file in /proc/sysvipc that are made at a time */
 
 #define SEMAPHORES_MAX 32000         /* in a set, as Linux has it */
 #define SEMAPHORES_ALL_MAX 262144    /* 4 MiB; PostgreSQL takes one for each client */

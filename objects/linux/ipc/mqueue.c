@@ -33,9 +33,9 @@ struct notice {
     int32_t signal, how;
 };
 
-struct named_queue {
-    struct letters letters;
-    uint64_t count_max, letter_bytes_max;
+struct mqueue {
+    struct ipc_messages ipc_messages;
+    uint64_t count_max, message_bytes_max;
     unsigned receivers; /* that wait */
     int noticed;        /* the process that is told of a message in the empty queue; 0: none */
     struct notice notice;
@@ -47,18 +47,18 @@ struct named_queue {
 
 static int64_t queue_open(struct file *file)
 {
-    file->awaited = file->state = file->node->bound;
+    file->awaited = file->state = file->inode->bound;
     return 0;
 }
 
 static int64_t queue_read(struct file *file, void *buffer, size_t bytes)
 {
-    const struct named_queue *queue = file->state;
+    const struct mqueue *queue = file->state;
     const struct notice notice = queue->noticed != 0 ? queue->notice : (struct notice){0};
     char line[STATE_BYTES];
     size_t all =
         (size_t)snprintf(line, sizeof line, "QSIZE:%-10lu NOTIFY:%-5d SIGNO:%-5d NOTIFY_PID:%-6d\n",
-                         queue->letters.bytes, notice.how,
+                         queue->ipc_messages.bytes, notice.how,
                          notice.how == SIGEV_SIGNAL ? notice.signal : 0, pid_of(queue->noticed));
     if (file->position >= all)
         return 0;
@@ -70,39 +70,39 @@ static int64_t queue_read(struct file *file, void *buffer, size_t bytes)
 
 static unsigned queue_ready(struct file *file)
 {
-    const struct named_queue *queue = file->state;
-    return (queue->letters.count > 0 ? POLLIN : 0u) |
-           (queue->letters.count < queue->count_max ? POLLOUT : 0u);
+    const struct mqueue *queue = file->state;
+    return (queue->ipc_messages.count > 0 ? POLLIN : 0u) |
+           (queue->ipc_messages.count < queue->count_max ? POLLOUT : 0u);
 }
 
 static void queue_leave(struct file *file, const struct process *process)
 {
-    struct named_queue *queue = file->state;
+    struct mqueue *queue = file->state;
     if (queue->noticed == process->id)
         queue->noticed = 0;
 }
 
-static void queue_end(struct node *node)
+static void queue_end(struct inode *inode)
 {
-    struct named_queue *queue = node->bound;
-    letters_clear(&queue->letters);
+    struct mqueue *queue = inode->bound;
+    ipc_messages_clear(&queue->ipc_messages);
     free(queue);
-    shortage_released(SHORTAGE_POSIX_QUEUES, node->volume->nodes,
+    shortage_released(SHORTAGE_POSIX_QUEUES, inode->volume->inodes,
                       sysctl_get(SYSCTL_MQUEUE_QUEUES_MAX));
 }
 
 KEPT(180)
-static const struct file_kind queue_kind = {.seeks = true,
+static const struct file_operations queue_kind = {.seeks = true,
                                             .mode = S_IFREG,
                                             .open = queue_open,
                                             .read = queue_read,
-                                            .ready = queue_ready,
-                                            .leave = queue_leave,
-                                            .end = queue_end};
+                                            .poll = queue_ready,
+                                            .flush = queue_leave,
+                                            .evict = queue_end};
 
 /* --- Names ------------------------------------------------------------------------------------ */
 
-static int64_t look_for(uint64_t name, struct place *place)
+static int64_t look_for(uint64_t name, struct path_lookup *lookup)
 {
     char text[PATH_BYTES_MAX];
     int64_t bytes = program_take_text(text, name, sizeof text);
@@ -112,17 +112,17 @@ static int64_t look_for(uint64_t name, struct place *place)
         return -EACCES;
     if (bytes > NAME_BYTES_MAX)
         return -ENAMETOOLONG;
-    struct node *folder = ipc_namespace_queues()->root;
-    const struct entry *entry = folder_entry(folder, text);
-    *place = (struct place){.folder = folder, .node = entry == NULL ? NULL : entry->node};
-    strcpy(place->name, text);
+    struct inode *dir = ipc_namespace_queues()->root;
+    const struct dentry *dentry = directory_lookup(dir, text);
+    *lookup = (struct path_lookup){.dir = dir, .inode = dentry == NULL ? NULL : dentry->inode};
+    strcpy(lookup->name, text);
     return 0;
 }
 
 static int64_t check_sizes(const struct mq_attr *sizes)
 {
-    bool is_free = identity_can(identity_current(), CAP_SYS_RESOURCE);
-    if (!is_free && ipc_namespace_queues()->nodes > sysctl_get(SYSCTL_MQUEUE_QUEUES_MAX)) {
+    bool is_free = credentials_capable(credentials_current(), CAP_SYS_RESOURCE);
+    if (!is_free && ipc_namespace_queues()->inodes > sysctl_get(SYSCTL_MQUEUE_QUEUES_MAX)) {
         shortage_set(SHORTAGE_POSIX_QUEUES, true);
         return -ENOSPC;
     }
@@ -136,23 +136,23 @@ static int64_t check_sizes(const struct mq_attr *sizes)
     return bytes > process_limit(process_current(), RLIMIT_MSGQUEUE) ? -EMFILE : 0;
 }
 
-static int64_t make_queue(struct place *place, uint32_t mode, const struct mq_attr *sizes)
+static int64_t make_queue(struct path_lookup *lookup, uint32_t mode, const struct mq_attr *sizes)
 {
     int64_t error = check_sizes(sizes);
     if (error != 0)
         return error;
-    struct named_queue *queue = malloc(sizeof *queue);
-    mode = folder_mode_for_new(place->folder, S_IFREG | (mode & 07777));
-    place->node = queue == NULL ? NULL : tree_add(place, mode);
-    if (place->node == NULL) {
+    struct mqueue *queue = malloc(sizeof *queue);
+    mode = directory_mode_for_new(lookup->dir, S_IFREG | (mode & 07777));
+    lookup->inode = queue == NULL ? NULL : tree_add(lookup, mode);
+    if (lookup->inode == NULL) {
         free(queue);
         return -ENOMEM;
     }
-    *queue = (struct named_queue){.count_max = (uint64_t)sizes->mq_maxmsg,
-                                  .letter_bytes_max = (uint64_t)sizes->mq_msgsize};
-    place->node->device = &queue_kind;
-    place->node->bound = queue;
-    place->node->bytes = STATE_BYTES;
+    *queue = (struct mqueue){.count_max = (uint64_t)sizes->mq_maxmsg,
+                                  .message_bytes_max = (uint64_t)sizes->mq_msgsize};
+    lookup->inode->device = &queue_kind;
+    lookup->inode->bound = queue;
+    lookup->inode->size = STATE_BYTES;
     return 0;
 }
 
@@ -160,43 +160,43 @@ int64_t linux_mq_open(uint64_t name, uint32_t flags, uint32_t mode, uint64_t siz
 {
     static const unsigned rights[3] = {MAY_READ, MAY_WRITE, MAY_READ | MAY_WRITE};
     struct mq_attr wanted = {.mq_maxmsg = QUEUE_MESSAGES_USUAL, .mq_msgsize = MESSAGE_BYTES_MAX};
-    struct place place;
+    struct path_lookup lookup;
     if (sizes != 0 && !program_take(&wanted, sizes, sizeof wanted))
         return -EFAULT;
-    int64_t error = look_for(name, &place);
+    int64_t error = look_for(name, &lookup);
     if (error != 0)
         return error;
-    if (place.node == NULL)
-        error = (flags & O_CREAT) == 0 ? -ENOENT : make_queue(&place, mode, &wanted);
+    if (lookup.inode == NULL)
+        error = (flags & O_CREAT) == 0 ? -ENOENT : make_queue(&lookup, mode, &wanted);
     else if ((flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL))
         error = -EEXIST;
     else if ((flags & O_ACCMODE) == O_ACCMODE)
         error = -EINVAL;
     else
-        error = identity_may(identity_current(), place.node, rights[flags & O_ACCMODE]);
+        error = credentials_permit(credentials_current(), lookup.inode, rights[flags & O_ACCMODE]);
     return error != 0 ? error
-                      : node_open(place.node, (flags & (O_ACCMODE | O_NONBLOCK)) | O_CLOEXEC);
+                      : inode_open(lookup.inode, (flags & (O_ACCMODE | O_NONBLOCK)) | O_CLOEXEC);
 }
 
 int64_t linux_mq_unlink(uint64_t name)
 {
-    struct place place;
-    int64_t error = look_for(name, &place);
+    struct path_lookup lookup;
+    int64_t error = look_for(name, &lookup);
     if (error == 0)
-        error = place.node == NULL ? -ENOENT : place_may_remove(&place);
-    if (error == 0 && place_is_covered(&place))
+        error = lookup.inode == NULL ? -ENOENT : lookup_may_remove(&lookup);
+    if (error == 0 && lookup_is_mount_point(&lookup))
         error = -EBUSY;
     if (error == 0)
-        tree_unlink(&place);
+        tree_unlink(&lookup);
     return error;
 }
 
 /* --- Messages --------------------------------------------------------------------------------- */
 
 /* NULL: it is no queue, or was opened so. */
-static struct file *queue_file(int number, uint32_t unfit)
+static struct file *queue_file(int fd, uint32_t unfit)
 {
-    struct file *file = file_of(number);
+    struct file *file = file_of(fd);
     return file != NULL && file->kind == &queue_kind && (file->flags & O_ACCMODE) != unfit ? file
                                                                                            : NULL;
 }
@@ -226,61 +226,61 @@ static int64_t await_ready(struct file *file, unsigned wanted, uint64_t deadline
     return error;
 }
 
-static void give_notice(struct named_queue *queue)
+static void give_notice(struct mqueue *queue)
 {
     struct process *process = process_of(queue->noticed);
     const int sender = process == NULL ? 0 : pid_seen_by(process, process_current()->id);
     const struct signal_info info = {
         .number = queue->notice.signal,
         .code = SI_MESGQ,
-        .words = {(uint32_t)sender | (uint64_t)identity_current()->users[REAL] << 32,
+        .words = {(uint32_t)sender | (uint64_t)credentials_current()->uids[REAL] << 32,
                   queue->notice.value}};
     queue->noticed = 0;
     /* A later program has not asked, and may have more rights than the one that did. */
     if (process != NULL && queue->noticed_program != 0 &&
-        queue->noticed_program != process->programs)
+        queue->noticed_program != process->exec_id)
         return;
     if (process != NULL && queue->notice.how == SIGEV_SIGNAL && info.number != 0)
         (void)signal_send_info(process, NULL, &info);
 }
 
 /* Behind all of the same or a higher priority. */
-static void put_in_order(struct letters *letters, struct letter *letter)
+static void put_in_order(struct ipc_messages *messages, struct ipc_message *message)
 {
-    struct letter *before = letters->last;
-    if (before != NULL && before->mark < letter->mark) {
+    struct ipc_message *before = messages->last;
+    if (before != NULL && before->mark < message->mark) {
         before = NULL;
-        for (struct letter *next = letters->first; next->mark >= letter->mark; next = next->next)
+        for (struct ipc_message *next = messages->first; next->mark >= message->mark; next = next->next)
             before = next;
     }
-    letters_put(letters, before, letter);
+    ipc_messages_insert(messages, before, message);
 }
 
 int64_t linux_mq_timedsend(int number, uint64_t from, size_t bytes, uint32_t priority,
                            uint64_t until)
 {
     uint64_t deadline_ns;
-    struct letter *letter;
+    struct ipc_message *message;
     int64_t error = take_deadline(until, &deadline_ns);
     if (error != 0 || priority >= QUEUE_PRIORITIES)
         return error != 0 ? error : -EINVAL;
     struct file *file = queue_file(number, O_RDONLY);
     if (file == NULL)
         return -EBADF;
-    struct named_queue *queue = file->state;
+    struct mqueue *queue = file->state;
     error =
-        bytes > queue->letter_bytes_max ? -EMSGSIZE : letter_new(from, bytes, priority, &letter);
+        bytes > queue->message_bytes_max ? -EMSGSIZE : ipc_message_new(from, bytes, priority, &message);
     if (error != 0)
         return error;
     error = await_ready(file, POLLOUT, deadline_ns);
     if (error != 0) {
-        letter_free(letter);
+        ipc_message_free(message);
         return error;
     }
-    put_in_order(&queue->letters, letter);
-    if (queue->noticed != 0 && queue->letters.count == queue->receivers + 1)
+    put_in_order(&queue->ipc_messages, message);
+    if (queue->noticed != 0 && queue->ipc_messages.count == queue->receivers + 1)
         give_notice(queue);
-    node_touch(file->node);
+    inode_touch(file->inode);
     task_event(queue);
     return 0;
 }
@@ -293,21 +293,21 @@ int64_t linux_mq_timedreceive(int number, uint64_t to, size_t room, uint64_t pri
     struct file *file = queue_file(number, O_WRONLY);
     if (error != 0 || file == NULL)
         return error != 0 ? error : -EBADF;
-    struct named_queue *queue = file->state;
-    if (room < queue->letter_bytes_max)
+    struct mqueue *queue = file->state;
+    if (room < queue->message_bytes_max)
         return -EMSGSIZE;
     queue->receivers++;
     error = await_ready(file, POLLIN, deadline_ns);
     queue->receivers--;
     if (error != 0)
         return error;
-    struct letter *letter = letters_take(&queue->letters, NULL);
-    uint32_t mark = (uint32_t)letter->mark;
+    struct ipc_message *message = ipc_messages_remove(&queue->ipc_messages, NULL);
+    uint32_t mark = (uint32_t)message->mark;
     bool is_given = (priority == 0 || program_give(priority, &mark, sizeof mark)) &&
-                    program_give(to, letter->data, letter->bytes);
-    int64_t bytes = (int64_t)letter->bytes;
-    letter_free(letter);
-    node_touch(file->node);
+                    program_give(to, message->data, message->bytes);
+    int64_t bytes = (int64_t)message->bytes;
+    ipc_message_free(message);
+    inode_touch(file->inode);
     task_event(queue);
     return is_given ? bytes : -EFAULT;
 }
@@ -325,7 +325,7 @@ int64_t linux_mq_notify(int number, uint64_t event)
     struct file *file = queue_file(number, O_ACCMODE);
     if (file == NULL)
         return -EBADF;
-    struct named_queue *queue = file->state;
+    struct mqueue *queue = file->state;
     if (event == 0) {
         queue_leave(file, process_current());
         return 0;
@@ -333,7 +333,7 @@ int64_t linux_mq_notify(int number, uint64_t event)
     if (queue->noticed != 0)
         return -EBUSY;
     queue->noticed = process_current()->id;
-    queue->noticed_program = process_current()->programs;
+    queue->noticed_program = process_current()->exec_id;
     queue->notice = notice;
     return 0;
 }
@@ -348,12 +348,12 @@ int64_t linux_mq_getsetattr(int number, uint64_t new, uint64_t old)
     struct file *file = queue_file(number, O_ACCMODE);
     if (file == NULL)
         return -EBADF;
-    const struct named_queue *queue = file->state;
-    const struct mq_attr told = {.mq_flags = file->flags & O_NONBLOCK,
+    const struct mqueue *queue = file->state;
+    const struct mq_attr reported = {.mq_flags = file->flags & O_NONBLOCK,
                                  .mq_maxmsg = (long)queue->count_max,
-                                 .mq_msgsize = (long)queue->letter_bytes_max,
-                                 .mq_curmsgs = (long)queue->letters.count};
+                                 .mq_msgsize = (long)queue->message_bytes_max,
+                                 .mq_curmsgs = (long)queue->ipc_messages.count};
     if (new != 0)
         file->flags = (file->flags & ~(uint32_t)O_NONBLOCK) | (uint32_t)wanted.mq_flags;
-    return old == 0 || program_give(old, &told, sizeof told) ? 0 : -EFAULT;
+    return old == 0 || program_give(old, &reported, sizeof reported) ? 0 : -EFAULT;
 }

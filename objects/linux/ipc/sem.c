@@ -19,26 +19,26 @@
 struct semaphore {
     uint16_t value;
     int process; /* that changed it last */
-    unsigned wait_for_more, wait_for_zero;
+    unsigned semncnt, semzcnt;
 };
 
 /* What is added to each semaphore of a set when the process ends. */
-struct undoing {
-    struct undoing *next;
+struct sem_undo {
+    struct sem_undo *next;
     int process;
     int16_t amounts[];
 };
 
 struct set {
-    struct keyed keyed;
+    struct kern_ipc_perm perm;
     unsigned count;
     uint64_t operated_s;
-    struct undoing *undoings;
+    struct sem_undo *undo_list;
     uint64_t reserved[2];
     struct semaphore semaphores[];
 };
 
-static struct keyed_table sets;
+static struct ipc_ids sets;
 static unsigned semaphore_count;
 STATE_VARIABLE(uint64_t, undo_bytes); /* without the records of an earlier release */
 
@@ -53,7 +53,7 @@ static bool admits(uint64_t used, uint64_t more, uint64_t limit)
 
 static void note_release(void)
 {
-    uint64_t of_sets = (uint64_t)sets.count * SEMAPHORES_ALL_MAX / KEYED_MAX;
+    uint64_t of_sets = (uint64_t)sets.count * SEMAPHORES_ALL_MAX / IPC_IDS_MAX;
     uint64_t of_undo = STATE(undo_bytes) * SEMAPHORES_ALL_MAX / UNDO_ALL_BYTES_MAX;
     uint64_t used = of_sets > of_undo ? of_sets : of_undo;
     shortage_released(SHORTAGE_SEMAPHORES, used > semaphore_count ? used : semaphore_count,
@@ -62,15 +62,15 @@ static void note_release(void)
 
 static struct set *set_of(int number)
 {
-    return keyed_of(&sets, number);
+    return ipc_ids_lookup(&sets, number);
 }
 
 int64_t linux_semget(int32_t key, int count, int flags)
 {
-    struct keyed *found;
+    struct kern_ipc_perm *found;
     if (count < 0 || count > (int)sysctl_get(SYSCTL_SEMMSL))
         return -EINVAL;
-    int64_t error = keyed_find(&sets, key, flags, &found);
+    int64_t error = ipc_ids_find(&sets, key, flags, &found);
     if (error != 0)
         return error;
     if (found != NULL)
@@ -87,14 +87,14 @@ int64_t linux_semget(int32_t key, int count, int flags)
         return -ENOMEM;
     set->count = (unsigned)count;
     semaphore_count += set->count;
-    return keyed_add(&sets, &set->keyed, key, flags);
+    return ipc_ids_add(&sets, &set->perm, key, flags);
 }
 
 /* --- What is undone ----------------------------------------------------------------------------- */
 
-static struct undoing **find_undoing(struct set *set, int process)
+static struct sem_undo **find_undoing(struct set *set, int process)
 {
-    struct undoing **link = &set->undoings;
+    struct sem_undo **link = &set->undo_list;
     while (*link != NULL && (*link)->process != process)
         link = &(*link)->next;
     return link;
@@ -105,17 +105,17 @@ static uint64_t undo_cost(const struct set *set)
     return UNDO_RECORD_BYTES + set->count * sizeof(int16_t);
 }
 
-static void free_undoing(const struct set *set, struct undoing *undoing)
+static void free_undoing(const struct set *set, struct sem_undo *sem_undo)
 {
     STATE(undo_bytes) -= STATE(undo_bytes) < undo_cost(set) ? STATE(undo_bytes) : undo_cost(set);
-    free(undoing);
+    free(sem_undo);
     note_release();
 }
 
 /* NULL: there is no memory. */
-static struct undoing *own_undoing(struct set *set)
+static struct sem_undo *own_undoing(struct set *set)
 {
-    struct undoing **link = find_undoing(set, process_current()->id);
+    struct sem_undo **link = find_undoing(set, process_current()->id);
     if (*link != NULL || !admits(STATE(undo_bytes), undo_cost(set), UNDO_ALL_BYTES_MAX))
         return *link;
     *link = calloc(1, sizeof **link + set->count * sizeof(int16_t));
@@ -130,19 +130,19 @@ void semaphores_end(const struct process *process)
 {
     for (int place = 0; place < (int)sets.end; place++) {
         struct set *set = (struct set *)sets.places[place]; /* of any namespace */
-        struct undoing **link = set == NULL ? NULL : find_undoing(set, process->id);
+        struct sem_undo **link = set == NULL ? NULL : find_undoing(set, process->id);
         if (link == NULL || *link == NULL)
             continue;
-        struct undoing *undoing = *link;
+        struct sem_undo *sem_undo = *link;
         for (unsigned i = 0; i < set->count; i++) {
             struct semaphore *semaphore = &set->semaphores[i];
-            int value = semaphore->value + undoing->amounts[i];
+            int value = semaphore->value + sem_undo->amounts[i];
             value = value > SEMAPHORE_VALUE_MAX ? SEMAPHORE_VALUE_MAX : value;
             semaphore->value = (uint16_t)(value < 0 ? 0 : value);
-            semaphore->process = undoing->amounts[i] != 0 ? process->id : semaphore->process;
+            semaphore->process = sem_undo->amounts[i] != 0 ? process->id : semaphore->process;
         }
-        *link = undoing->next;
-        free_undoing(set, undoing);
+        *link = sem_undo->next;
+        free_undoing(set, sem_undo);
         task_event(set);
     }
 }
@@ -155,27 +155,27 @@ static void set_values(struct set *set, unsigned first, const uint16_t *values, 
         set->semaphores[first + i].value = values[i];
         set->semaphores[first + i].process = process;
     }
-    for (struct undoing *undoing = set->undoings; undoing != NULL; undoing = undoing->next)
-        memset(undoing->amounts + first, 0, count * sizeof *undoing->amounts);
+    for (struct sem_undo *sem_undo = set->undo_list; sem_undo != NULL; sem_undo = sem_undo->next)
+        memset(sem_undo->amounts + first, 0, count * sizeof *sem_undo->amounts);
 }
 
 /* --- Operations ------------------------------------------------------------------------------- */
 
 /* `sign` -1 takes it back. */
-static void apply(struct set *set, struct undoing *undoing, const struct sembuf *operation,
+static void apply(struct set *set, struct sem_undo *sem_undo, const struct sembuf *operation,
                   int sign)
 {
     uint16_t *value = &set->semaphores[operation->sem_num].value;
     *value = (uint16_t)(*value + sign * operation->sem_op);
     if ((operation->sem_flg & SEM_UNDO) != 0)
-        undoing->amounts[operation->sem_num] =
-            (int16_t)(undoing->amounts[operation->sem_num] - sign * operation->sem_op);
+        sem_undo->amounts[operation->sem_num] =
+            (int16_t)(sem_undo->amounts[operation->sem_num] - sign * operation->sem_op);
 }
 
 /* All of them, or none: returns the one that has to wait or fails, or `count`. */
 static size_t try(struct set *set, const struct sembuf *operations, size_t count, int64_t *error)
 {
-    struct undoing *undoing = NULL;
+    struct sem_undo *sem_undo = NULL;
     size_t done = 0;
     *error = 0;
     for (; done < count; done++) {
@@ -184,19 +184,19 @@ static size_t try(struct set *set, const struct sembuf *operations, size_t count
         int value = set->semaphores[operation->sem_num].value + operation->sem_op;
         if (operation->sem_op == 0 ? value != 0 : value < 0)
             break;
-        if (undoes && undoing == NULL && (undoing = own_undoing(set)) == NULL) {
+        if (undoes && sem_undo == NULL && (sem_undo = own_undoing(set)) == NULL) {
             *error = -ENOMEM;
             break;
         }
-        int amount = undoes ? undoing->amounts[operation->sem_num] - operation->sem_op : 0;
+        int amount = undoes ? sem_undo->amounts[operation->sem_num] - operation->sem_op : 0;
         if (value > SEMAPHORE_VALUE_MAX || amount != (int16_t)amount) {
             *error = -ERANGE;
             break;
         }
-        apply(set, undoing, operation, 1);
+        apply(set, sem_undo, operation, 1);
     }
     for (size_t i = done; i > 0 && done < count; i--)
-        apply(set, undoing, &operations[i - 1], -1);
+        apply(set, sem_undo, &operations[i - 1], -1);
     return done;
 }
 
@@ -214,7 +214,7 @@ static int64_t operate(int number, const struct sembuf *operations, size_t count
             return -EAGAIN;
         struct semaphore *semaphore = &set->semaphores[operation->sem_num];
         unsigned *waiting =
-            operation->sem_op == 0 ? &semaphore->wait_for_zero : &semaphore->wait_for_more;
+            operation->sem_op == 0 ? &semaphore->semzcnt : &semaphore->semncnt;
         ++*waiting;
         error = task_wait(set, deadline_ns);
         if (set_of(number) != set)
@@ -225,11 +225,11 @@ static int64_t operate(int number, const struct sembuf *operations, size_t count
     }
     for (size_t i = 0; i < count; i++)
         set->semaphores[operations[i].sem_num].process = process_current()->id;
-    set->operated_s = keyed_now_s();
+    set->operated_s = ipc_now_s();
     return 0;
 }
 
-int64_t linux_semtimedop(int number, uint64_t told, size_t count, uint64_t timeout)
+int64_t linux_semtimedop(int number, uint64_t user_at, size_t count, uint64_t timeout)
 {
     const struct set *set = set_of(number);
     struct sembuf operations[SEMAPHORE_OPERATIONS_MAX];
@@ -240,7 +240,7 @@ int64_t linux_semtimedop(int number, uint64_t told, size_t count, uint64_t timeo
         return -EINVAL;
     if (count > sysctl_get(SYSCTL_SEMOPM))
         return -E2BIG;
-    if (!program_take(operations, told, count * sizeof *operations))
+    if (!program_take(operations, user_at, count * sizeof *operations))
         return -EFAULT;
     if (set == NULL)
         return -EINVAL;
@@ -250,7 +250,7 @@ int64_t linux_semtimedop(int number, uint64_t told, size_t count, uint64_t timeo
             return -EFBIG;
         changes = changes || operations[i].sem_op != 0;
     }
-    int64_t error = keyed_may(&set->keyed, changes ? MAY_WRITE : MAY_READ);
+    int64_t error = ipc_perm_check(&set->perm, changes ? MAY_WRITE : MAY_READ);
     if (error == 0)
         error =
             operate(number, operations, count, timeout == 0 ? ABI_NEVER : deadline_after(&time));
@@ -266,38 +266,38 @@ int64_t linux_semop(int number, uint64_t operations, size_t count)
 
 /* --- Control ---------------------------------------------------------------------------------- */
 
-static int64_t tell_state(const struct set *set, uint64_t at)
+static int64_t report_state(const struct set *set, uint64_t at)
 {
-    struct semid64_ds told = {.sem_otime = (long)set->operated_s,
-                              .sem_ctime = (long)set->keyed.changed_s,
+    struct semid64_ds reported = {.sem_otime = (long)set->operated_s,
+                              .sem_ctime = (long)set->perm.ctime_s,
                               .sem_nsems = set->count};
-    keyed_tell(&set->keyed, &told.sem_perm);
-    return program_give(at, &told, sizeof told) ? 0 : -EFAULT;
+    ipc_perm_stat(&set->perm, &reported.sem_perm);
+    return program_give(at, &reported, sizeof reported) ? 0 : -EFAULT;
 }
 
-static int64_t tell_limits(bool now, uint64_t at)
+static int64_t report_limits(bool now, uint64_t at)
 {
-    const struct seminfo told = {.semmap = SEMMAP,
+    const struct seminfo reported = {.semmap = SEMMAP,
                                  .semmni = (int)sysctl_get(SYSCTL_SEMMNI),
                                  .semmns = (int)sysctl_get(SYSCTL_SEMMNS),
                                  .semmnu = SEMMNU,
                                  .semmsl = (int)sysctl_get(SYSCTL_SEMMSL),
                                  .semopm = (int)sysctl_get(SYSCTL_SEMOPM),
                                  .semume = SEMAPHORE_OPERATIONS_MAX,
-                                 .semusz = now ? (int)keyed_count(&sets) : SEMUSZ,
+                                 .semusz = now ? (int)ipc_ids_count(&sets) : SEMUSZ,
                                  .semvmx = SEMAPHORE_VALUE_MAX,
                                  .semaem = now ? (int)semaphore_count : SEMAPHORE_VALUE_MAX};
-    return program_give(at, &told, sizeof told) ? keyed_last_place(&sets) : -EFAULT;
+    return program_give(at, &reported, sizeof reported) ? ipc_ids_last_place(&sets) : -EFAULT;
 }
 
 static void free_set(struct set *set)
 {
-    for (struct undoing *undoing = set->undoings, *next; undoing != NULL; undoing = next) {
-        next = undoing->next;
-        free_undoing(set, undoing);
+    for (struct sem_undo *sem_undo = set->undo_list, *next; sem_undo != NULL; sem_undo = next) {
+        next = sem_undo->next;
+        free_undoing(set, sem_undo);
     }
     semaphore_count -= set->count;
-    keyed_remove(&sets, &set->keyed);
+    ipc_ids_remove(&sets, &set->perm);
     note_release();
     task_event(set);
     free(set);
@@ -306,19 +306,19 @@ static void free_set(struct set *set)
 void semaphores_remove_all(uint32_t namespace)
 {
     uint64_t place = 0;
-    for (struct set *set; (set = keyed_take_next(&sets, namespace, &place)) != NULL;)
+    for (struct set *set; (set = ipc_ids_take_next(&sets, namespace, &place)) != NULL;)
         free_set(set);
 }
 
 static int64_t remove_set(struct set *set)
 {
-    int64_t error = keyed_may_change(&set->keyed);
+    int64_t error = ipc_perm_may_change(&set->perm);
     if (error == 0)
         free_set(set);
     return error;
 }
 
-static int64_t tell_all(const struct set *set, uint64_t to)
+static int64_t report_all(const struct set *set, uint64_t to)
 {
     uint16_t *values = task_scratch(set->count * sizeof *values);
     if (values == NULL)
@@ -340,7 +340,7 @@ static int64_t set_all(struct set *set, uint64_t from)
     free(values);
     if (error != 0)
         return error;
-    set->keyed.changed_s = keyed_now_s();
+    set->perm.ctime_s = ipc_now_s();
     task_event(set);
     return 0;
 }
@@ -356,14 +356,14 @@ static int64_t control_one(struct set *set, int which, int command, uint64_t arg
     case GETPID:
         return pid_of(semaphore->process);
     case GETNCNT:
-        return semaphore->wait_for_more;
+        return semaphore->semncnt;
     case GETZCNT:
-        return semaphore->wait_for_zero;
+        return semaphore->semzcnt;
     default: /* SETVAL */
         if ((int)argument < 0 || (int)argument > SEMAPHORE_VALUE_MAX)
             return -ERANGE;
         set_values(set, (unsigned)which, &(uint16_t){(uint16_t)argument}, 1);
-        set->keyed.changed_s = keyed_now_s();
+        set->perm.ctime_s = ipc_now_s();
         task_event(set);
         return 0;
     }
@@ -373,30 +373,30 @@ int64_t linux_semctl(int number, int which, int command, uint64_t argument)
 {
     struct semid64_ds wanted;
     if (number >= 0 && (command == IPC_INFO || command == SEM_INFO))
-        return tell_limits(command == SEM_INFO, argument);
+        return report_limits(command == SEM_INFO, argument);
     bool by_place = command == SEM_STAT || command == SEM_STAT_ANY;
-    struct set *set = by_place ? keyed_at(&sets, number) : set_of(number);
+    struct set *set = by_place ? ipc_ids_at(&sets, number) : set_of(number);
     if (set == NULL)
         return -EINVAL;
     if (command == IPC_RMID)
         return remove_set(set);
     if (command == IPC_SET)
         return program_take(&wanted, argument, sizeof wanted)
-                   ? keyed_set(&set->keyed, &wanted.sem_perm)
+                   ? ipc_perm_set(&set->perm, &wanted.sem_perm)
                    : -EFAULT;
     bool changes = command == SETVAL || command == SETALL;
     int64_t error =
-        command == SEM_STAT_ANY ? 0 : keyed_may(&set->keyed, changes ? MAY_WRITE : MAY_READ);
+        command == SEM_STAT_ANY ? 0 : ipc_perm_check(&set->perm, changes ? MAY_WRITE : MAY_READ);
     if (error != 0)
         return error;
     switch (command) {
     case IPC_STAT:
     case SEM_STAT:
     case SEM_STAT_ANY:
-        error = tell_state(set, argument);
-        return error != 0 || !by_place ? error : set->keyed.number;
+        error = report_state(set, argument);
+        return error != 0 || !by_place ? error : set->perm.number;
     case GETALL:
-        return tell_all(set, argument);
+        return report_all(set, argument);
     case SETALL:
         return set_all(set, argument);
     case GETVAL:
@@ -410,20 +410,20 @@ int64_t linux_semctl(int number, int which, int command, uint64_t argument)
     }
 }
 
-int64_t proc_fill_semaphores(struct text *text, const struct node *node, uint64_t *next)
+int64_t proc_fill_semaphores(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    (void)node;
+    (void)inode;
     if (*next == 0)
         text_add(text, "       key      semid perms      nsems   uid   gid  cuid  cgid      otime"
                        "      ctime\n");
-    for (unsigned lines = 0; lines < KEYED_PART_LINES; lines++) {
-        const struct set *set = keyed_next(&sets, next);
+    for (unsigned lines = 0; lines < IPC_IDS_PART_LINES; lines++) {
+        const struct set *set = ipc_ids_next(&sets, next);
         if (set == NULL)
             return 0;
-        const struct keyed *keyed = &set->keyed;
-        text_add(text, "%10d %10d  %4o %10u %5u %5u %5u %5u %10lu %10lu\n", keyed->key,
-                 keyed->number, keyed_mode(keyed), set->count, keyed->user, keyed->group,
-                 keyed->maker, keyed->maker_group, set->operated_s, keyed->changed_s);
+        const struct kern_ipc_perm *perm = &set->perm;
+        text_add(text, "%10d %10d  %4o %10u %5u %5u %5u %5u %10lu %10lu\n", perm->key,
+                 perm->number, ipc_perm_mode(perm), set->count, perm->user, perm->group,
+                 perm->cuid, perm->cgid, set->operated_s, perm->ctime_s);
     }
     return 1;
 }

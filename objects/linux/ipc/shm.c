@@ -29,52 +29,52 @@ enum { SHM_LOCK = 11, SHM_UNLOCK = 12, SHM_STAT = 13, SHM_INFO = 14, SHM_STAT_AN
 enum { SHM_DEST = 01000, SHM_LOCKED = 02000, SHM_HUGETLB = 04000 };
 
 struct segment {
-    struct keyed keyed;
-    struct node *node; /* of which it has a use until it is removed */
+    struct kern_ipc_perm perm;
+    struct inode *inode; /* of which it has a use until it is removed */
     uint64_t bytes;
-    int32_t maker_process, last_process;
+    int32_t creator_pid, last_process;
     uint64_t attached_s, detached_s;
     uint64_t reserved[2];
 };
 
-static struct keyed_table segments;
+static struct ipc_ids segments;
 
-static void segment_end(struct node *node)
+static void segment_end(struct inode *inode)
 {
-    keyed_remove(&segments, node->bound);
+    ipc_ids_remove(&segments, inode->bound);
     shortage_released(SHORTAGE_SHARED_MEMORY, segments.count, sysctl_get(SYSCTL_SHMMNI));
-    free(node->bound);
+    free(inode->bound);
 }
 
 KEPT(181)
-static const struct file_kind segment_kind = {.mode = S_IFREG, .end = segment_end};
+static const struct file_operations segment_kind = {.mode = S_IFREG, .evict = segment_end};
 
 static int64_t make_segment(int32_t key, uint64_t bytes, int flags)
 {
     char name[16];
     (void)snprintf(name, sizeof name, "SYSV%08x", (uint32_t)key);
     struct segment *segment = (flags & SHM_HUGETLB) != 0 ? NULL : malloc(sizeof *segment);
-    struct node *node = segment == NULL ? NULL : node_new(S_IFREG);
-    if (node == NULL || !node_set_text(node, name, strlen(name))) {
-        node_release(node);
+    struct inode *inode = segment == NULL ? NULL : inode_new(S_IFREG);
+    if (inode == NULL || !inode_set_target(inode, name, strlen(name))) {
+        inode_release(inode);
         free(segment);
         return -ENOMEM;
     }
-    node->bytes = PAGE_UP(bytes);
-    node->opened = 1;
-    node->device = &segment_kind;
-    node->bound = segment;
+    inode->size = PAGE_UP(bytes);
+    inode->open_count = 1;
+    inode->device = &segment_kind;
+    inode->bound = segment;
     *segment =
-        (struct segment){.node = node, .bytes = bytes, .maker_process = process_current()->id};
-    return keyed_add(&segments, &segment->keyed, key, flags);
+        (struct segment){.inode = inode, .bytes = bytes, .creator_pid = process_current()->id};
+    return ipc_ids_add(&segments, &segment->perm, key, flags);
 }
 
 static bool fits_shmall(uint64_t pages)
 {
     for (int i = 0; i < (int)segments.end; i++) {
-        const struct segment *segment = keyed_at(&segments, i);
+        const struct segment *segment = ipc_ids_at(&segments, i);
         if (segment != NULL &&
-            __builtin_add_overflow(pages, segment->node->bytes / PAGE_BYTES, &pages))
+            __builtin_add_overflow(pages, segment->inode->size / PAGE_BYTES, &pages))
             return false;
     }
     return pages <= sysctl_get(SYSCTL_SHMALL);
@@ -82,8 +82,8 @@ static bool fits_shmall(uint64_t pages)
 
 int64_t linux_shmget(int32_t key, uint64_t bytes, int flags)
 {
-    struct keyed *found;
-    int64_t error = keyed_find(&segments, key, flags, &found);
+    struct kern_ipc_perm *found;
+    int64_t error = ipc_ids_find(&segments, key, flags, &found);
     if (error != 0)
         return error;
     if (found != NULL)
@@ -97,44 +97,44 @@ int64_t linux_shmget(int32_t key, uint64_t bytes, int flags)
 
 int64_t linux_shmat(int number, uint64_t at, int flags)
 {
-    struct segment *segment = keyed_of(&segments, number);
+    struct segment *segment = ipc_ids_lookup(&segments, number);
     struct space *space = process_current()->space;
     if (segment == NULL)
         return -EINVAL;
     if ((flags & SHM_RND) != 0)
         at &= ~(PAGE_BYTES - 1);
-    uint64_t bytes = segment->node->bytes;
+    uint64_t bytes = segment->inode->size;
     bool replaces = (flags & SHM_REMAP) != 0;
     if (at % PAGE_BYTES != 0 || (at == 0 && replaces) ||
         (at != 0 && !replaces && !space_is_free(space, at, bytes)))
         return -EINVAL;
     bool writes = (flags & SHM_RDONLY) == 0, executes = (flags & SHM_EXEC) != 0;
-    int64_t error = keyed_may(&segment->keyed,
+    int64_t error = ipc_perm_check(&segment->perm,
                               MAY_READ | (writes ? MAY_WRITE : 0u) | (executes ? MAY_EXEC : 0u));
     if (error != 0)
         return error;
     if (!replaces && space_bytes(space) + bytes > process_limit(process_current(), RLIMIT_AS))
         return -ENOMEM;
-    const struct region what = {.node = segment->node,
+    const struct region what = {.inode = segment->inode,
                                 .shared = true,
                                 .refused = writes ? 0 : PROT_WRITE,
-                                .rights = PROT_READ | (writes ? PROT_WRITE : 0u) |
+                                .prot = PROT_READ | (writes ? PROT_WRITE : 0u) |
                                           (executes ? PROT_EXEC : 0u)};
-    what.node->opened++; /* SHM_REMAP may replace the last mapping of a removed segment */
+    what.inode->open_count++; /* SHM_REMAP may replace the last mapping of a removed segment */
     int64_t mapped = space_map(space, at, bytes, replaces, &what);
     if (mapped > 0) {
-        segment->attached_s = keyed_now_s();
+        segment->attached_s = ipc_now_s();
         segment->last_process = process_current()->id;
     }
-    what.node->opened--;
-    node_release(what.node);
+    what.inode->open_count--;
+    inode_release(what.inode);
     return mapped;
 }
 
 /* Whether the region is a part of a segment that was attached at `at`. */
 static bool is_attached_at(const struct region *region, uint64_t at)
 {
-    return region->node != NULL && region->node->device == &segment_kind &&
+    return region->inode != NULL && region->inode->device == &segment_kind &&
            region->first - region->offset == at;
 }
 
@@ -147,20 +147,20 @@ int64_t linux_shmdt(uint64_t at)
         region = region->next;
     if (region == NULL)
         return -EINVAL;
-    struct node *node = region->node;
-    struct segment *segment = node->bound;
-    segment->detached_s = keyed_now_s();
+    struct inode *inode = region->inode;
+    struct segment *segment = inode->bound;
+    segment->detached_s = ipc_now_s();
     segment->last_process = process_current()->id;
-    node->opened++;
-    while (region != NULL && region->first - at < node->bytes) {
+    inode->open_count++;
+    while (region != NULL && region->first - at < inode->size) {
         const uint64_t end = region->end;
-        if (region->node == node && is_attached_at(region, at))
+        if (region->inode == inode && is_attached_at(region, at))
             (void)space_unmap(space, region->first, end - region->first); /* nothing is split */
         pause_if_overdue();
         region = space_region(space, end);
     }
-    node->opened--;
-    node_release(node);
+    inode->open_count--;
+    inode_release(inode);
     return 0;
 }
 
@@ -168,23 +168,23 @@ int64_t linux_shmdt(uint64_t at)
 
 static uint64_t mappings_of(const struct segment *segment)
 {
-    return segment->node->opened - ((segment->keyed.mode & SHM_DEST) == 0);
+    return segment->inode->open_count - ((segment->perm.mode & SHM_DEST) == 0);
 }
 
-static int64_t tell_segment(const struct segment *segment, uint64_t to)
+static int64_t report_segment(const struct segment *segment, uint64_t to)
 {
-    struct shmid64_ds told = {.shm_segsz = segment->bytes,
+    struct shmid64_ds reported = {.shm_segsz = segment->bytes,
                               .shm_atime = (int64_t)segment->attached_s,
                               .shm_dtime = (int64_t)segment->detached_s,
-                              .shm_ctime = (int64_t)segment->keyed.changed_s,
-                              .shm_cpid = pid_of(segment->maker_process),
+                              .shm_ctime = (int64_t)segment->perm.ctime_s,
+                              .shm_cpid = pid_of(segment->creator_pid),
                               .shm_lpid = pid_of(segment->last_process),
                               .shm_nattch = mappings_of(segment)};
-    keyed_tell(&segment->keyed, &told.shm_perm);
-    return program_give(to, &told, sizeof told) ? 0 : -EFAULT;
+    ipc_perm_stat(&segment->perm, &reported.shm_perm);
+    return program_give(to, &reported, sizeof reported) ? 0 : -EFAULT;
 }
 
-static int64_t tell_of_segments(bool now, uint64_t to)
+static int64_t report_of_segments(bool now, uint64_t to)
 {
     const struct shminfo64 bounds = {.shmmax = sysctl_get(SYSCTL_SHMMAX),
                                      .shmmin = 1,
@@ -193,94 +193,94 @@ static int64_t tell_of_segments(bool now, uint64_t to)
                                      .shmall = sysctl_get(SYSCTL_SHMALL)};
     struct {
         uint64_t count, pages, used_pages, of_swapping[3];
-    } use = {.count = keyed_count(&segments)};
+    } use = {.count = ipc_ids_count(&segments)};
     for (int i = 0; i < (int)segments.end; i++) {
-        const struct segment *segment = keyed_at(&segments, i);
-        use.pages += segment == NULL ? 0 : segment->node->bytes / PAGE_BYTES;
-        use.used_pages += segment == NULL ? 0 : segment->node->pages.count;
+        const struct segment *segment = ipc_ids_at(&segments, i);
+        use.pages += segment == NULL ? 0 : segment->inode->size / PAGE_BYTES;
+        use.used_pages += segment == NULL ? 0 : segment->inode->pages.count;
     }
     bool is_told =
         now ? program_give(to, &use, sizeof use) : program_give(to, &bounds, sizeof bounds);
-    return is_told ? keyed_last_place(&segments) : -EFAULT;
+    return is_told ? ipc_ids_last_place(&segments) : -EFAULT;
 }
 
 static void remove_segment(struct segment *segment)
 {
-    if ((segment->keyed.mode & SHM_DEST) != 0)
+    if ((segment->perm.mode & SHM_DEST) != 0)
         return;
-    segment->keyed.mode |= SHM_DEST;
-    segment->keyed.key = IPC_PRIVATE;
-    segment->node->opened--;
-    node_release(segment->node);
+    segment->perm.mode |= SHM_DEST;
+    segment->perm.key = IPC_PRIVATE;
+    segment->inode->open_count--;
+    inode_release(segment->inode);
 }
 
 void segments_remove_all(uint32_t namespace)
 {
     uint64_t place = 0;
     for (struct segment *segment;
-         (segment = keyed_take_next(&segments, namespace, &place)) != NULL;)
+         (segment = ipc_ids_take_next(&segments, namespace, &place)) != NULL;)
         remove_segment(segment);
 }
 
 static int64_t change_segment(struct segment *segment, int command)
 {
-    struct keyed *keyed = &segment->keyed;
+    struct kern_ipc_perm *perm = &segment->perm;
     if (command == SHM_LOCK && !mlock_is_permitted())
         return -EPERM;
-    int64_t error = keyed_may_change(keyed);
+    int64_t error = ipc_perm_may_change(perm);
     if (error == 0 && command != IPC_RMID) {
-        keyed->mode =
-            (keyed->mode & ~(uint32_t)SHM_LOCKED) | (command == SHM_LOCK ? SHM_LOCKED : 0u);
+        perm->mode =
+            (perm->mode & ~(uint32_t)SHM_LOCKED) | (command == SHM_LOCK ? SHM_LOCKED : 0u);
     } else if (error == 0) {
         remove_segment(segment);
     }
     return error;
 }
 
-int64_t linux_shmctl(int number, int command, uint64_t told)
+int64_t linux_shmctl(int number, int command, uint64_t user_at)
 {
     struct shmid64_ds wanted;
     bool by_place = command == SHM_STAT || command == SHM_STAT_ANY;
-    struct segment *segment = (by_place ? keyed_at : keyed_of)(&segments, number);
+    struct segment *segment = (by_place ? ipc_ids_at : ipc_ids_lookup)(&segments, number);
     if (number >= 0 && (command == IPC_INFO || command == SHM_INFO))
-        return tell_of_segments(command == SHM_INFO, told);
-    if (number >= 0 && command == IPC_SET && !program_take(&wanted, told, sizeof wanted))
+        return report_of_segments(command == SHM_INFO, user_at);
+    if (number >= 0 && command == IPC_SET && !program_take(&wanted, user_at, sizeof wanted))
         return -EFAULT;
     if (segment == NULL || number < 0)
         return -EINVAL;
     if (command == IPC_SET)
-        return keyed_set(&segment->keyed, &wanted.shm_perm);
+        return ipc_perm_set(&segment->perm, &wanted.shm_perm);
     if (command == IPC_RMID || command == SHM_LOCK || command == SHM_UNLOCK)
         return change_segment(segment, command);
     if (command != IPC_STAT && !by_place)
         return -EINVAL;
-    int64_t error = command == SHM_STAT_ANY ? 0 : keyed_may(&segment->keyed, MAY_READ);
+    int64_t error = command == SHM_STAT_ANY ? 0 : ipc_perm_check(&segment->perm, MAY_READ);
     if (error == 0)
-        error = tell_segment(segment, told);
-    return error == 0 && by_place ? segment->keyed.number : error;
+        error = report_segment(segment, user_at);
+    return error == 0 && by_place ? segment->perm.number : error;
 }
 
-int64_t proc_fill_segments(struct text *text, const struct node *node, uint64_t *next)
+int64_t proc_fill_segments(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    (void)node;
+    (void)inode;
     if (*next == 0)
         text_add(text,
                  "       key      shmid perms                  size  cpid  lpid nattch   uid   gid"
                  "  cuid  cgid      atime      dtime      ctime                   rss"
                  "                  swap\n");
-    for (unsigned lines = 0; lines < KEYED_PART_LINES; lines++) {
-        const struct segment *segment = keyed_next(&segments, next);
+    for (unsigned lines = 0; lines < IPC_IDS_PART_LINES; lines++) {
+        const struct segment *segment = ipc_ids_next(&segments, next);
         if (segment == NULL)
             return 0;
-        const struct keyed *keyed = &segment->keyed;
+        const struct kern_ipc_perm *perm = &segment->perm;
         text_add(
             text,
             "%10d %10d  %4o %21lu %5d %5d  %5lu %5u %5u %5u %5u %10lu %10lu %10lu %21lu %21d\n",
-            keyed->key, keyed->number, keyed_mode(keyed), segment->bytes,
-            pid_of(segment->maker_process), pid_of(segment->last_process), mappings_of(segment),
-            keyed->user, keyed->group, keyed->maker, keyed->maker_group, segment->attached_s,
-            segment->detached_s, keyed->changed_s,
-            (uint64_t)(segment->node->pages.count * PAGE_BYTES), 0);
+            perm->key, perm->number, ipc_perm_mode(perm), segment->bytes,
+            pid_of(segment->creator_pid), pid_of(segment->last_process), mappings_of(segment),
+            perm->user, perm->group, perm->cuid, perm->cgid, segment->attached_s,
+            segment->detached_s, perm->ctime_s,
+            (uint64_t)(segment->inode->pages.count * PAGE_BYTES), 0);
     }
     return 1;
 }

@@ -166,7 +166,7 @@ static void rank(const struct process *largest[], unsigned *count, const struct 
     *count += *count < BUDGET_PROGRAMS_MAX;
 }
 
-static void tell_process(struct text *text, const struct process *process)
+static void report_process(struct text *text, const struct process *process)
 {
     text_add(text, "q %d %lu ", process->id, bytes_of(process));
     for (const char *at = process->name; *at != 0; at++)
@@ -200,7 +200,7 @@ uint64_t budget_program_frames_max(void)
     return paging_program_pages_max() < all ? paging_program_pages_max() : all;
 }
 
-void budget_tell(struct text *text)
+void budget_report(struct text *text)
 {
     const struct process *largest[BUDGET_PROGRAMS_MAX + 1];
     unsigned count = 0, all = 0;
@@ -216,5 +216,5 @@ void budget_tell(struct text *text)
     uint64_t own = entry_memory_end + far_bytes - ABI_WORLD_BASE - files - programs - free;
     text_add(text, "m %lu %lu %lu %lu %u\n", files, programs, own, free, all);
     for (unsigned i = 0; i < count; i++)
-        tell_process(text, largest[i]);
+        report_process(text, largest[i]);
 }

@@ -38,6 +38,6 @@ uint64_t budget_program_frames_max(void);
 /* For `status`, in bytes. A line `m FILES PROGRAMS OWN FREE PROCESSES`: the first four are all of the
  * world's memory. Then `q ID BYTES NAME` for the BUDGET_PROGRAMS_MAX largest processes, each with the
  * pages of files that it has mapped. NAME is printable ASCII. */
-void budget_tell(struct text *text);
+void budget_report(struct text *text);
 
 #endif

@@ -21,7 +21,7 @@ int64_t linux_brk(uint64_t end);
 /* madvise.c */
 int64_t linux_msync(uint64_t at, uint64_t bytes, unsigned flags);
 int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice);
-int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told);
+int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t user_at);
 
 /* mempolicy.c */
 int64_t linux_set_mempolicy(uint32_t mode, uint64_t mask, uint64_t maxnode);

@@ -83,29 +83,29 @@ static enum frame_visit visit(uint64_t *frame, bool is_table, bool is_pinned)
 /* --- The walk. Each function returns false if the budget has ended first ---------------------- */
 
 /* Visits the file at the cursor, and moves the cursor on. */
-static bool walk_entry(struct compaction_walk *walk, struct entry **cursor)
+static bool walk_entry(struct compaction_walk *walk, struct dentry **cursor)
 {
-    const struct entry *entry = *cursor;
+    const struct dentry *dentry = *cursor;
     STATE(compaction).budget -= COMPACT_COST_OF_TABLE;
-    enum frame_visit result = reach(entry, sizeof *entry);
+    enum frame_visit result = reach(dentry, sizeof *dentry);
     if (result == VISIT_CONTINUE)
-        result = reach(entry->node, sizeof *entry->node);
+        result = reach(dentry->inode, sizeof *dentry->inode);
     if (result == VISIT_SKIP)
         *cursor = NULL;
     if (result != VISIT_CONTINUE)
         return result == VISIT_SKIP;
-    struct node *node = entry->node;
-    if (node->names == entry &&
-        !pages_visit(&node->pages, &walk->position, PAGE_UP(node->bytes) / PAGE_BYTES, visit))
+    struct inode *inode = dentry->inode;
+    if (inode->aliases == dentry &&
+        !pages_visit(&inode->pages, &walk->position, PAGE_UP(inode->size) / PAGE_BYTES, visit))
         return false;
     walk->position = 0;
-    *cursor = S_ISDIR(node->mode) && node->first != NULL ? node->first : entry_after_subtree(entry);
+    *cursor = S_ISDIR(inode->mode) && inode->first != NULL ? inode->first : dentry_after_subtree(dentry);
     return true;
 }
 
 static bool walk_files(struct compaction_walk *walk)
 {
-    struct entry **cursor = directory_cursor();
+    struct dentry **cursor = directory_cursor();
     const struct volume *volume = volume_of_type(VOLUME_MEMORY);
     for (uint32_t index = 0; volume != NULL; volume = volume->next, index++) {
         if (index < walk->volumes)

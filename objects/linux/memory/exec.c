@@ -29,58 +29,58 @@
 /* What is known before the process changes. */
 struct loading {
     struct start start;
-    struct node *node, *loader;
-    struct spot image;            /* `node` with its mount, which stays while the call waits */
+    struct inode *inode, *loader;
+    struct path image;            /* `node` with its mount, which stays while the call waits */
     char path[PATH_BYTES_MAX];    /* as it was named */
     char program[PATH_BYTES_MAX]; /* that runs: of a script, what its first line names */
 };
 
-static int64_t may_run(const struct place *place)
+static int64_t may_run(const struct path_lookup *lookup)
 {
-    if (!S_ISREG(place->node->mode) || mount_has(place->mount, ST_NOEXEC))
-        return S_ISLNK(place->node->mode) ? -ELOOP : -EACCES;
-    int64_t error = identity_may(identity_current(), place->node, MAY_EXEC);
-    return error == 0 && place->node->writers > 0 ? -ETXTBSY : error;
+    if (!S_ISREG(lookup->inode->mode) || mount_has(lookup->mount, ST_NOEXEC))
+        return S_ISLNK(lookup->inode->mode) ? -ELOOP : -EACCES;
+    int64_t error = credentials_permit(credentials_current(), lookup->inode, MAY_EXEC);
+    return error == 0 && lookup->inode->writers > 0 ? -ETXTBSY : error;
 }
 
-static void set_program(struct loading *loading, struct spot spot)
+static void set_program(struct loading *loading, struct path location)
 {
-    loading->node = spot.node;
-    spot_set(&loading->image, spot);
+    loading->inode = location.inode;
+    path_set(&loading->image, location);
 }
 
 /* The program itself, or its loader. */
 static int64_t find_program(const struct process *process, const char *path, bool is_loader,
                             struct loading *loading)
 {
-    struct place place;
-    int64_t error = path_find_own(process, path, &place);
+    struct path_lookup lookup;
+    int64_t error = path_find_own(process, path, &lookup);
     if (error == 0)
-        error = may_run(&place);
+        error = may_run(&lookup);
     if (error == 0 && is_loader)
-        loading->loader = place.node;
+        loading->loader = lookup.inode;
     else if (error == 0)
-        set_program(loading, place_spot(&place));
+        set_program(loading, lookup_location(&lookup));
     return error;
 }
 
 /* --- Scripts ---------------------------------------------------------------------------------- */
 
-static bool is_script(const struct node *node)
+static bool is_script(const struct inode *inode)
 {
     char mark[2];
-    return node_read(node, 0, mark, sizeof mark) == sizeof mark && memcmp(mark, "#!", 2) == 0;
+    return inode_read(inode, 0, mark, sizeof mark) == sizeof mark && memcmp(mark, "#!", 2) == 0;
 }
 
 /* `#!`: the script's own first line names the program, and what it gets before the script's path. A
  * line that is too long may lose of the latter, but not of the program's name. */
-static int64_t begin_script(const struct node *script, struct loading *loading)
+static int64_t begin_script(const struct inode *script, struct loading *loading)
 {
     char line[SCRIPT_LINE_BYTES_MAX + 1];
-    size_t bytes = node_read(script, 0, line, SCRIPT_LINE_BYTES_MAX);
+    size_t bytes = inode_read(script, 0, line, SCRIPT_LINE_BYTES_MAX);
     line[bytes] = 0;
     size_t end = strcspn(line, "\n");
-    bool is_whole = end < bytes || bytes == script->bytes;
+    bool is_whole = end < bytes || bytes == script->size;
     while (end > 2 && strchr(" \t", line[end - 1]) != NULL)
         end--;
     line[end] = 0;
@@ -91,13 +91,13 @@ static int64_t begin_script(const struct node *script, struct loading *loading)
     if (*argument != 0)
         *argument++ = 0;
     argument += strspn(argument, " \t");
-    struct texts *texts = &loading->start.texts;
-    texts_drop_first(texts);
-    int64_t error = texts_put_first(texts, loading->program);
+    struct argv *argv = &loading->start.argv;
+    argv_drop_first(argv);
+    int64_t error = argv_prepend(argv, loading->program);
     if (error == 0 && *argument != 0)
-        error = texts_put_first(texts, argument);
+        error = argv_prepend(argv, argument);
     if (error == 0)
-        error = texts_put_first(texts, name);
+        error = argv_prepend(argv, name);
     strcpy(loading->program, name);
     return error;
 }
@@ -106,19 +106,19 @@ static int64_t begin_script(const struct node *script, struct loading *loading)
 static int64_t find_all(const struct process *process, struct loading *loading)
 {
     int64_t error = 0;
-    struct texts *texts = &loading->start.texts;
-    if (texts->count == 0) /* programs rely on having a name */
-        error = texts_add(texts, "");
-    for (unsigned scripts = 0; error == 0 && is_script(loading->node); scripts++) {
-        error = scripts == SCRIPTS_MAX ? -ELOOP : begin_script(loading->node, loading);
+    struct argv *argv = &loading->start.argv;
+    if (argv->count == 0) /* programs rely on having a name */
+        error = argv_add(argv, "");
+    for (unsigned scripts = 0; error == 0 && is_script(loading->inode); scripts++) {
+        error = scripts == SCRIPTS_MAX ? -ELOOP : begin_script(loading->inode, loading);
         if (error == 0)
             error = find_program(process, loading->program, false, loading);
     }
     char path[PATH_BYTES_MAX];
     if (error == 0)
-        error = image_check(loading->node);
+        error = image_check(loading->inode);
     if (error == 0)
-        error = image_loader(loading->node, path, sizeof path);
+        error = image_loader(loading->inode, path, sizeof path);
     if (error != 0 || *path == 0)
         return error;
     error = find_program(process, path, true, loading);
@@ -129,7 +129,7 @@ static int64_t find_all(const struct process *process, struct loading *loading)
 
 static void name_process(struct process *process, const struct loading *loading)
 {
-    if (node_path(loading->node, process->program, sizeof process->program) == 0)
+    if (inode_path(loading->inode, process->program, sizeof process->program) == 0)
         (void)snprintf(process->program, sizeof process->program, "%.255s", loading->program);
     const char *name = strrchr(loading->path, '/');
     memset(process->name, 0, sizeof process->name);
@@ -142,15 +142,15 @@ static int64_t fill_space(struct process *process, struct loading *loading,
                           struct registers *registers)
 {
     struct start *start = &loading->start;
-    struct image *program = &start->program, *loader = &start->loader;
-    int64_t error = image_map(process->space, loading->node, PIE_FIRST, program);
+    struct elf_image *program = &start->program, *loader = &start->loader;
+    int64_t error = image_map(process->space, loading->inode, PIE_FIRST, program);
     if (error == 0 && loading->loader != NULL)
         error = image_map(process->space, loading->loader, LOADER_FIRST, loader);
     int64_t stack =
-        error != 0 ? error : stack_make(process, start, image_executes_stack(loading->node));
+        error != 0 ? error : stack_make(process, start, image_executes_stack(loading->inode));
     if (stack < 0)
         return stack;
-    process->break_first = process->break_end = program->end;
+    process->brk_start = process->brk = program->end;
     *registers = (struct registers){.rip = loading->loader != NULL ? loader->entry : program->entry,
                                     .rsp = (uint64_t)stack,
                                     .flags = 0x202};
@@ -161,15 +161,15 @@ static int64_t fill_space(struct process *process, struct loading *loading,
 static int64_t begin(struct process *process, struct loading *loading, struct space *space,
                      struct registers *registers)
 {
-    identity_begin(&process->identity, loading->node, !mount_has(loading->image.mount, ST_NOSUID),
+    credentials_exec(&process->cred, loading->inode, !mount_has(loading->image.mount, ST_NOSUID),
                    process->tracer != 0 && !process->tracer_is_privileged);
-    if (process->identity.has_gained ||
-        process->identity.users[EFFECTIVE] != process->identity.users[REAL] ||
-        process->identity.groups[EFFECTIVE] != process->identity.groups[REAL])
-        process->orphan_signal = 0; /* its parent must not choose a signal for it (prctl(2)) */
-    if (loading->loader != NULL && identity_may(identity_current(), loading->loader, MAY_READ) != 0)
-        process->identity.hides = true;
-    process_set_image(process, loading->image);
+    if (process->cred.has_gained ||
+        process->cred.uids[EFFECTIVE] != process->cred.uids[REAL] ||
+        process->cred.gids[EFFECTIVE] != process->cred.gids[REAL])
+        process->pdeath_signal = 0; /* its parent must not choose a signal for it (prctl(2)) */
+    if (loading->loader != NULL && credentials_permit(credentials_current(), loading->loader, MAY_READ) != 0)
+        process->cred.not_dumpable = true;
+    process_set_exe(process, loading->image);
     process_set_space(process, space);
     space_enter(space);
     int64_t error = fill_space(process, loading, registers);
@@ -184,37 +184,37 @@ static int64_t begin(struct process *process, struct loading *loading, struct sp
 static int64_t replace(struct process *process, struct loading *loading,
                        struct registers *registers)
 {
-    struct node *const used[] = {loading->node, loading->loader};
+    struct inode *const used[] = {loading->inode, loading->loader};
     struct space *space = space_new();
     if (space == NULL)
         return -ENOMEM;
     for (unsigned i = 0; i < 2 && used[i] != NULL; i++)
-        used[i]->opened++;
+        used[i]->open_count++;
     int64_t error = process == process_current() ? task_stay_alone() : 0;
     if (error == 0 && process == process_current()) {
         pause_to_free_memory();
-        process->identity = task_current()->identity; /* now that no other thread can set it */
+        process->cred = task_current()->cred; /* now that no other thread can set it */
     }
     if (error == 0)
         error = begin(process, loading, space, registers);
     else
         space_release(space);
     for (unsigned i = 0; i < 2 && used[i] != NULL; i++) {
-        used[i]->opened--;
-        node_release(used[i]);
+        used[i]->open_count--;
+        inode_release(used[i]);
     }
     return error;
 }
 
-static struct loading *loading_new(const char *path, struct spot spot)
+static struct loading *loading_new(const char *path, struct path location)
 {
     struct loading *loading = strlen(path) < PATH_BYTES_MAX ? malloc(sizeof *loading) : NULL;
     if (loading == NULL)
         return NULL;
     loading->start = (struct start){.path = loading->path};
     loading->loader = NULL;
-    loading->image = (struct spot){0};
-    set_program(loading, spot);
+    loading->image = (struct path){0};
+    set_program(loading, location);
     strcpy(loading->path, path);
     strcpy(loading->program, path);
     return loading;
@@ -222,27 +222,27 @@ static struct loading *loading_new(const char *path, struct spot spot)
 
 static void loading_free(struct loading *loading)
 {
-    texts_free(&loading->start.texts);
-    spot_set(&loading->image, (struct spot){0});
+    argv_free(&loading->start.argv);
+    path_set(&loading->image, (struct path){0});
     free(loading);
 }
 
-int64_t exec_load(struct process *process, struct node *node, const char *path,
+int64_t exec_load(struct process *process, struct inode *inode, const char *path,
                   const char *const *arguments, const char *const *environment,
                   struct registers *registers)
 {
-    struct loading *loading = loading_new(path, (struct spot){NULL, node});
+    struct loading *loading = loading_new(path, (struct path){NULL, inode});
     if (loading == NULL)
         return -ENOMEM;
     struct start *start = &loading->start;
-    int64_t error = node != NULL ? 0 : find_program(process, path, false, loading);
+    int64_t error = inode != NULL ? 0 : find_program(process, path, false, loading);
     if (error == 0)
-        error = texts_add_all(&start->texts, arguments);
+        error = argv_add_all(&start->argv, arguments);
     if (error == 0)
         error = find_all(process, loading);
-    start->arguments = start->texts.count;
+    start->arguments = start->argv.count;
     if (error == 0)
-        error = texts_add_all(&start->texts, environment);
+        error = argv_add_all(&start->argv, environment);
     if (error == 0)
         error = replace(process, loading, registers);
     loading_free(loading);
@@ -260,11 +260,11 @@ static void forget_program(struct task *task)
         if (process->actions[i].handler != HANDLER_IGNORE)
             process->actions[i] = (struct signal_action){0};
     }
-    process->has_begun = true;
+    process->did_exec = true;
     stops_note_exec(task);
-    task->identity = process->identity;
+    task->cred = process->cred;
     memcpy(task->name, process->name, sizeof task->name);
-    task->alternate = (struct alternate_stack){0};
+    task->sigaltstack = (struct alternate_stack){0};
     task_save_bases(task);
     task->fs_base = task->gs_base = 0;
     task_load_bases(task);
@@ -285,42 +285,42 @@ static int64_t take_and_load(struct loading *loading, uint64_t arguments, uint64
 {
     struct process *process = process_current();
     struct start *start = &loading->start;
-    int64_t error = texts_take_all(&start->texts, arguments);
+    int64_t error = argv_import_all(&start->argv, arguments);
     if (error == 0)
         error = find_all(process, loading);
-    start->arguments = start->texts.count;
+    start->arguments = start->argv.count;
     if (error != 0)
         return error;
-    struct node *loader = loading->loader;
+    struct inode *loader = loading->loader;
     if (loader != NULL)
-        loader->opened++; /* others run while many texts are taken, and may remove it */
-    error = texts_take_all(&start->texts, environment);
+        loader->open_count++; /* others run while many texts are taken, and may remove it */
+    error = argv_import_all(&start->argv, environment);
     if (error == 0)
         error = replace(process, loading, begins);
     if (loader != NULL) {
-        loader->opened--;
-        node_release(loader);
+        loader->open_count--;
+        inode_release(loader);
     }
     return error;
 }
 
 /* The file, and its name for the program. */
-static int64_t find_file(int from, uint64_t told, int flags, struct loading **loading)
+static int64_t find_file(int from, uint64_t user_at, int flags, struct loading **loading)
 {
-    struct place place;
+    struct path_lookup lookup;
     char path[PATH_BYTES_MAX], name[PATH_BYTES_MAX];
-    int64_t bytes = program_take_text(path, told, sizeof path);
+    int64_t bytes = program_take_text(path, user_at, sizeof path);
     if (bytes < 0)
         return bytes;
-    int64_t error = path_find_flags(from, told, flags, &place);
+    int64_t error = path_find_flags(from, user_at, flags, &lookup);
     if (error == 0)
-        error = may_run(&place);
+        error = may_run(&lookup);
     if (error != 0)
         return error;
     const char *named = name_of(from, path, name);
-    if (named == name && is_script(place.node) && number_closes(process_current(), from))
+    if (named == name && is_script(lookup.inode) && number_closes(process_current(), from))
         return -ENOENT; /* the script could not be read any more */
-    *loading = loading_new(named, place_spot(&place));
+    *loading = loading_new(named, lookup_location(&lookup));
     return *loading == NULL ? -ENOMEM : 0;
 }
 
@@ -335,20 +335,20 @@ int64_t linux_execveat(int from, uint64_t path, uint64_t arguments, uint64_t env
     if (error != 0)
         return error;
     struct task *task = task_current();
-    struct node *node = loading->node;
+    struct inode *inode = loading->inode;
     struct registers begins;
-    node->opened++; /* others may remove it while this one waits */
+    inode->open_count++; /* others may remove it while this one waits */
     error = take_and_load(loading, arguments, environment, &begins);
     loading_free(loading);
     if (error == 0) {
-        inotify_notify(node, IN_OPEN);
-        inotify_notify(node, IN_ACCESS);
-        inotify_notify(node, IN_CLOSE_NOWRITE);
+        inotify_notify(inode, IN_OPEN);
+        inotify_notify(inode, IN_ACCESS);
+        inotify_notify(inode, IN_CLOSE_NOWRITE);
         forget_program(task);
         *task->registers = begins;
     }
-    node->opened--;
-    node_release(node);
+    inode->open_count--;
+    inode_release(inode);
     return error;
 }
 

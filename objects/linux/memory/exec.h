@@ -4,14 +4,14 @@
 
 #include <stdint.h>
 
-struct node;
+struct inode;
 struct process;
 struct registers;
 
 /* For the personality itself: the program of `path`, or of `node` if it is not NULL; `registers` are
  * those that it begins with. 0, or a negative error number: then the process is as it was, or it
  * ends. */
-int64_t exec_load(struct process *process, struct node *node, const char *path,
+int64_t exec_load(struct process *process, struct inode *inode, const char *path,
                   const char *const *arguments, const char *const *environment,
                   struct registers *registers);
 

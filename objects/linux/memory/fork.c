@@ -11,16 +11,16 @@
 static bool copy_region(struct space *from, struct space *to, const struct region *region,
                         uint64_t at, uint64_t end)
 {
-    struct region *copy = shelves_take();
+    struct region *copy = region_slab_alloc();
     if (copy == NULL)
         return false;
     *copy = *region;
     copy->first = at;
     copy->end = end;
     copy->flags &= (uint16_t)~REGION_LOCKS;
-    copy->offset += copy->node == NULL ? 0 : at - region->first;
-    if (copy->node != NULL)
-        copy->node->opened++;
+    copy->offset += copy->inode == NULL ? 0 : at - region->first;
+    if (copy->inode != NULL)
+        copy->inode->open_count++;
     regions_add(&to->regions, copy);
     to->bytes += end - at;
     if (at > region->first)
@@ -32,10 +32,10 @@ static bool copy_region(struct space *from, struct space *to, const struct regio
 /* As much as a small space has, from *at on, which becomes PROGRAMS_END behind the last region. */
 static bool copy_some(struct space *from, struct space *to, uint64_t *at)
 {
-    uint64_t tables = (uint64_t)PIECES_OF_SMALL_SPACE * PIECE_TABLES;
+    uint64_t tables = (uint64_t)CHUNKS_OF_SMALL_SPACE * CHUNK_TABLES;
     const struct region *region = regions_find(&from->regions, *at);
     for (unsigned count = 0; region != NULL; region = region->next, count++) {
-        if (tables == 0 || count == PIECES_OF_SMALL_SPACE * PIECE_REGIONS)
+        if (tables == 0 || count == CHUNKS_OF_SMALL_SPACE * CHUNK_REGIONS)
             return true;
         uint64_t first = region->first > *at ? region->first : *at;
         tables += count > 0 && (*at - 1) / TABLE_COVERS == first / TABLE_COVERS; /* counted */
@@ -54,7 +54,7 @@ static bool breaks_a_seal(const struct space *space)
 {
     const struct region *region = space->regions.first;
     while (region != NULL && (!region->shared || (region->refused & PROT_WRITE) != 0 ||
-                              region->node == NULL || (region->node->seals & F_SEAL_WRITE) == 0))
+                              region->inode == NULL || (region->inode->seals & F_SEAL_WRITE) == 0))
         region = region->next;
     return region != NULL;
 }

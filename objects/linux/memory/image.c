@@ -13,17 +13,17 @@
 
 #define HEADERS_MAX 1170 /* in 64 KiB, as on Linux */
 
-static Elf64_Ehdr header_of(const struct node *node)
+static Elf64_Ehdr header_of(const struct inode *inode)
 {
     Elf64_Ehdr header = {.e_phnum = 0};
-    (void)node_read(node, 0, &header, sizeof header);
+    (void)inode_read(inode, 0, &header, sizeof header);
     return header;
 }
 
-static Elf64_Phdr segment_of(const struct node *node, unsigned number)
+static Elf64_Phdr segment_of(const struct inode *inode, unsigned number)
 {
     Elf64_Phdr segment = {.p_type = PT_NULL};
-    (void)node_read(node, header_of(node).e_phoff + number * sizeof segment, &segment,
+    (void)inode_read(inode, header_of(inode).e_phoff + number * sizeof segment, &segment,
                     sizeof segment);
     return segment;
 }
@@ -41,32 +41,32 @@ static bool may_overlap(const Elf64_Phdr *segment)
            segment->p_vaddr + segment->p_memsz <= ABI_OVERLAP_END && kernel_allows_overlap();
 }
 
-int64_t image_check(const struct node *node)
+int64_t image_check(const struct inode *inode)
 {
-    const Elf64_Ehdr header = header_of(node);
+    const Elf64_Ehdr header = header_of(inode);
     if (memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 || header.e_ident[EI_CLASS] != ELFCLASS64 ||
         header.e_machine != EM_X86_64 || (header.e_type != ET_EXEC && header.e_type != ET_DYN) ||
         header.e_phentsize != sizeof(Elf64_Phdr) || header.e_phnum == 0 ||
-        header.e_phnum > HEADERS_MAX || header.e_phoff > node->bytes ||
-        header.e_phnum * sizeof(Elf64_Phdr) > node->bytes - header.e_phoff)
+        header.e_phnum > HEADERS_MAX || header.e_phoff > inode->size ||
+        header.e_phnum * sizeof(Elf64_Phdr) > inode->size - header.e_phoff)
         return -ENOEXEC;
     for (unsigned i = 0; i < header.e_phnum && header.e_type == ET_EXEC; i++) {
-        const Elf64_Phdr segment = segment_of(node, i);
+        const Elf64_Phdr segment = segment_of(inode, i);
         if (is_in_world(&segment) && !may_overlap(&segment))
             return -ENOMEM;
     }
     return 0;
 }
 
-int64_t image_loader(const struct node *node, char *path, size_t bytes_max)
+int64_t image_loader(const struct inode *inode, char *path, size_t bytes_max)
 {
     *path = 0;
-    for (unsigned i = 0; i < header_of(node).e_phnum; i++) {
-        const Elf64_Phdr segment = segment_of(node, i);
+    for (unsigned i = 0; i < header_of(inode).e_phnum; i++) {
+        const Elf64_Phdr segment = segment_of(inode, i);
         if (segment.p_type != PT_INTERP)
             continue;
         if (segment.p_filesz < 2 || segment.p_filesz > bytes_max ||
-            node_read(node, segment.p_offset, path, segment.p_filesz) != segment.p_filesz ||
+            inode_read(inode, segment.p_offset, path, segment.p_filesz) != segment.p_filesz ||
             path[segment.p_filesz - 1] != 0)
             return -ENOEXEC;
         return 0;
@@ -74,10 +74,10 @@ int64_t image_loader(const struct node *node, char *path, size_t bytes_max)
     return 0;
 }
 
-bool image_executes_stack(const struct node *node)
+bool image_executes_stack(const struct inode *inode)
 {
-    for (unsigned i = header_of(node).e_phnum; i-- > 0;) {
-        const Elf64_Phdr segment = segment_of(node, i);
+    for (unsigned i = header_of(inode).e_phnum; i-- > 0;) {
+        const Elf64_Phdr segment = segment_of(inode, i);
         if (segment.p_type == PT_GNU_STACK)
             return (segment.p_flags & PF_X) != 0;
     }
@@ -105,7 +105,7 @@ static int64_t check_segment(const Elf64_Phdr *segment)
 }
 
 /* The segment's bytes are the file's own frames; behind them stand zeros, which can be written to. */
-static int64_t map_segment(struct space *space, struct node *node, const Elf64_Phdr *segment,
+static int64_t map_segment(struct space *space, struct inode *inode, const Elf64_Phdr *segment,
                            uint64_t base)
 {
     uint64_t at = base + segment->p_vaddr, page = at & ~(PAGE_BYTES - 1);
@@ -114,8 +114,8 @@ static int64_t map_segment(struct space *space, struct node *node, const Elf64_P
     unsigned rights = ((segment->p_flags & PF_R) != 0 ? PROT_READ : 0u) |
                       ((segment->p_flags & PF_W) != 0 ? PROT_WRITE : 0u) | executes;
     const struct region content = {
-        .node = node, .rights = rights, .offset = segment->p_offset & ~(PAGE_BYTES - 1)};
-    const struct region more = {.rights = PROT_READ | PROT_WRITE | executes};
+        .inode = inode, .prot = rights, .offset = segment->p_offset & ~(PAGE_BYTES - 1)};
+    const struct region more = {.prot = PROT_READ | PROT_WRITE | executes};
     uint64_t zeros = segment->p_filesz == 0 ? page : PAGE_UP(file_end);
     int64_t error = check_segment(segment);
     if (error == 0 && segment->p_filesz > 0)
@@ -127,15 +127,15 @@ static int64_t map_segment(struct space *space, struct node *node, const Elf64_P
     return error < 0 ? error : 0;
 }
 
-int64_t image_map(struct space *space, struct node *node, uint64_t from, struct image *image)
+int64_t image_map(struct space *space, struct inode *inode, uint64_t from, struct elf_image *image)
 {
-    const Elf64_Ehdr header = header_of(node);
+    const Elf64_Ehdr header = header_of(inode);
     uint64_t base = header.e_type == ET_EXEC ? 0 : from;
-    *image = (struct image){
+    *image = (struct elf_image){
         .base = base, .entry = base + header.e_entry, .header_count = header.e_phnum};
-    int64_t error = image_check(node); /* the file may have changed while exec waited */
+    int64_t error = image_check(inode); /* the file may have changed while exec waited */
     for (unsigned i = 0; i < header.e_phnum && error == 0; i++) {
-        const Elf64_Phdr segment = segment_of(node, i);
+        const Elf64_Phdr segment = segment_of(inode, i);
         if (segment.p_type != PT_LOAD)
             continue;
         uint64_t end = PAGE_UP(base + segment.p_vaddr + segment.p_memsz);
@@ -145,7 +145,7 @@ int64_t image_map(struct space *space, struct node *node, uint64_t from, struct 
             image->headers = base + segment.p_vaddr + (header.e_phoff - segment.p_offset);
         if (header.e_type == ET_EXEC && is_in_world(&segment))
             space_let_overlap(space);
-        error = map_segment(space, node, &segment, base);
+        error = map_segment(space, inode, &segment, base);
     }
     return error;
 }

@@ -48,11 +48,11 @@
 #define OWN_HEAP_LEAD_BYTES_MAX (16u << 20) /* of growth that is remembered against one user */
 
 /* What a call does before others run: some milliseconds under emulation. */
-#define PIECE_TABLES 32u        /* page tables, of 512 pages each, that it goes through */
-#define PIECE_REGIONS 256u      /* that it changes */
-#define PIECE_PAGES 256u        /* that it brings, and the kernel notes as written */
-#define PIECE_LOOKUPS 8192u     /* of pages or arguments in a program's memory */
-#define PIECES_OF_SMALL_SPACE 8 /* a space with no more, 512 MiB, is copied or freed at once */
+#define CHUNK_TABLES 32u        /* page tables, of 512 pages each, that it goes through */
+#define CHUNK_REGIONS 256u      /* that it changes */
+#define CHUNK_PAGES 256u        /* that it brings, and the kernel notes as written */
+#define CHUNK_LOOKUPS 8192u     /* of pages or arguments in a program's memory */
+#define CHUNKS_OF_SMALL_SPACE 8 /* a space with no more, 512 MiB, is copied or freed at once */
 
 /* The OOM killer looks at users, not at processes, unless one process has 1/4 of all memory. */
 #define OOM_LARGE_SHARE 4

@@ -57,7 +57,7 @@ static bool is_all(const struct space *space, uint64_t at, uint64_t end, bool ow
 {
     for (const struct region *region = space_region(space, at);
          region != NULL && region->first < end; region = region->next) {
-        if (own ? region->node != NULL : !region->shared || region->node == NULL)
+        if (own ? region->inode != NULL : !region->shared || region->inode == NULL)
             return false;
     }
     return true;
@@ -70,16 +70,16 @@ static int64_t remove_content(const struct space *space, uint64_t at, uint64_t e
         return -EINVAL;
     for (const struct region *region;
          at < end && (region = space_region(space, at)) != NULL && region->first < end;) {
-        if (!region->shared || region->node == NULL)
+        if (!region->shared || region->inode == NULL)
             return -EINVAL;
-        if ((region->rights & PROT_WRITE) == 0)
+        if ((region->prot & PROT_WRITE) == 0)
             return -EACCES;
-        if ((region->node->seals & (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)) != 0)
+        if ((region->inode->seals & (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)) != 0)
             return -EPERM;
         uint64_t first = region->first > at ? region->first : at;
         at = region->end < end ? region->end : end;
         uint64_t page = (region->offset + (first - region->first)) / PAGE_BYTES;
-        node_drop_pages(region->node, page, page + (at - first) / PAGE_BYTES);
+        inode_drop_pages(region->inode, page, page + (at - first) / PAGE_BYTES);
         if (at < end && !pause_for_others())
             return -EINTR;
     }
@@ -125,7 +125,7 @@ int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
         return space_change(space, at, end, (struct region_change){.cleared = REGION_NO_DUMP});
     case MADV_DONTNEED:
     case MADV_DONTNEED_LOCKED:
-        space_forget_in_pieces(space, at, end);
+        space_forget_in_chunks(space, at, end);
         break;
     case MADV_FREE:
         error = is_all(space, at, end, true) ? 0 : -EINVAL;
@@ -158,23 +158,23 @@ int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
 }
 
 /* A byte for each page: files count as resident, but for their holes. */
-int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told)
+int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t user_at)
 {
     const struct space *space = process_current()->space;
     if (at % PAGE_BYTES != 0)
         return -EINVAL;
     if (check_range(at, bytes) != 0 || check_mapped(space, at, bytes) != 0)
         return -ENOMEM;
-    for (uint64_t end = at + PAGE_UP(bytes), count = 1; at < end; at += PAGE_BYTES, told++) {
-        if (count++ % PIECE_LOOKUPS == 0 && !pause_for_others())
+    for (uint64_t end = at + PAGE_UP(bytes), count = 1; at < end; at += PAGE_BYTES, user_at++) {
+        if (count++ % CHUNK_LOOKUPS == 0 && !pause_for_others())
             return -EINTR;
         const struct region *region = space_region(space, at);
         if (region == NULL || region->first > at)
             return -ENOMEM;
         const uint64_t page = (region->offset + (at - region->first)) / PAGE_BYTES;
         uint8_t is_there = space_holds(space, at) ||
-                           (region->node != NULL && pages_find(&region->node->pages, page) != 0);
-        if (!program_give(told, &is_there, sizeof is_there))
+                           (region->inode != NULL && pages_find(&region->inode->pages, page) != 0);
+        if (!program_give(user_at, &is_there, sizeof is_there))
             return -EFAULT;
     }
     return 0;

@@ -32,17 +32,17 @@ bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes)
            (region == NULL || region->first >= at + bytes);
 }
 
-static void use_node(struct node *node)
+static void use_inode(struct inode *inode)
 {
-    if (node != NULL)
-        node->opened++;
+    if (inode != NULL)
+        inode->open_count++;
 }
 
-static void leave_node(struct node *node)
+static void leave_inode(struct inode *inode)
 {
-    if (node != NULL) {
-        node->opened--;
-        node_release(node);
+    if (inode != NULL) {
+        inode->open_count--;
+        inode_release(inode);
     }
 }
 
@@ -53,13 +53,13 @@ static bool split(struct space *space, uint64_t at)
     if (region == NULL || region->first >= at)
         return true;
     struct region *rest =
-        space->regions.count >= sysctl_get(SYSCTL_MAX_MAP_COUNT) ? NULL : shelves_take();
+        space->regions.count >= sysctl_get(SYSCTL_MAX_MAP_COUNT) ? NULL : region_slab_alloc();
     if (rest == NULL)
         return false;
     *rest = *region;
     rest->first = at;
-    rest->offset += rest->node == NULL ? 0 : at - region->first;
-    use_node(rest->node);
+    rest->offset += rest->inode == NULL ? 0 : at - region->first;
+    use_inode(rest->inode);
     regions_set_end(&space->regions, region, at);
     regions_add(&space->regions, rest);
     return true;
@@ -67,11 +67,11 @@ static bool split(struct space *space, uint64_t at)
 
 static bool continues(const struct region *region, const struct region *next)
 {
-    return region->end == next->first && region->rights == next->rights &&
-           region->shared == next->shared && region->node == next->node &&
+    return region->end == next->first && region->prot == next->prot &&
+           region->shared == next->shared && region->inode == next->inode &&
            region->refused == next->refused && region->at_fork == next->at_fork &&
            region->flags == next->flags &&
-           (region->node == NULL || region->offset + (region->end - region->first) == next->offset);
+           (region->inode == NULL || region->offset + (region->end - region->first) == next->offset);
 }
 
 void space_merge_regions(struct space *space, uint64_t at)
@@ -83,8 +83,8 @@ void space_merge_regions(struct space *space, uint64_t at)
     uint64_t end = next->end;
     regions_remove(&space->regions, next);
     regions_set_end(&space->regions, region, end);
-    leave_node(next->node);
-    shelves_give(next);
+    leave_inode(next->inode);
+    region_slab_free(next);
 }
 
 int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
@@ -94,21 +94,21 @@ int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
     if (!fixed &&
         (at % PAGE_BYTES != 0 || abi_overlaps(at, bytes) || !space_is_free(space, at, bytes)))
         at = regions_find_gap(&space->regions, ANYWHERE, bytes);
-    if (!space_is_for_programs(space, at, bytes) || !allows_rights(at, bytes, what->rights))
+    if (!space_is_for_programs(space, at, bytes) || !allows_rights(at, bytes, what->prot))
         return -ENOMEM;
-    use_node(what->node); /* first, as what is replaced may have its last use */
+    use_inode(what->inode); /* first, as what is replaced may have its last use */
     bool has_room = (!fixed || space_unmap(space, at, bytes) == 0) &&
                     space->regions.count < sysctl_get(SYSCTL_MAX_MAP_COUNT);
-    struct region *region = has_room ? shelves_take() : NULL;
+    struct region *region = has_room ? region_slab_alloc() : NULL;
     if (region == NULL) {
-        if (what->node != NULL)
-            what->node->opened--; /* the caller releases it */
+        if (what->inode != NULL)
+            what->inode->open_count--; /* the caller releases it */
         return -ENOMEM;
     }
     *region = *what;
     region->first = at;
     region->end = at + bytes;
-    region->offset = region->node == NULL ? 0 : region->offset;
+    region->offset = region->inode == NULL ? 0 : region->offset;
     regions_add(&space->regions, region);
     space->bytes += bytes;
     space_merge_regions(space, at + bytes);
@@ -121,8 +121,8 @@ void space_remove_region(struct space *space, struct region *region)
     tables_drop(&space->tables, region->first, region->end);
     regions_remove(&space->regions, region);
     space->bytes -= region->end - region->first;
-    leave_node(region->node);
-    shelves_give(region);
+    leave_inode(region->inode);
+    region_slab_free(region);
 }
 
 int64_t space_unmap(struct space *space, uint64_t at, uint64_t bytes)
@@ -165,8 +165,8 @@ int64_t space_protect(struct space *space, uint64_t at, uint64_t bytes, unsigned
             return -ENOMEM;
         uint64_t first = at;
         at = region->end;
-        if (region->rights != rights) {
-            region->rights = rights;
+        if (region->prot != rights) {
+            region->prot = rights;
             tables_protect(&space->tables, region->first, region->end, rights);
         }
         if (at >= end)
@@ -189,7 +189,7 @@ int64_t space_change(struct space *space, uint64_t at, uint64_t end, struct regi
         if (at >= end)
             space_merge_regions(space, at);
         space_merge_regions(space, first);
-        if (count % PIECE_REGIONS == 0)
+        if (count % CHUNK_REGIONS == 0)
             (void)pause_for_others();
     }
     return 0;
@@ -216,27 +216,27 @@ void space_forget_pages(struct space *space, uint64_t at, uint64_t bytes)
 
 /* --- Pieces ----------------------------------------------------------------------------------- */
 
-uint64_t space_piece_of_regions(const struct space *space, uint64_t at, uint64_t end)
+uint64_t space_chunk_of_regions(const struct space *space, uint64_t at, uint64_t end)
 {
     const struct region *region = regions_find(&space->regions, at);
     for (unsigned count = 1; region != NULL && region->end < end; region = region->next) {
-        if (count++ == PIECE_REGIONS)
+        if (count++ == CHUNK_REGIONS)
             return region->end;
     }
     return end;
 }
 
-uint64_t space_piece(const struct space *space, uint64_t at, uint64_t end)
+uint64_t space_chunk(const struct space *space, uint64_t at, uint64_t end)
 {
-    uint64_t count = PIECE_TABLES;
-    return tables_span(&space->tables, at, space_piece_of_regions(space, at, end), &count);
+    uint64_t count = CHUNK_TABLES;
+    return tables_span(&space->tables, at, space_chunk_of_regions(space, at, end), &count);
 }
 
 /* Empty tables go, too: whoever comes next need not look through them. */
-void space_forget_in_pieces(struct space *space, uint64_t at, uint64_t end)
+void space_forget_in_chunks(struct space *space, uint64_t at, uint64_t end)
 {
     for (uint64_t next; at < end; at = next) {
-        next = space_piece(space, at, end);
+        next = space_chunk(space, at, end);
         space_forget_pages(space, at, next - at);
         tables_trim(&space->tables, at, next);
         if (next < end)
@@ -247,7 +247,7 @@ void space_forget_in_pieces(struct space *space, uint64_t at, uint64_t end)
 bool space_populate(struct space *space, uint64_t at, uint64_t end, bool writes)
 {
     for (uint64_t count = 1; at < end; at += PAGE_BYTES, count++) {
-        if (!space_reach(space, at, writes) || (count % PIECE_PAGES == 0 && !pause_for_others()))
+        if (!space_reach(space, at, writes) || (count % CHUNK_PAGES == 0 && !pause_for_others()))
             return false;
     }
     return true;
@@ -260,9 +260,9 @@ static bool are_alike(const struct space *space, uint64_t from, uint64_t bytes, 
     const struct region *one = regions_find(&space->regions, from);
     const struct region *other = regions_find(&space->regions, to);
     return one != NULL && one->first <= from && one->end >= from + bytes && other != NULL &&
-           other->first <= to && other->end >= to + bytes && one->rights == other->rights &&
-           one->shared == other->shared && one->node == other->node &&
-           (one->node == NULL ||
+           other->first <= to && other->end >= to + bytes && one->prot == other->prot &&
+           one->shared == other->shared && one->inode == other->inode &&
+           (one->inode == NULL ||
             one->offset + (from - one->first) == other->offset + (to - other->first));
 }
 
@@ -282,16 +282,16 @@ static bool move_pages(struct space *space, uint64_t from, uint64_t bytes, uint6
     return tables_move(&space->tables, from, bytes, to);
 }
 
-static bool in_pieces(struct space *space, uint64_t from, uint64_t bytes, uint64_t to,
+static bool in_chunks(struct space *space, uint64_t from, uint64_t bytes, uint64_t to,
                       bool (*work)(struct space *, uint64_t, uint64_t, uint64_t))
 {
-    for (uint64_t done = 0, piece; done < bytes; done += piece) {
+    for (uint64_t done = 0, chunk; done < bytes; done += chunk) {
         if (done > 0)
             (void)pause_for_others();
-        piece = space_piece(space, from + done, from + bytes) - (from + done);
-        piece = space_piece(space, to + done, to + done + piece) - (to + done);
-        if (!are_alike(space, from + done, piece, to + done) ||
-            !work(space, from + done, piece, to + done))
+        chunk = space_chunk(space, from + done, from + bytes) - (from + done);
+        chunk = space_chunk(space, to + done, to + done + chunk) - (to + done);
+        if (!are_alike(space, from + done, chunk, to + done) ||
+            !work(space, from + done, chunk, to + done))
             return false;
     }
     return true;
@@ -300,6 +300,6 @@ static bool in_pieces(struct space *space, uint64_t from, uint64_t bytes, uint64
 /* All tables first, so that a lack of memory changes nothing. */
 bool space_move(struct space *space, uint64_t from, uint64_t bytes, uint64_t to)
 {
-    return in_pieces(space, from, bytes, to, make_tables) &&
-           in_pieces(space, from, bytes, to, move_pages);
+    return in_chunks(space, from, bytes, to, make_tables) &&
+           in_chunks(space, from, bytes, to, move_pages);
 }

@@ -24,7 +24,7 @@ uint64_t mlock_bytes(const struct space *space, uint64_t at, uint64_t end)
 
 static uint64_t limit(void)
 {
-    return identity_can(identity_current(), CAP_IPC_LOCK)
+    return credentials_capable(credentials_current(), CAP_IPC_LOCK)
                ? UINT64_MAX
                : process_limit(process_current(), RLIMIT_MEMLOCK);
 }
@@ -46,7 +46,7 @@ bool mlock_populate(struct space *space, uint64_t at, uint64_t end)
     for (const struct region *region;
          at < end && !process_current()->ending && (region = space_region(space, at)) != NULL;) {
         const uint64_t first = region->first > at ? region->first : at;
-        const bool writes = !region->shared && (region->rights & PROT_WRITE) != 0;
+        const bool writes = !region->shared && (region->prot & PROT_WRITE) != 0;
         at = region->end < end ? region->end : end;
         if ((region->flags & REGION_LOCKS) == REGION_LOCKED) {
             prefault_fetch_memory(first, at, true);

@@ -20,21 +20,21 @@
 #define ZEROS 0x105 /* /dev/zero */
 
 /* Memory that processes share has a file without a name. */
-static struct node *shared_zeros(uint64_t bytes)
+static struct inode *shared_zeros(uint64_t bytes)
 {
-    struct node *node = node_new(S_IFREG);
-    if (node != NULL) {
-        node->number = 0;
-        node->bytes = bytes;
+    struct inode *inode = inode_new(S_IFREG);
+    if (inode != NULL) {
+        inode->ino = 0;
+        inode->size = bytes;
     }
-    return node;
+    return inode;
 }
 
 /* Rights that no mapping of the file can get. */
 static unsigned refused_by(const struct file *file, bool shared)
 {
     bool is_sealed =
-        file->node != NULL && (file->node->seals & (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)) != 0;
+        file->inode != NULL && (file->inode->seals & (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)) != 0;
     return (shared && (is_sealed || (file->flags & O_ACCMODE) == O_RDONLY) ? PROT_WRITE : 0u) |
            (mount_has(file->mount, ST_NOEXEC) ? PROT_EXEC : 0u);
 }
@@ -56,14 +56,14 @@ static int64_t check_file(const struct file *file, unsigned protection, bool sha
 /* What RLIMIT_DATA counts. */
 static bool is_data(const struct region *region)
 {
-    return !region->shared && (region->rights & PROT_WRITE) != 0 &&
+    return !region->shared && (region->prot & PROT_WRITE) != 0 &&
            (region->flags & REGION_GROWS_DOWN) == 0;
 }
 
 static bool fits_data_limit(const struct process *process, uint64_t bytes)
 {
     /* A soft limit of 0 only stops brk(2), which Valgrind relies on. */
-    const uint64_t *limits = process->limits[RLIMIT_DATA], most = limits[limits[0] == 0];
+    const uint64_t *limits = process->rlimits[RLIMIT_DATA], most = limits[limits[0] == 0];
     if (most == UINT64_MAX)
         return true;
     for (const struct region *region = space_region(process->space, 0); region != NULL;
@@ -88,8 +88,8 @@ static int64_t check_limits(const struct process *process, const struct region *
 /* No overcommit for a built-in process: a page fault without memory would lose its data. */
 static bool is_promised(const struct region *what)
 {
-    return process_current()->is_builtin && what->node == NULL && !what->shared &&
-           (what->rights & PROT_WRITE) != 0;
+    return process_current()->is_builtin && what->inode == NULL && !what->shared &&
+           (what->prot & PROT_WRITE) != 0;
 }
 
 /* At once, before others can take the frames. */
@@ -104,23 +104,23 @@ static void keep_promise(uint64_t at, uint64_t bytes)
 static int64_t replace_range(struct space *space, uint64_t first, uint64_t end,
                              const struct region *what)
 {
-    const struct node *node = what == NULL || !what->shared ? NULL : what->node;
-    unsigned seals = node == NULL ? 0 : node->seals;
-    if (first < end && space_piece(space, first, end) < end)
-        space_forget_in_pieces(space, first, end);
+    const struct inode *inode = what == NULL || !what->shared ? NULL : what->inode;
+    unsigned seals = inode == NULL ? 0 : inode->seals;
+    if (first < end && space_chunk(space, first, end) < end)
+        space_forget_in_chunks(space, first, end);
     int64_t result = 0;
     for (uint64_t at = first, next; at < end && result >= 0; at = next) {
         if (at > first)
             (void)pause_for_others();
-        next = space_piece_of_regions(space, at, end);
+        next = space_chunk_of_regions(space, at, end);
         if (what == NULL) {
             result = space_unmap(space, at, next - at);
-        } else if (node != NULL && node->seals != seals) {
+        } else if (inode != NULL && inode->seals != seals) {
             result = -EPERM;
         } else {
-            struct region piece = *what;
-            piece.offset += at - first;
-            result = space_map(space, at, next - at, true, &piece);
+            struct region chunk = *what;
+            chunk.offset += at - first;
+            result = space_map(space, at, next - at, true, &chunk);
         }
     }
     return result < 0 ? result : 0;
@@ -136,17 +136,17 @@ static int64_t map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
     return error != 0 ? error : (int64_t)at;
 }
 
-static void hold(struct node *node)
+static void hold(struct inode *inode)
 {
-    if (node != NULL)
-        node->opened++;
+    if (inode != NULL)
+        inode->open_count++;
 }
 
-static void let_go(struct node *node)
+static void let_go(struct inode *inode)
 {
-    if (node != NULL) {
-        node->opened--;
-        node_release(node);
+    if (inode != NULL) {
+        inode->open_count--;
+        inode_release(inode);
     }
 }
 
@@ -195,28 +195,28 @@ static uint16_t region_flags(const struct space *space, unsigned map_flags)
 }
 
 /* Its node: the file's, one of its own for memory that is shared, or none. */
-static int64_t choose_node(struct region *what, const struct file *file, uint64_t bytes)
+static int64_t choose_inode(struct region *what, const struct file *file, uint64_t bytes)
 {
     if (file != NULL && file->kind == &file_regular)
-        what->node = file->node;
+        what->inode = file->inode;
     else if (what->shared)
-        what->node = shared_zeros(bytes);
+        what->inode = shared_zeros(bytes);
     if (file != NULL)
         what->refused = refused_by(file, what->shared);
-    return what->shared && what->node == NULL ? -ENOMEM : 0;
+    return what->shared && what->inode == NULL ? -ENOMEM : 0;
 }
 
-int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned flags, int number,
+int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned flags, int fd,
                    uint64_t offset)
 {
     bool anonymous = (flags & MAP_ANONYMOUS) != 0;
     bool fixed = (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE)) != 0;
-    const struct file *file = anonymous ? NULL : file_of(number);
+    const struct file *file = anonymous ? NULL : file_of(fd);
     struct process *process = process_current();
     struct space *space = process->space;
     if (file == NULL && !anonymous)
         return -EBADF;
-    struct region what = {.rights = protection & ALL_RIGHTS,
+    struct region what = {.prot = protection & ALL_RIGHTS,
                           .shared = (flags & MAP_TYPE) != MAP_PRIVATE,
                           .flags = region_flags(space, flags),
                           .offset = anonymous ? 0 : offset};
@@ -228,7 +228,7 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
     if (error == 0 && (flags & MAP_FIXED_NOREPLACE) != 0 && !space_is_free(space, at, bytes))
         error = -EEXIST;
     if (error == 0)
-        error = choose_node(&what, file, bytes);
+        error = choose_inode(&what, file, bytes);
     bool promised = is_promised(&what) && (flags & (MAP_NORESERVE | MAP_STACK)) == 0;
     if (error == 0 && promised && !syscall_hooks.may_map(PAGE_UP(bytes)))
         error = -ENOMEM;
@@ -238,10 +238,10 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
         at = find_low(space, bytes);
     if (file != NULL && file->kind == &file_regular && (file->flags & O_NOATIME) == 0 &&
         !mount_has(file->mount, ST_RDONLY | ST_NOATIME))
-        node_note_access(file->node);
-    hold(what.node);
+        inode_note_access(file->inode);
+    hold(what.inode);
     int64_t result = map(space, at, bytes, fixed, &what);
-    let_go(what.node);
+    let_go(what.inode);
     if (result > 0 && promised)
         keep_promise((uint64_t)result, bytes);
     else if (result > 0 &&
@@ -277,7 +277,7 @@ int64_t linux_mprotect(uint64_t at, uint64_t bytes, unsigned protection)
         at = region->first;
     }
     for (uint64_t end = at + PAGE_UP(bytes), next;; at = next) {
-        next = space_piece(space, at, end);
+        next = space_chunk(space, at, end);
         int64_t error = space_protect(space, at, next - at, protection & ALL_RIGHTS);
         if (error != 0 || next == end)
             return error;
@@ -312,9 +312,9 @@ static int64_t move_region(struct space *space, const struct change *change,
                            const struct region *what)
 {
     bool fixed = (change->flags & MREMAP_FIXED) != 0;
-    hold(what->node);
+    hold(what->inode);
     int64_t moved = map(space, fixed ? change->to : 0, change->wanted, fixed, what);
-    let_go(what->node);
+    let_go(what->inode);
     if (moved < 0 || change->bytes == 0) /* no bytes: it is there twice from now on */
         return moved;
     uint64_t kept = change->bytes < change->wanted ? change->bytes : change->wanted;
@@ -354,7 +354,7 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
     }
     const bool grows = change.wanted > change.bytes;
     if ((grows ? change.bytes : change.wanted) > region->end - at ||
-        (grows && aio_is_ring(what.node)))
+        (grows && aio_is_ring(what.inode)))
         return -EFAULT;
     uint64_t more = grows ? change.wanted - change.bytes : 0;
     const uint64_t added = (flags & MREMAP_DONTUNMAP) != 0 ? change.wanted : more;
@@ -380,22 +380,22 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
 int64_t linux_brk(uint64_t end)
 {
     struct process *process = process_current();
-    uint64_t before = PAGE_UP(process->break_end), after = PAGE_UP(end);
-    const struct region what = {.rights = PROT_READ | PROT_WRITE,
+    uint64_t before = PAGE_UP(process->brk), after = PAGE_UP(end);
+    const struct region what = {.prot = PROT_READ | PROT_WRITE,
                                 .flags = region_flags(process->space, 0)};
-    if (end < process->break_first || end > process->break_first + BREAK_BYTES ||
-        end - process->break_first > process_limit(process, RLIMIT_DATA))
-        return (int64_t)process->break_end;
+    if (end < process->brk_start || end > process->brk_start + BREAK_BYTES ||
+        end - process->brk_start > process_limit(process, RLIMIT_DATA))
+        return (int64_t)process->brk;
     if (after > before && (check_limits(process, &what, after - before) != 0 ||
                            !space_is_free(process->space, before, after - before) ||
                            (is_promised(&what) && !syscall_hooks.may_map(after - before)) ||
                            space_map(process->space, before, after - before, true, &what) < 0))
-        return (int64_t)process->break_end;
+        return (int64_t)process->brk;
     if (after > before && is_promised(&what))
         keep_promise(before, after - before);
     if (after < before && unmap(after, before - after) != 0)
-        return (int64_t)process->break_end;
-    process->break_end = end;
+        return (int64_t)process->brk;
+    process->brk = end;
     if ((what.flags & REGION_LOCKED) != 0)
         (void)mlock_populate(process->space, before, after);
     return (int64_t)end;

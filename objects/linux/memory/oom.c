@@ -46,7 +46,7 @@ int oom_score(const struct process *process)
 
 static uint32_t user_of(const struct process *process)
 {
-    return process->identity.users[EFFECTIVE];
+    return process->cred.uids[EFFECTIVE];
 }
 
 static const struct process *largest_of(uint32_t user, const struct pid_namespace *pids)
@@ -105,7 +105,7 @@ static const struct process *choose(bool for_file)
             return process; /* it has more to give */
     }
     if (for_file && !shortage_is_exempt())
-        return largest_of(identity_current()->users[EFFECTIVE], pid_namespace_current());
+        return largest_of(credentials_current()->uids[EFFECTIVE], pid_namespace_current());
     const struct process *most = largest_of(ANY_USER, NULL);
     return most == NULL || is_large(weight_of(most)) ? most : largest_of(heaviest_user(), NULL);
 }
@@ -119,7 +119,7 @@ static const struct process *choose_within(const struct cgroup *group)
          (process = cgroup_next_process(group, process)) != NULL;) {
         if (!can_end(process))
             continue;
-        if (process->ending && !process->borrows)
+        if (process->ending && !process->is_vfork_child)
             return process; /* its memory is about to be free anyway */
         int64_t weight = (int64_t)space_frames(process->space) +
                          process->oom_score_adj * limit / OOM_SCORE_ADJ_MAX;

@@ -58,7 +58,7 @@ static uint32_t grower, grower_lead_bytes;
  * Moore, "MJRTY", 1991). */
 static void note_growth(uint64_t bytes)
 {
-    uint32_t user = identity_current()->users[EFFECTIVE];
+    uint32_t user = credentials_current()->uids[EFFECTIVE];
     if (shortage_is_exempt())
         return;
     if (user != grower && bytes <= grower_lead_bytes) {
@@ -74,7 +74,7 @@ static void note_growth(uint64_t bytes)
 bool own_heap_may_extend(uint64_t more_bytes, uint64_t left_bytes, uint64_t all_bytes)
 {
     uint64_t kept = shortage_is_exempt() ? 0 : all_bytes - shortage_share(all_bytes);
-    if (identity_current()->users[EFFECTIVE] == grower)
+    if (credentials_current()->uids[EFFECTIVE] == grower)
         kept += kept / 2;
     if (more_bytes + kept > left_bytes)
         return false;

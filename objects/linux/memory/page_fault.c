@@ -28,12 +28,12 @@ static uint64_t count_missing(const struct region *region, uint64_t page, const 
     return count;
 }
 
-static enum outcome bring_zeros(struct space *space, const struct region *region, uint64_t *entry,
+static enum outcome fault_in_zeros(struct space *space, const struct region *region, uint64_t *entry,
                                 uint64_t count)
 {
     uint64_t frames = memcg_take_frames(&count, CHARGE_ANON);
     for (uint64_t i = 0; i < count; i++)
-        entry[i] = tables_entry_for(frames + i * PAGE_BYTES, region->rights, true);
+        entry[i] = tables_entry_for(frames + i * PAGE_BYTES, region->prot, true);
     space->tables.held += count;
     return count == 0 ? NO_MEMORY : DONE;
 }
@@ -41,28 +41,28 @@ static enum outcome bring_zeros(struct space *space, const struct region *region
 bool space_is_beyond(const struct region *region, uint64_t address)
 {
     uint64_t at = region->offset + (address - region->first);
-    return at >= PAGE_UP(region->node->bytes) || node_lacks_room(region->node, at / PAGE_BYTES);
+    return at >= PAGE_UP(region->inode->size) || inode_lacks_room(region->inode, at / PAGE_BYTES);
 }
 
 /* The file's own frames. Behind its last page there is nothing. */
-static enum outcome bring_file(struct space *space, const struct region *region, uint64_t page,
+static enum outcome fault_in_file(struct space *space, const struct region *region, uint64_t page,
                                uint64_t *entry, uint64_t count)
 {
     uint64_t number = (region->offset + (page - region->first)) / PAGE_BYTES;
     if (space_is_beyond(region, page))
         return REFUSED;
-    const struct pages *pages = &region->node->pages;
+    const struct pages *pages = &region->inode->pages;
     const bool may_be_cloned = pages->may_have_clones && pages_find(pages, number) != 0;
-    if (node_page(region->node, number, !may_be_cloned) == 0)
+    if (inode_page(region->inode, number, !may_be_cloned) == 0)
         return NO_MEMORY_FOR_FILE;
     /* A page with a stale tail waits for its own fault. */
-    uint64_t left = PAGE_UP(region->node->bytes) / PAGE_BYTES - number - pages->has_stale_tail;
+    uint64_t left = PAGE_UP(region->inode->size) / PAGE_BYTES - number - pages->has_stale_tail;
     for (uint64_t i = 0; i < count && i < left; i++) {
-        uint64_t frame = node_page(region->node, number + i, false);
+        uint64_t frame = inode_page(region->inode, number + i, false);
         if (frame == 0)
             continue; /* a hole is filled when somebody looks there */
         frame_share(frame);
-        entry[i] = tables_entry_for(frame, region->rights,
+        entry[i] = tables_entry_for(frame, region->prot,
                                     region->shared && !pages_is_cloned(pages, frame));
         space->tables.held++;
     }
@@ -74,20 +74,20 @@ static enum outcome make_own(struct space *space, const struct region *region, u
                              uint64_t *entry)
 {
     uint64_t frame = tables_frame(*entry), count = 1;
-    if (region->shared && region->node != NULL && pages_is_cloned(&region->node->pages, frame)) {
+    if (region->shared && region->inode != NULL && pages_is_cloned(&region->inode->pages, frame)) {
         /* This replaces the frame in all mappings of the page, also in `entry`. */
         const uint64_t number = (region->offset + (page - region->first)) / PAGE_BYTES;
-        return node_page(region->node, number, true) != 0 ? DONE : NO_MEMORY_FOR_FILE;
+        return inode_page(region->inode, number, true) != 0 ? DONE : NO_MEMORY_FOR_FILE;
     }
     if (region->shared || !frame_is_shared(frame)) {
-        *entry = tables_entry_for(frame, region->rights, true);
+        *entry = tables_entry_for(frame, region->prot, true);
         return DONE;
     }
     uint64_t copy = memcg_take_frames(&count, CHARGE_ANON);
     if (copy == 0)
         return NO_MEMORY;
     memcpy((void *)copy, (const void *)frame, PAGE_BYTES);
-    *entry = tables_entry_for(copy, region->rights, true);
+    *entry = tables_entry_for(copy, region->prot, true);
     tables_forget(&space->tables, page, page + PAGE_BYTES);
     frames_release(frame, 1);
     return DONE;
@@ -97,7 +97,7 @@ static enum outcome bring(struct space *space, uint64_t address, unsigned wanted
 {
     struct region *region = regions_find(&space->regions, address);
     uint64_t page = address & ~(PAGE_BYTES - 1);
-    if (region == NULL || (region->rights & wanted) == 0 || !is_usable(space))
+    if (region == NULL || (region->prot & wanted) == 0 || !is_usable(space))
         return REFUSED;
     if (region->first > page) {
         if (!stack_may_grow(space, region, regions_before(&space->regions, page), page))
@@ -110,8 +110,8 @@ static enum outcome bring(struct space *space, uint64_t address, unsigned wanted
         return NO_MEMORY;
     uint64_t count = count_missing(region, page, entry);
     enum outcome outcome = count == 0             ? DONE
-                           : region->node == NULL ? bring_zeros(space, region, entry, count)
-                                                  : bring_file(space, region, page, entry, count);
+                           : region->inode == NULL ? fault_in_zeros(space, region, entry, count)
+                                                  : fault_in_file(space, region, page, entry, count);
     if (outcome == DONE && wanted == PROT_WRITE && (*entry & ENTRY_WRITABLE) == 0)
         outcome = make_own(space, region, page, entry);
     return outcome;
@@ -150,7 +150,7 @@ uint64_t space_force_frame(struct space *space, uint64_t address)
 {
     const struct region *region = regions_find(&space->regions, address);
     const uint64_t page = address & ~(PAGE_BYTES - 1);
-    if (region == NULL || bring(space, page, region->shared ? PROT_WRITE : region->rights) != DONE)
+    if (region == NULL || bring(space, page, region->shared ? PROT_WRITE : region->prot) != DONE)
         return 0;
     uint64_t *entry = tables_entry(&space->tables, page);
     return make_own(space, region, page, entry) == DONE ? tables_frame(*entry) : 0;

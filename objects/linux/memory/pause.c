@@ -24,7 +24,7 @@ void pause_to_free_memory(void)
     struct process *process = process_current();
     if (process->tasks != 1 || process->space == NULL)
         return;
-    if (space_pages(process->space) > process->most_pages)
-        process->most_pages = space_pages(process->space);
+    if (space_pages(process->space) > process->maxrss_pages)
+        process->maxrss_pages = space_pages(process->space);
     space_drain(process->space);
 }

@@ -53,35 +53,35 @@ bool program_give(uint64_t to, const void *from, size_t bytes)
     return room == bytes;
 }
 
-int64_t program_take_growing(void *to, size_t bytes, uint64_t from, size_t told_bytes,
+int64_t program_take_growing(void *to, size_t bytes, uint64_t from, size_t reported_bytes,
                              size_t bytes_min)
 {
-    char told[PAGE_BYTES] = {0};
-    if (told_bytes < bytes_min || told_bytes > sizeof told)
-        return told_bytes > sizeof told ? -E2BIG : -EINVAL;
-    if (!program_take(told, from, told_bytes))
+    char reported[PAGE_BYTES] = {0};
+    if (reported_bytes < bytes_min || reported_bytes > sizeof reported)
+        return reported_bytes > sizeof reported ? -E2BIG : -EINVAL;
+    if (!program_take(reported, from, reported_bytes))
         return -EFAULT;
-    for (size_t i = bytes; i < told_bytes; i++) {
-        if (told[i] != 0)
+    for (size_t i = bytes; i < reported_bytes; i++) {
+        if (reported[i] != 0)
             return -E2BIG;
     }
-    memcpy(to, told, bytes);
+    memcpy(to, reported, bytes);
     return 0;
 }
 
 int64_t program_take_text(char *to, uint64_t from, size_t bytes_max)
 {
     for (size_t done = 0; done < bytes_max;) {
-        size_t piece = PAGE_BYTES - (from + done) % PAGE_BYTES;
-        piece = piece < bytes_max - done ? piece : bytes_max - done;
-        const char *at = program_read(from + done, &piece);
+        size_t chunk = PAGE_BYTES - (from + done) % PAGE_BYTES;
+        chunk = chunk < bytes_max - done ? chunk : bytes_max - done;
+        const char *at = program_read(from + done, &chunk);
         if (at == NULL)
             return -EFAULT;
-        const char *end = memchr(at, 0, piece);
-        memcpy(to + done, at, end == NULL ? piece : (size_t)(end - at) + 1);
+        const char *end = memchr(at, 0, chunk);
+        memcpy(to + done, at, end == NULL ? chunk : (size_t)(end - at) + 1);
         if (end != NULL)
             return (int64_t)(done + (size_t)(end - at));
-        done += piece;
+        done += chunk;
     }
     return -ENAMETOOLONG;
 }

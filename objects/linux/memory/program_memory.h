@@ -28,7 +28,7 @@ bool program_give(uint64_t to, const void *from, size_t bytes);
 
 /* A structure that grows with Linux's versions, of which the program has `told_bytes`: what it lacks
  * is zeros, what it has more has to be. 0, -EFAULT, -E2BIG, or -EINVAL: it is below `bytes_min`. */
-int64_t program_take_growing(void *to, size_t bytes, uint64_t from, size_t told_bytes,
+int64_t program_take_growing(void *to, size_t bytes, uint64_t from, size_t reported_bytes,
                              size_t bytes_min);
 
 /* A text up to its zero, which is copied, too. Returns its length; -EFAULT; -ENAMETOOLONG: there is no

@@ -187,23 +187,23 @@ void regions_remove(struct regions *regions, struct region *region)
     regions->count--;
 }
 
-static void measure_way(struct region *part, const struct region *region)
+static void measure_path(struct region *part, const struct region *region)
 {
     if (part != region)
-        measure_way(region->first < part->first ? part->below : part->above, region);
+        measure_path(region->first < part->first ? part->below : part->above, region);
     measure(part);
 }
 
 void regions_set_first(struct regions *regions, struct region *region, uint64_t first)
 {
     region->first = first;
-    measure_way(regions->top, region);
+    measure_path(regions->top, region);
 }
 
 void regions_set_end(struct regions *regions, struct region *region, uint64_t end)
 {
     region->end = end;
-    measure_way(regions->top, region);
+    measure_path(regions->top, region);
 }
 
 /* --- Checks ----------------------------------------------------------------------------------- */

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct node;
+struct inode;
 
 enum at_fork { FORK_COPIES, FORK_LEAVES_OUT, FORK_WIPES };
 
@@ -25,10 +25,10 @@ enum at_fork { FORK_COPIES, FORK_LEAVES_OUT, FORK_WIPES };
 struct region {
     struct region *next;
     uint64_t first, end;
-    unsigned rights;
+    unsigned prot;
     bool shared; /* what is written is the file's, and others see it */
     uint16_t flags;
-    struct node *node; /* NULL: zeros */
+    struct inode *inode; /* NULL: zeros */
     uint64_t offset;   /* in the file, of `first`; 0 if there is none */
     unsigned refused;  /* rights that it cannot get: those of the file as it was opened */
     enum at_fork at_fork;

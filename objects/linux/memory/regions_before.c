@@ -10,7 +10,7 @@ struct region_before_7 {
     uint64_t first, end;
     unsigned rights;
     bool shared;
-    struct node *node;
+    struct inode *inode;
     uint64_t offset;
     unsigned refused;
     enum at_fork at_fork;
@@ -27,7 +27,7 @@ static void convert_regions(struct state_memory *memory)
         struct region_before_7 old = {.next = (struct region *)space_region(space, 0)};
         for (struct region *region; (region = old.next) != NULL;) {
             memcpy(&old, region, sizeof old);
-            region->flags = old.end == STACK_END && old.node == NULL ? REGION_GROWS_DOWN : 0;
+            region->flags = old.end == STACK_END && old.inode == NULL ? REGION_GROWS_DOWN : 0;
         }
     }
 }

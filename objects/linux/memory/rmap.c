@@ -19,7 +19,7 @@ static void unmap_in(struct space *space, const struct region *region, uint64_t 
     for (uint64_t at = from, frame; (frame = space_next_frame(space, &at, end)) != 0;
          at += PAGE_BYTES) {
         const uint64_t number = (region->offset + (at - region->first)) / PAGE_BYTES;
-        if (frame == pages_find(&region->node->pages, number))
+        if (frame == pages_find(&region->inode->pages, number))
             continue;
         if (from < at)
             space_forget_pages(space, from, at - from);
@@ -29,19 +29,19 @@ static void unmap_in(struct space *space, const struct region *region, uint64_t 
         space_forget_pages(space, from, end - from);
 }
 
-void rmap_unmap(const struct node *node, uint64_t first, uint64_t end)
+void rmap_unmap(const struct inode *inode, uint64_t first, uint64_t end)
 {
     for (struct space *space = NULL; (space = spaces_next(space)) != NULL;) {
         for (const struct region *region = space_region(space, 0); region != NULL;
              region = region->next) {
-            if (region->node == node)
+            if (region->inode == inode)
                 unmap_in(space, region, address_of(region, first), address_of(region, end));
         }
     }
 }
 
 struct replacement {
-    const struct node *node;
+    const struct inode *inode;
     uint64_t first, end;
     const uint64_t *old;
     uint64_t left; /* mappings that may still be found */
@@ -57,9 +57,9 @@ static void replace_in_region(const struct space *space, const struct region *re
         uint64_t *entry = old == 0 ? NULL : tables_entry(space_tables(space), at);
         if (entry == NULL || (*entry & ENTRY_HELD) == 0 || tables_frame(*entry) != old)
             continue;
-        const uint64_t frame = pages_find(&work->node->pages, number);
+        const uint64_t frame = pages_find(&work->inode->pages, number);
         frame_share(frame);
-        *entry = tables_entry_for(frame, region->rights, region->shared);
+        *entry = tables_entry_for(frame, region->prot, region->shared);
         tables_forget(space_tables(space), at, at + PAGE_BYTES);
         frames_release(old, 1);
         work->left--;
@@ -70,16 +70,16 @@ static void replace_in(const struct space *space, struct replacement *work)
 {
     for (const struct region *region = space_region(space, 0); region != NULL && work->left > 0;
          region = region->next) {
-        if (region->node == work->node)
+        if (region->inode == work->inode)
             replace_in_region(space, region, work);
     }
 }
 
 /* The writer's own space comes first: usually it has the only mapping. */
-void rmap_replace(const struct node *node, uint64_t first, uint64_t end, const uint64_t *old,
+void rmap_replace(const struct inode *inode, uint64_t first, uint64_t end, const uint64_t *old,
                   uint64_t count_max)
 {
-    struct replacement work = {node, first, end, old, count_max};
+    struct replacement work = {inode, first, end, old, count_max};
     const struct space *own = space_entered();
     if (own != NULL)
         replace_in(own, &work);

@@ -7,14 +7,14 @@
 
 #include <stdint.h>
 
-struct node;
+struct inode;
 
 /* Unmaps the file's pages from `first` to before `end`; the next access faults. */
-void rmap_unmap(const struct node *node, uint64_t first, uint64_t end);
+void rmap_unmap(const struct inode *inode, uint64_t first, uint64_t end);
 /* Mappings of page `first + i`, before `end`, that show the frame `old[i]` (0: none) show the
  * file's current frame instead. They stay present, because the current system call may have a
  * pointer to one. The search ends early once it has found `count_max`. */
-void rmap_replace(const struct node *node, uint64_t first, uint64_t end, const uint64_t *old,
+void rmap_replace(const struct inode *inode, uint64_t first, uint64_t end, const uint64_t *old,
                   uint64_t count_max);
 
 #endif

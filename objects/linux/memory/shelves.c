@@ -9,69 +9,69 @@
 #include "objects/linux/process/shortage.h"
 
 /* Stands at the beginning of its frame. */
-struct shelf {
-    struct shelf *next, *previous; /* of those with a free place */
+struct region_slab {
+    struct region_slab *next, *previous; /* of those with a free place */
     struct region *free;           /* linked by `next`: places that were used before */
     uint32_t used, begun;          /* places; from `begun` on none was ever used */
 };
 
-#define PLACES ((PAGE_BYTES - sizeof(struct shelf)) / sizeof(struct region))
+#define PLACES ((PAGE_BYTES - sizeof(struct region_slab)) / sizeof(struct region))
 
-static struct shelf *shelves_open;
+static struct region_slab *open_slabs;
 static uint32_t places_used; /* without those that an earlier release gave */
 
-static void open_shelf(struct shelf *shelf)
+static void open_slab(struct region_slab *slab)
 {
-    shelf->previous = NULL;
-    shelf->next = shelves_open;
-    if (shelves_open != NULL)
-        shelves_open->previous = shelf;
-    shelves_open = shelf;
+    slab->previous = NULL;
+    slab->next = open_slabs;
+    if (open_slabs != NULL)
+        open_slabs->previous = slab;
+    open_slabs = slab;
 }
 
-static void close_shelf(const struct shelf *shelf)
+static void close_slab(const struct region_slab *slab)
 {
-    *(shelf->previous == NULL ? &shelves_open : &shelf->previous->next) = shelf->next;
-    if (shelf->next != NULL)
-        shelf->next->previous = shelf->previous;
+    *(slab->previous == NULL ? &open_slabs : &slab->previous->next) = slab->next;
+    if (slab->next != NULL)
+        slab->next->previous = slab->previous;
 }
 
-struct region *shelves_take(void)
+struct region *region_slab_alloc(void)
 {
-    struct shelf *shelf = shelves_open;
+    struct region_slab *slab = open_slabs;
     if (!shortage_admits(SHORTAGE_MAPPINGS, places_used, REGIONS_ALL_MAX))
         return NULL;
-    if (shelf == NULL) {
+    if (slab == NULL) {
         uint64_t count = 1;
-        shelf = (struct shelf *)frames_take_some(&count);
-        if (shelf == NULL)
+        slab = (struct region_slab *)frames_take_some(&count);
+        if (slab == NULL)
             return NULL;
-        open_shelf(shelf);
+        open_slab(slab);
     }
-    struct region *region = shelf->free;
+    struct region *region = slab->free;
     if (region != NULL)
-        shelf->free = region->next;
+        slab->free = region->next;
     else
-        region = (struct region *)(shelf + 1) + shelf->begun++;
-    if (++shelf->used == PLACES)
-        close_shelf(shelf);
+        region = (struct region *)(slab + 1) + slab->begun++;
+    if (++slab->used == PLACES)
+        close_slab(slab);
     places_used++;
     return region;
 }
 
-void shelves_give(struct region *region)
+void region_slab_free(struct region *region)
 {
-    struct shelf *shelf = (struct shelf *)((uint64_t)region & ~(PAGE_BYTES - 1));
+    struct region_slab *slab = (struct region_slab *)((uint64_t)region & ~(PAGE_BYTES - 1));
     places_used -= places_used > 0;
     shortage_released(SHORTAGE_MAPPINGS, places_used, REGIONS_ALL_MAX);
-    if (shelf->used-- == PLACES)
-        open_shelf(shelf);
-    region->next = shelf->free;
-    shelf->free = region;
-    if (shelf->used > 0)
+    if (slab->used-- == PLACES)
+        open_slab(slab);
+    region->next = slab->free;
+    slab->free = region;
+    if (slab->used > 0)
         return;
-    close_shelf(shelf);
-    frames_release((uint64_t)shelf, 1);
+    close_slab(slab);
+    frames_release((uint64_t)slab, 1);
 }
 
 struct table_use table_use_mappings(void)

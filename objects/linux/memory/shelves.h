@@ -6,8 +6,8 @@
 struct region;
 
 /* Not filled. NULL: there is no memory, or the caller may have no more. */
-struct region *shelves_take(void);
-void shelves_give(struct region *region);
+struct region *region_slab_alloc(void);
+void region_slab_free(struct region *region);
 
 struct table_use table_use_mappings(void);
 

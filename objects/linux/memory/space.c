@@ -60,9 +60,9 @@ struct space *space_share(struct space *space)
 }
 
 /* Removes the lowest pages and regions. Cutting a region's beginning off would need memory. */
-static void clear_piece(struct space *space)
+static void clear_chunk(struct space *space)
 {
-    uint64_t end = space_piece(space, 0, PROGRAMS_END);
+    uint64_t end = space_chunk(space, 0, PROGRAMS_END);
     while (space->regions.first != NULL && space->regions.first->end <= end)
         space_remove_region(space, space->regions.first);
     space_forget_pages(space, 0, end);
@@ -71,14 +71,14 @@ static void clear_piece(struct space *space)
 
 bool space_is_small(const struct space *space)
 {
-    return space->tables.count <= (uint64_t)PIECES_OF_SMALL_SPACE * PIECE_TABLES &&
-           space->regions.count <= (uint64_t)PIECES_OF_SMALL_SPACE * PIECE_REGIONS;
+    return space->tables.count <= (uint64_t)CHUNKS_OF_SMALL_SPACE * CHUNK_TABLES &&
+           space->regions.count <= (uint64_t)CHUNKS_OF_SMALL_SPACE * CHUNK_REGIONS;
 }
 
 void space_drain(struct space *space)
 {
     while (space->users == 1 && !space_is_small(space)) {
-        clear_piece(space);
+        clear_chunk(space);
         (void)pause_for_others();
     }
 }
@@ -87,7 +87,7 @@ void space_clear(struct space *space)
 {
     space->was_cleared = true;
     if (!space_is_small(space)) {
-        clear_piece(space);
+        clear_chunk(space);
         return;
     }
     while (space->regions.first != NULL)
@@ -119,11 +119,11 @@ void space_release(struct space *space)
 /* Who shares the file looks at it again; copies of what is behind its end go, too. The kernel is
  * told once for the regions from `region` on that begin below `end`. Returns the next one. */
 static const struct region *forget_file(struct space *space, const struct region *region,
-                                        uint64_t end, const struct node *node)
+                                        uint64_t end, const struct inode *inode)
 {
-    uint64_t behind = PAGE_UP(node->bytes), lowest = end, highest = 0;
+    uint64_t behind = PAGE_UP(inode->size), lowest = end, highest = 0;
     for (; region != NULL && region->first < end; region = region->next) {
-        if (region->node != node)
+        if (region->inode != inode)
             continue;
         uint64_t from = region->first;
         if (!region->shared && behind > region->offset)
@@ -135,12 +135,12 @@ static const struct region *forget_file(struct space *space, const struct region
     return region;
 }
 
-void spaces_forget_file(const struct node *node)
+void spaces_forget_file(const struct inode *inode)
 {
     for (struct space *space = spaces; space != NULL; space = space->next) {
         const struct region *region = space->regions.first;
-        region = forget_file(space, region, ABI_WORLD_BASE, node);
-        (void)forget_file(space, region, PROGRAMS_END, node);
+        region = forget_file(space, region, ABI_WORLD_BASE, inode);
+        (void)forget_file(space, region, PROGRAMS_END, inode);
     }
 }
 

@@ -35,11 +35,11 @@ bool space_was_cleared(const struct space *space);
 /* The functions below that take a range never wait. A call whose range a program chose gives them
  * one piece at a time, and lets others run in between (pause.h). Returns where the piece ends that
  * begins at `at`, which is below `end`. */
-uint64_t space_piece(const struct space *space, uint64_t at, uint64_t end);
+uint64_t space_chunk(const struct space *space, uint64_t at, uint64_t end);
 /* Likewise for a range whose pages were dropped. It ends with a region, or at `end`. */
-uint64_t space_piece_of_regions(const struct space *space, uint64_t at, uint64_t end);
+uint64_t space_chunk_of_regions(const struct space *space, uint64_t at, uint64_t end);
 /* space_forget_pages, piece by piece. */
-void space_forget_in_pieces(struct space *space, uint64_t at, uint64_t end);
+void space_forget_in_chunks(struct space *space, uint64_t at, uint64_t end);
 /* space_reach for each page, piece by piece. False: one failed, or the task is to end. */
 bool space_populate(struct space *space, uint64_t at, uint64_t end, bool writes);
 
@@ -104,7 +104,7 @@ bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes);
 /* The region at `at`, or the next one. */
 const struct region *space_region(const struct space *space, uint64_t at);
 /* The file has lost pages: who shares it looks again, and nobody keeps what was behind its end. */
-void spaces_forget_file(const struct node *node);
+void spaces_forget_file(const struct inode *inode);
 /* That are mapped, whether there or not. */
 uint64_t space_bytes(const struct space *space);
 uint64_t space_pages(const struct space *space);

@@ -58,34 +58,34 @@ static void put_word(struct writer *writer, uint64_t word)
 /* Addresses of the texts, which stand from `at` on; a zero behind the arguments and behind all. */
 static void put_addresses(struct writer *writer, const struct start *start, uint64_t at)
 {
-    const char *text = start->texts.text;
+    const char *text = start->argv.text;
     put_word(writer, start->arguments);
-    for (uint64_t i = 0; i < start->texts.count; i++) {
+    for (uint64_t i = 0; i < start->argv.count; i++) {
         if (i == start->arguments)
             put_word(writer, 0);
-        put_word(writer, at + (uint64_t)(text - start->texts.text));
+        put_word(writer, at + (uint64_t)(text - start->argv.text));
         text += strlen(text) + 1;
     }
-    if (start->arguments == start->texts.count)
+    if (start->arguments == start->argv.count)
         put_word(writer, 0);
     put_word(writer, 0);
 }
 
 static uint64_t arguments_bytes(const struct start *start)
 {
-    const char *text = start->texts.text;
+    const char *text = start->argv.text;
     for (uint64_t i = 0; i < start->arguments; i++)
         text += strlen(text) + 1;
-    return (uint64_t)(text - start->texts.text);
+    return (uint64_t)(text - start->argv.text);
 }
 
 int64_t stack_make(struct process *process, const struct start *start, bool is_executable)
 {
-    const struct region stack = {.rights = PROT_READ | PROT_WRITE | (is_executable ? PROT_EXEC : 0),
+    const struct region stack = {.prot = PROT_READ | PROT_WRITE | (is_executable ? PROT_EXEC : 0),
                                  .flags = REGION_GROWS_DOWN};
     const uint64_t bytes =
-        PAGE_UP(start->texts.bytes + start->texts.count * sizeof(uint64_t)) + STACK_FIRST_BYTES;
-    const struct identity *identity = &process->identity;
+        PAGE_UP(start->argv.bytes + start->argv.count * sizeof(uint64_t)) + STACK_FIRST_BYTES;
+    const struct credentials *cred = &process->cred;
     uint64_t vdso = vdso_map(process->space);
     if (vdso == 0 || space_map(process->space, STACK_END - bytes, bytes, true, &stack) < 0)
         return -ENOMEM;
@@ -93,11 +93,11 @@ int64_t stack_make(struct process *process, const struct start *start, bool is_e
     abi_entropy(random, sizeof random);
     struct writer writer = {.at = STACK_END - 16};
     uint64_t named = put(&writer, start->path, strlen(start->path) + 1);
-    uint64_t texts = put(&writer, start->texts.text, start->texts.bytes);
+    uint64_t argv = put(&writer, start->argv.text, start->argv.bytes);
     uint64_t chance = put(&writer, random, sizeof random);
     uint64_t platform = put(&writer, PLATFORM, sizeof PLATFORM);
-    bool secure = identity->has_gained || identity->users[REAL] != identity->users[EFFECTIVE] ||
-                  identity->groups[REAL] != identity->groups[EFFECTIVE];
+    bool secure = cred->has_gained || cred->uids[REAL] != cred->uids[EFFECTIVE] ||
+                  cred->gids[REAL] != cred->gids[EFFECTIVE];
     const uint64_t facts[][2] = {
         {AT_SYSINFO_EHDR, vdso},
         {AT_MINSIGSTKSZ, SIGNAL_FRAME_BYTES_MAX},
@@ -110,27 +110,27 @@ int64_t stack_make(struct process *process, const struct start *start, bool is_e
         {AT_BASE, start->loader.base},
         {AT_FLAGS, 0},
         {AT_ENTRY, start->program.entry},
-        {AT_UID, identity->users[REAL]},
-        {AT_EUID, identity->users[EFFECTIVE]},
-        {AT_GID, identity->groups[REAL]},
-        {AT_EGID, identity->groups[EFFECTIVE]},
+        {AT_UID, cred->uids[REAL]},
+        {AT_EUID, cred->uids[EFFECTIVE]},
+        {AT_GID, cred->gids[REAL]},
+        {AT_EGID, cred->gids[EFFECTIVE]},
         {AT_SECURE, secure},
         {AT_RANDOM, chance},
         {AT_HWCAP2, 0}, /* wrfsbase works on nodes, but world_run does not notice it */
         {AT_EXECFN, named},
         {AT_PLATFORM, platform},
         {AT_NULL, 0}};
-    uint64_t words = 1 + start->texts.count + 2;
+    uint64_t words = 1 + start->argv.count + 2;
     uint64_t first = (writer.at - words * sizeof words - sizeof facts) & ~15ull;
     writer.at = first;
-    put_addresses(&writer, start, texts);
+    put_addresses(&writer, start, argv);
     flush_words(&writer);
-    process->facts[0] = writer.at;
-    process->facts[1] = writer.at + sizeof facts;
+    process->auxv[0] = writer.at;
+    process->auxv[1] = writer.at + sizeof facts;
     writer.failed = !program_give(writer.at, facts, sizeof facts) || writer.failed;
-    process->arguments[0] = texts;
-    process->arguments[1] = process->environment[0] = texts + arguments_bytes(start);
-    process->environment[1] = texts + start->texts.bytes;
+    process->arguments[0] = argv;
+    process->arguments[1] = process->environment[0] = argv + arguments_bytes(start);
+    process->environment[1] = argv + start->argv.bytes;
     return writer.failed ? -ENOMEM : (int64_t)first;
 }
 
@@ -141,7 +141,7 @@ bool stack_may_grow(const struct space *space, const struct region *stack,
     const uint64_t more = stack->first - page;
     if ((stack->flags & REGION_GROWS_DOWN) == 0 || process == NULL || process->space != space)
         return false;
-    if (below != NULL && below->rights != 0 && (below->flags & REGION_GROWS_DOWN) == 0 &&
+    if (below != NULL && below->prot != 0 && (below->flags & REGION_GROWS_DOWN) == 0 &&
         page - below->end < STACK_GAP_BYTES)
         return false;
     return space_is_for_programs(space, page, more) &&

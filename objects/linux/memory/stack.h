@@ -12,9 +12,9 @@ struct region;
 
 struct start {
     const char *path; /* of the program, as it was named */
-    struct texts texts;
+    struct argv argv;
     uint64_t arguments; /* so many of the texts; the others are the environment */
-    struct image program, loader;
+    struct elf_image program, loader;
 };
 
 /* Maps a stack into the process's space, which was entered, fills it and tells the process where its

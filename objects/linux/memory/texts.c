@@ -12,72 +12,72 @@
 #define ROOM_FIRST 4096u
 
 /* For so many bytes more behind those that are there. */
-static int64_t make_room(struct texts *texts, size_t bytes)
+static int64_t make_room(struct argv *argv, size_t bytes)
 {
-    size_t needed = texts->bytes + bytes, room = texts->room == 0 ? ROOM_FIRST : texts->room;
-    if (needed + (texts->count + 1) * sizeof(uint64_t) > ARGUMENTS_BYTES_MAX)
+    size_t needed = argv->bytes + bytes, room = argv->room == 0 ? ROOM_FIRST : argv->room;
+    if (needed + (argv->count + 1) * sizeof(uint64_t) > ARGUMENTS_BYTES_MAX)
         return -E2BIG;
     while (room < needed)
         room *= 2;
-    if (room == texts->room)
+    if (room == argv->room)
         return 0;
-    char *larger = realloc(texts->text, room);
+    char *larger = realloc(argv->text, room);
     if (larger == NULL)
         return -ENOMEM;
-    texts->text = larger;
-    texts->room = room;
+    argv->text = larger;
+    argv->room = room;
     return 0;
 }
 
-int64_t texts_add(struct texts *texts, const char *text)
+int64_t argv_add(struct argv *argv, const char *text)
 {
     size_t bytes = strlen(text) + 1;
-    int64_t error = make_room(texts, bytes);
+    int64_t error = make_room(argv, bytes);
     if (error != 0)
         return error;
-    memcpy(texts->text + texts->bytes, text, bytes);
-    texts->bytes += bytes;
-    texts->count++;
+    memcpy(argv->text + argv->bytes, text, bytes);
+    argv->bytes += bytes;
+    argv->count++;
     return 0;
 }
 
-int64_t texts_take(struct texts *texts, uint64_t at)
+int64_t argv_import(struct argv *argv, uint64_t at)
 {
-    size_t before = texts->bytes;
+    size_t before = argv->bytes;
     int64_t error = 0;
     for (bool ended = false; error == 0 && !ended;) {
-        size_t piece = PAGE_BYTES - at % PAGE_BYTES;
-        const char *text = program_read(at, &piece);
-        const char *end = text == NULL ? NULL : memchr(text, 0, piece);
+        size_t chunk = PAGE_BYTES - at % PAGE_BYTES;
+        const char *text = program_read(at, &chunk);
+        const char *end = text == NULL ? NULL : memchr(text, 0, chunk);
         ended = end != NULL;
-        piece = ended ? (size_t)(end - text) + 1 : piece;
+        chunk = ended ? (size_t)(end - text) + 1 : chunk;
         if (text == NULL)
             error = -EFAULT;
-        else if (texts->bytes - before + piece > ARGUMENT_BYTES_MAX)
+        else if (argv->bytes - before + chunk > ARGUMENT_BYTES_MAX)
             error = -E2BIG;
         else
-            error = make_room(texts, piece);
+            error = make_room(argv, chunk);
         if (error != 0)
             break;
-        memcpy(texts->text + texts->bytes, text, piece);
-        texts->bytes += piece;
-        at += piece;
+        memcpy(argv->text + argv->bytes, text, chunk);
+        argv->bytes += chunk;
+        at += chunk;
     }
     if (error != 0)
-        texts->bytes = before;
-    texts->count += error == 0;
+        argv->bytes = before;
+    argv->count += error == 0;
     return error;
 }
 
-int64_t texts_add_all(struct texts *texts, const char *const *list)
+int64_t argv_add_all(struct argv *argv, const char *const *list)
 {
     int64_t error = 0;
     for (; list != NULL && *list != NULL && error == 0; list++)
-        error = texts_add(texts, *list);
+        error = argv_add(argv, *list);
     return error;
 }
 
-int64_t texts_take_all(struct texts *texts, uint64_t list)
+int64_t argv_import_all(struct argv *argv, uint64_t list)
 {
     int64_t error = 0;
     for (uint64_t at = 0; list != 0 && error == 0; list += sizeof at) {
@@ -85,38 +85,38 @@ int64_t texts_take_all(struct texts *texts, uint64_t list)
             return -EFAULT;
         if (at == 0)
             break;
-        error = texts_take(texts, at);
-        if (error == 0 && texts->count % PIECE_LOOKUPS == 0 && !pause_for_others())
+        error = argv_import(argv, at);
+        if (error == 0 && argv->count % CHUNK_LOOKUPS == 0 && !pause_for_others())
             return -EINTR;
     }
     return error;
 }
 
-void texts_drop_first(struct texts *texts)
+void argv_drop_first(struct argv *argv)
 {
-    if (texts->count == 0)
+    if (argv->count == 0)
         return;
-    size_t bytes = strlen(texts->text) + 1;
-    texts->bytes -= bytes;
-    memmove(texts->text, texts->text + bytes, texts->bytes);
-    texts->count--;
+    size_t bytes = strlen(argv->text) + 1;
+    argv->bytes -= bytes;
+    memmove(argv->text, argv->text + bytes, argv->bytes);
+    argv->count--;
 }
 
-int64_t texts_put_first(struct texts *texts, const char *text)
+int64_t argv_prepend(struct argv *argv, const char *text)
 {
     size_t bytes = strlen(text) + 1;
-    int64_t error = make_room(texts, bytes);
+    int64_t error = make_room(argv, bytes);
     if (error != 0)
         return error;
-    memmove(texts->text + bytes, texts->text, texts->bytes);
-    memcpy(texts->text, text, bytes);
-    texts->bytes += bytes;
-    texts->count++;
+    memmove(argv->text + bytes, argv->text, argv->bytes);
+    memcpy(argv->text, text, bytes);
+    argv->bytes += bytes;
+    argv->count++;
     return 0;
 }
 
-void texts_free(struct texts *texts)
+void argv_free(struct argv *argv)
 {
-    free(texts->text);
-    *texts = (struct texts){.text = NULL};
+    free(argv->text);
+    *argv = (struct argv){.text = NULL};
 }

@@ -7,24 +7,24 @@
 #include <stdint.h>
 
 /* Zeros: none yet. */
-struct texts {
+struct argv {
     char *text;
     size_t bytes, room;
     uint64_t count;
 };
 
 /* One more. Of an error the texts stay as they were: -E2BIG, -ENOMEM; of a program's: -EFAULT. */
-int64_t texts_add(struct texts *texts, const char *text);
-int64_t texts_take(struct texts *texts, uint64_t at);
+int64_t argv_add(struct argv *argv, const char *text);
+int64_t argv_import(struct argv *argv, uint64_t at);
 /* All of a list that ends with NULL, or 0. No list is an empty one. */
-int64_t texts_add_all(struct texts *texts, const char *const *list);
-int64_t texts_take_all(struct texts *texts, uint64_t list);
+int64_t argv_add_all(struct argv *argv, const char *const *list);
+int64_t argv_import_all(struct argv *argv, uint64_t list);
 
-void texts_drop_first(struct texts *texts);
+void argv_drop_first(struct argv *argv);
 /* Before all others. */
-int64_t texts_put_first(struct texts *texts, const char *text);
+int64_t argv_prepend(struct argv *argv, const char *text);
 
 /* They hold nothing any more. */
-void texts_free(struct texts *texts);
+void argv_free(struct argv *argv);
 
 #endif

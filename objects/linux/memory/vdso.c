@@ -20,7 +20,7 @@ GATE(071, linux_gettimeofday);
 GATE(072, linux_time);
 GATE(073, linux_clock_getres);
 
-static struct node vdso_node;
+static struct inode vdso_inode;
 
 /* Function n begins by loading entry n. The loads are searched for, because the linker of the
  * machine that built a running world has chosen their places. */
@@ -42,24 +42,24 @@ static void redirect(uint8_t page[CODE_END])
 void vdso_update(void)
 {
     uint8_t page[CODE_END] = {0};
-    if (vdso_node.opened == 0)
+    if (vdso_inode.open_count == 0)
         return;
-    (void)node_read(&vdso_node, 0, page, ENTRIES_AT);
+    (void)inode_read(&vdso_inode, 0, page, ENTRIES_AT);
     memcpy(page + ENTRIES_AT, vdso_image + ENTRIES_AT, CODE_END - ENTRIES_AT);
     redirect(page);
-    (void)node_write(&vdso_node, 0, page, sizeof page); /* it has its page, so this cannot fail */
+    (void)inode_write(&vdso_inode, 0, page, sizeof page); /* it has its page, so this cannot fail */
 }
 
 uint64_t vdso_map(struct space *space)
 {
     const size_t bytes = (size_t)(vdso_image_end - vdso_image);
-    if (vdso_node.opened == 0) {
-        if (node_write(&vdso_node, 0, vdso_image, bytes) < bytes)
+    if (vdso_inode.open_count == 0) {
+        if (inode_write(&vdso_inode, 0, vdso_image, bytes) < bytes)
             return 0;
-        vdso_node.opened = 1;
+        vdso_inode.open_count = 1;
         vdso_update();
     }
-    const struct region what = {.node = &vdso_node, .rights = PROT_READ | PROT_EXEC};
+    const struct region what = {.inode = &vdso_inode, .prot = PROT_READ | PROT_EXEC};
     int64_t at = space_map(space, 0, PAGE_BYTES, false, &what);
     return at < 0 ? 0 : (uint64_t)at;
 }

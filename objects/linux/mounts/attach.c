@@ -28,31 +28,31 @@ void mounts_note_change(const struct mount_namespace *namespace)
 
 /* --- Trees ------------------------------------------------------------------------------------ */
 
-static void cover(struct mount *mount, struct spot point)
+static void cover(struct mount *mount, struct path point)
 {
     mount->point = point;
-    mount->next_here = point.node->mounts;
-    point.node->mounts = mount;
-    point.node->opened++;
+    mount->next_here = point.inode->mounts;
+    point.inode->mounts = mount;
+    point.inode->open_count++;
 }
 
 static void uncover(struct mount *mount)
 {
-    struct node *node = mount->point.node;
-    if (node == NULL)
+    struct inode *inode = mount->point.inode;
+    if (inode == NULL)
         return;
-    struct mount **link = &node->mounts;
+    struct mount **link = &inode->mounts;
     while (*link != mount)
         link = &(*link)->next_here;
     *link = mount->next_here;
-    mount->point = (struct spot){0};
-    node->opened--;
-    node_release(node);
+    mount->point = (struct path){0};
+    inode->open_count--;
+    inode_release(inode);
 }
 
-static struct mount *child_at(const struct mount *parent, const struct node *node)
+static struct mount *child_at(const struct mount *parent, const struct inode *inode)
 {
-    struct mount *child = node->mounts;
+    struct mount *child = inode->mounts;
     while (child != NULL && child->point.mount != parent)
         child = child->next_here;
     return child;
@@ -104,13 +104,13 @@ static void loosen(struct mount *top)
     mounts_note_change(top->namespace);
 }
 
-static void attach(struct mount *tree, struct spot point)
+static void attach(struct mount *tree, struct path point)
 {
     cover(tree, point);
     append(point.mount->namespace, tree);
 }
 
-static void relocate(struct mount *top, struct spot point)
+static void relocate(struct mount *top, struct path point)
 {
     loosen(top);
     uncover(top);
@@ -135,31 +135,31 @@ static void dissolve(struct mount *list)
 
 enum extent { TOP_ONLY, BINDABLE, WHOLE };
 
-static bool comes_along(const struct mount *mount, struct spot from, enum extent extent)
+static bool comes_along(const struct mount *mount, struct path from, enum extent extent)
 {
     const struct mount *parent = mount->point.mount;
     if (extent == TOP_ONLY || parent->copy == NULL)
         return false;
     return extent == WHOLE ||
            (!mount->unbindable &&
-            (parent != from.mount || node_is_within(mount->point.node, from.node)));
+            (parent != from.mount || inode_is_within(mount->point.inode, from.inode)));
 }
 
 /* Makes a loose tree. Each copy has the peers and the master of its original. */
-static int64_t copy_tree(struct spot from, enum extent extent, struct mount **tree)
+static int64_t copy_tree(struct path from, enum extent extent, struct mount **tree)
 {
     struct mount *top = from.mount, *copies = NULL, **end = &copies;
     int64_t error = 0;
     for (struct mount *mount = top; error == 0 && mount != NULL; mount = mount->next) {
         if (mount != top && !comes_along(mount, from, extent))
             continue;
-        error = mount_new(mount == top ? from.node : mount->root, mount->source, mount->flags, end);
+        error = mount_new(mount == top ? from.inode : mount->root, mount->source, mount->flags, end);
         if (error != 0)
             break;
         mount->copy = *end;
         end = &mount->copy->next;
         if (mount != top)
-            cover(mount->copy, (struct spot){mount->point.mount->copy, mount->point.node});
+            cover(mount->copy, (struct path){mount->point.mount->copy, mount->point.inode});
         error = peers_inherit(mount->copy, mount) ? 0 : -ENOMEM;
     }
     for (struct mount *mount = top; mount != NULL; mount = mount->next)
@@ -174,22 +174,22 @@ static int64_t copy_tree(struct spot from, enum extent extent, struct mount **tr
 int64_t mounts_copy_namespace(const struct mount_namespace *from, struct mount_namespace *to)
 {
     struct mount *root = mount_root_of(from), *tree;
-    int64_t error = copy_tree((struct spot){root, root->root}, WHOLE, &tree);
+    int64_t error = copy_tree((struct path){root, root->root}, WHOLE, &tree);
     if (error == 0)
         append(to, tree);
     return error;
 }
 
-struct spot mounts_find_copy(const struct mount_namespace *from, const struct mount_namespace *to,
-                             struct spot spot)
+struct path mounts_find_copy(const struct mount_namespace *from, const struct mount_namespace *to,
+                             struct path location)
 {
     struct mount *copy = to->root;
     for (const struct mount *mount = mount_root_of(from); mount != NULL; mount = mount->next) {
-        if (mount == spot.mount)
-            return (struct spot){copy, spot.node};
+        if (mount == location.mount)
+            return (struct path){copy, location.inode};
         copy = copy->next;
     }
-    return spot;
+    return location;
 }
 
 /* --- Mounting --------------------------------------------------------------------------------- */
@@ -203,14 +203,14 @@ static bool change_each(struct mount *tree, bool (*change)(struct mount *))
 
 /* Adds a loose tree for `point` to *pending. Until it is attached, the top of such a tree notes its
  * point without covering it, and leads to the next by `next_here`. */
-static int64_t receive(struct spot point, struct mount **pending)
+static int64_t receive(struct path point, struct mount **pending)
 {
     struct peer_group *group = point.mount->peers, *sender = group;
     while (sender->received == NULL)
         sender = sender->master;
     struct mount *tree;
     int64_t error =
-        copy_tree((struct spot){sender->received, sender->received->root}, WHOLE, &tree);
+        copy_tree((struct path){sender->received, sender->received->root}, WHOLE, &tree);
     if (error != 0)
         return error;
     tree->point = point;
@@ -232,7 +232,7 @@ static bool has_room(const struct mount_namespace *namespace, const struct mount
     return count_from(mount_root_of(namespace)) + trees * count_from(tree) <= MOUNTS_MAX;
 }
 
-static int64_t copy_for_receivers(struct mount *tree, struct spot point, struct mount **pending)
+static int64_t copy_for_receivers(struct mount *tree, struct path point, struct mount **pending)
 {
     struct peer_group *top = point.mount->peers;
     if (!change_each(tree, peers_make_shared))
@@ -240,12 +240,12 @@ static int64_t copy_for_receivers(struct mount *tree, struct spot point, struct 
     for (struct peer_group *group = top; group != NULL; group = peers_next_group(group, top)) {
         group->received = group == top ? tree : NULL;
         for (struct mount *peer = group->first; peer != NULL; peer = peer->next_peer) {
-            if (peer == point.mount || peer->is_loose || !node_is_within(point.node, peer->root))
+            if (peer == point.mount || peer->is_loose || !inode_is_within(point.inode, peer->root))
                 continue;
             unsigned trees = peer->namespace == point.mount->namespace ? 2 : 1;
             if (!has_room(peer->namespace, tree, *pending, trees))
                 return -ENOSPC;
-            int64_t error = receive((struct spot){peer, point.node}, pending);
+            int64_t error = receive((struct path){peer, point.inode}, pending);
             if (error != 0)
                 return error;
         }
@@ -254,16 +254,16 @@ static int64_t copy_for_receivers(struct mount *tree, struct spot point, struct 
 }
 
 /* A mount that is at the point already stays on top. */
-static void attach_beneath(struct mount *tree, struct spot point)
+static void attach_beneath(struct mount *tree, struct path point)
 {
-    struct mount *upper = child_at(point.mount, point.node);
+    struct mount *upper = child_at(point.mount, point.inode);
     attach(tree, point);
     if (upper != NULL)
-        relocate(upper, spot_top((struct spot){tree, tree->root}));
+        relocate(upper, path_follow_mounts((struct path){tree, tree->root}));
 }
 
 /* Attaches a loose tree, and copies of it wherever `point` propagates. */
-static int64_t graft(struct mount *tree, struct spot point)
+static int64_t graft(struct mount *tree, struct path point)
 {
     struct mount *pending = NULL;
     int64_t error = has_room(point.mount->namespace, tree, NULL, 1) ? 0 : -ENOSPC;
@@ -275,9 +275,9 @@ static int64_t graft(struct mount *tree, struct spot point)
     }
     while (pending != NULL) {
         struct mount *copy = pending;
-        struct spot its_point = copy->point;
+        struct path its_point = copy->point;
         pending = copy->next_here;
-        copy->point = (struct spot){0};
+        copy->point = (struct path){0};
         if (error == 0)
             attach_beneath(copy, its_point);
         else
@@ -286,7 +286,7 @@ static int64_t graft(struct mount *tree, struct spot point)
     return error;
 }
 
-static int64_t graft_new(struct mount *tree, struct spot point)
+static int64_t graft_new(struct mount *tree, struct path point)
 {
     int64_t error = graft(tree, point);
     if (error != 0)
@@ -294,7 +294,7 @@ static int64_t graft_new(struct mount *tree, struct spot point)
     return error;
 }
 
-int64_t mounts_add(struct node *root, const char *source, uint32_t flags, struct spot point)
+int64_t mounts_add(struct inode *root, const char *source, uint32_t flags, struct path point)
 {
     struct mount *mount;
     int64_t error = mount_new(root, source, flags, &mount);
@@ -303,14 +303,14 @@ int64_t mounts_add(struct node *root, const char *source, uint32_t flags, struct
     return error != 0 ? error : graft_new(mount, point);
 }
 
-int64_t mounts_bind(struct spot from, struct spot point, bool all)
+int64_t mounts_bind(struct path from, struct path point, bool all)
 {
     struct mount *tree;
     int64_t error = copy_tree(from, all ? BINDABLE : TOP_ONLY, &tree);
     return error != 0 ? error : graft_new(tree, point);
 }
 
-int64_t mounts_move(struct mount *top, struct spot point)
+int64_t mounts_move(struct mount *top, struct path point)
 {
     loosen(top);
     int64_t error = graft(top, point);
@@ -319,7 +319,7 @@ int64_t mounts_move(struct mount *top, struct spot point)
     return error;
 }
 
-void mounts_pivot(struct mount *old_root, struct mount *new_root, struct spot point)
+void mounts_pivot(struct mount *old_root, struct mount *new_root, struct path point)
 {
     loosen(new_root);
     loosen(old_root);
@@ -349,7 +349,7 @@ static struct mount *counterparts_of(const struct mount *mount)
     for (const struct peer_group *group = top; group != NULL;
          group = peers_next_group(group, top)) {
         for (const struct mount *peer = group->first; peer != NULL; peer = peer->next_peer) {
-            struct mount *child = child_at(peer, mount->point.node);
+            struct mount *child = child_at(peer, mount->point.inode);
             if (child != NULL && !child->is_loose && !mount_is_below(mount, child)) {
                 child->copy = found;
                 found = child;
@@ -420,8 +420,8 @@ void mounts_take_off(struct mount *top)
     dissolve(top);
 }
 
-void mounts_forget_point(struct node *node)
+void mounts_forget_point(struct inode *inode)
 {
-    while (node->links == 1 && node->mounts != NULL)
-        mounts_take_off(node->mounts);
+    while (inode->nlink == 1 && inode->mounts != NULL)
+        mounts_take_off(inode->mounts);
 }

@@ -19,7 +19,7 @@ STATE_VARIABLE(struct ida, mount_ids);
 
 _Static_assert(MOUNTS_ALL_MAX <= IDA_IDS, "each mount gets an id");
 
-void mounts_init(struct node *root)
+void mounts_init(struct inode *root)
 {
     volumes_init(root);
     strcpy(first_source, "world");
@@ -56,12 +56,12 @@ bool mount_is_below(const struct mount *mount, const struct mount *top)
     return mount != NULL;
 }
 
-struct mount *mount_of(const struct node *node)
+struct mount *mount_of(const struct inode *inode)
 {
     struct mount *mount = &first_mount;
-    while (mount != NULL && node->volume != NULL &&
-           (mount->volume != node->volume ||
-            (mount->root != mount->volume->root && !node_is_within(node, mount->root))))
+    while (mount != NULL && inode->volume != NULL &&
+           (mount->volume != inode->volume ||
+            (mount->root != mount->volume->root && !inode_is_within(inode, mount->root))))
         mount = mount->next;
     return mount;
 }
@@ -77,25 +77,25 @@ int64_t mount_may_write(const struct mount *mount)
     return mount_has(mount, ST_RDONLY) ? -EROFS : 0;
 }
 
-struct spot spot_top(struct spot spot)
+struct path path_follow_mounts(struct path location)
 {
-    for (struct mount *mount = spot.node->mounts; mount != NULL;) {
-        if (mount->point.mount == spot.mount) {
-            spot = (struct spot){mount, mount->root};
-            mount = spot.node->mounts;
+    for (struct mount *mount = location.inode->mounts; mount != NULL;) {
+        if (mount->point.mount == location.mount) {
+            location = (struct path){mount, mount->root};
+            mount = location.inode->mounts;
         } else {
             mount = mount->next_here;
         }
     }
-    return spot;
+    return location;
 }
 
 /* --- Users ------------------------------------------------------------------------------------ */
 
-static void let_go(struct node *node)
+static void let_go(struct inode *inode)
 {
-    node->opened--;
-    node_release(node);
+    inode->open_count--;
+    inode_release(inode);
 }
 
 void mount_free_if_unused(struct mount *mount)
@@ -124,24 +124,24 @@ void mount_release(struct mount *mount)
     mount_free_if_unused(mount);
 }
 
-void spot_hold(struct spot spot)
+void path_hold(struct path location)
 {
-    if (spot.node != NULL)
-        spot.node->opened++;
-    mount_hold(spot.mount);
+    if (location.inode != NULL)
+        location.inode->open_count++;
+    mount_hold(location.mount);
 }
 
-void spot_set(struct spot *kept, struct spot spot)
+void path_set(struct path *kept, struct path location)
 {
-    struct spot before = *kept;
-    spot_hold(spot);
-    *kept = spot;
-    if (before.node != NULL)
-        let_go(before.node);
+    struct path before = *kept;
+    path_hold(location);
+    *kept = location;
+    if (before.inode != NULL)
+        let_go(before.inode);
     mount_release(before.mount);
 }
 
-int64_t mount_new(struct node *root, const char *source, uint32_t flags, struct mount **made)
+int64_t mount_new(struct inode *root, const char *source, uint32_t flags, struct mount **made)
 {
     size_t bytes = strlen(source) + 1;
     struct mount *mount = mount_count < MOUNTS_ALL_MAX ? malloc(sizeof *mount + bytes) : NULL;
@@ -153,7 +153,7 @@ int64_t mount_new(struct node *root, const char *source, uint32_t flags, struct 
                             .flags = flags,
                             .is_loose = true,
                             .source = memcpy(mount + 1, source, bytes)};
-    root->opened++;
+    root->open_count++;
     mount->volume->mounts++;
     mount_count++;
     *made = mount;

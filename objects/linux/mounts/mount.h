@@ -9,12 +9,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct node;
+struct inode;
 
 /* A node, and the mount by which it was reached. NULL: by none, as a pipe. */
-struct spot {
+struct path {
     struct mount *mount;
-    struct node *node;
+    struct inode *inode;
 };
 
 /* As statfs tells them. */
@@ -33,8 +33,8 @@ struct mount {
     struct mount *next;      /* of its namespace: each stands behind its parent */
     struct mount *next_here; /* of those on the same node */
     struct mount *copy;      /* scratch of attach.c; otherwise NULL */
-    struct spot point;       /* what it covers; zeros: it is a namespace's root, or was taken off */
-    struct node *root;
+    struct path point;       /* what it covers; zeros: it is a namespace's root, or was taken off */
+    struct inode *root;
     struct volume *volume;
     uint32_t number, flags;
     uint32_t
@@ -55,7 +55,7 @@ struct mount_namespace {
 };
 
 /* The first volume is mounted, with this root. */
-void mounts_init(struct node *root);
+void mounts_init(struct inode *root);
 /* The root of the first namespace, or of any. Its other mounts follow by `next`. */
 struct mount *mount_first(void);
 struct mount *mount_root_of(const struct mount_namespace *namespace);
@@ -63,7 +63,7 @@ bool mount_is_attached(const struct mount *mount);
 /* Also of `top` itself. */
 bool mount_is_below(const struct mount *mount, const struct mount *top);
 /* The oldest one of the first namespace by which the node can be reached. NULL: there is none. */
-struct mount *mount_of(const struct node *node);
+struct mount *mount_of(const struct inode *inode);
 /* NULL has no flags. A volume that is read-only makes its mounts so. */
 bool mount_has(const struct mount *mount, uint32_t flags);
 /* 0 or -EROFS. */
@@ -72,19 +72,19 @@ int64_t mount_may_write(const struct mount *mount);
 void mount_hold(struct mount *mount);
 void mount_release(struct mount *mount);
 
-static inline bool spot_is(struct spot one, struct spot other)
+static inline bool path_equal(struct path one, struct path other)
 {
-    return one.node == other.node && one.mount == other.mount;
+    return one.inode == other.inode && one.mount == other.mount;
 }
 
 /* What is seen there: the root of the last mount on it, or itself. */
-struct spot spot_top(struct spot spot);
+struct path path_follow_mounts(struct path location);
 /* Who keeps a spot uses its node and its mount; zeros are none. */
-void spot_hold(struct spot spot);
-void spot_set(struct spot *kept, struct spot spot);
+void path_hold(struct path location);
+void path_set(struct path *kept, struct path location);
 
 /* For attach.c: a private mount that is not attached. 0, -ENOSPC or -ENOMEM. */
-int64_t mount_new(struct node *root, const char *source, uint32_t flags, struct mount **made);
+int64_t mount_new(struct inode *root, const char *source, uint32_t flags, struct mount **made);
 void mount_free_if_unused(struct mount *mount);
 
 struct table_use table_use_mounts(void);

@@ -29,18 +29,18 @@ enum { MNT_FORCE = 1, MNT_DETACH = 2, MNT_EXPIRE = 4, UMOUNT_NOFOLLOW = 8 };
 struct mounting {
     char source[PATH_BYTES_MAX], type[PATH_BYTES_MAX], options[OPTIONS_BYTES_MAX];
     uint64_t flags;
-    struct spot target;
+    struct path target;
 };
 
 uint32_t mounts_changes;
 
-static uint32_t flags_of(uint64_t told)
+static uint32_t flags_of(uint64_t given)
 {
     uint32_t flags =
-        (uint32_t)told & (MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC | MS_NODIRATIME);
-    if ((told & MS_STRICTATIME) == 0)
-        flags |= (told & MS_NOATIME) != 0 ? ST_NOATIME : ST_RELATIME;
-    return flags | ((told & MS_NOSYMFOLLOW) != 0 ? ST_NOSYMFOLLOW : 0u);
+        (uint32_t)given & (MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC | MS_NODIRATIME);
+    if ((given & MS_STRICTATIME) == 0)
+        flags |= (given & MS_NOATIME) != 0 ? ST_NOATIME : ST_RELATIME;
+    return flags | ((given & MS_NOSYMFOLLOW) != 0 ? ST_NOSYMFOLLOW : 0u);
 }
 
 static bool is_ours(const struct mount *mount)
@@ -49,52 +49,52 @@ static bool is_ours(const struct mount *mount)
 }
 
 /* What a new mount of a type other than tmpfs shows. NULL: there is no memory. */
-static struct node *root_of_type(enum volume_type type)
+static struct inode *root_of_type(enum volume_type type)
 {
     if (type == VOLUME_QUEUES)
         return subsystems.mqueue_volume()->root;
     return type == VOLUME_CGROUPS ? cgroupfs_root() : volume_of_type(type)->root;
 }
 
-static bool is_a_mount(struct spot spot)
+static bool is_a_mount(struct path location)
 {
-    return is_ours(spot.mount) && spot.node == spot.mount->root;
+    return is_ours(location.mount) && location.inode == location.mount->root;
 }
 
 /* Whether a mount with this root can stand there. */
-static int64_t check_point(struct spot point, const struct node *root)
+static int64_t check_point(struct path point, const struct inode *root)
 {
-    if (point.node->links == 0)
+    if (point.inode->nlink == 0)
         return -ENOENT;
     if (!is_ours(point.mount))
         return -EINVAL;
-    return S_ISDIR(point.node->mode) != S_ISDIR(root->mode) ? -ENOTDIR : 0;
+    return S_ISDIR(point.inode->mode) != S_ISDIR(root->mode) ? -ENOTDIR : 0;
 }
 
-static int64_t find_source(const struct mounting *mounting, struct spot *source)
+static int64_t find_source(const struct mounting *mounting, struct path *source)
 {
-    struct place place;
+    struct path_lookup lookup;
     if (*mounting->source == 0)
         return -EINVAL;
-    int64_t error = path_find_own(process_current(), mounting->source, &place);
-    *source = error == 0 ? place_spot(&place) : (struct spot){0};
+    int64_t error = path_find_own(process_current(), mounting->source, &lookup);
+    *source = error == 0 ? lookup_location(&lookup) : (struct path){0};
     return error;
 }
 
 /* --- What mount does -------------------------------------------------------------------------- */
 
 static int64_t add_memory(const struct mounting *mounting, const struct volume_options *options,
-                          const char *source, struct spot point)
+                          const char *source, struct path point)
 {
     struct volume *volume = volume_new();
     if (volume == NULL)
         return -ENOMEM;
     volume->pages_max = options->pages_max;
-    volume->nodes_max = options->nodes_max;
+    volume->inodes_max = options->inodes_max;
     volume->read_only = (mounting->flags & MS_RDONLY) != 0;
     volume->root->mode = S_IFDIR | (options->mode & 07777);
-    volume->root->user = options->user;
-    volume->root->group = options->group;
+    volume->root->uid = options->user;
+    volume->root->gid = options->group;
     return mounts_add(volume->root, source, flags_of(mounting->flags), point);
 }
 
@@ -105,14 +105,14 @@ static int64_t add(struct mounting *mounting)
         type++;
     if (type == VOLUME_TYPES_ALL)
         return *mounting->type == 0 ? -EINVAL : -ENODEV;
-    const struct identity *identity = identity_current();
+    const struct credentials *cred = credentials_current();
     struct volume_options options = {.pages_max = options_usual_pages(),
-                                     .nodes_max = options_usual_pages(),
+                                     .inodes_max = options_usual_pages(),
                                      .mode = 01777,
-                                     .user = identity->users[FOR_FILES],
-                                     .group = identity->groups[FOR_FILES]};
-    struct node *root = root_of_type(type);
-    struct spot point = spot_top(mounting->target);
+                                     .user = cred->uids[FILE_SYSTEM],
+                                     .group = cred->gids[FILE_SYSTEM]};
+    struct inode *root = root_of_type(type);
+    struct path point = path_follow_mounts(mounting->target);
     const char *source = *mounting->source == 0 ? "none" : mounting->source;
     int64_t error = root == NULL ? -ENOMEM : options_take(mounting->options, type, &options);
     if (error == 0)
@@ -133,16 +133,16 @@ static int64_t add(struct mounting *mounting)
 
 static int64_t bind(const struct mounting *mounting)
 {
-    struct spot source, point = spot_top(mounting->target);
+    struct path source, point = path_follow_mounts(mounting->target);
     int64_t error = find_source(mounting, &source);
     if (error == 0 && (!is_ours(source.mount) || source.mount->unbindable))
         error = -EINVAL;
     if (error == 0)
-        error = check_point(point, source.node);
+        error = check_point(point, source.inode);
     return error != 0 ? error : mounts_bind(source, point, (mounting->flags & MS_REC) != 0);
 }
 
-static bool can_move(const struct mount *top, struct spot point)
+static bool can_move(const struct mount *top, struct path point)
 {
     for (const struct mount *mount = top; mount != NULL; mount = mount->next) {
         if (mount->unbindable && mount_is_shared(point.mount) && mount_is_below(mount, top))
@@ -153,14 +153,14 @@ static bool can_move(const struct mount *top, struct spot point)
 
 static int64_t move(const struct mounting *mounting)
 {
-    struct spot source, point = spot_top(mounting->target);
+    struct path source, point = path_follow_mounts(mounting->target);
     int64_t error = find_source(mounting, &source);
     if (error == 0 && (!is_a_mount(source) || !can_move(source.mount, point)))
         error = -EINVAL;
     if (error == 0)
-        error = check_point(point, source.node);
+        error = check_point(point, source.inode);
     if (error != 0)
-        return error == -ENOTDIR && source.node != NULL ? -EINVAL : error;
+        return error == -ENOTDIR && source.inode != NULL ? -EINVAL : error;
     if (mount_is_below(point.mount, source.mount))
         return -ELOOP;
     return mounts_move(source.mount, point);
@@ -169,20 +169,20 @@ static int64_t move(const struct mounting *mounting)
 static int64_t change_volume(struct volume *volume, struct mounting *mounting)
 {
     struct volume_options options = {.pages_max = volume->pages_max,
-                                     .nodes_max = volume->nodes_max};
+                                     .inodes_max = volume->inodes_max};
     bool read_only = (mounting->flags & MS_RDONLY) != 0;
     int64_t error = options_take(mounting->options, volume->type, &options);
     if (error != 0)
         return error;
     if (read_only && !volume->read_only && uses_write(volume, NULL))
         return -EBUSY;
-    bool has_bound = options.pages_max != 0 || options.nodes_max != 0;
+    bool has_bound = options.pages_max != 0 || options.inodes_max != 0;
     if ((has_bound && volume == mount_first()->volume) || /* which counts nothing */
         (options.pages_max != 0 && options.pages_max < volume->pages) ||
-        (options.nodes_max != 0 && options.nodes_max < volume->nodes))
+        (options.inodes_max != 0 && options.inodes_max < volume->inodes))
         return -EINVAL;
     volume->pages_max = options.pages_max;
-    volume->nodes_max = options.nodes_max;
+    volume->inodes_max = options.inodes_max;
     volume->read_only = read_only;
     return 0;
 }
@@ -239,7 +239,7 @@ static int64_t take_text(char *to, uint64_t from, size_t bytes_max)
 int64_t linux_mount(uint64_t source, uint64_t target, uint64_t type, uint64_t flags,
                     uint64_t options)
 {
-    struct place place;
+    struct path_lookup lookup;
     struct mounting *mounting = task_scratch(sizeof *mounting);
     if (mounting == NULL)
         return -ENOMEM;
@@ -249,17 +249,17 @@ int64_t linux_mount(uint64_t source, uint64_t target, uint64_t type, uint64_t fl
     if (error == 0)
         error = take_text(mounting->options, options, sizeof mounting->options);
     if (error == 0)
-        error = path_find(AT_FDCWD, target, true, &place);
+        error = path_find(AT_FDCWD, target, true, &lookup);
     if (error != 0)
         return error;
     if ((flags & MS_MGC_MSK) == MS_MGC_VAL)
         flags &= ~(uint64_t)MS_MGC_MSK;
     if ((flags & (1u << 31)) != 0) /* MS_NOUSER */
         return -EINVAL;
-    if (!identity_can(identity_current(), CAP_SYS_ADMIN))
+    if (!credentials_capable(credentials_current(), CAP_SYS_ADMIN))
         return -EPERM;
     mounting->flags = flags;
-    mounting->target = place_spot(&place);
+    mounting->target = lookup_location(&lookup);
     return (flags & MS_REMOUNT) != 0 ? change(mounting)
            : (flags & MS_BIND) != 0  ? bind(mounting)
            : (flags & SHARINGS) != 0 ? set_sharing(mounting)
@@ -274,64 +274,64 @@ static bool is_busy(const struct mount *top)
 
 int64_t linux_umount2(uint64_t target, int flags)
 {
-    struct place place;
+    struct path_lookup lookup;
     if ((flags & ~(MNT_FORCE | MNT_DETACH | MNT_EXPIRE | UMOUNT_NOFOLLOW)) != 0)
         return -EINVAL;
-    int64_t error = path_find(AT_FDCWD, target, (flags & UMOUNT_NOFOLLOW) == 0, &place);
+    int64_t error = path_find(AT_FDCWD, target, (flags & UMOUNT_NOFOLLOW) == 0, &lookup);
     if (error != 0)
         return error;
-    if (!identity_can(identity_current(), CAP_SYS_ADMIN))
+    if (!credentials_capable(credentials_current(), CAP_SYS_ADMIN))
         return -EPERM;
-    struct spot spot = spot_top(place_spot(&place));
-    if (!is_a_mount(spot) || (flags & MNT_EXPIRE) != 0)
+    struct path location = path_follow_mounts(lookup_location(&lookup));
+    if (!is_a_mount(location) || (flags & MNT_EXPIRE) != 0)
         return -EINVAL;
-    if (spot.mount->point.mount == NULL || ((flags & MNT_DETACH) == 0 && is_busy(spot.mount)))
+    if (location.mount->point.mount == NULL || ((flags & MNT_DETACH) == 0 && is_busy(location.mount)))
         return -EBUSY;
-    mounts_unmount(spot.mount);
+    mounts_unmount(location.mount);
     return 0;
 }
 
 /* *folder is held. */
-static int64_t find_folder(uint64_t path, struct spot *folder)
+static int64_t find_directory(uint64_t path, struct path *dir)
 {
-    struct place place;
-    int64_t error = path_find(AT_FDCWD, path, true, &place);
+    struct path_lookup lookup;
+    int64_t error = path_find(AT_FDCWD, path, true, &lookup);
     if (error != 0)
         return error;
-    spot_set(folder, place_spot(&place));
-    return S_ISDIR(place.node->mode) ? 0 : -ENOTDIR;
+    path_set(dir, lookup_location(&lookup));
+    return S_ISDIR(lookup.inode->mode) ? 0 : -ENOTDIR;
 }
 
 /* The world's own root stays where it is, like Linux's rootfs. */
-static int64_t pivot(struct spot root, struct spot new_root, struct spot point)
+static int64_t pivot(struct path root, struct path new_root, struct path point)
 {
     if (!is_ours(root.mount) || !is_ours(new_root.mount) || mount_is_shared(point.mount) ||
         mount_is_shared(new_root.mount->point.mount) || mount_is_shared(root.mount->point.mount))
         return -EINVAL;
-    if (new_root.node->links == 0 || point.node->links == 0)
+    if (new_root.inode->nlink == 0 || point.inode->nlink == 0)
         return -ENOENT;
     if (new_root.mount == root.mount || point.mount == root.mount)
         return -EBUSY;
     if (!is_a_mount(root) || root.mount == mount_first() || !is_a_mount(new_root) ||
-        !spot_is_within(point, new_root) || !spot_is_within(new_root, root))
+        !path_is_within(point, new_root) || !path_is_within(new_root, root))
         return -EINVAL;
     mounts_pivot(root.mount, new_root.mount, point);
-    contexts_replace_spot(root, new_root);
+    contexts_replace_path(root, new_root);
     return 0;
 }
 
 int64_t linux_pivot_root(uint64_t new_path, uint64_t old_path)
 {
-    struct spot new_root = {0}, put_old = {0};
-    if (!identity_can(identity_current(), CAP_SYS_ADMIN))
+    struct path new_root = {0}, put_old = {0};
+    if (!credentials_capable(credentials_current(), CAP_SYS_ADMIN))
         return -EPERM;
-    int64_t error = find_folder(new_path, &new_root);
+    int64_t error = find_directory(new_path, &new_root);
     if (error == 0)
-        error = find_folder(old_path, &put_old);
+        error = find_directory(old_path, &put_old);
     if (error == 0)
-        error = pivot(*process_root(process_current()), new_root, spot_top(put_old));
-    spot_set(&new_root, (struct spot){0});
-    spot_set(&put_old, (struct spot){0});
+        error = pivot(*process_root(process_current()), new_root, path_follow_mounts(put_old));
+    path_set(&new_root, (struct path){0});
+    path_set(&put_old, (struct path){0});
     return error;
 }
 
@@ -365,14 +365,14 @@ void mounts_add_usual(void)
                  {"/sys/fs/cgroup", VOLUME_CGROUPS, PLAIN}};
     for (unsigned i = 0; i < sizeof usual / sizeof *usual; i++) {
         enum volume_type type = usual[i].type;
-        struct node *folder = tree_make(usual[i].path, S_IFDIR | 0755, NULL, 0);
-        if (folder != NULL && (type == VOLUME_MEMORY || type == VOLUME_QUEUES))
-            folder->mode = S_IFDIR | 01777; /* an archive tells of the folder below the mount */
-        if (folder == NULL || folder == volume_of(folder)->root)
+        struct inode *dir = tree_make(usual[i].path, S_IFDIR | 0755, NULL, 0);
+        if (dir != NULL && (type == VOLUME_MEMORY || type == VOLUME_QUEUES))
+            dir->mode = S_IFDIR | 01777; /* an archive tells of the folder below the mount */
+        if (dir == NULL || dir == volume_of(dir)->root)
             continue;
-        struct spot point = {mount_of(folder), folder};
+        struct path point = {mount_of(dir), dir};
         const struct volume *tmpfs = type == VOLUME_MEMORY ? volume_new() : NULL;
-        struct node *root = tmpfs != NULL ? tmpfs->root : root_of_type(type);
+        struct inode *root = tmpfs != NULL ? tmpfs->root : root_of_type(type);
         if (root != NULL && root != tree_root())
             (void)mounts_add(root, volume_type_name(type), usual[i].flags | ST_RELATIME, point);
     }

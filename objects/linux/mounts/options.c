@@ -54,7 +54,7 @@ static bool take_of_memory(const char *name, const char *value, struct volume_op
     if (strcmp(name, "nr_blocks") == 0)
         return options_take_amount(value, 0, &options->pages_max);
     if (strcmp(name, "nr_inodes") == 0)
-        return options_take_amount(value, 0, &options->nodes_max);
+        return options_take_amount(value, 0, &options->inodes_max);
     if (strcmp(name, "mode") == 0)
         return take_id(value, 8, &options->mode);
     if (strcmp(name, "uid") == 0)

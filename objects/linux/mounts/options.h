@@ -8,7 +8,7 @@
 
 /* Of a tmpfs: its bounds, and the rights and owners of its root. */
 struct volume_options {
-    uint64_t pages_max, nodes_max;
+    uint64_t pages_max, inodes_max;
     uint32_t mode, user, group;
     bool is_new_instance; /* of devpts */
 };

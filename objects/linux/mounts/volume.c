@@ -9,12 +9,12 @@
 #include "objects/linux/lib/table_use.h"
 
 static struct volume volumes[VOLUME_TYPES];
-static struct node volume_roots[VOLUME_TYPES]; /* but for the first one's */
+static struct inode volume_roots[VOLUME_TYPES]; /* but for the first one's */
 static uint32_t last_volume_number;            /* of those that are not from volume_ids */
 STATE_VARIABLE(struct ida, volume_ids);
 STATE_VARIABLE(uint32_t, volume_count); /* that have one of them */
 STATE_VARIABLE(struct volume, cgroup_volume);
-STATE_VARIABLE(struct node, cgroup_volume_root);
+STATE_VARIABLE(struct inode, cgroup_volume_root);
 
 static uint32_t new_number(void)
 {
@@ -28,18 +28,18 @@ static struct volume *allocate(void)
     return STATE(volume_count) + 1 < IDA_IDS ? malloc(sizeof(struct volume)) : NULL;
 }
 
-static void begin(struct volume *volume, enum volume_type type, struct node *root)
+static void begin(struct volume *volume, enum volume_type type, struct inode *root)
 {
     uint32_t rights = type == VOLUME_QUEUES                                ? 01777
                       : type == VOLUME_DEVICES || type == VOLUME_TERMINALS ? 0755
                                                                            : 0555;
-    *volume = (struct volume){.type = type, .number = new_number(), .root = root, .nodes = 1};
-    *root = (struct node){
-        .mode = S_IFDIR | rights, .number = 1, .links = 1, .parent = root, .volume = volume};
-    node_touch(root);
+    *volume = (struct volume){.type = type, .number = new_number(), .root = root, .inodes = 1};
+    *root = (struct inode){
+        .mode = S_IFDIR | rights, .ino = 1, .nlink = 1, .parent = root, .volume = volume};
+    inode_touch(root);
 }
 
-void volumes_init(struct node *root)
+void volumes_init(struct inode *root)
 {
     volumes[VOLUME_MEMORY] = (struct volume){.number = 1, .root = root};
     last_volume_number = 1;
@@ -57,14 +57,14 @@ struct volume *volume_of_type(enum volume_type type)
     return &STATE(cgroup_volume);
 }
 
-struct volume *volume_of(const struct node *node)
+struct volume *volume_of(const struct inode *inode)
 {
-    return node->volume != NULL ? node->volume : &volumes[VOLUME_MEMORY];
+    return inode->volume != NULL ? inode->volume : &volumes[VOLUME_MEMORY];
 }
 
-const struct pid_namespace *volume_pid_namespace(const struct node *node)
+const struct pid_namespace *volume_pid_namespace(const struct inode *inode)
 {
-    const struct node *shown = volume_of(node)->pid_namespace;
+    const struct inode *shown = volume_of(inode)->pid_namespace;
     return shown == NULL ? NULL : shown->bound;
 }
 
@@ -85,13 +85,13 @@ bool volume_is_for_programs(const struct volume *volume)
 struct volume *volume_new(void)
 {
     struct volume *volume = allocate();
-    struct node *root = volume == NULL ? NULL : node_new(S_IFDIR | 01777);
+    struct inode *root = volume == NULL ? NULL : inode_new(S_IFDIR | 01777);
     if (root == NULL) {
         free(volume);
         return NULL;
     }
-    *volume = (struct volume){.number = new_number(), .root = root, .nodes = 1};
-    root->links = 1;
+    *volume = (struct volume){.number = new_number(), .root = root, .inodes = 1};
+    root->nlink = 1;
     root->parent = root;
     root->volume = volume;
     volume_enlist(volume);
@@ -113,7 +113,7 @@ void volume_enlist(struct volume *volume)
 struct volume *volume_new_of_type(enum volume_type type)
 {
     struct volume *volume = allocate();
-    struct node *root = volume == NULL ? NULL : malloc(sizeof *root);
+    struct inode *root = volume == NULL ? NULL : malloc(sizeof *root);
     if (root == NULL) {
         free(volume);
         return NULL;
@@ -124,34 +124,34 @@ struct volume *volume_new_of_type(enum volume_type type)
 
 void volume_clear(struct volume *volume)
 {
-    struct node *root = volume->root;
+    struct inode *root = volume->root;
     if (volume == volume_of_type(volume->type))
         return;
     while (root->first != NULL)
-        folder_remove(root, root->first->name);
+        directory_remove(root, root->first->name);
     if (volume->pid_namespace != NULL)
-        volume->pid_namespace->opened--;
-    node_release(volume->pid_namespace);
+        volume->pid_namespace->open_count--;
+    inode_release(volume->pid_namespace);
     volume->pid_namespace = NULL;
     volume->root = NULL;
-    root->links = 0;
-    node_release(root);
+    root->nlink = 0;
+    inode_release(root);
 }
 
-void volume_join(struct node *node, const struct node *folder)
+void volume_join(struct inode *inode, const struct inode *dir)
 {
-    struct volume *volume = folder->volume;
-    if (volume == NULL || node->volume != NULL)
+    struct volume *volume = dir->volume;
+    if (volume == NULL || inode->volume != NULL)
         return;
-    node->volume = volume;
-    volume->nodes++;
-    volume->pages += node->pages.count;
+    inode->volume = volume;
+    volume->inodes++;
+    volume->pages += inode->pages.count;
 }
 
-void volume_leave(struct node *node)
+void volume_leave(struct inode *inode)
 {
-    struct volume *volume = node->volume;
-    if (volume == NULL || --volume->nodes > 0)
+    struct volume *volume = inode->volume;
+    if (volume == NULL || --volume->inodes > 0)
         return;
     if (volume->link != NULL)
         *volume->link = volume->next;
@@ -167,9 +167,9 @@ bool volume_lacks_pages(const struct volume *volume)
     return volume != NULL && volume->pages_max != 0 && volume->pages >= volume->pages_max;
 }
 
-bool volume_lacks_nodes(const struct volume *volume)
+bool volume_lacks_inodes(const struct volume *volume)
 {
-    return volume != NULL && volume->nodes_max != 0 && volume->nodes >= volume->nodes_max;
+    return volume != NULL && volume->inodes_max != 0 && volume->inodes >= volume->inodes_max;
 }
 
 struct table_use table_use_file_systems(void)

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct node;
+struct inode;
 struct pid_namespace;
 
 enum volume_type {
@@ -28,23 +28,23 @@ enum volume_type {
 struct volume {
     enum volume_type type;
     uint32_t number; /* as stat has it */
-    struct node *root;
+    struct inode *root;
     uint32_t mounts;
     bool read_only;
-    uint64_t pages, nodes;
-    uint64_t pages_max, nodes_max; /* 0: as many as there is memory for */
-    struct node *pid_namespace;    /* that a proc shows; held. NULL: the first */
+    uint64_t pages, inodes;
+    uint64_t pages_max, inodes_max; /* 0: as many as there is memory for */
+    struct inode *pid_namespace;    /* that a proc shows; held. NULL: the first */
     struct volume *next, **link;   /* of those with programs' files, from the first one on */
     uint64_t reserved[1];
 };
 
 /* The first one, with this root. */
-void volumes_init(struct node *root);
+void volumes_init(struct inode *root);
 /* The one of that type; of VOLUME_MEMORY the first. */
 struct volume *volume_of_type(enum volume_type type);
-struct volume *volume_of(const struct node *node);
+struct volume *volume_of(const struct inode *inode);
 /* The PID namespace whose processes the proc of this node shows. */
-const struct pid_namespace *volume_pid_namespace(const struct node *node);
+const struct pid_namespace *volume_pid_namespace(const struct inode *inode);
 /* As `mount -t` has it. */
 const char *volume_type_name(enum volume_type type);
 /* Whether programs make names there, or only the personality does. */
@@ -60,12 +60,12 @@ void volume_enlist(struct volume *volume);
 void volume_clear(struct volume *volume);
 
 /* A node that has no volume yet belongs to that of the folder, with its pages. */
-void volume_join(struct node *node, const struct node *folder);
+void volume_join(struct inode *inode, const struct inode *dir);
 /* A node without pages ends. */
-void volume_leave(struct node *node);
+void volume_leave(struct inode *inode);
 /* One more would be beyond its bound. NULL is the first volume. */
 bool volume_lacks_pages(const struct volume *volume);
-bool volume_lacks_nodes(const struct volume *volume);
+bool volume_lacks_inodes(const struct volume *volume);
 
 struct table_use table_use_file_systems(void);
 

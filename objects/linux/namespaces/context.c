@@ -48,30 +48,30 @@ static struct context *next_context(const struct context *previous, struct proce
     return context;
 }
 
-void context_set_namespace(struct context *context, unsigned kind, struct node *node)
+void context_set_namespace(struct context *context, unsigned kind, struct inode *inode)
 {
-    struct spot kept = {.node = context->namespaces[kind]};
-    context->namespaces[kind] = node;
-    spot_set(&kept, (struct spot){.node = node});
+    struct path kept = {.inode = context->namespaces[kind]};
+    context->namespaces[kind] = inode;
+    path_set(&kept, (struct path){.inode = inode});
 }
 
 /* --- Root, working directory and umask -------------------------------------------------------- */
 
-struct spot *process_root(struct process *process)
+struct path *process_root(struct process *process)
 {
     return process->context == NULL ? &process->root : context_of(process)->root;
 }
 
 uint32_t *process_umask(struct process *process)
 {
-    return process->context == NULL ? &process->mask : context_of(process)->mask;
+    return process->context == NULL ? &process->umask : context_of(process)->umask;
 }
 
 static void copy_fs(struct context *to, const struct context *from)
 {
-    spot_set(to->root, *from->root);
-    spot_set(to->folder, *from->folder);
-    *to->mask = *from->mask;
+    path_set(to->root, *from->root);
+    path_set(to->cwd, *from->cwd);
+    *to->umask = *from->umask;
     to->fs_number = from->fs_number;
 }
 
@@ -101,20 +101,20 @@ bool context_shares_fs(bool threads_count)
     return threads_count && own == self->context && self->tasks > 1;
 }
 
-static void replace_spot(struct spot *kept, struct spot from, struct spot to)
+static void replace_path(struct path *kept, struct path from, struct path to)
 {
-    if (spot_is(*kept, from))
-        spot_set(kept, to);
+    if (path_equal(*kept, from))
+        path_set(kept, to);
 }
 
-void contexts_replace_spot(struct spot from, struct spot to)
+void contexts_replace_path(struct path from, struct path to)
 {
     for (struct process *process = NULL; (process = processes_next(process)) != NULL;) {
-        replace_spot(&process->root, from, to);
-        replace_spot(&process->folder, from, to);
+        replace_path(&process->root, from, to);
+        replace_path(&process->cwd, from, to);
         for (struct context *context = process->context; context != NULL; context = context->next) {
-            replace_spot(&context->own_root, from, to);
-            replace_spot(&context->own_folder, from, to);
+            replace_path(&context->own_root, from, to);
+            replace_path(&context->own_cwd, from, to);
         }
     }
 }
@@ -186,8 +186,8 @@ static bool begin(struct process *process)
     *context = (struct context){.files = files,
                                 .fs_number = ++STATE(last_fs_number),
                                 .root = &process->root,
-                                .folder = &process->folder,
-                                .mask = &process->mask};
+                                .cwd = &process->cwd,
+                                .umask = &process->umask};
     process->fdtable = (struct fdtable){0};
     process->context = context;
     return true;
@@ -229,8 +229,8 @@ static struct context *add_for_thread(struct process *process, uint64_t flags)
     if (context == NULL)
         return NULL;
     context->root = &context->own_root;
-    context->folder = &context->own_folder;
-    context->mask = &context->own_mask;
+    context->cwd = &context->own_cwd;
+    context->umask = &context->own_umask;
     share(process, context, context_of(process), SHARED_BY_THREADS);
     context->next = process->context->next;
     process->context->next = context;
@@ -278,8 +278,8 @@ void context_remove(struct process *process, struct context *context)
         link = &(*link)->next;
     *link = context->next;
     release_files(process, context->files);
-    spot_set(&context->own_root, (struct spot){0});
-    spot_set(&context->own_folder, (struct spot){0});
+    path_set(&context->own_root, (struct path){0});
+    path_set(&context->own_cwd, (struct path){0});
     for (unsigned kind = 0; kind < CONTEXT_NAMESPACES; kind++)
         context_set_namespace(context, kind, NULL);
     free(context);

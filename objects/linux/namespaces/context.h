@@ -22,13 +22,13 @@ struct shared_fdtable {
 struct context {
     struct context *next;
     const struct task *task;                     /* NULL: it is the process's */
-    struct node *namespaces[CONTEXT_NAMESPACES]; /* held; NULL: the first of that kind */
+    struct inode *namespaces[CONTEXT_NAMESPACES]; /* held; NULL: the first of that kind */
     struct shared_fdtable *files;                /* in place of the process's `fdtable` */
     uint64_t fs_number;                          /* contexts with the same share the next three */
-    struct spot *root, *folder;                  /* in struct process, or below */
-    uint32_t *mask;
-    struct spot own_root, own_folder;
-    uint32_t own_mask;
+    struct path *root, *cwd;                  /* in struct process, or below */
+    uint32_t *umask;
+    struct path own_root, own_cwd;
+    uint32_t own_umask;
     uint64_t reserved[4];
 };
 
@@ -36,14 +36,14 @@ struct context {
 struct context *context_of(const struct process *process);
 const struct context *context_of_task(const struct task *task);
 
-struct spot *process_root(struct process *process);
+struct path *process_root(struct process *process);
 uint32_t *process_umask(struct process *process);
 /* The caller has changed its root, working directory or umask; those who share them follow. */
 void context_note_fs_change(void);
 /* Whether another process shares them with the caller; or, if `threads_count`, any other task. */
 bool context_shares_fs(bool threads_count);
 /* Each root and working directory that is `from` becomes `to`. */
-void contexts_replace_spot(struct spot from, struct spot to);
+void contexts_replace_path(struct path from, struct path to);
 
 /* Whether the process's table of file descriptors has another user than its threads in common. */
 bool context_shares_files(const struct process *process);
@@ -58,7 +58,7 @@ struct context *context_unshare(uint64_t flags);
 int64_t context_clone(struct process *process, uint64_t flags, struct context **made);
 void context_remove(struct process *process, struct context *context);
 /* Takes a use of `node`, which may be NULL. */
-void context_set_namespace(struct context *context, unsigned kind, struct node *node);
+void context_set_namespace(struct context *context, unsigned kind, struct inode *inode);
 
 /* The current task has left its process's list. */
 void context_end_task(const struct task *task);

@@ -36,61 +36,61 @@ static const struct {
              [NAMESPACE_NETWORK] = {"net", CLONE_NEWNET, 4026531840},
              [NAMESPACE_USER] = {"user", CLONE_NEWUSER, 4026531837}};
 
-STATE_VARIABLE(struct node[CONTEXT_NAMESPACES], first_namespaces);
+STATE_VARIABLE(struct inode[CONTEXT_NAMESPACES], first_namespaces);
 STATE_VARIABLE(uint32_t, namespace_count);
 STATE_VARIABLE(uint64_t, namespaces_made);
 
 /* --- One namespace ---------------------------------------------------------------------------- */
 
 /* Of a namespace's node, `item` is the kind and `bound` the content. */
-static int64_t fill(struct node *node, const struct process *process)
+static int64_t fill(struct inode *inode, const struct process *process)
 {
-    switch (node->item) {
+    switch (inode->item) {
     case NAMESPACE_MOUNT:
-        node->bound = calloc(1, sizeof(struct mount_namespace));
-        if (node->bound != NULL)
-            return mounts_copy_namespace(namespace_current(NAMESPACE_MOUNT), node->bound);
+        inode->bound = calloc(1, sizeof(struct mount_namespace));
+        if (inode->bound != NULL)
+            return mounts_copy_namespace(namespace_current(NAMESPACE_MOUNT), inode->bound);
         break;
     case NAMESPACE_PID:
-        return pid_namespace_new(node);
+        return pid_namespace_new(inode);
     case NAMESPACE_NETWORK:
-        return subsystems.net_namespace.create(&node->bound);
+        return subsystems.net_namespace.create(&inode->bound);
     case NAMESPACE_UTS:
-        node->bound = uts_namespace_new();
+        inode->bound = uts_namespace_new();
         break;
     case NAMESPACE_IPC:
-        return subsystems.ipc_namespace.create(&node->bound);
+        return subsystems.ipc_namespace.create(&inode->bound);
     default:
-        node->bound = cgroup_of(process);
-        cgroup_hold(node->bound);
+        inode->bound = cgroup_of(process);
+        cgroup_hold(inode->bound);
     }
-    return node->bound == NULL ? -ENOMEM : 0;
+    return inode->bound == NULL ? -ENOMEM : 0;
 }
 
-static void end(struct node *node)
+static void end(struct inode *inode)
 {
     STATE(namespace_count)--;
-    if (node->bound == NULL)
+    if (inode->bound == NULL)
         return;
-    if (node->item == NAMESPACE_MOUNT && mount_root_of(node->bound) != NULL)
-        mounts_take_off(mount_root_of(node->bound));
-    if (node->item == NAMESPACE_CGROUP)
-        cgroup_release(node->bound);
-    else if (node->item == NAMESPACE_PID)
-        pid_namespace_free(node->bound);
-    else if (node->item == NAMESPACE_NETWORK)
-        subsystems.net_namespace.destroy(node->bound);
-    else if (node->item == NAMESPACE_IPC)
-        subsystems.ipc_namespace.destroy(node->bound);
+    if (inode->item == NAMESPACE_MOUNT && mount_root_of(inode->bound) != NULL)
+        mounts_take_off(mount_root_of(inode->bound));
+    if (inode->item == NAMESPACE_CGROUP)
+        cgroup_release(inode->bound);
+    else if (inode->item == NAMESPACE_PID)
+        pid_namespace_free(inode->bound);
+    else if (inode->item == NAMESPACE_NETWORK)
+        subsystems.net_namespace.destroy(inode->bound);
+    else if (inode->item == NAMESPACE_IPC)
+        subsystems.ipc_namespace.destroy(inode->bound);
     else
-        free(node->bound);
+        free(inode->bound);
 }
 
-static struct node *first_node(unsigned kind);
+static struct inode *first_inode(unsigned kind);
 
-static struct node *node_of_pids(const struct pid_namespace *pids)
+static struct inode *inode_of_pids(const struct pid_namespace *pids)
 {
-    return pids == NULL ? first_node(NAMESPACE_PID) : pid_namespace_node(pids);
+    return pids == NULL ? first_inode(NAMESPACE_PID) : pid_namespace_inode(pids);
 }
 
 static int64_t open_parent(const struct pid_namespace *pids)
@@ -98,64 +98,64 @@ static int64_t open_parent(const struct pid_namespace *pids)
     if (pids == NULL ||
         !pid_namespace_contains(pid_namespace_current(), pid_namespace_parent(pids)))
         return -EPERM;
-    return node_open(node_of_pids(pid_namespace_parent(pids)), O_RDONLY | O_CLOEXEC);
+    return inode_open(inode_of_pids(pid_namespace_parent(pids)), O_RDONLY | O_CLOEXEC);
 }
 
 static int64_t control(struct file *file, uint64_t request, uint64_t argument)
 {
     (void)argument;
     if (request == NS_GET_NSTYPE)
-        return kinds[file->node->item].flag;
-    if (request == NS_GET_PARENT && file->node->item == NAMESPACE_PID)
-        return open_parent(file->node->bound);
+        return kinds[file->inode->item].flag;
+    if (request == NS_GET_PARENT && file->inode->item == NAMESPACE_PID)
+        return open_parent(file->inode->bound);
     return request == NS_GET_USERNS || request == NS_GET_PARENT ? -EPERM : -ENOTTY;
 }
 
 KEPT(003)
-static const struct file_kind namespace_kind = {
-    .name = "[namespace]", .mode = S_IFREG | 0444, .control = control, .end = end};
+static const struct file_operations namespace_kind = {
+    .name = "[namespace]", .mode = S_IFREG | 0444, .ioctl = control, .evict = end};
 
-static void describe(struct node *node, unsigned kind, uint64_t number)
+static void describe(struct inode *inode, unsigned kind, uint64_t number)
 {
-    node->mode = namespace_kind.mode;
-    node->user = node->group = 0;
-    node->device = &namespace_kind;
-    node->item = (int)kind;
-    node->number = number;
+    inode->mode = namespace_kind.mode;
+    inode->uid = inode->gid = 0;
+    inode->device = &namespace_kind;
+    inode->item = (int)kind;
+    inode->ino = number;
 }
 
-void namespace_describe_user(struct node *node)
+void namespace_describe_user(struct inode *inode)
 {
-    describe(node, NAMESPACE_USER, kinds[NAMESPACE_USER].first_number);
+    describe(inode, NAMESPACE_USER, kinds[NAMESPACE_USER].first_number);
 }
 
-static struct node *first_node(unsigned kind)
+static struct inode *first_inode(unsigned kind)
 {
-    struct node *first = &STATE(first_namespaces)[kind];
-    if (first->opened == 0) {
+    struct inode *first = &STATE(first_namespaces)[kind];
+    if (first->open_count == 0) {
         describe(first, kind, kinds[kind].first_number);
-        first->opened = 1;
+        first->open_count = 1;
     }
     return first;
 }
 
-static struct node *node_for_children(const struct process *process, unsigned kind)
+static struct inode *inode_for_children(const struct process *process, unsigned kind)
 {
     const struct context *context = context_of(process);
     return context != NULL && context->namespaces[kind] != NULL ? context->namespaces[kind]
-                                                                : first_node(kind);
+                                                                : first_inode(kind);
 }
 
-static struct node *node_of(const struct process *process, unsigned kind)
+static struct inode *inode_of(const struct process *process, unsigned kind)
 {
-    return kind == NAMESPACE_PID ? node_of_pids(process->pid_namespace)
-                                 : node_for_children(process, kind);
+    return kind == NAMESPACE_PID ? inode_of_pids(process->pid_namespace)
+                                 : inode_for_children(process, kind);
 }
 
 void *namespace_of(const struct process *process, enum namespace_kind kind)
 {
     return process == NULL || process->context == NULL ? NULL
-                                                       : node_for_children(process, kind)->bound;
+                                                       : inode_for_children(process, kind)->bound;
 }
 
 void *namespace_current(enum namespace_kind kind)
@@ -163,15 +163,15 @@ void *namespace_current(enum namespace_kind kind)
     return namespace_of(process_current(), kind);
 }
 
-struct node *namespace_node(const struct process *process, const char *name)
+struct inode *namespace_inode(const struct process *process, const char *name)
 {
     if (strcmp(name, "pid_for_children") == 0) {
         const struct pid_namespace *pids = namespace_of(process, NAMESPACE_PID);
-        return pids != NULL && pid_namespace_last_pid(pids) == 0 ? NULL : node_of_pids(pids);
+        return pids != NULL && pid_namespace_last_pid(pids) == 0 ? NULL : inode_of_pids(pids);
     }
     for (unsigned kind = 0; kind < NAMESPACE_KINDS; kind++) {
         if (strcmp(name, kinds[kind].name) == 0)
-            return node_of(process, kind);
+            return inode_of(process, kind);
     }
     return NULL;
 }
@@ -180,7 +180,7 @@ struct node *namespace_node(const struct process *process, const char *name)
 
 static bool may_change(void)
 {
-    return identity_can(identity_current(), CAP_SYS_ADMIN);
+    return credentials_capable(credentials_current(), CAP_SYS_ADMIN);
 }
 
 int64_t namespaces_check(uint64_t flags)
@@ -189,22 +189,22 @@ int64_t namespaces_check(uint64_t flags)
     return (flags & ABSENT) != 0 || ((flags & NAMESPACES_PRESENT) != 0 && !may) ? -EPERM : 0;
 }
 
-static int64_t create(unsigned kind, const struct process *process, struct node **made)
+static int64_t create(unsigned kind, const struct process *process, struct inode **made)
 {
     if (STATE(namespace_count) >= NAMESPACES_MAX)
         return -ENOSPC;
-    struct node *node = node_new(0);
-    if (node == NULL)
+    struct inode *inode = inode_new(0);
+    if (inode == NULL)
         return -ENOMEM;
     STATE(namespace_count)++;
-    describe(node, kind, NUMBERS_FIRST + STATE(namespaces_made)++);
-    *made = node;
-    return fill(node, process);
+    describe(inode, kind, NUMBERS_FIRST + STATE(namespaces_made)++);
+    *made = inode;
+    return fill(inode, process);
 }
 
 int64_t namespaces_create(const struct process *process, struct context *context, uint64_t flags)
 {
-    struct node *made[NAMESPACE_KINDS] = {0};
+    struct inode *made[NAMESPACE_KINDS] = {0};
     int64_t error = 0;
     for (unsigned kind = 0; error == 0 && kind < NAMESPACE_KINDS; kind++) {
         if ((flags & kinds[kind].flag) != 0)
@@ -213,14 +213,14 @@ int64_t namespaces_create(const struct process *process, struct context *context
     if (error == 0 && made[NAMESPACE_MOUNT] != NULL) {
         const struct mount_namespace *from = namespace_current(NAMESPACE_MOUNT);
         const struct mount_namespace *to = made[NAMESPACE_MOUNT]->bound;
-        spot_set(context->root, mounts_find_copy(from, to, *context->root));
-        spot_set(context->folder, mounts_find_copy(from, to, *context->folder));
+        path_set(context->root, mounts_find_copy(from, to, *context->root));
+        path_set(context->cwd, mounts_find_copy(from, to, *context->cwd));
     }
     for (unsigned kind = 0; kind < NAMESPACE_KINDS; kind++) {
         if (error == 0 && made[kind] != NULL)
             context_set_namespace(context, kind, made[kind]);
         else
-            node_release(made[kind]);
+            inode_release(made[kind]);
     }
     return error;
 }
@@ -248,48 +248,48 @@ int64_t linux_unshare(uint64_t flags)
     if (error == 0 && (flags & (CLONE_NEWIPC | CLONE_SYSVSEM)) != 0 && task->process->tasks == 1)
         subsystems.undo_semaphores(task->process);
     if (error == 0 && (flags & CLONE_NEWUSER) != 0) /* root among its own users, and nobody here */
-        task->identity.effective = task->identity.permitted = 0;
+        task->cred.effective = task->cred.permitted = 0;
     return error;
 }
 
 /* Into `node`, or if that is NULL, into the namespaces of `other`. */
-static int64_t enter(uint32_t flags, struct node *node, const struct process *other)
+static int64_t enter(uint32_t flags, struct inode *inode, const struct process *other)
 {
     bool changes_root = (flags & CLONE_NEWNS) != 0;
-    if (!may_change() || (changes_root && !identity_can(identity_current(), CAP_SYS_CHROOT)))
+    if (!may_change() || (changes_root && !credentials_capable(credentials_current(), CAP_SYS_CHROOT)))
         return -EPERM;
     if ((flags & CLONE_NEWUSER) != 0 || process_current()->is_builtin ||
         (changes_root && context_shares_fs(true)))
         return -EINVAL;
     if ((flags & CLONE_NEWPID) != 0 &&
         !pid_namespace_contains(pid_namespace_current(),
-                                node != NULL ? node->bound : other->pid_namespace))
+                                inode != NULL ? inode->bound : other->pid_namespace))
         return -EINVAL;
     struct context *context = context_unshare(0);
     if (context == NULL)
         return -ENOMEM;
     for (unsigned kind = 0; kind < NAMESPACE_KINDS; kind++) {
         if ((flags & kinds[kind].flag) != 0)
-            context_set_namespace(context, kind, node != NULL ? node : node_of(other, kind));
+            context_set_namespace(context, kind, inode != NULL ? inode : inode_of(other, kind));
     }
     if (changes_root) {
         struct mount *root = mount_root_of(namespace_current(NAMESPACE_MOUNT));
-        spot_set(context->root, spot_top((struct spot){root, root->root}));
-        spot_set(context->folder, *context->root);
+        path_set(context->root, path_follow_mounts((struct path){root, root->root}));
+        path_set(context->cwd, *context->root);
     }
     return 0;
 }
 
-int64_t linux_setns(int number, int flags)
+int64_t linux_setns(int fd, int flags)
 {
-    const struct file *file = file_of(number);
+    const struct file *file = file_of(fd);
     if (file == NULL)
         return -EBADF;
     if (file->kind == &namespace_kind) {
-        uint32_t flag = kinds[file->node->item].flag;
-        return flags != 0 && (uint32_t)flags != flag ? -EINVAL : enter(flag, file->node, NULL);
+        uint32_t flag = kinds[file->inode->item].flag;
+        return flags != 0 && (uint32_t)flags != flag ? -EINVAL : enter(flag, file->inode, NULL);
     }
-    int64_t id = pidfd_process(number);
+    int64_t id = pidfd_process(fd);
     if (id < 0 || flags == 0 || (flags & ~(NAMESPACES_PRESENT | ABSENT | CLONE_NEWUSER)) != 0)
         return -EINVAL;
     const struct process *other = process_of((int)id);

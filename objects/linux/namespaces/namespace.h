@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 struct context;
-struct node;
+struct inode;
 struct process;
 
 /* Of user namespaces there is only the first. */
@@ -36,9 +36,9 @@ void *namespace_of(const struct process *process, enum namespace_kind kind);
 void *namespace_current(enum namespace_kind kind);
 /* By its name in /proc/PID/ns. NULL: it is the user namespace, or a PID namespace that has never
  * had a process. */
-struct node *namespace_node(const struct process *process, const char *name);
+struct inode *namespace_inode(const struct process *process, const char *name);
 /* Makes a node that is never released the file of the user namespace. */
-void namespace_describe_user(struct node *node);
+void namespace_describe_user(struct inode *inode);
 
 /* Whether the caller may make the namespaces that CLONE_NEW... in `flags` name: 0 or -EPERM. Absent
  * kinds are refused as in a container, where service managers warn and go on. */

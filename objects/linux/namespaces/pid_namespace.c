@@ -24,7 +24,7 @@ struct pid_entry {
 struct pid_namespace {
     struct pid_namespace *next;   /* of all but the first */
     struct pid_namespace *parent; /* its node is held */
-    struct node *node;            /* held by each process that is directly in it */
+    struct inode *inode;            /* held by each process that is directly in it */
     uint32_t depth;               /* 1: a child of the first */
     uint32_t members;             /* processes, with those of the namespaces below */
     int init_id, last_pid;
@@ -78,8 +78,8 @@ static void sweep(struct pid_namespace *pids)
 {
     for (const struct process *process = NULL; (process = processes_next(process)) != NULL;) {
         mark_used(pids, process->id);
-        mark_used(pids, process->group);
-        mark_used(pids, process->session);
+        mark_used(pids, process->pgid);
+        mark_used(pids, process->sid);
     }
     for (const struct task *task = NULL; (task = tasks_next(task)) != NULL;)
         mark_used(pids, task->id);
@@ -173,7 +173,7 @@ void pids_describe(struct text *text, const struct pid_namespace *outer,
 
 /* --- Namespaces ------------------------------------------------------------------------------- */
 
-int64_t pid_namespace_new(struct node *node)
+int64_t pid_namespace_new(struct inode *inode)
 {
     struct pid_namespace *parent = pid_namespace_current();
     if (namespace_current(NAMESPACE_PID) != parent)
@@ -185,11 +185,11 @@ int64_t pid_namespace_new(struct node *node)
         return -ENOMEM;
     *made = (struct pid_namespace){.next = STATE(pid_namespaces),
                                    .parent = parent,
-                                   .node = node,
+                                   .inode = inode,
                                    .depth = depth_of(parent) + 1};
     if (parent != NULL)
-        parent->node->opened++;
-    node->bound = STATE(pid_namespaces) = made;
+        parent->inode->open_count++;
+    inode->bound = STATE(pid_namespaces) = made;
     return 0;
 }
 
@@ -198,8 +198,8 @@ static void release(const struct pid_namespace *pids)
 {
     if (pids == NULL)
         return;
-    pids->node->opened--;
-    node_release(pids->node);
+    pids->inode->open_count--;
+    inode_release(pids->inode);
 }
 
 void pid_namespace_free(struct pid_namespace *pids)
@@ -226,12 +226,12 @@ bool pid_namespace_contains(const struct pid_namespace *outer, const struct pid_
 
 bool pid_namespace_confines_caller(void)
 {
-    return pid_namespace_current() != NULL && !identity_can(identity_current(), CAP_SYS_ADMIN);
+    return pid_namespace_current() != NULL && !credentials_capable(credentials_current(), CAP_SYS_ADMIN);
 }
 
-struct node *pid_namespace_node(const struct pid_namespace *pids)
+struct inode *pid_namespace_inode(const struct pid_namespace *pids)
 {
-    return pids->node;
+    return pids->inode;
 }
 
 struct pid_namespace *pid_namespace_parent(const struct pid_namespace *pids)
@@ -276,7 +276,7 @@ void pid_namespace_add(struct pid_namespace *pids, const struct task *task)
     if (pids == NULL || !is_process)
         return;
     task->process->pid_namespace = pids;
-    pids->node->opened++;
+    pids->inode->open_count++;
     if (pids->init_id == 0)
         pids->init_id = task->id;
 }

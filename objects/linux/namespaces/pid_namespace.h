@@ -42,7 +42,7 @@ static inline int pid_seen_by(const struct process *viewer, int id)
 
 /* Makes a child of the caller's namespace the content of `node`. 0; -EINVAL: the caller has chosen
  * another namespace for its children already; -ENOSPC: it would be too deep; or -ENOMEM. */
-int64_t pid_namespace_new(struct node *node);
+int64_t pid_namespace_new(struct inode *inode);
 void pid_namespace_free(struct pid_namespace *pids);
 /* The one that the caller is a member of. */
 struct pid_namespace *pid_namespace_current(void);
@@ -53,7 +53,7 @@ bool pid_namespace_contains(const struct pid_namespace *outer, const struct pid_
 bool pid_namespace_confines_caller(void);
 
 /* These four are not for the first namespace. */
-struct node *pid_namespace_node(const struct pid_namespace *pids);
+struct inode *pid_namespace_inode(const struct pid_namespace *pids);
 struct pid_namespace *pid_namespace_parent(const struct pid_namespace *pids);
 /* The pid that was given last; 0: it has never had a process. */
 int pid_namespace_last_pid(const struct pid_namespace *pids);

@@ -32,12 +32,12 @@ struct uts_namespace *uts_namespace_new(void)
     return namespace;
 }
 
-int64_t linux_uname(uint64_t told)
+int64_t linux_uname(uint64_t user_at)
 {
     char names[6][SYSTEM_NAME_BYTES] = {"Linux", "", "6.1.0", "#1 Eidolon", "x86_64", ""};
     memcpy(names[1], system_name(0), sizeof names[1]);
     memcpy(names[5], system_name(1), sizeof names[5]);
-    return program_give(told, names, sizeof names) ? 0 : -EFAULT;
+    return program_give(user_at, names, sizeof names) ? 0 : -EFAULT;
 }
 
 void system_set_name(unsigned which, const char *name, size_t bytes)
@@ -48,14 +48,14 @@ void system_set_name(unsigned which, const char *name, size_t bytes)
     task_event(&system_name_changes[which]);
 }
 
-static int64_t set_name(unsigned which, uint64_t told, int bytes)
+static int64_t set_name(unsigned which, uint64_t user_at, int bytes)
 {
     char wanted[SYSTEM_NAME_BYTES] = {0};
-    if (!identity_can(identity_current(), CAP_SYS_ADMIN))
+    if (!credentials_capable(credentials_current(), CAP_SYS_ADMIN))
         return -EPERM;
     if (bytes < 0 || bytes >= SYSTEM_NAME_BYTES)
         return -EINVAL;
-    if (!program_take(wanted, told, (size_t)bytes))
+    if (!program_take(wanted, user_at, (size_t)bytes))
         return -EFAULT;
     system_set_name(which, wanted, (size_t)bytes);
     return 0;
@@ -71,7 +71,7 @@ int64_t linux_setdomainname(uint64_t name, int bytes)
     return set_name(1, name, bytes);
 }
 
-int64_t linux_sysinfo(uint64_t told)
+int64_t linux_sysinfo(uint64_t user_at)
 {
     const struct meminfo memory = meminfo_read();
     struct sysinfo info = {.uptime = (int64_t)(timeline_now_ns(TIMELINE_BOOT) / 1000000000u),
@@ -85,5 +85,5 @@ int64_t linux_sysinfo(uint64_t told)
     info.procs = (uint16_t)load_count_tasks(&runnable);
     for (unsigned i = 0; i < 3; i++)
         info.loads[i] = load_averages()[i];
-    return program_give(told, &info, sizeof info) ? 0 : -EFAULT;
+    return program_give(user_at, &info, sizeof info) ? 0 : -EFAULT;
 }

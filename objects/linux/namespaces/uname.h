@@ -18,9 +18,9 @@ char *system_name(unsigned which);
 /* Likewise; a longer one is cut. */
 void system_set_name(unsigned which, const char *name, size_t bytes);
 
-int64_t linux_uname(uint64_t told);
+int64_t linux_uname(uint64_t user_at);
 int64_t linux_sethostname(uint64_t name, int bytes);
 int64_t linux_setdomainname(uint64_t name, int bytes);
-int64_t linux_sysinfo(uint64_t told);
+int64_t linux_sysinfo(uint64_t user_at);
 
 #endif

@@ -33,7 +33,7 @@ static uint64_t ask(uint64_t what)
     return value < 0 ? 0 : (uint64_t)value;
 }
 
-static void meet_node(void)
+static void meet_inode(void)
 {
     paging.resumed = abi_info()->resumed;
     paging.memory_bytes = abi_info()->memory_bytes;
@@ -47,19 +47,19 @@ static void meet_node(void)
 /* The kernel may look between any two stores. The range is empty while its end is 0. */
 void paging_start(void)
 {
-    volatile struct abi_paging *told = (volatile struct abi_paging *)ABI_PAGING_ADDRESS;
-    told->bytes_max = ABI_WORLD_BYTES_MAX;
-    told->probe_first = (uint64_t)&kernel_probe_first;
-    told->probe_end = (uint64_t)&kernel_probe_end;
-    meet_node();
+    volatile struct abi_paging *reported = (volatile struct abi_paging *)ABI_PAGING_ADDRESS;
+    reported->bytes_max = ABI_WORLD_BYTES_MAX;
+    reported->probe_first = (uint64_t)&kernel_probe_first;
+    reported->probe_end = (uint64_t)&kernel_probe_end;
+    meet_inode();
 }
 
 void paging_stop(void)
 {
-    volatile struct abi_paging *told = (volatile struct abi_paging *)ABI_PAGING_ADDRESS;
-    told->probe_end = 0;
-    told->probe_first = 0;
-    told->bytes_max = 0;
+    volatile struct abi_paging *reported = (volatile struct abi_paging *)ABI_PAGING_ADDRESS;
+    reported->probe_end = 0;
+    reported->probe_first = 0;
+    reported->bytes_max = 0;
 }
 
 static void activate(void)
@@ -70,7 +70,7 @@ static void activate(void)
 void paging_poll(uint64_t now_ns)
 {
     if (paging.resumed != abi_info()->resumed || paging.memory_bytes != abi_info()->memory_bytes)
-        meet_node();
+        meet_inode();
     if (paging.cache_pages == 0 || now_ns - paging.checked_ns < PAGING_CHECK_NS)
         return;
     paging.checked_ns = now_ns;

@@ -21,13 +21,13 @@ static uint64_t less(uint64_t one, uint64_t other)
 /* --- Memory ----------------------------------------------------------------------------------- */
 
 /* The file that is mapped at `at`, and the number of its page. NULL: none, or it is not resident. */
-static const struct node *mapped_file(struct probe *probe, uint64_t at, uint64_t *number)
+static const struct inode *mapped_file(struct probe *probe, uint64_t at, uint64_t *number)
 {
     const struct region *region = space_region(space_entered(), at);
-    if (region == NULL || region->first > at || region->node == NULL || region->rights == 0)
+    if (region == NULL || region->first > at || region->inode == NULL || region->prot == 0)
         return NULL;
     *number = (region->offset + (at - region->first)) / PAGE_BYTES;
-    return paging_probe(probe, region->node, sizeof *region->node) ? region->node : NULL;
+    return paging_probe(probe, region->inode, sizeof *region->inode) ? region->inode : NULL;
 }
 
 /* The frame that `at` shows, or will show after a page fault. 0: none, or that is not known yet. */
@@ -38,8 +38,8 @@ static uint64_t find_frame(struct probe *probe, uint64_t at, bool *is_present)
     *is_present = (entry & ENTRY_PRESENT) != 0;
     if (*is_present)
         return tables_frame(entry);
-    const struct node *node = probe->missing != 0 ? NULL : mapped_file(probe, at, &number);
-    return node == NULL ? 0 : pages_find_resident(&node->pages, number, probe);
+    const struct inode *inode = probe->missing != 0 ? NULL : mapped_file(probe, at, &number);
+    return inode == NULL ? 0 : pages_find_resident(&inode->pages, number, probe);
 }
 
 /* The page at `at` has missed. */
@@ -49,9 +49,9 @@ static void fetch_behind(uint64_t at, uint64_t end)
     struct fetch fetch = {0};
     uint64_t number;
     bool is_present;
-    const struct node *node = mapped_file(&probe, at, &number);
-    if (node != NULL)
-        (void)readahead_note(node, number, number + 1, true);
+    const struct inode *inode = mapped_file(&probe, at, &number);
+    if (inode != NULL)
+        (void)readahead_note(inode, number, number + 1, true);
     for (at += PAGE_BYTES; at < end && probe.missing == 0; at += PAGE_BYTES)
         paging_fetch(&fetch, find_frame(&probe, at, &is_present));
     paging_fetch(&fetch, 0);
@@ -83,28 +83,28 @@ uint64_t prefault_probe_memory(struct probe *probe, uint64_t at, uint64_t bytes)
 uint64_t prefault_probe_file(struct probe *probe, const struct file *file, uint64_t position,
                              uint64_t bytes, bool writes)
 {
-    const struct node *node = file->node;
+    const struct inode *inode = file->inode;
     if (file->kind != &file_regular)
         return less(bytes, PREFAULT_STREAM_BYTES);
-    if (!paging_probe(probe, node, sizeof *node))
+    if (!paging_probe(probe, inode, sizeof *inode))
         return 0;
-    position = writes && (file->flags & O_APPEND) != 0 ? node->bytes : position;
-    const uint64_t most = writes ? INT64_MAX : node->bytes;
-    bytes = less(less(bytes, READ_PIECE_BYTES), most - less(position, most));
+    position = writes && (file->flags & O_APPEND) != 0 ? inode->size : position;
+    const uint64_t most = writes ? INT64_MAX : inode->size;
+    bytes = less(less(bytes, READ_CHUNK_BYTES), most - less(position, most));
     const uint64_t first = position / PAGE_BYTES;
-    const uint64_t end = PAGE_UP(less(position + bytes, node->bytes)) / PAGE_BYTES;
+    const uint64_t end = PAGE_UP(less(position + bytes, inode->size)) / PAGE_BYTES;
     if (bytes == 0 || first >= end)
         return bytes;
-    const bool has_missed = !readahead_probe(probe, node, first, end);
+    const bool has_missed = !readahead_probe(probe, inode, first, end);
     if (paging_is_active())
-        probe->reads_ahead = readahead_note(node, first, end, has_missed);
+        probe->reads_ahead = readahead_note(inode, first, end, has_missed);
     return bytes;
 }
 
 uint64_t prefault_written_pages(const struct file *file, uint64_t position, uint64_t bytes)
 {
     position %= PAGE_BYTES;
-    bytes = file->kind == &file_regular ? less(bytes, READ_PIECE_BYTES) : 0;
+    bytes = file->kind == &file_regular ? less(bytes, READ_CHUNK_BYTES) : 0;
     return (PAGE_UP(position + bytes) - PAGE_UP(position)) / PAGE_BYTES;
 }
 
@@ -127,7 +127,7 @@ static int64_t bring(const struct file *file, uint64_t position, uint64_t buffer
     }
 }
 
-int64_t prefault_piece(struct file *file, uint64_t position, uint64_t buffer, uint64_t bytes,
+int64_t prefault_chunk(struct file *file, uint64_t position, uint64_t buffer, uint64_t bytes,
                        bool writes)
 {
     if (paging_cache_pages() == 0 || paging_is_whole() || file->kind != &file_regular)
@@ -146,10 +146,10 @@ static void fetch_range(const struct file *file, uint64_t at, uint64_t bytes, bo
     if (paging_world_fits())
         return;
     bytes = less(bytes, paging_cache_pages() / PREFAULT_ADVICE_SHARE * PAGE_BYTES);
-    for (uint64_t piece; bytes > 0; at += piece, bytes -= piece) {
-        piece = less(bytes, READ_PIECE_BYTES);
-        const unsigned waits_max = waits || piece < bytes ? PREFAULT_WAITS_MAX : 0;
-        if (bring(file, at, file == NULL ? at : 0, piece, false, waits_max) != 0)
+    for (uint64_t chunk; bytes > 0; at += chunk, bytes -= chunk) {
+        chunk = less(bytes, READ_CHUNK_BYTES);
+        const unsigned waits_max = waits || chunk < bytes ? PREFAULT_WAITS_MAX : 0;
+        if (bring(file, at, file == NULL ? at : 0, chunk, false, waits_max) != 0)
             return;
         pause_if_overdue();
     }
@@ -157,17 +157,17 @@ static void fetch_range(const struct file *file, uint64_t at, uint64_t bytes, bo
 
 void prefault_fetch_file(struct file *file, uint64_t position, uint64_t bytes)
 {
-    if (file->kind != &file_regular || position >= file->node->bytes)
+    if (file->kind != &file_regular || position >= file->inode->size)
         return;
     file_hold(file);
     /* Nothing can be fetched before the file's tables are there. */
-    for (unsigned level = 0; level < file->node->pages.levels; level++) {
+    for (unsigned level = 0; level < file->inode->pages.levels; level++) {
         struct probe probe = {0};
-        (void)pages_find_resident(&file->node->pages, position / PAGE_BYTES, &probe);
+        (void)pages_find_resident(&file->inode->pages, position / PAGE_BYTES, &probe);
         if (probe.missing == 0 || !paging_wait_for(&probe))
             break;
     }
-    fetch_range(file, position, less(bytes, file->node->bytes - position), false);
+    fetch_range(file, position, less(bytes, file->inode->size - position), false);
 }
 
 void prefault_fetch_memory(uint64_t at, uint64_t end, bool waits)

@@ -26,7 +26,7 @@ int64_t prefault_call(uint64_t number, const struct registers *registers);
 
 /* Before a further piece of a transfer, of which READ_PIECE_BYTES count. `buffer` 0: none. The file
  * is held until the call ends. */
-int64_t prefault_piece(struct file *file, uint64_t position, uint64_t buffer, uint64_t bytes,
+int64_t prefault_chunk(struct file *file, uint64_t position, uint64_t buffer, uint64_t bytes,
                        bool writes);
 
 /* Advice: these fetch a range, in pieces of 1 MiB. The task waits for each but the last, or for

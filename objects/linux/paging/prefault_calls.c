@@ -88,15 +88,15 @@ static uint64_t visit_buffers(struct probe *probe, unsigned use, const struct re
                               uint64_t bytes_max)
 {
     const uint32_t count = (use & VECTOR) != 0 ? (uint32_t)registers->rdx : 1;
-    struct piece piece = {registers->rsi, registers->rdx};
+    struct user_iovec iov = {registers->rsi, registers->rdx};
     uint64_t left = bytes_max;
-    for (uint32_t i = 0; i < count && count <= PIECES_MAX && left > 0; i++) {
+    for (uint32_t i = 0; i < count && count <= IOVECS_MAX && left > 0; i++) {
         if ((use & VECTOR) != 0 &&
-            !program_take(&piece, registers->rsi + i * sizeof piece, sizeof piece))
+            !program_take(&iov, registers->rsi + i * sizeof iov, sizeof iov))
             break;
-        const uint64_t bytes = piece.bytes < left ? piece.bytes : left;
+        const uint64_t bytes = iov.bytes < left ? iov.bytes : left;
         if (probe != NULL)
-            (void)prefault_probe_memory(probe, piece.at, bytes);
+            (void)prefault_probe_memory(probe, iov.base, bytes);
         left -= bytes;
     }
     return bytes_max - left;
@@ -112,7 +112,7 @@ static uint64_t probe_transfer(struct probe *probe, unsigned use, const struct r
         return 0;
     const uint64_t position =
         (use & POSITIONED) != 0 && registers->r10 != UINT64_MAX ? registers->r10 : file->position;
-    uint64_t bytes = visit_buffers(NULL, use, registers, READ_PIECE_BYTES);
+    uint64_t bytes = visit_buffers(NULL, use, registers, READ_CHUNK_BYTES);
     bytes = prefault_probe_file(probe, file, position, bytes, writes);
     if (paging_is_active())
         (void)visit_buffers(probe, use, registers, bytes);
@@ -124,36 +124,36 @@ static uint64_t probe_transfer(struct probe *probe, unsigned use, const struct r
 static void probe_listing(struct probe *probe, const struct registers *registers)
 {
     const struct file *file = file_of((int)registers->rdi);
-    if (file == NULL || file->kind != &file_folder ||
-        !paging_probe(probe, file->node, sizeof *file->node))
+    if (file == NULL || file->kind != &file_directory ||
+        !paging_probe(probe, file->inode, sizeof *file->inode))
         return;
-    const struct entry *entry = file->node->listed;
-    if (entry != NULL && file->position > 0 && !entry_is_resident(entry, probe))
+    const struct dentry *dentry = file->inode->listed;
+    if (dentry != NULL && file->position > 0 && !dentry_is_resident(dentry, probe))
         return;
-    if (entry == NULL || file->position == 0 || entry->number > file->position)
-        entry = file->node->first;
+    if (dentry == NULL || file->position == 0 || dentry->number > file->position)
+        dentry = file->inode->first;
     const uint32_t room = (uint32_t)registers->rdx;
     uint64_t bytes = 0;
-    for (; entry != NULL && bytes <= room && bytes <= LISTED_BYTES_MAX; entry = entry->next) {
-        if (!entry_is_resident(entry, probe))
+    for (; dentry != NULL && bytes <= room && bytes <= LISTED_BYTES_MAX; dentry = dentry->next) {
+        if (!dentry_is_resident(dentry, probe))
             return;
-        if (entry->number <= file->position)
+        if (dentry->number <= file->position)
             continue;
-        if (!paging_probe(probe, entry->node, sizeof *entry->node))
+        if (!paging_probe(probe, dentry->inode, sizeof *dentry->inode))
             return;
-        bytes += DIRENT_HEAD_BYTES + strlen(entry->name);
+        bytes += DIRENT_HEAD_BYTES + strlen(dentry->name);
     }
-    if (file->node->listed != NULL)
-        (void)entry_is_resident(file->node->listed, probe);
+    if (file->inode->listed != NULL)
+        (void)dentry_is_resident(file->inode->listed, probe);
     (void)prefault_probe_memory(probe, registers->rsi, bytes < room ? bytes : room);
 }
 
 static void probe_path(struct probe *probe, unsigned use, int from, uint64_t path)
 {
     (void)prefault_probe_memory(probe, path, 1);
-    const struct node *node = probe->missing != 0 ? NULL : path_probe(from, path, probe);
-    if (node != NULL && (use & RUNS) != 0)
-        (void)readahead_probe(probe, node, 0, 1);
+    const struct inode *inode = probe->missing != 0 ? NULL : path_probe(from, path, probe);
+    if (inode != NULL && (use & RUNS) != 0)
+        (void)readahead_probe(probe, inode, 0, 1);
 }
 
 static void probe_paths(struct probe *probe, unsigned use, const struct registers *registers)
@@ -198,6 +198,6 @@ int64_t prefault_call(uint64_t number, const struct registers *registers)
         return 0;
     const int64_t error = bring(use, registers);
     if (error == -EINTR)
-        task_current()->record.taken_back = !task_is_ending(task_current());
+        task_current()->record.is_unwinding = !task_is_ending(task_current());
     return error;
 }

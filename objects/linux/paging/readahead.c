@@ -15,32 +15,32 @@ struct readahead {
 STATE_VARIABLE(struct readahead[READAHEAD_STREAMS], readaheads);
 
 /* Up to the first table that is not resident. Returns whether anything has to be read. */
-static bool fetch_pages(const struct node *node, uint64_t first, uint64_t end)
+static bool fetch_pages(const struct inode *inode, uint64_t first, uint64_t end)
 {
     struct probe probe = {0};
     struct fetch fetch = {0};
-    for (; first < end && first * PAGE_BYTES < node->bytes && probe.missing == 0; first++)
-        paging_fetch(&fetch, pages_find_resident(&node->pages, first, &probe));
+    for (; first < end && first * PAGE_BYTES < inode->size && probe.missing == 0; first++)
+        paging_fetch(&fetch, pages_find_resident(&inode->pages, first, &probe));
     paging_fetch(&fetch, 0);
     return fetch.reads || probe.missing != 0;
 }
 
-bool readahead_probe(struct probe *probe, const struct node *node, uint64_t first, uint64_t end)
+bool readahead_probe(struct probe *probe, const struct inode *inode, uint64_t first, uint64_t end)
 {
     for (; first < end && probe->missing == 0; first++) {
-        const uint64_t frame = pages_find_resident(&node->pages, first, probe);
+        const uint64_t frame = pages_find_resident(&inode->pages, first, probe);
         if (frame != 0 && !paging_probe_mapped(probe, frame, frame))
-            (void)fetch_pages(node, first + 1, end);
+            (void)fetch_pages(inode, first + 1, end);
     }
     return probe->missing == 0;
 }
 
-bool readahead_note(const struct node *node, uint64_t first, uint64_t end, bool has_missed)
+bool readahead_note(const struct inode *inode, uint64_t first, uint64_t end, bool has_missed)
 {
-    struct readahead *stream = &STATE(readaheads)[(uint64_t)node % READAHEAD_STREAMS];
-    if (stream->file != (uint64_t)node || first < stream->first || first > stream->end) {
+    struct readahead *stream = &STATE(readaheads)[(uint64_t)inode % READAHEAD_STREAMS];
+    if (stream->file != (uint64_t)inode || first < stream->first || first > stream->end) {
         if (has_missed)
-            *stream = (struct readahead){.file = (uint64_t)node, .first = first, .end = end};
+            *stream = (struct readahead){.file = (uint64_t)inode, .first = first, .end = end};
         return false;
     }
     if (first == stream->first)
@@ -48,7 +48,7 @@ bool readahead_note(const struct node *node, uint64_t first, uint64_t end, bool 
     stream->first = first;
     if (end + stream->window / 2 < stream->end) {
         if (has_missed) /* the node had no room for all, or a table was missing */
-            (void)fetch_pages(node, end, stream->end);
+            (void)fetch_pages(inode, end, stream->end);
         return true;
     }
     uint64_t window = 2 * (stream->window > end - first ? stream->window : end - first);
@@ -56,7 +56,7 @@ bool readahead_note(const struct node *node, uint64_t first, uint64_t end, bool 
     stream->window = window < READAHEAD_PAGES_MAX ? window : READAHEAD_PAGES_MAX;
     const uint64_t from = has_missed || end > stream->end ? end : stream->end;
     stream->end = end + stream->window;
-    if (!fetch_pages(node, from, stream->end) && !has_missed)
+    if (!fetch_pages(inode, from, stream->end) && !has_missed)
         stream->file = 0;
     return true;
 }

@@ -23,7 +23,7 @@ int64_t linux_getresuid(uint64_t real, uint64_t effective, uint64_t saved);
 int64_t linux_getresgid(uint64_t real, uint64_t effective, uint64_t saved);
 
 /* capabilities.c */
-int64_t linux_capget(uint64_t from, uint64_t told);
+int64_t linux_capget(uint64_t from, uint64_t user_at);
 int64_t linux_capset(uint64_t from, uint64_t wanted);
 
 /* clone.c */
@@ -34,11 +34,11 @@ int64_t linux_fork(void);
 int64_t linux_vfork(void);
 
 /* usage.c */
-int64_t linux_times(uint64_t told);
-int64_t linux_getrusage(int who, uint64_t told);
+int64_t linux_times(uint64_t user_at);
+int64_t linux_getrusage(int who, uint64_t user_at);
 
 /* wait.c */
-int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage);
+int64_t linux_wait4(int id, uint64_t user_at, unsigned options, uint64_t usage);
 int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t usage);
 
 /* prctl.c */
@@ -70,8 +70,8 @@ int64_t linux_sched_setparam(int id, uint64_t parameter);
 int64_t linux_sched_getparam(int id, uint64_t parameter);
 int64_t linux_sched_get_priority_max(int class);
 int64_t linux_sched_get_priority_min(int class);
-int64_t linux_sched_rr_get_interval(int id, uint64_t told);
-int64_t linux_sched_getattr(int id, uint64_t told, uint32_t bytes, uint32_t flags);
+int64_t linux_sched_rr_get_interval(int id, uint64_t user_at);
+int64_t linux_sched_getattr(int id, uint64_t user_at, uint32_t bytes, uint32_t flags);
 int64_t linux_sched_setattr(int id, uint64_t from, uint32_t flags);
 
 /* priorities.c */
@@ -80,7 +80,7 @@ int64_t linux_ioprio_get(int which, int id);
 int64_t linux_membarrier(int command, unsigned flags);
 int64_t linux_sched_getaffinity(int id, size_t bytes, uint64_t mask);
 int64_t linux_sched_setaffinity(int id, size_t bytes, uint64_t mask);
-int64_t linux_getcpu(uint64_t processor, uint64_t node);
+int64_t linux_getcpu(uint64_t processor, uint64_t inode);
 
 /* rlimit.c */
 int64_t linux_prlimit64(int id, unsigned resource, uint64_t new, uint64_t old);
@@ -99,7 +99,7 @@ int64_t linux_rt_sigprocmask(int how, uint64_t new, uint64_t old, size_t set_byt
 int64_t linux_rt_sigpending(uint64_t set, size_t set_bytes);
 int64_t linux_rt_sigsuspend(uint64_t mask, size_t set_bytes);
 int64_t linux_pause(void);
-int64_t linux_rt_sigtimedwait(uint64_t set, uint64_t told, uint64_t timeout, size_t set_bytes);
+int64_t linux_rt_sigtimedwait(uint64_t set, uint64_t user_at, uint64_t timeout, size_t set_bytes);
 
 /* handlers.c */
 int64_t linux_rt_sigreturn(void);
@@ -109,9 +109,9 @@ int64_t linux_sigaltstack(uint64_t new, uint64_t old);
 int64_t linux_kill(int id, int number);
 int64_t linux_tgkill(int group, int id, int number);
 int64_t linux_tkill(int id, int number);
-int64_t linux_rt_sigqueueinfo(int id, int number, uint64_t told);
-int64_t linux_rt_tgsigqueueinfo(int group, int id, int number, uint64_t told);
-int64_t linux_pidfd_send_signal(int number, int signal, uint64_t told, uint32_t flags);
+int64_t linux_rt_sigqueueinfo(int id, int number, uint64_t user_at);
+int64_t linux_rt_tgsigqueueinfo(int group, int id, int number, uint64_t user_at);
+int64_t linux_pidfd_send_signal(int number, int signal, uint64_t user_at, uint32_t flags);
 
 /* signalfd.c */
 int64_t linux_signalfd4(int number, uint64_t mask, size_t bytes, uint32_t flags);

@@ -34,100 +34,100 @@ bool capabilities_fit_file(const void *value, size_t bytes)
            (form == VFS_CAP_REVISION_3 && bytes == sizeof(struct of_file));
 }
 
-static bool take_of_file(const struct node *program, struct of_file *told)
+static bool take_of_file(const struct inode *program, struct of_file *reported)
 {
     const struct attribute *attribute =
-        program == NULL ? NULL : attributes_find(program->attributes, XATTR_NAME_CAPS);
+        program == NULL ? NULL : attributes_find(program->xattrs, XATTR_NAME_CAPS);
     if (attribute == NULL || !capabilities_fit_file(attribute->value, attribute->bytes))
         return false;
-    memcpy(told, attribute->value, attribute->bytes);
-    return told->root == 0;
+    memcpy(reported, attribute->value, attribute->bytes);
+    return reported->root == 0;
 }
 
-void capabilities_begin(struct identity *identity, const struct node *program, bool gains_nothing)
+void capabilities_begin(struct credentials *cred, const struct inode *program, bool no_new_privs)
 {
     struct of_file file = {0};
     bool has_own = take_of_file(program, &file),
          at_once = has_own && (file.form & VFS_CAP_FLAGS_EFFECTIVE) != 0;
-    const uint32_t *users = identity->users;
+    const uint32_t *users = cred->uids;
     uint64_t permitted = 0;
     for (unsigned i = 0; has_own && i < 2; i++)
-        permitted |= ((uint64_t)file.words[i].permitted << 32 * i & identity->bounding) |
-                     ((uint64_t)file.words[i].inheritable << 32 * i & identity->inheritable);
-    if ((identity->secure_bits & SECBIT_NOROOT) == 0 &&
+        permitted |= ((uint64_t)file.words[i].permitted << 32 * i & cred->bounding) |
+                     ((uint64_t)file.words[i].inheritable << 32 * i & cred->inheritable);
+    if ((cred->secure_bits & SECBIT_NOROOT) == 0 &&
         (users[REAL] == 0 || (users[EFFECTIVE] == 0 && !has_own))) {
-        permitted = identity->bounding | identity->inheritable;
+        permitted = cred->bounding | cred->inheritable;
         at_once = at_once || users[EFFECTIVE] == 0;
     }
-    if (gains_nothing)
-        permitted &= identity->permitted;
+    if (no_new_privs)
+        permitted &= cred->permitted;
     if (has_own || users[EFFECTIVE] != users[REAL] ||
-        identity->groups[EFFECTIVE] != identity->groups[REAL])
-        identity->ambient = 0;
-    identity->has_gained = users[REAL] != 0 && (at_once || permitted != 0);
-    identity->hides = identity->hides || identity->has_gained;
-    identity->permitted = permitted | identity->ambient;
-    identity->effective = at_once ? identity->permitted : identity->ambient;
-    identity->secure_bits &= (uint8_t)~SECBIT_KEEP_CAPS;
+        cred->gids[EFFECTIVE] != cred->gids[REAL])
+        cred->ambient = 0;
+    cred->has_gained = users[REAL] != 0 && (at_once || permitted != 0);
+    cred->not_dumpable = cred->not_dumpable || cred->has_gained;
+    cred->permitted = permitted | cred->ambient;
+    cred->effective = at_once ? cred->permitted : cred->ambient;
+    cred->secure_bits &= (uint8_t)~SECBIT_KEEP_CAPS;
 }
 
 /* --- prctl -------------------------------------------------------------------------------------- */
 
-static int64_t control_ambient(struct identity *identity, const uint64_t values[4])
+static int64_t control_ambient(struct credentials *cred, const uint64_t values[4])
 {
     bool clears = values[0] == PR_CAP_AMBIENT_CLEAR_ALL;
     if (values[1] > (clears ? 0 : CAPABILITY_LAST) || values[2] != 0 || values[3] != 0)
         return -EINVAL;
     uint64_t bit = 1ull << values[1];
     if (values[0] == PR_CAP_AMBIENT_IS_SET)
-        return (identity->ambient & bit) != 0;
+        return (cred->ambient & bit) != 0;
     if (clears || values[0] == PR_CAP_AMBIENT_LOWER)
-        identity->ambient &= clears ? 0 : ~bit;
+        cred->ambient &= clears ? 0 : ~bit;
     else if (values[0] != PR_CAP_AMBIENT_RAISE)
         return -EINVAL;
-    else if ((identity->permitted & identity->inheritable & bit) == 0 ||
-             (identity->secure_bits & SECBIT_NO_CAP_AMBIENT_RAISE) != 0)
+    else if ((cred->permitted & cred->inheritable & bit) == 0 ||
+             (cred->secure_bits & SECBIT_NO_CAP_AMBIENT_RAISE) != 0)
         return -EPERM;
     else
-        identity->ambient |= bit;
-    return identity_changed();
+        cred->ambient |= bit;
+    return credentials_changed();
 }
 
-static int64_t set_secure_bits(struct identity *identity, uint64_t bits)
+static int64_t set_secure_bits(struct credentials *cred, uint64_t bits)
 {
-    unsigned locks = identity->secure_bits & LOCK_BITS;
-    if (bits > UINT8_MAX || ((bits ^ identity->secure_bits) & (locks | locks >> 1)) != 0)
+    unsigned locks = cred->secure_bits & LOCK_BITS;
+    if (bits > UINT8_MAX || ((bits ^ cred->secure_bits) & (locks | locks >> 1)) != 0)
         return -EPERM;
-    identity->secure_bits = (uint8_t)bits;
-    return identity_changed();
+    cred->secure_bits = (uint8_t)bits;
+    return credentials_changed();
 }
 
 int64_t capabilities_control(int what, const uint64_t values[4])
 {
-    struct identity *identity = &task_current()->identity;
+    struct credentials *cred = &task_current()->cred;
     uint64_t value = values[0];
-    bool may_set = identity_can(identity, CAP_SETPCAP);
+    bool may_set = credentials_capable(cred, CAP_SETPCAP);
     switch (what) {
     case PR_GET_KEEPCAPS:
-        return (identity->secure_bits & SECBIT_KEEP_CAPS) != 0;
+        return (cred->secure_bits & SECBIT_KEEP_CAPS) != 0;
     case PR_SET_KEEPCAPS:
-        if (value > 1 || (identity->secure_bits & SECBIT_KEEP_CAPS_LOCKED) != 0)
+        if (value > 1 || (cred->secure_bits & SECBIT_KEEP_CAPS_LOCKED) != 0)
             return value > 1 ? -EINVAL : -EPERM;
-        return set_secure_bits(identity, (identity->secure_bits & ~(unsigned)SECBIT_KEEP_CAPS) |
+        return set_secure_bits(cred, (cred->secure_bits & ~(unsigned)SECBIT_KEEP_CAPS) |
                                              value * SECBIT_KEEP_CAPS);
     case PR_GET_SECUREBITS:
-        return identity->secure_bits;
+        return cred->secure_bits;
     case PR_SET_SECUREBITS:
-        return may_set ? set_secure_bits(identity, value) : -EPERM;
+        return may_set ? set_secure_bits(cred, value) : -EPERM;
     case PR_CAPBSET_READ:
-        return value > CAPABILITY_LAST ? -EINVAL : (int64_t)(identity->bounding >> value & 1);
+        return value > CAPABILITY_LAST ? -EINVAL : (int64_t)(cred->bounding >> value & 1);
     case PR_CAPBSET_DROP:
         if (!may_set || value > CAPABILITY_LAST)
             return may_set ? -EINVAL : -EPERM;
-        identity->bounding &= ~(1ull << value);
-        return identity_changed();
+        cred->bounding &= ~(1ull << value);
+        return credentials_changed();
     case PR_CAP_AMBIENT:
-        return control_ambient(identity, values);
+        return control_ambient(cred, values);
     default:
         return -ENOSYS;
     }
@@ -158,14 +158,14 @@ static int64_t take_header(uint64_t from, struct capability_header *header)
     return program_give(from, &newest, sizeof newest) ? -EINVAL : -EFAULT;
 }
 
-int64_t linux_capget(uint64_t from, uint64_t told)
+int64_t linux_capget(uint64_t from, uint64_t user_at)
 {
     struct capability_header header;
     struct capabilities words[2];
     int64_t count = take_header(from, &header);
     if (count < 0)
-        return told == 0 && count == -EINVAL ? 0 : count;
-    if (told == 0)
+        return user_at == 0 && count == -EINVAL ? 0 : count;
+    if (user_at == 0)
         return 0;
     if (header.id < 0)
         return -EINVAL;
@@ -173,18 +173,18 @@ int64_t linux_capget(uint64_t from, uint64_t told)
     const struct process *zombie = task == NULL ? process_of(pid_to_id(header.id)) : NULL;
     if (task == NULL && zombie == NULL)
         return -ESRCH;
-    const struct identity *identity = task != NULL ? &task->identity : &zombie->identity;
+    const struct credentials *cred = task != NULL ? &task->cred : &zombie->cred;
     for (int64_t i = 0; i < 2; i++)
         words[i] =
-            (struct capabilities){.effective = (uint32_t)(identity->effective >> (32 * i)),
-                                  .permitted = (uint32_t)(identity->permitted >> (32 * i)),
-                                  .inheritable = (uint32_t)(identity->inheritable >> (32 * i))};
-    return program_give(told, words, (size_t)count * sizeof *words) ? 0 : -EFAULT;
+            (struct capabilities){.effective = (uint32_t)(cred->effective >> (32 * i)),
+                                  .permitted = (uint32_t)(cred->permitted >> (32 * i)),
+                                  .inheritable = (uint32_t)(cred->inheritable >> (32 * i))};
+    return program_give(user_at, words, (size_t)count * sizeof *words) ? 0 : -EFAULT;
 }
 
 int64_t linux_capset(uint64_t from, uint64_t wanted)
 {
-    struct identity *identity = &task_current()->identity;
+    struct credentials *cred = &task_current()->cred;
     struct capability_header header;
     struct capabilities words[2] = {{0}};
     int64_t count = take_header(from, &header);
@@ -200,13 +200,13 @@ int64_t linux_capset(uint64_t from, uint64_t wanted)
     effective &= ALL_CAPABILITIES;
     permitted &= ALL_CAPABILITIES;
     inheritable &= ALL_CAPABILITIES;
-    uint64_t can_pass = identity_can(identity, CAP_SETPCAP) ? UINT64_MAX : identity->permitted;
-    if ((permitted & ~identity->permitted) != 0 || (effective & ~permitted) != 0 ||
-        (inheritable & ~(identity->inheritable | (can_pass & identity->bounding))) != 0)
+    uint64_t can_pass = credentials_capable(cred, CAP_SETPCAP) ? UINT64_MAX : cred->permitted;
+    if ((permitted & ~cred->permitted) != 0 || (effective & ~permitted) != 0 ||
+        (inheritable & ~(cred->inheritable | (can_pass & cred->bounding))) != 0)
         return -EPERM;
-    identity->effective = effective;
-    identity->permitted = permitted;
-    identity->inheritable = inheritable;
-    identity->ambient &= permitted & inheritable;
-    return identity_changed();
+    cred->effective = effective;
+    cred->permitted = permitted;
+    cred->inheritable = inheritable;
+    cred->ambient &= permitted & inheritable;
+    return credentials_changed();
 }

@@ -8,12 +8,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct identity;
-struct node;
+struct credentials;
+struct inode;
 
 /* The identity has the users for a new program. `program` NULL: its file lends nothing.
  * `gains_nothing`: it is permitted no capability that it was not permitted before. */
-void capabilities_begin(struct identity *identity, const struct node *program, bool gains_nothing);
+void capabilities_begin(struct credentials *cred, const struct inode *program, bool no_new_privs);
 /* Whether it can be the value of a file's XATTR_NAME_CAPS. */
 bool capabilities_fit_file(const void *value, size_t bytes);
 /* Of prctl, with its four values. -ENOSYS: it asks for something else. */

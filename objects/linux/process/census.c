@@ -39,16 +39,16 @@ static unsigned tasks_limit(unsigned used)
 
 static bool is_within_rlimit(void)
 {
-    const struct identity *own = identity_current();
+    const struct credentials *own = credentials_current();
     uint64_t limit = process_limit(process_current(), RLIMIT_NPROC), count = 0;
-    if (limit >= THREADS_PROGRAM_MAX || own->users[REAL] == 0 ||
-        identity_can(own, CAP_SYS_RESOURCE) || identity_can(own, CAP_SYS_ADMIN))
+    if (limit >= THREADS_PROGRAM_MAX || own->uids[REAL] == 0 ||
+        credentials_capable(own, CAP_SYS_RESOURCE) || credentials_capable(own, CAP_SYS_ADMIN))
         return true;
     for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task))
-        count += task->identity.users[REAL] == own->users[REAL];
+        count += task->cred.uids[REAL] == own->uids[REAL];
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process))
-        count += process->ended && process->identity.users[REAL] == own->users[REAL];
+        count += process->ended && process->cred.uids[REAL] == own->uids[REAL];
     return count < limit;
 }
 

@@ -23,15 +23,15 @@
 #define FLAGS_MAX 0x3ffffffffull
 
 /* What is wanted; `parent_id`, `child_id`, `pidfd`: where in the program's memory they are told. */
-struct birth {
+struct clone_request {
     uint64_t flags;
-    int end_signal, cgroup;
+    int exit_signal, cgroup;
     uint64_t stack, parent_id, child_id, tls, pidfd;
 };
 
-static int64_t check(const struct birth *birth)
+static int64_t check(const struct clone_request *request)
 {
-    uint64_t flags = birth->flags;
+    uint64_t flags = request->flags;
     bool shares = (flags & CLONE_VM) != 0, is_thread = (flags & CLONE_THREAD) != 0;
     if ((is_thread && (flags & CLONE_SIGHAND) == 0) || ((flags & CLONE_SIGHAND) != 0 && !shares) ||
         ((flags & CLONE_CLEAR_SIGHAND) != 0 && (flags & CLONE_SIGHAND) != 0) ||
@@ -44,14 +44,14 @@ static int64_t check(const struct birth *birth)
         (is_thread && ((flags & CLONE_NEWPID) != 0 ||
                        namespace_current(NAMESPACE_PID) != pid_namespace_current())))
         return -EINVAL;
-    if ((flags & CLONE_SETTLS) != 0 && birth->tls >= PROGRAM_END)
+    if ((flags & CLONE_SETTLS) != 0 && request->tls >= PROGRAM_END)
         return -EPERM;
     return namespaces_check(flags);
 }
 
-static struct process *make_process(struct process *from, const struct birth *birth)
+static struct process *make_process(struct process *from, const struct clone_request *request)
 {
-    uint64_t flags = birth->flags;
+    uint64_t flags = request->flags;
     bool shares = (flags & CLONE_VM) != 0;
     struct space *space = shares ? space_share(from->space) : space_fork(from->space);
     struct process *process = space == NULL ? NULL : process_new(from, space);
@@ -61,15 +61,15 @@ static struct process *make_process(struct process *from, const struct birth *bi
         return NULL;
     }
     if ((flags & CLONE_NEWUSER) != 0) /* root among its own users, and nobody here */
-        process->identity.effective = process->identity.permitted = 0;
-    process->borrows = (flags & CLONE_VFORK) != 0;
-    process->shares = shares;
-    from->shares = from->shares || shares;
-    process->end_signal = birth->end_signal;
+        process->cred.effective = process->cred.permitted = 0;
+    process->is_vfork_child = (flags & CLONE_VFORK) != 0;
+    process->shares_space = shares;
+    from->shares_space = from->shares_space || shares;
+    process->exit_signal = request->exit_signal;
     if ((flags & CLONE_PARENT) != 0) {
         process->parent = from->parent;
         process->parent_task = from->parent_task;
-        process->end_signal = from->end_signal;
+        process->exit_signal = from->exit_signal;
     }
     for (unsigned i = 1; i < SIGNALS && (flags & CLONE_CLEAR_SIGHAND) != 0; i++) {
         if (process->actions[i].handler > HANDLER_IGNORE)
@@ -79,39 +79,39 @@ static struct process *make_process(struct process *from, const struct birth *bi
 }
 
 /* As Linux does, nobody is told of an address that is none. */
-static void tell_of_child(const struct task *child, const struct birth *birth)
+static void notify_of_child(const struct task *child, const struct clone_request *request)
 {
     const int for_parent = pid_of(child->id), for_child = pid_seen_by(child->process, child->id);
-    if ((birth->flags & CLONE_PARENT_SETTID) != 0)
-        (void)program_give(birth->parent_id, &for_parent, sizeof for_parent);
-    if ((birth->flags & CLONE_CHILD_SETTID) != 0) {
+    if ((request->flags & CLONE_PARENT_SETTID) != 0)
+        (void)program_give(request->parent_id, &for_parent, sizeof for_parent);
+    if ((request->flags & CLONE_CHILD_SETTID) != 0) {
         space_enter(child->process->space);
-        (void)program_give(birth->child_id, &for_child, sizeof for_child);
+        (void)program_give(request->child_id, &for_child, sizeof for_child);
         space_enter(process_current()->space);
     }
 }
 
-static struct task *make_task(struct process *process, const struct birth *birth)
+static struct task *make_task(struct process *process, const struct clone_request *request)
 {
     struct task *task = task_current();
     struct registers begins = *task->registers;
     begins.rax = 0;
-    if (birth->stack != 0)
-        begins.rsp = birth->stack;
+    if (request->stack != 0)
+        begins.rsp = request->stack;
     struct task *child = tracee_reserve_child() ? task_new(process, &begins) : NULL;
     if (child == NULL)
         return NULL;
     task_save_bases(task);
-    child->fs_base = (birth->flags & CLONE_SETTLS) != 0 ? birth->tls : task->fs_base;
+    child->fs_base = (request->flags & CLONE_SETTLS) != 0 ? request->tls : task->fs_base;
     child->gs_base = task->gs_base;
     child->fpu_control = fpu_control_of(task->registers);
     child->blocked = task->blocked;
     child->scheduling = scheduling_of_child(&task->scheduling);
-    if ((birth->flags & CLONE_VM) == 0 || (birth->flags & CLONE_VFORK) != 0)
-        child->alternate = task->alternate;
+    if ((request->flags & CLONE_VM) == 0 || (request->flags & CLONE_VFORK) != 0)
+        child->sigaltstack = task->sigaltstack;
     memcpy(child->name, task->name, sizeof child->name);
-    if ((birth->flags & CLONE_CHILD_CLEARTID) != 0)
-        child->cleared_at_end = birth->child_id;
+    if ((request->flags & CLONE_CHILD_CLEARTID) != 0)
+        child->clear_child_tid = request->child_id;
     seccomp_inherit(child);
     child->mce_policy = task->mce_policy;
     syscall_hooks.clone(child);
@@ -119,11 +119,11 @@ static struct task *make_task(struct process *process, const struct birth *birth
 }
 
 /* The number of a file for the new process, told to the program before there is a way back no more. */
-static int64_t tell_pidfd(const struct process *process, uint64_t at)
+static int64_t notify_pidfd(const struct process *process, uint64_t at)
 {
     int64_t number = pidfd_number(process->id, 0);
-    int32_t told = (int32_t)number;
-    if (number < 0 || program_give(at, &told, sizeof told))
+    int32_t reported = (int32_t)number;
+    if (number < 0 || program_give(at, &reported, sizeof reported))
         return number;
     (void)linux_close((int)number);
     return -EFAULT;
@@ -134,7 +134,7 @@ const void *vfork_awaited(int child)
     const struct process *process = process_of(child);
     if (process == NULL)
         return task_of(child) == NULL ? NULL : process_current();
-    return process->borrows ? process : NULL;
+    return process->is_vfork_child ? process : NULL;
 }
 
 /* Who lent its memory, to a new process or to a new thread of its own, waits until it has it back. A
@@ -144,52 +144,52 @@ static int64_t wait_for_memory(int id)
     const int pid = pid_of(id);
     task_current()->record.made = id;
     for (const void *awaited; (awaited = vfork_awaited(id)) != NULL;) {
-        if (task_wait_deaf(awaited) != 0)
+        if (task_wait_killable(awaited) != 0)
             return -ERESTARTSYS;
     }
     return pid;
 }
 
 /* Finds the control group of the new task. Nobody else runs from here until the task exists. */
-static int64_t admit(struct process *process, const struct birth *birth)
+static int64_t admit(struct process *process, const struct clone_request *request)
 {
     struct cgroup *group = cgroup_of(process);
     int64_t error = 0;
-    if ((birth->flags & CLONE_INTO_CGROUP) != 0)
-        error = cgroupfs_find_for_child(birth->cgroup, &group);
+    if ((request->flags & CLONE_INTO_CGROUP) != 0)
+        error = cgroupfs_find_for_child(request->cgroup, &group);
     if (error != 0 || !cgroup_admits_task(group))
         return error != 0 ? error : -EAGAIN;
     if (group == cgroup_of(process))
         return 0;
-    if ((birth->flags & CLONE_THREAD) != 0)
+    if ((request->flags & CLONE_THREAD) != 0)
         return -EOPNOTSUPP;
     cgroup_move(process, group);
     return 0;
 }
 
-static int64_t clone(const struct birth *birth)
+static int64_t clone(const struct clone_request *request)
 {
     struct process *own = process_current(), *process = own;
     if (task_current()->record.made != 0)
         return wait_for_memory(task_current()->record.made);
-    int64_t error = check(birth), pidfd = -1;
+    int64_t error = check(request), pidfd = -1;
     if (error != 0)
         return error;
-    bool is_thread = (birth->flags & CLONE_THREAD) != 0;
-    if (!census_admit(is_thread) || (!is_thread && (process = make_process(own, birth)) == NULL))
+    bool is_thread = (request->flags & CLONE_THREAD) != 0;
+    if (!census_admit(is_thread) || (!is_thread && (process = make_process(own, request)) == NULL))
         return -EAGAIN;
     struct context *context = NULL;
-    error = admit(process, birth);
+    error = admit(process, request);
     if (error == 0)
-        error = context_clone(process, birth->flags, &context);
+        error = context_clone(process, request->flags, &context);
     if (context != NULL)
-        error = namespaces_create(process, context, birth->flags);
+        error = namespaces_create(process, context, request->flags);
     struct pid_namespace *pids = namespace_of(process, NAMESPACE_PID);
     if (error == 0)
         error = pid_namespace_reserve(pids);
-    if (error == 0 && (birth->flags & CLONE_PIDFD) != 0)
-        error = pidfd = tell_pidfd(process, birth->pidfd);
-    struct task *child = error < 0 ? NULL : make_task(process, birth);
+    if (error == 0 && (request->flags & CLONE_PIDFD) != 0)
+        error = pidfd = notify_pidfd(process, request->pidfd);
+    struct task *child = error < 0 ? NULL : make_task(process, request);
     if (child == NULL) {
         if (pidfd >= 0)
             (void)linux_close((int)pidfd);
@@ -202,24 +202,24 @@ static int64_t clone(const struct birth *birth)
     if (is_thread && context != NULL)
         context->task = child;
     pid_namespace_add(pids, child);
-    tell_of_child(child, birth);
-    if (stops_note_clone(child, birth->flags, birth->end_signal))
+    notify_of_child(child, request);
+    if (stops_note_clone(child, request->flags, request->exit_signal))
         return pid_of(child->id);
-    return (birth->flags & CLONE_VFORK) != 0 ? wait_for_memory(child->id) : pid_of(child->id);
+    return (request->flags & CLONE_VFORK) != 0 ? wait_for_memory(child->id) : pid_of(child->id);
 }
 
 int64_t linux_clone(uint64_t flags, uint64_t stack, uint64_t parent_id, uint64_t child_id,
                     uint64_t tls)
 {
-    const struct birth birth = {.flags = flags & ~(uint64_t)CSIGNAL & UINT32_MAX,
-                                .end_signal = (int)(flags & CSIGNAL),
+    const struct clone_request request = {.flags = flags & ~(uint64_t)CSIGNAL & UINT32_MAX,
+                                .exit_signal = (int)(flags & CSIGNAL),
                                 .stack = stack,
                                 .parent_id = parent_id,
                                 .child_id = child_id,
                                 .tls = tls,
                                 .pidfd = parent_id};
     bool both = (flags & CLONE_PIDFD) != 0 && (flags & CLONE_PARENT_SETTID) != 0;
-    return both ? -EINVAL : clone(&birth);
+    return both ? -EINVAL : clone(&request);
 }
 
 int64_t linux_clone3(uint64_t arguments, uint64_t bytes)
@@ -237,15 +237,15 @@ int64_t linux_clone3(uint64_t arguments, uint64_t bytes)
     if ((wanted.flags & CLONE_INTO_CGROUP) != 0 &&
         (wanted.cgroup > INT32_MAX || bytes < CLONE_ARGS_SIZE_VER2))
         return -EINVAL;
-    const struct birth birth = {.flags = wanted.flags,
+    const struct clone_request request = {.flags = wanted.flags,
                                 .cgroup = (int)wanted.cgroup,
-                                .end_signal = (int)wanted.exit_signal,
+                                .exit_signal = (int)wanted.exit_signal,
                                 .stack = wanted.stack + wanted.stack_size,
                                 .parent_id = wanted.parent_tid,
                                 .child_id = wanted.child_tid,
                                 .tls = wanted.tls,
                                 .pidfd = wanted.pidfd};
-    return clone(&birth);
+    return clone(&request);
 }
 
 int64_t linux_fork(void)

@@ -34,7 +34,7 @@ static struct abi_fault fault_take(void)
     return fault;
 }
 
-static bool bring_page(const struct abi_fault *fault)
+static bool fault_in_page(const struct abi_fault *fault)
 {
     return fault->vector == PAGE_FAULT && space_entered() != NULL &&
            space_fault(space_entered(), fault->address, (fault->error & FAULT_WRITES) != 0,
@@ -64,7 +64,7 @@ void entry_on_own_fault(struct registers *registers)
         return;
     }
     if ((fault.error & FAULT_EXECUTES) == 0 && !abi_overlaps(fault.address, 1) &&
-        bring_page(&fault))
+        fault_in_page(&fault))
         return;
     if (fault.vector == PAGE_FAULT)
         (void)snprintf(line, sizeof line, "the Linux layer touched %lx at %lx", fault.address,
@@ -144,7 +144,7 @@ static struct signal_info fault_info(const struct abi_fault *fault, struct regis
     if (trap == PAGE_FAULT) {
         const struct region *region = space_region(task_current()->process->space, fault->address);
         bool mapped = region != NULL && region->first <= fault->address;
-        bool beyond = mapped && region->node != NULL && space_is_beyond(region, fault->address);
+        bool beyond = mapped && region->inode != NULL && space_is_beyond(region, fault->address);
         info.number = beyond ? SIGBUS : SIGSEGV;
         info.code = beyond ? BUS_ADRERR : mapped ? SEGV_ACCERR : SEGV_MAPERR;
     }
@@ -203,7 +203,7 @@ void entry_on_fault(struct registers *registers)
         return;
     }
     usage_begin_call(task_current(), USAGE_FAULT);
-    const bool is_brought = bring_page(&fault);
+    const bool is_brought = fault_in_page(&fault);
     usage_end_call(task_current(), USAGE_FAULT, 0);
     if (is_brought) {
         if (entry_watch.tick_is_due && thread_yield_is_due())

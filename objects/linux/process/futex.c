@@ -23,7 +23,7 @@ static bool find_key(uint64_t word, bool private, struct futex_key *key)
     if (!private && (region == NULL || region->first > word))
         return false;
     bool shared = region != NULL && region->shared;
-    *key = shared ? (struct futex_key){region->node, region->offset + (word - region->first), false}
+    *key = shared ? (struct futex_key){region->inode, region->offset + (word - region->first), false}
                   : (struct futex_key){space, word, private};
     return true;
 }
@@ -321,11 +321,11 @@ void futexes_leave(struct task *task)
 {
     const uint32_t none = 0;
     leave_locks(task);
-    bool others = task->process->tasks > 1 || task->process->shares;
-    if (task->cleared_at_end != 0 && others &&
-        program_give(task->cleared_at_end, &none, sizeof none))
-        wake_one(task->cleared_at_end);
-    task->robust_list = task->cleared_at_end = 0;
+    bool others = task->process->tasks > 1 || task->process->shares_space;
+    if (task->clear_child_tid != 0 && others &&
+        program_give(task->clear_child_tid, &none, sizeof none))
+        wake_one(task->clear_child_tid);
+    task->robust_list = task->clear_child_tid = 0;
 }
 
 /* --- The calls -------------------------------------------------------------------------------- */
@@ -436,12 +436,12 @@ int64_t linux_set_robust_list(uint64_t head, uint64_t bytes)
 int64_t linux_get_robust_list(int id, uint64_t head, uint64_t bytes)
 {
     const struct task *task = pid_to_task(id);
-    const uint64_t told = ROBUST_HEAD_BYTES;
+    const uint64_t reported = ROBUST_HEAD_BYTES;
     if (task == NULL)
         return -ESRCH;
     if (!process_may_access(task->process, REAL))
         return -EPERM;
-    return program_give(bytes, &told, sizeof told) &&
+    return program_give(bytes, &reported, sizeof reported) &&
                    program_give(head, &task->robust_list, sizeof task->robust_list)
                ? 0
                : -EFAULT;

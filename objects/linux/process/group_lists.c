@@ -25,18 +25,18 @@ struct group_list {
 STATE_VARIABLE(struct group_list *[SLOTS], group_lists);
 STATE_VARIABLE(uint32_t, group_list_serial);
 
-struct group_ids identity_groups(const struct identity *identity)
+struct group_ids credentials_groups(const struct credentials *cred)
 {
-    const uint32_t handle = identity->group_list;
+    const uint32_t handle = cred->group_list;
     const struct group_list *list = handle == 0 ? NULL : STATE(group_lists)[handle % SLOTS];
     if (list != NULL && list->handle == handle)
         return (struct group_ids){list->ids, list->count};
-    return (struct group_ids){identity->more, identity->more_count};
+    return (struct group_ids){cred->supplementary, cred->supplementary_count};
 }
 
-bool identity_has_group(const struct identity *identity, uint32_t group)
+bool credentials_has_group(const struct credentials *cred, uint32_t group)
 {
-    struct group_ids range = identity_groups(identity);
+    struct group_ids range = credentials_groups(cred);
     while (range.count > GROUPS_MAX) { /* a short list may be unsorted */
         const uint32_t half = range.count / 2;
         range.ids += range.ids[half] <= group ? half : 0;
@@ -46,7 +46,7 @@ bool identity_has_group(const struct identity *identity, uint32_t group)
         if (range.ids[i] == group)
             return true;
     }
-    return identity->groups[FOR_FILES] == group;
+    return cred->gids[FILE_SYSTEM] == group;
 }
 
 uint32_t group_lists_free_unused(void)
@@ -54,9 +54,9 @@ uint32_t group_lists_free_unused(void)
     bool is_used[SLOTS] = {0};
     uint32_t slot = 0;
     for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task))
-        is_used[task->identity.group_list % SLOTS] = true;
+        is_used[task->cred.group_list % SLOTS] = true;
     for (const struct process *at = processes_next(NULL); at != NULL; at = processes_next(at))
-        is_used[at->identity.group_list % SLOTS] = true;
+        is_used[at->cred.group_list % SLOTS] = true;
     for (uint32_t i = 1; i < SLOTS; i++) {
         if (is_used[i])
             continue;
@@ -93,9 +93,9 @@ static void sort(uint32_t *ids, uint32_t count)
 
 int64_t linux_setgroups(uint32_t count, uint64_t groups)
 {
-    struct identity *identity = &task_current()->identity;
+    struct credentials *cred = &task_current()->cred;
     uint32_t ids[GROUP_LIST_MAX], handle = 0;
-    if (!identity_can(identity, CAP_SETGID))
+    if (!credentials_capable(cred, CAP_SETGID))
         return -EPERM;
     if (count > GROUP_LIST_MAX)
         return -EINVAL;
@@ -106,15 +106,15 @@ int64_t linux_setgroups(uint32_t count, uint64_t groups)
         return -EINVAL;
     if (count > GROUPS_MAX && (handle = add_list(ids, count)) == 0)
         return -ENOMEM;
-    identity->group_list = handle;
-    identity->more_count = count < GROUPS_MAX ? count : GROUPS_MAX;
-    memcpy(identity->more, ids, identity->more_count * sizeof *ids);
-    return identity_changed();
+    cred->group_list = handle;
+    cred->supplementary_count = count < GROUPS_MAX ? count : GROUPS_MAX;
+    memcpy(cred->supplementary, ids, cred->supplementary_count * sizeof *ids);
+    return credentials_changed();
 }
 
 int64_t linux_getgroups(int room, uint64_t groups)
 {
-    const struct group_ids own = identity_groups(identity_current());
+    const struct group_ids own = credentials_groups(credentials_current());
     if (room < 0 || (room != 0 && (uint32_t)room < own.count))
         return -EINVAL;
     if (room != 0 && !program_give(groups, own.ids, own.count * sizeof *own.ids))

@@ -11,10 +11,10 @@ bool group_is_orphaned(int group)
 {
     for (const struct process *member = processes_next(NULL); member != NULL;
          member = processes_next(member)) {
-        if (member->group != group || member->ended)
+        if (member->pgid != group || member->ended)
             continue;
         const struct process *parent = process_of(member->parent);
-        if (parent != NULL && parent->session == member->session && parent->group != group)
+        if (parent != NULL && parent->sid == member->sid && parent->pgid != group)
             return false;
     }
     return true;
@@ -25,29 +25,29 @@ void group_signal(int group, int session, int number)
     const struct signal_info info = {.number = number, .code = SI_KERNEL};
     for (struct process *member = processes_next(NULL); member != NULL;
          member = processes_next(member)) {
-        if (member->group == group && member->session == session)
+        if (member->pgid == group && member->sid == session)
             (void)signal_send_info(member, NULL, &info);
     }
 }
 
 void group_note_separation(const struct process *child, const struct process *parent)
 {
-    if (parent == NULL || parent->session != child->session || parent->group == child->group)
+    if (parent == NULL || parent->sid != child->sid || parent->pgid == child->pgid)
         return;
     bool has_stopped = false;
     for (const struct process *member = processes_next(NULL); member != NULL;
          member = processes_next(member)) {
-        if (member->group != child->group)
+        if (member->pgid != child->pgid)
             continue;
         /* group_is_orphaned is quadratic: an ended parent asks only for its last child there. */
         if (parent->ended && member->parent == parent->id)
             return;
         has_stopped |= member->stopped;
     }
-    if (!has_stopped || !group_is_orphaned(child->group))
+    if (!has_stopped || !group_is_orphaned(child->pgid))
         return;
-    group_signal(child->group, child->session, SIGHUP);
-    group_signal(child->group, child->session, SIGCONT);
+    group_signal(child->pgid, child->sid, SIGHUP);
+    group_signal(child->pgid, child->sid, SIGCONT);
 }
 
 /* By its own id, by that of a thread, or by 0. */
@@ -60,12 +60,12 @@ static struct process *process_named(int id)
 int64_t linux_getpgid(int id)
 {
     const struct process *process = process_named(pid_to_id(id));
-    return process == NULL ? -ESRCH : pid_of(process->group);
+    return process == NULL ? -ESRCH : pid_of(process->pgid);
 }
 
 int64_t linux_getpgrp(void)
 {
-    return pid_of(process_current()->group);
+    return pid_of(process_current()->pgid);
 }
 
 int64_t linux_setpgid(int id, int group)
@@ -78,23 +78,23 @@ int64_t linux_setpgid(int id, int group)
         return -EINVAL;
     if (process == NULL || (process != self && process->parent != self->id))
         return -ESRCH;
-    if (process != self && process->has_begun)
-        return process->session == self->session ? -EACCES : -EPERM;
+    if (process != self && process->did_exec)
+        return process->sid == self->sid ? -EACCES : -EPERM;
     group = group == 0 ? process->id : group;
     bool exists = group == process->id;
     for (const struct process *other = processes_next(NULL); other != NULL;
          other = processes_next(other))
-        exists = exists || (other->group == group && other->session == process->session);
-    if (!exists || process->session == process->id || process->session != self->session)
+        exists = exists || (other->pgid == group && other->sid == process->sid);
+    if (!exists || process->sid == process->id || process->sid != self->sid)
         return -EPERM;
-    process->group = group;
+    process->pgid = group;
     return 0;
 }
 
 int64_t linux_getsid(int id)
 {
     const struct process *process = process_named(pid_to_id(id));
-    return process == NULL ? -ESRCH : pid_of(process->session);
+    return process == NULL ? -ESRCH : pid_of(process->sid);
 }
 
 int64_t linux_setsid(void)
@@ -102,10 +102,10 @@ int64_t linux_setsid(void)
     struct process *process = process_current();
     for (const struct process *other = processes_next(NULL); other != NULL;
          other = processes_next(other)) {
-        if (other->group == process->id) /* that group would be in two sessions */
+        if (other->pgid == process->id) /* that group would be in two sessions */
             return -EPERM;
     }
     process->has_left_terminal = false;
-    process->group = process->session = process->id;
+    process->pgid = process->sid = process->id;
     return pid_of(process->id);
 }

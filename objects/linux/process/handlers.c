@@ -49,7 +49,7 @@ static const _Alignas(64) uint8_t initial[FPU_BYTES] = {0x7f, 0x03, [MXCSR] = 0x
 /* NULL: the task has not begun yet. */
 static uint8_t *fpu_of(struct registers *registers)
 {
-    return registers != &task_current()->begins ? (uint8_t *)registers - FPU_BYTES : NULL;
+    return registers != &task_current()->initial_registers ? (uint8_t *)registers - FPU_BYTES : NULL;
 }
 
 void fpu_reset(struct registers *registers)
@@ -113,7 +113,7 @@ static void clear_gaps(uint8_t *fpu)
 /* What the program may have written there must not make the processor fault. */
 bool fpu_set(struct task *task, const uint8_t image[FPU_BYTES])
 {
-    if (task->registers == &task->begins || image[MXCSR + 2] != 0 || image[MXCSR + 3] != 0)
+    if (task->registers == &task->initial_registers || image[MXCSR + 2] != 0 || image[MXCSR + 3] != 0)
         return false;
     uint8_t *fpu = (uint8_t *)task->registers - FPU_BYTES;
     uint64_t parts;
@@ -128,7 +128,7 @@ bool fpu_set(struct task *task, const uint8_t image[FPU_BYTES])
 size_t fpu_get(const struct task *task, uint8_t image[FPU_BYTES])
 {
     const uint64_t parts = entry_xsave != 0 ? fpu_parts() : 0;
-    const bool has_begun = task->registers != NULL && task->registers != &task->begins;
+    const bool has_begun = task->registers != NULL && task->registers != &task->initial_registers;
     memcpy(image, initial, FPU_BYTES);
     if (has_begun)
         memcpy(image, (const uint8_t *)task->registers - FPU_BYTES, fpu_bytes());
@@ -221,7 +221,7 @@ static bool is_on(const struct alternate_stack *stack, uint64_t rsp)
 static uint64_t place_frame(const struct registers *registers, const struct signal_action *action,
                             uint64_t *fpu)
 {
-    const struct alternate_stack *other = &task_current()->alternate;
+    const struct alternate_stack *other = &task_current()->sigaltstack;
     bool was_on = is_on(other, registers->rsp);
     bool changes = (action->flags & SA_ONSTACK) != 0 && other->bytes > 0 && !was_on;
     uint64_t top = changes ? other->base + other->bytes : registers->rsp - RED_ZONE_BYTES;
@@ -255,10 +255,10 @@ bool handler_call(struct registers *registers, const struct signal_info *info)
     if (fpu != NULL)
         clear_gaps(fpu);
     struct signal_frame frame = {.returns_to = action->restorer,
-                                 .stack = task->alternate,
+                                 .stack = task->sigaltstack,
                                  .machine = context_of(registers),
                                  .blocked =
-                                     task->keeps_blocked ? task->kept_blocked : task->blocked,
+                                     task->restores_sigmask ? task->saved_sigmask : task->blocked,
                                  .info = *info};
     frame.machine.fpu = fpu != NULL ? kept : 0;
     frame.context_flags = fpu != NULL && entry_xsave != 0; /* UC_FP_XSTATE */
@@ -267,9 +267,9 @@ bool handler_call(struct registers *registers, const struct signal_info *info)
     if (at == 0 || (fpu != NULL && !program_give(kept, fpu, mark_xstate(fpu))) ||
         !program_give(at, &frame, sizeof frame))
         return false;
-    if (((uint32_t)task->alternate.flags & SS_AUTODISARM) != 0)
-        task->alternate = (struct alternate_stack){.flags = 0};
-    task->keeps_blocked = false;
+    if (((uint32_t)task->sigaltstack.flags & SS_AUTODISARM) != 0)
+        task->sigaltstack = (struct alternate_stack){.flags = 0};
+    task->restores_sigmask = false;
     signals_block(task->blocked | action->blocked |
                   ((action->flags & SA_NODEFER) != 0 ? 0 : SIGNAL_BIT(info->number)));
     registers->rip = action->handler;
@@ -289,14 +289,14 @@ bool handler_call(struct registers *registers, const struct signal_info *info)
 static int64_t set_alternate(struct task *task, struct alternate_stack wanted)
 {
     uint32_t mode = (uint32_t)wanted.flags & ~SS_AUTODISARM;
-    if (is_on(&task->alternate, task->registers->rsp))
+    if (is_on(&task->sigaltstack, task->registers->rsp))
         return -EPERM;
     if (mode > SS_DISABLE)
         return -EINVAL;
     if (mode != SS_DISABLE && wanted.bytes < MINSIGSTKSZ)
         return -ENOMEM;
     wanted.flags = (int32_t)((uint32_t)wanted.flags & SS_AUTODISARM);
-    task->alternate = mode == SS_DISABLE ? (struct alternate_stack){.flags = 0} : wanted;
+    task->sigaltstack = mode == SS_DISABLE ? (struct alternate_stack){.flags = 0} : wanted;
     return 0;
 }
 
@@ -319,7 +319,7 @@ int64_t linux_rt_sigreturn(void)
 int64_t linux_sigaltstack(uint64_t new, uint64_t old)
 {
     struct task *task = task_current();
-    struct alternate_stack before = task->alternate, wanted;
+    struct alternate_stack before = task->sigaltstack, wanted;
     bool in_use = is_on(&before, task->registers->rsp);
     before.flags |= before.bytes == 0 ? SS_DISABLE : in_use ? SS_ONSTACK : 0;
     if (new != 0) {

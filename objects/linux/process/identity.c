@@ -18,135 +18,135 @@
      1ull << CAP_FOWNER | 1ull << CAP_FSETID | 1ull << CAP_LINUX_IMMUTABLE | 1ull << CAP_MKNOD | \
      1ull << CAP_MAC_OVERRIDE)
 
-const struct identity identity_root = {
+const struct credentials credentials_root = {
     .effective = ALL_CAPABILITIES, .permitted = ALL_CAPABILITIES, .bounding = ALL_CAPABILITIES};
 
-const struct identity *identity_current(void)
+const struct credentials *credentials_current(void)
 {
     const struct task *task = task_current();
-    return task == NULL ? &identity_root : &task->identity;
+    return task == NULL ? &credentials_root : &task->cred;
 }
 
-bool identity_can(const struct identity *identity, int capability)
+bool credentials_capable(const struct credentials *cred, int capability)
 {
-    return (identity->effective >> capability & 1) != 0;
+    return (cred->effective >> capability & 1) != 0;
 }
 
-int64_t identity_may(const struct identity *identity, const struct node *node, unsigned wanted)
+int64_t credentials_permit(const struct credentials *cred, const struct inode *inode, unsigned wanted)
 {
-    unsigned shift = node->user == identity->users[FOR_FILES]    ? 6
-                     : identity_has_group(identity, node->group) ? 3
+    unsigned shift = inode->uid == cred->uids[FILE_SYSTEM]    ? 6
+                     : credentials_has_group(cred, inode->gid) ? 3
                                                                  : 0;
     bool allows;
-    if (node->attributes == NULL || shift == 6 || !acl_decides(node, identity, wanted, &allows))
-        allows = (wanted & ~(node->mode >> shift)) == 0;
+    if (inode->xattrs == NULL || shift == 6 || !acl_decides(inode, cred, wanted, &allows))
+        allows = (wanted & ~(inode->mode >> shift)) == 0;
     if (allows)
         return 0;
-    bool runs = S_ISDIR(node->mode) || (node->mode & 0111) != 0;
-    if (identity_can(identity, CAP_DAC_OVERRIDE) && ((wanted & MAY_EXEC) == 0 || runs))
+    bool runs = S_ISDIR(inode->mode) || (inode->mode & 0111) != 0;
+    if (credentials_capable(cred, CAP_DAC_OVERRIDE) && ((wanted & MAY_EXEC) == 0 || runs))
         return 0;
-    bool looks = wanted == MAY_READ || (S_ISDIR(node->mode) && (wanted & MAY_WRITE) == 0);
-    return identity_can(identity, CAP_DAC_READ_SEARCH) && looks ? 0 : -EACCES;
+    bool looks = wanted == MAY_READ || (S_ISDIR(inode->mode) && (wanted & MAY_WRITE) == 0);
+    return credentials_capable(cred, CAP_DAC_READ_SEARCH) && looks ? 0 : -EACCES;
 }
 
-bool identity_owns(const struct node *node)
+bool credentials_own_inode(const struct inode *inode)
 {
-    const struct identity *identity = identity_current();
-    return node->user == identity->users[FOR_FILES] || identity_can(identity, CAP_FOWNER);
+    const struct credentials *cred = credentials_current();
+    return inode->uid == cred->uids[FILE_SYSTEM] || credentials_capable(cred, CAP_FOWNER);
 }
 
-bool identity_is_same_user(const struct identity *other, unsigned by)
+bool credentials_is_same_user(const struct credentials *other, unsigned by)
 {
-    const struct identity *own = identity_current();
+    const struct credentials *own = credentials_current();
     for (unsigned id = REAL; id <= SAVED; id++) {
-        if (other->users[id] != own->users[by] || other->groups[id] != own->groups[by])
+        if (other->uids[id] != own->uids[by] || other->gids[id] != own->gids[by])
             return false;
     }
     return true;
 }
 
-bool identity_may_look_into(const struct identity *other, unsigned by)
+bool credentials_may_ptrace(const struct credentials *other, unsigned by)
 {
-    const struct identity *own = identity_current();
-    uint64_t capabilities = by == FOR_FILES ? own->effective : own->permitted;
-    return identity_can(own, CAP_SYS_PTRACE) ||
-           (!other->hides && (other->permitted & ~capabilities) == 0 &&
-            identity_is_same_user(other, by));
+    const struct credentials *own = credentials_current();
+    uint64_t capabilities = by == FILE_SYSTEM ? own->effective : own->permitted;
+    return credentials_capable(own, CAP_SYS_PTRACE) ||
+           (!other->not_dumpable && (other->permitted & ~capabilities) == 0 &&
+            credentials_is_same_user(other, by));
 }
 
 /* --- Changes ---------------------------------------------------------------------------------- */
 
 /* A new effective or file system id clears the dumpable flag and the parent-death signal. */
-static void note_ids(struct identity *identity, const uint32_t ids[IDS], uint32_t effective,
+static void note_ids(struct credentials *cred, const uint32_t ids[IDS], uint32_t effective,
                      uint32_t for_files)
 {
-    if (effective == ids[EFFECTIVE] && for_files == ids[FOR_FILES])
+    if (effective == ids[EFFECTIVE] && for_files == ids[FILE_SYSTEM])
         return;
-    identity->hides = true;
-    if (identity == identity_current())
-        process_current()->orphan_signal = 0;
+    cred->not_dumpable = true;
+    if (cred == credentials_current())
+        process_current()->pdeath_signal = 0;
 }
 
 /* Who stops being root loses what only root can. */
-static void set_users(struct identity *identity, uint32_t real, uint32_t effective, uint32_t saved)
+static void set_users(struct credentials *cred, uint32_t real, uint32_t effective, uint32_t saved)
 {
-    const uint32_t *users = identity->users;
+    const uint32_t *users = cred->uids;
     bool was_root = users[REAL] == 0 || users[EFFECTIVE] == 0 || users[SAVED] == 0;
     bool counted = users[EFFECTIVE] == 0;
-    note_ids(identity, users, effective, effective);
-    identity->users[REAL] = real;
-    identity->users[EFFECTIVE] = identity->users[FOR_FILES] = effective;
-    identity->users[SAVED] = saved;
-    if ((identity->secure_bits & SECBIT_NO_SETUID_FIXUP) != 0)
+    note_ids(cred, users, effective, effective);
+    cred->uids[REAL] = real;
+    cred->uids[EFFECTIVE] = cred->uids[FILE_SYSTEM] = effective;
+    cred->uids[SAVED] = saved;
+    if ((cred->secure_bits & SECBIT_NO_SETUID_FIXUP) != 0)
         return;
     if (was_root && real != 0 && effective != 0 && saved != 0) {
-        identity->ambient = 0;
-        if ((identity->secure_bits & SECBIT_KEEP_CAPS) == 0)
-            identity->permitted = identity->effective = 0;
+        cred->ambient = 0;
+        if ((cred->secure_bits & SECBIT_KEEP_CAPS) == 0)
+            cred->permitted = cred->effective = 0;
     }
     if (counted && effective != 0)
-        identity->effective = 0;
+        cred->effective = 0;
     if (!counted && effective == 0)
-        identity->effective = identity->permitted;
+        cred->effective = cred->permitted;
 }
 
-static void set_groups(struct identity *identity, uint32_t real, uint32_t effective, uint32_t saved)
+static void set_groups(struct credentials *cred, uint32_t real, uint32_t effective, uint32_t saved)
 {
-    note_ids(identity, identity->groups, effective, effective);
-    identity->groups[REAL] = real;
-    identity->groups[EFFECTIVE] = identity->groups[FOR_FILES] = effective;
-    identity->groups[SAVED] = saved;
+    note_ids(cred, cred->gids, effective, effective);
+    cred->gids[REAL] = real;
+    cred->gids[EFFECTIVE] = cred->gids[FILE_SYSTEM] = effective;
+    cred->gids[SAVED] = saved;
 }
 
-void identity_become(struct identity *identity, uint32_t user, uint32_t group)
+void credentials_become(struct credentials *cred, uint32_t user, uint32_t group)
 {
-    set_groups(identity, group, group, group);
-    set_users(identity, user, user, user);
+    set_groups(cred, group, group, group);
+    set_users(cred, user, user, user);
 }
 
-void identity_begin(struct identity *identity, const struct node *program, bool lends, bool traced)
+void credentials_exec(struct credentials *cred, const struct inode *program, bool lends, bool traced)
 {
     traced = traced || context_shares_fs(false); /* another process could change its directory */
     bool sets_ids =
-        lends && !identity->gains_nothing && (!traced || identity_can(identity, CAP_SETUID));
-    bool is_unreadable = identity_may(identity, program, MAY_READ) != 0;
-    uint32_t user = identity->users[EFFECTIVE], group = identity->groups[EFFECTIVE];
+        lends && !cred->no_new_privs && (!traced || credentials_capable(cred, CAP_SETUID));
+    bool is_unreadable = credentials_permit(cred, program, MAY_READ) != 0;
+    uint32_t user = cred->uids[EFFECTIVE], group = cred->gids[EFFECTIVE];
     if ((program->mode & S_ISUID) != 0 && sets_ids)
-        user = program->user;
+        user = program->uid;
     if ((program->mode & (S_ISGID | S_IXGRP)) == (S_ISGID | S_IXGRP) && sets_ids)
-        group = program->group;
-    set_groups(identity, identity->groups[REAL], group, group);
-    identity->hides =
-        is_unreadable || user != identity->users[REAL] || group != identity->groups[REAL];
-    identity->users[EFFECTIVE] = identity->users[SAVED] = identity->users[FOR_FILES] = user;
-    capabilities_begin(identity, lends ? program : NULL, traced || identity->gains_nothing);
+        group = program->gid;
+    set_groups(cred, cred->gids[REAL], group, group);
+    cred->not_dumpable =
+        is_unreadable || user != cred->uids[REAL] || group != cred->gids[REAL];
+    cred->uids[EFFECTIVE] = cred->uids[SAVED] = cred->uids[FILE_SYSTEM] = user;
+    capabilities_begin(cred, lends ? program : NULL, traced || cred->no_new_privs);
 }
 
-int64_t identity_changed(void)
+int64_t credentials_changed(void)
 {
     struct task *task = task_current();
     if (task->id == task->process->id)
-        task->process->identity = task->identity;
+        task->process->cred = task->cred;
     return 0;
 }
 
@@ -172,108 +172,108 @@ static bool may_swap(const uint32_t ids[IDS], uint32_t real, uint32_t effective)
 
 int64_t linux_setresuid(uint32_t real, uint32_t effective, uint32_t saved)
 {
-    struct identity *identity = &task_current()->identity;
-    const uint32_t *now = identity->users, wanted[] = {real, effective, saved};
-    if (!identity_can(identity, CAP_SETUID) && !are_own(now, wanted, 3))
+    struct credentials *cred = &task_current()->cred;
+    const uint32_t *now = cred->uids, wanted[] = {real, effective, saved};
+    if (!credentials_capable(cred, CAP_SETUID) && !are_own(now, wanted, 3))
         return -EPERM;
-    set_users(identity, NEW_OR(real, now[REAL]), NEW_OR(effective, now[EFFECTIVE]),
+    set_users(cred, NEW_OR(real, now[REAL]), NEW_OR(effective, now[EFFECTIVE]),
               NEW_OR(saved, now[SAVED]));
-    return identity_changed();
+    return credentials_changed();
 }
 
 int64_t linux_setreuid(uint32_t real, uint32_t effective)
 {
-    struct identity *identity = &task_current()->identity;
-    const uint32_t *now = identity->users;
-    if (!identity_can(identity, CAP_SETUID) && !may_swap(now, real, effective))
+    struct credentials *cred = &task_current()->cred;
+    const uint32_t *now = cred->uids;
+    if (!credentials_capable(cred, CAP_SETUID) && !may_swap(now, real, effective))
         return -EPERM;
     uint32_t counts = NEW_OR(effective, now[EFFECTIVE]);
     bool saves = real != NOBODY || (effective != NOBODY && effective != now[REAL]);
-    set_users(identity, NEW_OR(real, now[REAL]), counts, saves ? counts : now[SAVED]);
-    return identity_changed();
+    set_users(cred, NEW_OR(real, now[REAL]), counts, saves ? counts : now[SAVED]);
+    return credentials_changed();
 }
 
 int64_t linux_setuid(uint32_t user)
 {
-    struct identity *identity = &task_current()->identity;
-    const uint32_t *now = identity->users;
+    struct credentials *cred = &task_current()->cred;
+    const uint32_t *now = cred->uids;
     if (user == NOBODY)
         return -EINVAL;
-    if (identity_can(identity, CAP_SETUID))
-        set_users(identity, user, user, user);
+    if (credentials_capable(cred, CAP_SETUID))
+        set_users(cred, user, user, user);
     else if (user == now[REAL] || user == now[SAVED])
-        set_users(identity, now[REAL], user, now[SAVED]);
+        set_users(cred, now[REAL], user, now[SAVED]);
     else
         return -EPERM;
-    return identity_changed();
+    return credentials_changed();
 }
 
 int64_t linux_setresgid(uint32_t real, uint32_t effective, uint32_t saved)
 {
-    struct identity *identity = &task_current()->identity;
-    const uint32_t *now = identity->groups, wanted[] = {real, effective, saved};
-    if (!identity_can(identity, CAP_SETGID) && !are_own(now, wanted, 3))
+    struct credentials *cred = &task_current()->cred;
+    const uint32_t *now = cred->gids, wanted[] = {real, effective, saved};
+    if (!credentials_capable(cred, CAP_SETGID) && !are_own(now, wanted, 3))
         return -EPERM;
-    set_groups(identity, NEW_OR(real, now[REAL]), NEW_OR(effective, now[EFFECTIVE]),
+    set_groups(cred, NEW_OR(real, now[REAL]), NEW_OR(effective, now[EFFECTIVE]),
                NEW_OR(saved, now[SAVED]));
-    return identity_changed();
+    return credentials_changed();
 }
 
 int64_t linux_setregid(uint32_t real, uint32_t effective)
 {
-    struct identity *identity = &task_current()->identity;
-    const uint32_t *now = identity->groups;
-    if (!identity_can(identity, CAP_SETGID) && !may_swap(now, real, effective))
+    struct credentials *cred = &task_current()->cred;
+    const uint32_t *now = cred->gids;
+    if (!credentials_capable(cred, CAP_SETGID) && !may_swap(now, real, effective))
         return -EPERM;
     uint32_t counts = NEW_OR(effective, now[EFFECTIVE]);
     bool saves = real != NOBODY || (effective != NOBODY && effective != now[REAL]);
-    set_groups(identity, NEW_OR(real, now[REAL]), counts, saves ? counts : now[SAVED]);
-    return identity_changed();
+    set_groups(cred, NEW_OR(real, now[REAL]), counts, saves ? counts : now[SAVED]);
+    return credentials_changed();
 }
 
 int64_t linux_setgid(uint32_t group)
 {
-    struct identity *identity = &task_current()->identity;
-    const uint32_t *now = identity->groups;
+    struct credentials *cred = &task_current()->cred;
+    const uint32_t *now = cred->gids;
     if (group == NOBODY)
         return -EINVAL;
-    if (identity_can(identity, CAP_SETGID))
-        set_groups(identity, group, group, group);
+    if (credentials_capable(cred, CAP_SETGID))
+        set_groups(cred, group, group, group);
     else if (group == now[REAL] || group == now[SAVED])
-        set_groups(identity, now[REAL], group, now[SAVED]);
+        set_groups(cred, now[REAL], group, now[SAVED]);
     else
         return -EPERM;
-    return identity_changed();
+    return credentials_changed();
 }
 
 int64_t linux_setfsuid(uint32_t user)
 {
-    struct identity *identity = &task_current()->identity;
-    uint32_t before = identity->users[FOR_FILES];
+    struct credentials *cred = &task_current()->cred;
+    uint32_t before = cred->uids[FILE_SYSTEM];
     if (user == NOBODY ||
-        (!identity_can(identity, CAP_SETUID) && !are_own(identity->users, &user, 1)))
+        (!credentials_capable(cred, CAP_SETUID) && !are_own(cred->uids, &user, 1)))
         return before;
-    note_ids(identity, identity->users, identity->users[EFFECTIVE], user);
-    identity->users[FOR_FILES] = user;
-    bool fixes_up = (identity->secure_bits & SECBIT_NO_SETUID_FIXUP) == 0;
+    note_ids(cred, cred->uids, cred->uids[EFFECTIVE], user);
+    cred->uids[FILE_SYSTEM] = user;
+    bool fixes_up = (cred->secure_bits & SECBIT_NO_SETUID_FIXUP) == 0;
     if (fixes_up && before == 0 && user != 0)
-        identity->effective &= ~(uint64_t)FILE_CAPABILITIES;
+        cred->effective &= ~(uint64_t)FILE_CAPABILITIES;
     if (fixes_up && before != 0 && user == 0)
-        identity->effective |= identity->permitted & FILE_CAPABILITIES;
-    (void)identity_changed();
+        cred->effective |= cred->permitted & FILE_CAPABILITIES;
+    (void)credentials_changed();
     return before;
 }
 
 int64_t linux_setfsgid(uint32_t group)
 {
-    struct identity *identity = &task_current()->identity;
-    uint32_t before = identity->groups[FOR_FILES];
+    struct credentials *cred = &task_current()->cred;
+    uint32_t before = cred->gids[FILE_SYSTEM];
     if (group == NOBODY ||
-        (!identity_can(identity, CAP_SETGID) && !are_own(identity->groups, &group, 1)))
+        (!credentials_capable(cred, CAP_SETGID) && !are_own(cred->gids, &group, 1)))
         return before;
-    note_ids(identity, identity->groups, identity->groups[EFFECTIVE], group);
-    identity->groups[FOR_FILES] = group;
-    (void)identity_changed();
+    note_ids(cred, cred->gids, cred->gids[EFFECTIVE], group);
+    cred->gids[FILE_SYSTEM] = group;
+    (void)credentials_changed();
     return before;
 }
 
@@ -281,25 +281,25 @@ int64_t linux_setfsgid(uint32_t group)
 
 int64_t linux_getuid(void)
 {
-    return identity_current()->users[REAL];
+    return credentials_current()->uids[REAL];
 }
 
 int64_t linux_geteuid(void)
 {
-    return identity_current()->users[EFFECTIVE];
+    return credentials_current()->uids[EFFECTIVE];
 }
 
 int64_t linux_getgid(void)
 {
-    return identity_current()->groups[REAL];
+    return credentials_current()->gids[REAL];
 }
 
 int64_t linux_getegid(void)
 {
-    return identity_current()->groups[EFFECTIVE];
+    return credentials_current()->gids[EFFECTIVE];
 }
 
-static int64_t tell_three(const uint32_t ids[IDS], uint64_t real, uint64_t effective,
+static int64_t copy_out_three(const uint32_t ids[IDS], uint64_t real, uint64_t effective,
                           uint64_t saved)
 {
     return program_give(real, &ids[REAL], sizeof *ids) &&
@@ -311,10 +311,10 @@ static int64_t tell_three(const uint32_t ids[IDS], uint64_t real, uint64_t effec
 
 int64_t linux_getresuid(uint64_t real, uint64_t effective, uint64_t saved)
 {
-    return tell_three(identity_current()->users, real, effective, saved);
+    return copy_out_three(credentials_current()->uids, real, effective, saved);
 }
 
 int64_t linux_getresgid(uint64_t real, uint64_t effective, uint64_t saved)
 {
-    return tell_three(identity_current()->groups, real, effective, saved);
+    return copy_out_three(credentials_current()->gids, real, effective, saved);
 }

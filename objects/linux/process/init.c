@@ -80,9 +80,9 @@ static bool descends_from(const struct process *process, int ancestor)
 void init_adopt(struct process *orphan)
 {
     const struct process *first = init_process();
-    const bool adopts = first != NULL && !descends_from(first, orphan->id);
-    const bool is_own = adopts && (init_is_of_system(first) || descends_from(orphan, INIT_ID));
-    orphan->parent = adopts ? INIT_ID : 0;
+    const bool is_child_subreaper = first != NULL && !descends_from(first, orphan->id);
+    const bool is_own = is_child_subreaper && (init_is_of_system(first) || descends_from(orphan, INIT_ID));
+    orphan->parent = is_child_subreaper ? INIT_ID : 0;
     orphan->parent_task = is_own ? INIT_ID : 0;
 }
 
@@ -115,7 +115,7 @@ bool init_ignores(const struct process *process, const struct signal_info *info)
 bool init_spares(const struct process *process)
 {
     if (process->id == INIT_ID)
-        return STATE(init).kind != INIT_NONE || process->identity.users[REAL] == 0;
+        return STATE(init).kind != INIT_NONE || process->cred.uids[REAL] == 0;
     return STATE(init).kind == INIT_OF_IMAGE && descends_from(process_current(), INIT_ID) &&
            !descends_from(process, INIT_ID);
 }
@@ -143,7 +143,7 @@ enum init_request init_take_request(void)
     return request;
 }
 
-void init_renew_boot_id(void)
+void init_new_boot_id(void)
 {
     abi_entropy(STATE(init).boot_id_mask, sizeof STATE(init).boot_id_mask);
 }
@@ -177,7 +177,7 @@ static int64_t end_namespace(uint32_t command)
 int64_t linux_reboot(uint32_t magic, uint32_t second_magic, uint32_t command, uint64_t argument)
 {
     char first_byte;
-    if (!identity_can(identity_current(), CAP_SYS_BOOT))
+    if (!credentials_capable(credentials_current(), CAP_SYS_BOOT))
         return -EPERM;
     if (magic != LINUX_REBOOT_MAGIC1 ||
         (second_magic != LINUX_REBOOT_MAGIC2 && second_magic != LINUX_REBOOT_MAGIC2A &&

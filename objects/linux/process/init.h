@@ -57,7 +57,7 @@ bool init_overlooks(const struct process *process);
 /* What reboot(2) or the end of the system's init has asked for since the last call. */
 enum init_request init_take_request(void);
 /* The system boots again. */
-void init_renew_boot_id(void);
+void init_new_boot_id(void);
 /* Turn the id of the world's first boot into that of the present one. */
 void init_adjust_boot_id(uint16_t id[8]);
 

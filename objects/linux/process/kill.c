@@ -13,7 +13,7 @@ enum { PIDFD_SIGNAL_THREAD = 1, PIDFD_SIGNAL_THREAD_GROUP = 2 };
 
 static struct signal_info from_here(int number, int code)
 {
-    uint64_t user = identity_current()->users[REAL];
+    uint64_t user = credentials_current()->uids[REAL];
     return (struct signal_info){.number = number,
                                 .code = code,
                                 .words = {(uint32_t)pid_of(process_current()->id) | user << 32}};
@@ -21,12 +21,12 @@ static struct signal_info from_here(int number, int code)
 
 static bool may_signal(const struct process *process, int number)
 {
-    const struct identity *own = identity_current(), *theirs = &process->identity;
-    uint32_t real = own->users[REAL], effective = own->users[EFFECTIVE];
-    return process == process_current() || identity_can(own, CAP_KILL) ||
-           (number == SIGCONT && process->session == process_current()->session) ||
-           real == theirs->users[REAL] || real == theirs->users[SAVED] ||
-           effective == theirs->users[REAL] || effective == theirs->users[SAVED];
+    const struct credentials *own = credentials_current(), *theirs = &process->cred;
+    uint32_t real = own->uids[REAL], effective = own->uids[EFFECTIVE];
+    return process == process_current() || credentials_capable(own, CAP_KILL) ||
+           (number == SIGCONT && process->sid == process_current()->sid) ||
+           real == theirs->uids[REAL] || real == theirs->uids[SAVED] ||
+           effective == theirs->uids[REAL] || effective == theirs->uids[SAVED];
 }
 
 /* `info` names the sender as its own PID namespace does. Only a sender outside a namespace can kill
@@ -64,14 +64,14 @@ int64_t linux_kill(int id, int number)
     const struct signal_info info = from_here(number, SI_USER);
     const struct task *task = id > 0 ? pid_to_task(id) : NULL;
     struct process *only = task != NULL ? task->process : process_of(pid_to_id(id));
-    int group = id == 0 ? process_current()->group : pid_to_id(-id), found = 0, sent = 0;
+    int group = id == 0 ? process_current()->pgid : pid_to_id(-id), found = 0, sent = 0;
     if (id == -1)
         init_note_broadcast();
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
         bool meant = id > 0     ? process == only
                      : id == -1 ? is_among_all(process)
-                                : process->group == group;
+                                : process->pgid == group;
         if (!meant || init_overlooks(process))
             continue;
         found++;
@@ -129,19 +129,19 @@ static int64_t signal_queue(int id, const struct signal_info *info)
     return send(process, NULL, info);
 }
 
-int64_t linux_rt_sigqueueinfo(int id, int number, uint64_t told)
+int64_t linux_rt_sigqueueinfo(int id, int number, uint64_t user_at)
 {
     struct signal_info info;
-    if (!program_take(&info, told, sizeof info))
+    if (!program_take(&info, user_at, sizeof info))
         return -EFAULT;
     info.number = number;
     return may_tell(&info, id) ? signal_queue(id, &info) : -EPERM;
 }
 
-int64_t linux_rt_tgsigqueueinfo(int group, int id, int number, uint64_t told)
+int64_t linux_rt_tgsigqueueinfo(int group, int id, int number, uint64_t user_at)
 {
     struct signal_info info;
-    if (!program_take(&info, told, sizeof info))
+    if (!program_take(&info, user_at, sizeof info))
         return -EFAULT;
     info.number = number;
     if (group <= 0)
@@ -149,31 +149,31 @@ int64_t linux_rt_tgsigqueueinfo(int group, int id, int number, uint64_t told)
     return may_tell(&info, group) ? send_to_task(group, id, &info) : -EPERM;
 }
 
-static int process_of_node(const struct node *node)
+static int process_of_inode(const struct inode *inode)
 {
-    if (node == NULL || node_operations_of(node)->process_id == NULL)
+    if (inode == NULL || inode_operations_of(inode)->process_id == NULL)
         return 0;
-    return node_operations_of(node)->process_id(node);
+    return inode_operations_of(inode)->process_id(inode);
 }
 
-int64_t linux_pidfd_send_signal(int number, int signal, uint64_t told, uint32_t flags)
+int64_t linux_pidfd_send_signal(int fd, int signal, uint64_t user_at, uint32_t flags)
 {
-    const struct file *file = file_of(number);
-    int by_folder = file == NULL ? 0 : process_of_node(file->node);
-    int64_t id = by_folder != 0 ? by_folder : pidfd_process(number);
+    const struct file *file = file_of(fd);
+    int by_directory = file == NULL ? 0 : process_of_inode(file->inode);
+    int64_t id = by_directory != 0 ? by_directory : pidfd_process(fd);
     if (id < 0 || flags > PIDFD_SIGNAL_THREAD_GROUP)
         return id < 0 ? id : -EINVAL;
     if (flags == 0 && file != NULL && (file->flags & PIDFD_THREAD) != 0)
         flags = PIDFD_SIGNAL_THREAD;
-    if (id == ID_OF_NOBODY || (by_folder != 0 && process_of(by_folder) == NULL))
+    if (id == ID_OF_NOBODY || (by_directory != 0 && process_of(by_directory) == NULL))
         return -ESRCH;
     const int pid = pid_of((int)id);
     if (pid == 0)
         return -EINVAL;
     struct signal_info info;
-    if (told == 0)
+    if (user_at == 0)
         return (flags == PIDFD_SIGNAL_THREAD ? linux_tkill : linux_kill)(pid, signal);
-    if (!program_take(&info, told, sizeof info))
+    if (!program_take(&info, user_at, sizeof info))
         return -EFAULT;
     if (info.number != signal)
         return -EINVAL;

@@ -26,7 +26,7 @@ static uint64_t *lead_of(const struct task *task)
 
 static int level_of(const struct task *task)
 {
-    return task->scheduling.class == SCHED_IDLE ? IDLE_LEVEL : task->scheduling.nice;
+    return task->scheduling.policy == SCHED_IDLE ? IDLE_LEVEL : task->scheduling.nice;
 }
 
 /* The next task of the same user in the run queue, or NULL. */
@@ -35,7 +35,7 @@ static const struct task *next_rival(const struct task *task)
     for (const struct thread *thread = task->thread->next; thread != NULL; thread = thread->next) {
         const struct task *other = task_of_thread(thread);
         if (other != NULL && other->thread == thread &&
-            other->identity.users[REAL] == task->identity.users[REAL])
+            other->cred.uids[REAL] == task->cred.uids[REAL])
             return other;
     }
     return NULL;

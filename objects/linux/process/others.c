@@ -16,10 +16,10 @@ bool process_may_access(const struct process *process, unsigned by)
     if (process == process_current())
         return true;
     for (const struct task *task = process->first; task != NULL; task = task->next) {
-        if (!identity_may_look_into(&task->identity, by))
+        if (!credentials_may_ptrace(&task->cred, by))
             return false;
     }
-    return identity_may_look_into(&process->identity, by);
+    return credentials_may_ptrace(&process->cred, by);
 }
 
 static int64_t find_other(int id, const struct process **process)
@@ -37,23 +37,23 @@ int64_t process_copy(const struct process *process, uint64_t at, void *buffer, s
                      bool writes)
 {
     struct space *before = space_entered();
-    static uint8_t piece[PAGE_BYTES];
+    static uint8_t chunk[PAGE_BYTES];
     size_t done = 0;
     while (done < bytes && process->space != NULL) {
         size_t left = PAGE_BYTES - (at + done) % PAGE_BYTES;
         size_t count = bytes - done < left ? bytes - done : left;
         const struct region *region = space_region(process->space, at + done);
-        if (region == NULL || region->first > at + done || region->rights == 0 ||
+        if (region == NULL || region->first > at + done || region->prot == 0 ||
             !space_fault(process->space, at + done, writes, false))
             break;
         if (writes)
-            memcpy(piece, (char *)buffer + done, count);
+            memcpy(chunk, (char *)buffer + done, count);
         space_enter(process->space);
         void *there = program_pointer(at + done, count);
-        memcpy(writes ? there : piece, writes ? piece : there, count);
+        memcpy(writes ? there : chunk, writes ? chunk : there, count);
         space_enter(before);
         if (!writes)
-            memcpy((char *)buffer + done, piece, count);
+            memcpy((char *)buffer + done, chunk, count);
         done += count;
     }
     return done == 0 && bytes > 0 ? -EIO : (int64_t)done;
@@ -66,14 +66,14 @@ int64_t process_copy_by_force(const struct process *process, uint64_t at, void *
         return process_copy(process, at, buffer, bytes, false);
     size_t done = 0;
     while (done < bytes && process->space != NULL) {
-        char piece[PAGE_BYTES]; /* `buffer` may be the page that is replaced */
+        char chunk[PAGE_BYTES]; /* `buffer` may be the page that is replaced */
         size_t offset = (at + done) % PAGE_BYTES;
         size_t count = bytes - done < PAGE_BYTES - offset ? bytes - done : PAGE_BYTES - offset;
-        memcpy(piece, (const char *)buffer + done, count);
+        memcpy(chunk, (const char *)buffer + done, count);
         uint64_t frame = space_force_frame(process->space, at + done);
         if (frame == 0)
             break;
-        memcpy((char *)frame + offset, piece, count);
+        memcpy((char *)frame + offset, chunk, count);
         done += count;
     }
     return done == 0 && bytes > 0 ? -EIO : (int64_t)done;
@@ -89,11 +89,11 @@ static bool copy_part(const struct process *other, uint64_t theirs, uint64_t own
     return process_copy(other, theirs, part, bytes, false) > 0 && program_give(own, part, bytes);
 }
 
-static uint64_t within_page(const struct piece *piece, uint64_t most)
+static uint64_t within_page(const struct user_iovec *iov, uint64_t most)
 {
-    uint64_t left = PAGE_BYTES - piece->at % PAGE_BYTES;
+    uint64_t left = PAGE_BYTES - iov->base % PAGE_BYTES;
     most = most < left ? most : left;
-    return piece->bytes < most ? piece->bytes : most;
+    return iov->bytes < most ? iov->bytes : most;
 }
 
 /* Lets others run. Meanwhile the other process may end, or begin a program with more rights. */
@@ -102,21 +102,21 @@ static bool pause_copying(int id, const struct process **other)
     const struct task *task = task_current();
     if (!thread_yield_is_due())
         return true;
-    uint32_t program = (*other)->programs;
+    uint32_t program = (*other)->exec_id;
     thread_yield();
     return !task->ends && !task->process->ending && find_other(id, other) == 0 &&
-           (*other)->programs == program;
+           (*other)->exec_id == program;
 }
 
-static int64_t copy_pieces(int id, uint64_t own_at, uint64_t own_count, uint64_t other_at,
+static int64_t copy_iovecs(int id, uint64_t own_at, uint64_t own_count, uint64_t other_at,
                            uint64_t other_count, bool writes)
 {
-    struct piece *own, *theirs = NULL;
+    struct user_iovec *own, *theirs = NULL;
     const struct process *other;
-    int64_t done = 0, error = pieces_take(own_at, (int64_t)own_count, &own);
+    int64_t done = 0, error = iovecs_import(own_at, (int64_t)own_count, &own);
     if (error != 0 || own_count == 0 || other_count == 0)
         return error;
-    error = pieces_take(other_at, (int64_t)other_count, &theirs);
+    error = iovecs_import(other_at, (int64_t)other_count, &theirs);
     if (error == 0)
         error = find_other(id, &other);
     if (error != 0)
@@ -125,11 +125,11 @@ static int64_t copy_pieces(int id, uint64_t own_at, uint64_t own_count, uint64_t
         if (steps % COPY_PAGES_A_TURN == 0 && !pause_copying(id, &other))
             break;
         uint64_t bytes = within_page(&own[i], within_page(&theirs[j], PAGE_BYTES));
-        if (bytes > 0 && !copy_part(other, theirs[j].at, own[i].at, bytes, writes))
+        if (bytes > 0 && !copy_part(other, theirs[j].base, own[i].base, bytes, writes))
             return done > 0 ? done : -EFAULT;
         done += (int64_t)bytes;
-        own[i] = (struct piece){own[i].at + bytes, own[i].bytes - bytes};
-        theirs[j] = (struct piece){theirs[j].at + bytes, theirs[j].bytes - bytes};
+        own[i] = (struct user_iovec){own[i].base + bytes, own[i].bytes - bytes};
+        theirs[j] = (struct user_iovec){theirs[j].base + bytes, theirs[j].bytes - bytes};
         i += own[i].bytes == 0;
         j += theirs[j].bytes == 0;
     }
@@ -139,13 +139,13 @@ static int64_t copy_pieces(int id, uint64_t own_at, uint64_t own_count, uint64_t
 int64_t linux_process_vm_readv(int id, uint64_t own, uint64_t own_count, uint64_t other,
                                uint64_t other_count, uint64_t flags)
 {
-    return flags != 0 ? -EINVAL : copy_pieces(id, own, own_count, other, other_count, false);
+    return flags != 0 ? -EINVAL : copy_iovecs(id, own, own_count, other, other_count, false);
 }
 
 int64_t linux_process_vm_writev(int id, uint64_t own, uint64_t own_count, uint64_t other,
                                 uint64_t other_count, uint64_t flags)
 {
-    return flags != 0 ? -EINVAL : copy_pieces(id, own, own_count, other, other_count, true);
+    return flags != 0 ? -EINVAL : copy_iovecs(id, own, own_count, other, other_count, true);
 }
 
 /* --- What they share ---------------------------------------------------------------------------- */

@@ -21,7 +21,7 @@ static struct process *process_at(const struct file *file)
 {
     struct process *process = find((int)file->position, file->flags);
     bool is_other =
-        process != NULL && file->state != NULL && process->born_ns != (uintptr_t)file->state;
+        process != NULL && file->state != NULL && process->start_ns != (uintptr_t)file->state;
     return is_other ? NULL : process;
 }
 
@@ -46,8 +46,8 @@ static void pidfd_describe(const struct file *file, struct text *text)
 }
 
 KEPT(100)
-static const struct file_kind pidfd_kind = {
-    .name = "[pidfd]", .mode = 0600, .ready = pidfd_ready, .describe = pidfd_describe};
+static const struct file_operations pidfd_kind = {
+    .name = "[pidfd]", .mode = 0600, .poll = pidfd_ready, .show_fdinfo = pidfd_describe};
 
 int64_t pidfd_number(int process, uint32_t flags)
 {
@@ -56,14 +56,14 @@ int64_t pidfd_number(int process, uint32_t flags)
         return -ENOMEM;
     file->position = (uint64_t)process;
     const struct process *found = find(process, flags);
-    file->state = (void *)(uintptr_t)found->born_ns;
+    file->state = (void *)(uintptr_t)found->start_ns;
     file_await(file, processes_events(), found->id == process ? NULL : found);
-    return file_number(file, 0, true);
+    return file_install_fd(file, 0, true);
 }
 
-int64_t pidfd_process(int number)
+int64_t pidfd_process(int fd)
 {
-    const struct file *file = file_of(number);
+    const struct file *file = file_of(fd);
     if (file == NULL || file->kind != &pidfd_kind)
         return -EBADF;
     return process_at(file) == NULL ? ID_OF_NOBODY : (int)file->position;
@@ -79,12 +79,12 @@ int64_t linux_pidfd_open(int id, uint32_t flags)
     return pidfd_number(id, flags);
 }
 
-int64_t linux_pidfd_getfd(int number, int wanted, uint32_t flags)
+int64_t linux_pidfd_getfd(int fd, int wanted, uint32_t flags)
 {
-    int64_t id = pidfd_process(number);
+    int64_t id = pidfd_process(fd);
     if (id < 0 || flags != 0)
         return flags != 0 ? -EINVAL : id;
-    struct process *process = process_at(file_of(number));
+    struct process *process = process_at(file_of(fd));
     if (process == NULL || process->ended)
         return -ESRCH;
     if (!process_may_access(process, REAL))
@@ -93,5 +93,5 @@ int64_t linux_pidfd_getfd(int number, int wanted, uint32_t flags)
     if (file == NULL)
         return -EBADF;
     file->references++;
-    return file_number(file, 0, true);
+    return file_install_fd(file, 0, true);
 }

@@ -13,7 +13,7 @@
 #include "objects/linux/process/capabilities.h"
 #include "objects/linux/tracing/seccomp.h"
 
-static int64_t tell_number(uint64_t at, int32_t number)
+static int64_t report_number(uint64_t at, int32_t number)
 {
     return program_give(at, &number, sizeof number) ? 0 : -EFAULT;
 }
@@ -25,25 +25,25 @@ static int64_t control_process(struct process *process, int what, uint64_t value
     case PR_SET_PDEATHSIG:
         if (value >= SIGNALS)
             return -EINVAL;
-        process->orphan_signal = (int)value;
+        process->pdeath_signal = (int)value;
         return 0;
     case PR_GET_PDEATHSIG:
-        return tell_number(value, process->orphan_signal);
+        return report_number(value, process->pdeath_signal);
     case PR_SET_TIMERSLACK:
-        process->slack_ns = value;
+        process->timer_slack_ns = value;
         return 0;
     case PR_GET_TIMERSLACK:
-        return process->slack_ns == 0 ? SLACK_USUAL_NS : (int64_t)process->slack_ns;
+        return process->timer_slack_ns == 0 ? SLACK_USUAL_NS : (int64_t)process->timer_slack_ns;
     case PR_SET_THP_DISABLE:
-        process->wants_small_pages = value != 0;
+        process->thp_disabled = value != 0;
         return 0;
     case PR_GET_THP_DISABLE:
-        return process->wants_small_pages;
+        return process->thp_disabled;
     case PR_SET_CHILD_SUBREAPER:
-        process->adopts = value != 0;
+        process->is_child_subreaper = value != 0;
         return 0;
     case PR_GET_CHILD_SUBREAPER:
-        return tell_number(value, process->adopts);
+        return report_number(value, process->is_child_subreaper);
     default:
         return -EINVAL;
     }
@@ -54,11 +54,11 @@ static void set_dumpable(const struct space *space, bool dumpable)
 {
     for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
         if (task->process->space == space)
-            task->identity.hides = task->process->identity.hides = !dumpable;
+            task->cred.not_dumpable = task->process->cred.not_dumpable = !dumpable;
     }
 }
 
-static int64_t control_identity(struct identity *identity, int what, uint64_t value)
+static int64_t control_credentials(struct credentials *cred, int what, uint64_t value)
 {
     switch (what) {
     case PR_SET_DUMPABLE:
@@ -67,12 +67,12 @@ static int64_t control_identity(struct identity *identity, int what, uint64_t va
         set_dumpable(process_current()->space, value == 1);
         return 0;
     case PR_GET_DUMPABLE:
-        return !identity->hides;
+        return !cred->not_dumpable;
     case PR_SET_NO_NEW_PRIVS:
-        identity->gains_nothing = identity->gains_nothing || value == 1;
+        cred->no_new_privs = cred->no_new_privs || value == 1;
         return value == 1 ? 0 : -EINVAL;
     case PR_GET_NO_NEW_PRIVS:
-        return identity->gains_nothing;
+        return cred->no_new_privs;
     default:
         return -EINVAL;
     }
@@ -81,7 +81,7 @@ static int64_t control_identity(struct identity *identity, int what, uint64_t va
 /* PR_SET_MM: where /proc/PID/cmdline and environ are read. */
 static int64_t move_texts(struct process *process, uint64_t which, uint64_t address)
 {
-    if (!identity_can(identity_current(), CAP_SYS_RESOURCE))
+    if (!credentials_capable(credentials_current(), CAP_SYS_RESOURCE))
         return -EPERM;
     if (which < PR_SET_MM_ARG_START || which > PR_SET_MM_ENV_END || address == 0 ||
         address >= PROGRAM_END)
@@ -113,7 +113,7 @@ static int64_t control_machine(int what, uint64_t value)
     case PR_SET_TIMING:
         return value == PR_TIMING_STATISTICAL ? 0 : -EINVAL;
     case PR_GET_TSC:
-        return tell_number(value, PR_TSC_ENABLE);
+        return report_number(value, PR_TSC_ENABLE);
     case PR_SET_TSC:
         return value == PR_TSC_ENABLE ? 0 : -EINVAL;
     case PR_GET_SPECULATION_CTRL:
@@ -180,7 +180,7 @@ int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, u
     case PR_SET_SECCOMP:
         return seccomp_set_mode(value, second);
     case PR_GET_TID_ADDRESS:
-        return program_give(value, &task->cleared_at_end, sizeof value) ? 0 : -EFAULT;
+        return program_give(value, &task->clear_child_tid, sizeof value) ? 0 : -EFAULT;
     case PR_SET_TIMERSLACK:
     case PR_GET_TIMERSLACK:
     case PR_SET_THP_DISABLE:
@@ -194,7 +194,7 @@ int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, u
     case PR_GET_DUMPABLE:
     case PR_SET_NO_NEW_PRIVS:
     case PR_GET_NO_NEW_PRIVS:
-        return control_identity(&task->identity, what, value);
+        return control_credentials(&task->cred, what, value);
     default:
         return control_machine(what, value);
     }
@@ -261,7 +261,7 @@ int64_t linux_getppid(void)
 
 int64_t linux_set_tid_address(uint64_t word)
 {
-    task_current()->cleared_at_end = word;
+    task_current()->clear_child_tid = word;
     return linux_gettid();
 }
 

@@ -18,7 +18,7 @@ enum { COMMANDS = 2 * MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED_SYNC_CORE - 1 };
 /* There is one: what one task has written, all others see. */
 int64_t linux_membarrier(int command, unsigned flags)
 {
-    bool *registered = process_current()->uses_barriers;
+    bool *registered = process_current()->membarrier_registered;
     if (flags != 0 || (command & ~COMMANDS) != 0 || (command & (command - 1)) != 0)
         return -EINVAL;
     switch (command) {
@@ -58,16 +58,16 @@ int64_t linux_sched_setaffinity(int id, size_t bytes, uint64_t mask)
     int64_t error = check_task(id);
     if (error != 0)
         return -ESRCH;
-    if (id != 0 && !scheduling_may_change(&pid_to_task(id)->identity))
+    if (id != 0 && !scheduling_may_change(&pid_to_task(id)->cred))
         return -EPERM;
     return (first & 1) != 0 ? 0 : -EINVAL;
 }
 
-int64_t linux_getcpu(uint64_t processor, uint64_t node)
+int64_t linux_getcpu(uint64_t processor, uint64_t inode)
 {
     const uint32_t first = 0;
     return (processor == 0 || program_give(processor, &first, sizeof first)) &&
-                   (node == 0 || program_give(node, &first, sizeof first))
+                   (inode == 0 || program_give(inode, &first, sizeof first))
                ? 0
                : -EFAULT;
 }

@@ -83,7 +83,7 @@ uint64_t process_cpu_ns(const struct process *process)
 
 uint64_t process_limit(const struct process *process, unsigned which)
 {
-    return process->limits[which][0];
+    return process->rlimits[which][0];
 }
 
 /* --- Births ----------------------------------------------------------------------------------- */
@@ -93,7 +93,7 @@ static bool is_used(int id)
 {
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if (process->id == id || process->group == id || process->session == id)
+        if (process->id == id || process->pgid == id || process->sid == id)
             return true;
     }
     return task_of(id) != NULL;
@@ -108,50 +108,50 @@ int process_new_id(void)
     return last_id;
 }
 
-struct spot *process_folder(struct process *process)
+struct path *process_cwd(struct process *process)
 {
     const struct task *task = task_current();
-    bool has_own = task != NULL && task->process == process && task->seat.folder != NULL;
+    bool has_own = task != NULL && task->process == process && task->seat.cwd != NULL;
     if (!has_own && process->context != NULL)
-        return context_of(process)->folder;
-    return has_own ? task->seat.folder : &process->folder;
+        return context_of(process)->cwd;
+    return has_own ? task->seat.cwd : &process->cwd;
 }
 
-void process_set_folder(struct process *process, struct node *folder)
+void process_set_cwd(struct process *process, struct inode *dir)
 {
-    spot_set(&process->folder, (struct spot){mount_of(folder), folder});
+    path_set(&process->cwd, (struct path){mount_of(dir), dir});
 }
 
-static void set_image(struct process *process, struct spot image)
+static void set_image(struct process *process, struct path image)
 {
-    if (process->image.node != NULL)
-        process->image.node->runners--;
-    if (image.node != NULL)
-        image.node->runners++;
-    spot_set(&process->image, image);
-    process->programs = PROGRAMS_FIRST | (COUNTER_START + ++STATE(programs_begun));
+    if (process->exe.inode != NULL)
+        process->exe.inode->exec_count--;
+    if (image.inode != NULL)
+        image.inode->exec_count++;
+    path_set(&process->exe, image);
+    process->exec_id = PROGRAMS_FIRST | (COUNTER_START + ++STATE(programs_begun));
 }
 
-void process_set_image(struct process *process, struct spot image)
+void process_set_exe(struct process *process, struct path image)
 {
-    const struct identity *identity = &process->identity;
+    const struct credentials *cred = &process->cred;
     set_image(process, image);
     timers_end(process);
-    if (identity->users[EFFECTIVE] != identity->users[REAL] ||
-        identity->groups[EFFECTIVE] != identity->groups[REAL] || identity->has_gained)
-        process->orphan_signal = 0;
+    if (cred->uids[EFFECTIVE] != cred->uids[REAL] ||
+        cred->gids[EFFECTIVE] != cred->gids[REAL] || cred->has_gained)
+        process->pdeath_signal = 0;
     for (struct process *child = processes_next(NULL); child != NULL;
          child = processes_next(child)) {
         if (child->parent == process->id)
-            child->end_signal = SIGCHLD;
+            child->exit_signal = SIGCHLD;
     }
 }
 
 static void leave_tree(struct process *process)
 {
-    set_image(process, (struct spot){0});
-    spot_set(&process->folder, (struct spot){0});
-    spot_set(&process->root, (struct spot){0});
+    set_image(process, (struct path){0});
+    path_set(&process->cwd, (struct path){0});
+    path_set(&process->root, (struct path){0});
     cgroup_note_exit(process);
 }
 
@@ -161,8 +161,8 @@ void process_set_space(struct process *process, struct space *space)
     process->space = space;
     if (before != NULL)
         space_release(before);
-    if (process->borrows) {
-        process->borrows = false;
+    if (process->is_vfork_child) {
+        process->is_vfork_child = false;
         task_event(process);
     }
 }
@@ -170,18 +170,18 @@ void process_set_space(struct process *process, struct space *space)
 static void set_limits(struct process *process)
 {
     for (unsigned i = 0; i < RLIM_NLIMITS; i++)
-        process->limits[i][0] = process->limits[i][1] = UINT64_MAX;
-    process->limits[RLIMIT_STACK][0] = STACK_BYTES;
-    process->limits[RLIMIT_CORE][0] = 0;
-    process->limits[RLIMIT_NPROC][0] = process->limits[RLIMIT_NPROC][1] = THREADS_PROGRAM_MAX;
-    process->limits[RLIMIT_NOFILE][0] = FILES_DEFAULT;
-    process->limits[RLIMIT_NOFILE][1] = sysctl_get(SYSCTL_NR_OPEN);
-    process->limits[RLIMIT_NICE][0] = process->limits[RLIMIT_NICE][1] = 0;
-    process->limits[RLIMIT_RTPRIO][0] = process->limits[RLIMIT_RTPRIO][1] = 0;
-    process->limits[RLIMIT_SIGPENDING][0] = process->limits[RLIMIT_SIGPENDING][1] =
+        process->rlimits[i][0] = process->rlimits[i][1] = UINT64_MAX;
+    process->rlimits[RLIMIT_STACK][0] = STACK_BYTES;
+    process->rlimits[RLIMIT_CORE][0] = 0;
+    process->rlimits[RLIMIT_NPROC][0] = process->rlimits[RLIMIT_NPROC][1] = THREADS_PROGRAM_MAX;
+    process->rlimits[RLIMIT_NOFILE][0] = FILES_DEFAULT;
+    process->rlimits[RLIMIT_NOFILE][1] = sysctl_get(SYSCTL_NR_OPEN);
+    process->rlimits[RLIMIT_NICE][0] = process->rlimits[RLIMIT_NICE][1] = 0;
+    process->rlimits[RLIMIT_RTPRIO][0] = process->rlimits[RLIMIT_RTPRIO][1] = 0;
+    process->rlimits[RLIMIT_SIGPENDING][0] = process->rlimits[RLIMIT_SIGPENDING][1] =
         SIGNALS_QUEUED_MAX;
-    process->limits[RLIMIT_MEMLOCK][0] = process->limits[RLIMIT_MEMLOCK][1] = 8u << 20;
-    process->limits[RLIMIT_MSGQUEUE][0] = process->limits[RLIMIT_MSGQUEUE][1] = 819200;
+    process->rlimits[RLIMIT_MEMLOCK][0] = process->rlimits[RLIMIT_MEMLOCK][1] = 8u << 20;
+    process->rlimits[RLIMIT_MSGQUEUE][0] = process->rlimits[RLIMIT_MSGQUEUE][1] = 819200;
 }
 
 /* The former maximum stood for no limit. */
@@ -190,8 +190,8 @@ static void raise_nproc_limits(struct state_memory *memory)
     (void)memory;
     for (struct process *process = NULL; (process = processes_next(process)) != NULL;) {
         for (unsigned i = 0; i < 2; i++) {
-            if (process->limits[RLIMIT_NPROC][i] == THREADS_PROGRAM_STATIC)
-                process->limits[RLIMIT_NPROC][i] = THREADS_PROGRAM_MAX;
+            if (process->rlimits[RLIMIT_NPROC][i] == THREADS_PROGRAM_STATIC)
+                process->rlimits[RLIMIT_NPROC][i] = THREADS_PROGRAM_MAX;
         }
     }
 }
@@ -226,25 +226,25 @@ static bool inherit(struct process *process, const struct process *from)
     if (!fdtable_copy(&process->fdtable, fdtable_of(from)))
         return false;
     process->parent = from->id;
-    process->identity = task_current()->identity;
+    process->cred = task_current()->cred;
     process->parent_task = task_current()->id;
     memset(process->alarms, 0, sizeof process->alarms);
     process->pending = (struct signals){0};
     process->first = NULL;
     process->tasks = 0;
     process->cpu_ns = process->children_cpu_ns = 0;
-    process->most_pages = process->children_most_pages = 0;
-    process->stop_status = process->tracer = process->orphan_signal = 0;
-    process->borrows = process->stopped = process->has_begun = process->adopts = false;
+    process->maxrss_pages = process->children_maxrss_pages = 0;
+    process->stop_status = process->tracer = process->pdeath_signal = 0;
+    process->is_vfork_child = process->stopped = process->did_exec = process->is_child_subreaper = false;
     process->watched = process->is_builtin = false;
-    process->folder = *process_folder(process_current());
+    process->cwd = *process_cwd(process_current());
     process->root = *process_root(process_current());
-    process->mask = *process_umask(process_current());
-    spot_hold(process->folder);
-    spot_hold(process->root);
+    process->umask = *process_umask(process_current());
+    path_hold(process->cwd);
+    path_hold(process->root);
     cgroup_note_fork(process);
-    process->image = (struct spot){0};
-    set_image(process, from->image);
+    process->exe = (struct path){0};
+    set_image(process, from->exe);
     return true;
 }
 
@@ -254,21 +254,21 @@ struct process *process_new(struct process *from, struct space *space)
     if (process == NULL)
         return NULL;
     if (from == NULL) {
-        *process = (struct process){.mask = 022, .identity = identity_root};
-        process_set_folder(process, tree_root());
-        spot_set(&process->root, process->folder);
+        *process = (struct process){.umask = 022, .cred = credentials_root};
+        process_set_cwd(process, tree_root());
+        path_set(&process->root, process->cwd);
         set_limits(process);
     } else if (!inherit(process, from)) {
         *process = (struct process){.id = 0};
         return NULL;
     }
-    process->born_ns = abi_clock();
+    process->start_ns = abi_clock();
     usage_begin_process(process);
-    process->end_signal = SIGCHLD;
+    process->exit_signal = SIGCHLD;
     process->space = space;
     process->id = init_take_reservation(from) ? INIT_ID : process_new_id();
     if (from == NULL)
-        process->group = process->session = process->id;
+        process->pgid = process->sid = process->id;
     return process;
 }
 
@@ -290,7 +290,7 @@ const void *processes_events(void)
 }
 
 /* Its parent hears of a stop, or of going on. */
-static void tell_parent(struct process *process, int status)
+static void notify_parent(struct process *process, int status)
 {
     struct process *parent = process_of(process->parent);
     process->stop_status = status;
@@ -304,7 +304,7 @@ static void tell_parent(struct process *process, int status)
 void process_stop(struct process *process, int number)
 {
     if (!process->stopped)
-        tell_parent(process, number << 8 | 127);
+        notify_parent(process, number << 8 | 127);
     process->stopped = true;
     process->stop_signal = (uint8_t)number;
     for (struct task *task = process->first; task != NULL; task = task->next)
@@ -318,7 +318,7 @@ void process_continue(struct process *process)
         return;
     process->stopped = false;
     task_event(&process->stopped);
-    tell_parent(process, GOES_ON);
+    notify_parent(process, STATUS_CONTINUED);
 }
 
 /* --- Ends ------------------------------------------------------------------------------------- */
@@ -340,14 +340,14 @@ void process_end(struct process *process, int status)
 static bool notify_parent_of_end(const struct process *process)
 {
     struct process *parent = init_is_guest(process) ? NULL : process_of(process->parent);
-    bool is_usual = process->end_signal == SIGCHLD;
+    bool is_usual = process->exit_signal == SIGCHLD;
     const struct signal_action *action = parent == NULL ? NULL : &parent->actions[SIGCHLD];
     bool forgotten =
         parent == NULL || parent->ended ||
         (is_usual && (action->handler == HANDLER_IGNORE || (action->flags & SA_NOCLDWAIT) != 0));
-    if (parent != NULL && process->end_signal != 0 && process->end_signal < SIGNALS) {
+    if (parent != NULL && process->exit_signal != 0 && process->exit_signal < SIGNALS) {
         const struct signal_info info =
-            process_info(process, parent, process->end_signal, process->status);
+            process_info(process, parent, process->exit_signal, process->status);
         signal_send_info(parent, NULL, &info);
     }
     return forgotten && !process->watched;
@@ -377,7 +377,7 @@ static int adopter_of(const struct process *process)
     for (unsigned i = 0; i < PROCESSES_MAX && parent != NULL && parent != init_process(); i++) {
         if (parent->pid_namespace != process->pid_namespace)
             break;
-        if (parent->adopts && !parent->ended && !parent->ending)
+        if (parent->is_child_subreaper && !parent->ended && !parent->ending)
             return parent->id;
         parent = process_of(parent->parent);
     }
@@ -395,7 +395,7 @@ static void leave_children(const struct process *process)
             init_adopt(child);
         else
             child->parent = child->parent_task = adopter;
-        child->end_signal = SIGCHLD; /* the adopter may be another user's */
+        child->exit_signal = SIGCHLD; /* the adopter may be another user's */
         group_note_separation(child, process);
         if (child->ended && child->tracer == 0)
             process_announce_end(child);
@@ -409,8 +409,8 @@ void process_finish(struct process *process)
                    process->program, process->status);
     console_log(line);
     files_close_all(process);
-    if (process->id == process->session)
-        subsystems.release_terminal(process->session);
+    if (process->id == process->sid)
+        subsystems.release_terminal(process->sid);
     subsystems.undo_semaphores(process);
     alarms_end(process);
     timers_end(process);

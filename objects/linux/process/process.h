@@ -18,42 +18,42 @@
 
 /* What changes often stands at the beginning, on one page. */
 struct process {
-    int id, parent, group, session; /* id 0: a free place */
+    int id, parent, pgid, sid; /* id 0: a free place */
     unsigned tasks;
     struct task *first; /* of them */
     bool ending, ended; /* its tasks are to end; all have ended and the parent was not told yet */
-    bool borrows; /* the space is its parent's, which waits until it has another one or has ended */
-    bool shares;  /* the space with another process, now or before */
+    bool is_vfork_child; /* the space is its parent's, which waits until it has another one or has ended */
+    bool shares_space;  /* the space with another process, now or before */
     int status;   /* as wait4 tells it */
     bool watched; /* by a way in, which reaps it when it has ended */
-    bool has_begun;      /* a program since it was born */
-    bool adopts;         /* children of its children that are left alone */
+    bool did_exec;      /* a program since it was born */
+    bool is_child_subreaper;         /* children of its children that are left alone */
     bool stopped;        /* by a signal, until another one */
     int stop_status;     /* its parent was not told yet of a stop, or of going on; 0: it was */
-    int end_signal;      /* for its parent */
-    int orphan_signal;   /* for itself, when the task that made it ends; 0: none */
+    int exit_signal;      /* for its parent */
+    int pdeath_signal;   /* for itself, when the task that made it ends; 0: none */
     int parent_task;     /* that made it */
     int tracer;          /* the process that traces its first thread; 0: none (tracing/tracee.h) */
     int trace_signal;    /* unused */
     struct task *traced; /* unused */
     struct space *space;
-    struct spot folder, root;
-    struct spot image; /* the file of its program */
-    uint32_t programs; /* identifies the program that it runs: each fork and exec gets a new one */
+    struct path cwd, root;
+    struct path exe; /* the file of its program */
+    uint32_t exec_id; /* identifies the program that it runs: each fork and exec gets a new one */
     struct signals pending;
     struct fdtable fdtable; /* its open files */
     uint64_t cpu_ns;        /* of tasks that have ended */
-    uint64_t children_cpu_ns, most_pages, children_most_pages;
+    uint64_t children_cpu_ns, maxrss_pages, children_maxrss_pages;
     struct interval_timer alarms[3]; /* by time, by its own computing, likewise */
-    uint64_t break_first, break_end;
-    uint32_t mask;
+    uint64_t brk_start, brk;
+    uint32_t umask;
     int io_priority;
     struct scheduling scheduling;             /* of its last task, once that has ended */
     int16_t oom_score_adj, oom_score_adj_min; /* memory/oom.h; the least without a right */
-    uint64_t slack_ns;                        /* by which its timers may be late, as it has said; */
-    bool wants_small_pages;                   /* ... which all are; */
+    uint64_t timer_slack_ns;                        /* by which its timers may be late, as it has said; */
+    bool thp_disabled;                   /* ... which all are; */
     uint32_t personality;                     /* ... and so on: they are but told again */
-    bool uses_barriers[2];                    /* as it has said to membarrier */
+    bool membarrier_registered[2];                    /* as it has said to membarrier */
     /* Part of the world itself: kill(-1) and the OOM killer spare it. See also entry/hooks.h. */
     bool is_builtin;
     bool tracer_is_privileged; /* it had CAP_SYS_PTRACE when tracing began */
@@ -68,11 +68,11 @@ struct process {
     bool dumps_core;
     bool ends_at_once;                /* SIGKILL came while it was ending */
     bool has_left_terminal;           /* that of its session, by TIOCNOTTY */
-    struct identity identity;         /* of its first task */
-    uint64_t limits[RLIM_NLIMITS][2]; /* what holds, and how far the program may raise it */
+    struct credentials cred;         /* of its first task */
+    uint64_t rlimits[RLIM_NLIMITS][2]; /* what holds, and how far the program may raise it */
     struct signal_action actions[SIGNALS];
-    uint64_t born_ns;
-    uint64_t arguments[2], environment[2], facts[2]; /* where they stand in its memory */
+    uint64_t start_ns;
+    uint64_t arguments[2], environment[2], auxv[2]; /* where they stand in its memory */
     char name[16], program[256];
 };
 
@@ -109,18 +109,18 @@ void process_end(struct process *process, int status);
 /* The process has another space from now on, or none; who lent it the former one goes on. */
 void process_set_space(struct process *process, struct space *space);
 /* By the oldest mount that leads there. */
-void process_set_folder(struct process *process, struct node *folder);
+void process_set_cwd(struct process *process, struct inode *dir);
 /* Where its relative paths begin; of the current process, where the current task's do. */
-struct spot *process_folder(struct process *process);
+struct path *process_cwd(struct process *process);
 /* It runs that file from now on, with the identity that it has for it. What the previous program
  * has arranged to signal the process is cancelled, as in execve(2). */
-void process_set_image(struct process *process, struct spot image);
+void process_set_exe(struct process *process, struct path image);
 uint64_t process_limit(const struct process *process, unsigned which);
 /* It stops, or goes on; its parent is told. */
 void process_stop(struct process *process, int number);
 void process_continue(struct process *process);
 /* What wait4 tells as a status, in the words of a signal. */
-#define GOES_ON 0xffff /* the status of one that was stopped */
+#define STATUS_CONTINUED 0xffff /* the status of one that was stopped */
 #define STATUS_CORE_DUMPED 0x80
 struct signal_info wait_info(int pid, uint32_t user, int status);
 struct signal_info process_info(const struct process *process, const struct process *receiver,

@@ -20,7 +20,7 @@ static int64_t set_limit(uint64_t limits[2], unsigned resource, const uint64_t w
 {
     if (wanted[0] > wanted[1])
         return -EINVAL;
-    if ((wanted[1] > limits[1] && !identity_can(identity_current(), CAP_SYS_RESOURCE)) ||
+    if ((wanted[1] > limits[1] && !credentials_capable(credentials_current(), CAP_SYS_RESOURCE)) ||
         (resource == RLIMIT_NOFILE && wanted[1] > bound_of(resource)))
         return -EPERM;
     for (unsigned i = 0; i < 2; i++)
@@ -38,10 +38,10 @@ int64_t linux_prlimit64(int id, unsigned resource, uint64_t new, uint64_t old)
         return -EFAULT;
     if (task == NULL)
         return -ESRCH;
-    if (task->process != process_current() && !identity_can(identity_current(), CAP_SYS_RESOURCE) &&
-        !identity_is_same_user(&task->identity, REAL))
+    if (task->process != process_current() && !credentials_capable(credentials_current(), CAP_SYS_RESOURCE) &&
+        !credentials_is_same_user(&task->cred, REAL))
         return -EPERM;
-    uint64_t *limits = task->process->limits[resource], before[2];
+    uint64_t *limits = task->process->rlimits[resource], before[2];
     memcpy(before, limits, sizeof before);
     int64_t error = new != 0 ? set_limit(limits, resource, wanted) : 0;
     if (error != 0)

@@ -17,24 +17,24 @@ enum { NICE_MIN = -20, NICE_MAX = 19, PRIORITY_MAX = 99 };
 
 struct scheduling scheduling_of_child(const struct scheduling *parent)
 {
-    struct scheduling child = {.nice = parent->nice, .class = parent->class};
-    if (parent->resets && child.nice < 0)
+    struct scheduling child = {.nice = parent->nice, .policy = parent->policy};
+    if (parent->resets_on_fork && child.nice < 0)
         child.nice = 0;
     return child;
 }
 
-bool scheduling_may_change(const struct identity *theirs)
+bool scheduling_may_change(const struct credentials *theirs)
 {
-    const struct identity *own = identity_current();
-    bool is_own = own->users[EFFECTIVE] == theirs->users[REAL] ||
-                  own->users[EFFECTIVE] == theirs->users[EFFECTIVE];
-    return identity_can(own, CAP_SYS_NICE) ||
+    const struct credentials *own = credentials_current();
+    bool is_own = own->uids[EFFECTIVE] == theirs->uids[REAL] ||
+                  own->uids[EFFECTIVE] == theirs->uids[EFFECTIVE];
+    return credentials_capable(own, CAP_SYS_NICE) ||
            (is_own && (theirs->permitted & ~own->permitted) == 0);
 }
 
 static bool may_have_nice(const struct process *process, int nice)
 {
-    return identity_can(identity_current(), CAP_SYS_NICE) ||
+    return credentials_capable(credentials_current(), CAP_SYS_NICE) ||
            (uint64_t)(NICE_MAX + 1 - nice) <= process_limit(process, RLIMIT_NICE);
 }
 
@@ -49,7 +49,7 @@ static int nice_of(int wanted)
 struct meant {
     struct process *process;
     struct task *task;
-    const struct identity *identity;
+    const struct credentials *cred;
     struct scheduling *scheduling;
 };
 
@@ -57,7 +57,7 @@ struct meant {
 static bool next_meant(struct meant *meant, int which, int id)
 {
     const struct task *self = task_current();
-    const int own[] = {self->id, self->process->group, (int)self->identity.users[REAL]};
+    const int own[] = {self->id, self->process->pgid, (int)self->cred.uids[REAL]};
     const int wanted = id == 0 ? own[which] : which == PRIO_USER ? id : pid_to_id(id);
     for (;;) {
         struct task *task = meant->task == NULL ? NULL : meant->task->next;
@@ -66,10 +66,10 @@ static bool next_meant(struct meant *meant, int which, int id)
             return false;
         task = task != NULL ? task : process->first;
         *meant = task != NULL
-                     ? (struct meant){process, task, &task->identity, &task->scheduling}
-                     : (struct meant){process, NULL, &process->identity, &process->scheduling};
-        const int its[] = {task != NULL ? task->id : process->id, process->group,
-                           (int)meant->identity->users[REAL]};
+                     ? (struct meant){process, task, &task->cred, &task->scheduling}
+                     : (struct meant){process, NULL, &process->cred, &process->scheduling};
+        const int its[] = {task != NULL ? task->id : process->id, process->pgid,
+                           (int)meant->cred->uids[REAL]};
         if (its[which] == wanted && (which != PRIO_USER || pid_of(process->id) != 0))
             return true;
     }
@@ -82,7 +82,7 @@ int64_t linux_setpriority(int which, int id, int wanted)
     if (which < PRIO_PROCESS || which > PRIO_USER)
         return -EINVAL;
     for (struct meant meant = {0}; next_meant(&meant, which, id);) {
-        if (!scheduling_may_change(meant.identity)) {
+        if (!scheduling_may_change(meant.cred)) {
             result = -EPERM;
         } else if (nice < meant.scheduling->nice && !may_have_nice(meant.process, nice)) {
             result = -EACCES;
@@ -100,8 +100,8 @@ int64_t linux_getpriority(int which, int id)
     if (which < PRIO_PROCESS || which > PRIO_USER)
         return -EINVAL;
     for (struct meant meant = {0}; next_meant(&meant, which, id);) {
-        int told = NICE_MAX + 1 - meant.scheduling->nice;
-        best = told > best ? told : best;
+        int reported = NICE_MAX + 1 - meant.scheduling->nice;
+        best = reported > best ? reported : best;
     }
     return best;
 }
@@ -113,12 +113,12 @@ int64_t linux_ioprio_set(int which, int id, int priority)
     if (which < IOPRIO_WHO_PROCESS || which > IOPRIO_WHO_USER || class < 0 ||
         class > IOPRIO_CLASS_IDLE || (class == IOPRIO_CLASS_NONE ? level != 0 : level > 7))
         return -EINVAL;
-    if (class == IOPRIO_CLASS_RT && !identity_can(identity_current(), CAP_SYS_ADMIN) &&
-        !identity_can(identity_current(), CAP_SYS_NICE))
+    if (class == IOPRIO_CLASS_RT && !credentials_capable(credentials_current(), CAP_SYS_ADMIN) &&
+        !credentials_capable(credentials_current(), CAP_SYS_NICE))
         return -EPERM;
     int64_t result = -ESRCH;
     for (struct meant meant = {0}; next_meant(&meant, which - IOPRIO_WHO_PROCESS, id); result = 0) {
-        if (!scheduling_may_change(meant.identity))
+        if (!scheduling_may_change(meant.cred))
             return -EPERM;
         meant.process->io_priority = priority;
     }
@@ -165,11 +165,11 @@ static int64_t change(struct task *task, int class, int priority, int nice, bool
     if (!takes_turns(class) || priority != 0)
         return -EINVAL;
     nice = class == SCHED_IDLE ? now->nice : nice;
-    bool rises = nice < now->nice || (now->class == SCHED_IDLE && class != SCHED_IDLE);
-    if (!scheduling_may_change(&task->identity) || (rises && !may_have_nice(task->process, nice)) ||
-        (now->resets && !resets && !identity_can(identity_current(), CAP_SYS_NICE)))
+    bool rises = nice < now->nice || (now->policy == SCHED_IDLE && class != SCHED_IDLE);
+    if (!scheduling_may_change(&task->cred) || (rises && !may_have_nice(task->process, nice)) ||
+        (now->resets_on_fork && !resets && !credentials_capable(credentials_current(), CAP_SYS_NICE)))
         return -EPERM;
-    *now = (struct scheduling){.nice = (int16_t)nice, .class = (uint8_t) class, .resets = resets};
+    *now = (struct scheduling){.nice = (int16_t)nice, .policy = (uint8_t) class, .resets_on_fork = resets};
     return 0;
 }
 
@@ -179,7 +179,7 @@ int64_t linux_sched_getscheduler(int id)
     int64_t error = find(id, &task);
     return error != 0
                ? error
-               : task->scheduling.class | (task->scheduling.resets ? SCHED_RESET_ON_FORK : 0);
+               : task->scheduling.policy | (task->scheduling.resets_on_fork ? SCHED_RESET_ON_FORK : 0);
 }
 
 int64_t linux_sched_setscheduler(int id, int class, uint64_t parameter)
@@ -225,14 +225,14 @@ int64_t linux_sched_get_priority_min(int class)
     return comes_first(class) ? 1 : linux_sched_get_priority_max(class);
 }
 
-int64_t linux_sched_rr_get_interval(int id, uint64_t told)
+int64_t linux_sched_rr_get_interval(int id, uint64_t user_at)
 {
     const struct linux_time turn = linux_time_of(TURN_NS);
     struct task *task;
     int64_t error = find(id, &task);
     if (error != 0)
         return error;
-    return program_give(told, &turn, sizeof turn) ? 0 : -EFAULT;
+    return program_give(user_at, &turn, sizeof turn) ? 0 : -EFAULT;
 }
 
 /* --- All at once ------------------------------------------------------------------------------ */
@@ -248,18 +248,18 @@ struct attributes {
 
 enum { SHARES_BYTES = 8 };
 
-int64_t linux_sched_getattr(int id, uint64_t told, uint32_t bytes, uint32_t flags)
+int64_t linux_sched_getattr(int id, uint64_t user_at, uint32_t bytes, uint32_t flags)
 {
     struct task *task;
-    bool fits = told != 0 && bytes >= sizeof(struct attributes) && bytes <= PAGE_BYTES;
+    bool fits = user_at != 0 && bytes >= sizeof(struct attributes) && bytes <= PAGE_BYTES;
     int64_t error = !fits || flags != 0 ? -EINVAL : find(id, &task);
     if (error != 0)
         return error;
     const struct attributes now = {.bytes = sizeof now,
-                                   .class = task->scheduling.class,
-                                   .flags = task->scheduling.resets ? SCHED_FLAG_RESET_ON_FORK : 0,
+                                   .class = task->scheduling.policy,
+                                   .flags = task->scheduling.resets_on_fork ? SCHED_FLAG_RESET_ON_FORK : 0,
                                    .nice = task->scheduling.nice};
-    return program_give(told, &now, sizeof now) ? 0 : -EFAULT;
+    return program_give(user_at, &now, sizeof now) ? 0 : -EFAULT;
 }
 
 /* A program may know more members, which are to be zeros then. Else it is told how many are known. */
@@ -297,8 +297,8 @@ int64_t linux_sched_setattr(int id, uint64_t from, uint32_t flags)
     const struct scheduling now = task->scheduling;
     bool keeps_rest = (wanted.flags & SCHED_FLAG_KEEP_PARAMS) != 0;
     bool keeps_class = (wanted.flags & SCHED_FLAG_KEEP_POLICY) != 0;
-    return change(task, keeps_class || keeps_rest ? now.class : (int)wanted.class,
+    return change(task, keeps_class || keeps_rest ? now.policy : (int)wanted.class,
                   keeps_rest ? 0 : (int)wanted.priority,
                   keeps_rest ? now.nice : nice_of(wanted.nice),
-                  keeps_class ? now.resets : (wanted.flags & SCHED_FLAG_RESET_ON_FORK) != 0);
+                  keeps_class ? now.resets_on_fork : (wanted.flags & SCHED_FLAG_RESET_ON_FORK) != 0);
 }

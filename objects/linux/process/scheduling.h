@@ -5,16 +5,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct identity;
+struct credentials;
 
 struct scheduling {
     int16_t nice;
-    uint8_t class;
-    bool resets; /* its children have no advantage of it */
+    uint8_t policy;
+    bool resets_on_fork; /* its children have no advantage of it */
 };
 
 struct scheduling scheduling_of_child(const struct scheduling *parent);
 /* Whether the current task may change how a task of this identity is scheduled. */
-bool scheduling_may_change(const struct identity *theirs);
+bool scheduling_may_change(const struct credentials *theirs);
 
 #endif

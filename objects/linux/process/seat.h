@@ -7,7 +7,7 @@
 struct seat {
     struct session *session;
     struct thread *face;
-    struct spot *folder; /* in place of its process's; NULL: none */
+    struct path *cwd; /* in place of its process's; NULL: none */
     uint32_t face_number;
     uint32_t stream; /* to which it last said something */
 };

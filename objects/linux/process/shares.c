@@ -28,7 +28,7 @@ STATE_VARIABLE(struct shares, shares);
 static uint32_t user_of(const struct thread *thread)
 {
     const struct task *task = task_of_thread(thread);
-    return task == NULL ? 0 : task->identity.users[REAL];
+    return task == NULL ? 0 : task->cred.uids[REAL];
 }
 
 static uint64_t lead_of(uint32_t user)

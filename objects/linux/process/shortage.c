@@ -13,7 +13,7 @@ static uint32_t exhausted;
 
 bool shortage_is_exempt(void)
 {
-    return identity_current()->users[EFFECTIVE] == 0 && !pid_namespace_confines_caller();
+    return credentials_current()->uids[EFFECTIVE] == 0 && !pid_namespace_confines_caller();
 }
 
 bool shortage_admits(enum shortage shortage, uint64_t used, uint64_t limit)

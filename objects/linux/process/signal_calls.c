@@ -52,10 +52,10 @@ int64_t linux_rt_sigprocmask(int how, uint64_t new, uint64_t old, size_t set_byt
 int64_t linux_rt_sigpending(uint64_t set, size_t set_bytes)
 {
     const struct task *task = task_current();
-    uint64_t told = signals_waiting(task) & task->blocked;
-    if (set_bytes > sizeof told)
+    uint64_t reported = signals_waiting(task) & task->blocked;
+    if (set_bytes > sizeof reported)
         return -EINVAL;
-    return program_give(set, &told, set_bytes) ? 0 : -EFAULT;
+    return program_give(set, &reported, set_bytes) ? 0 : -EFAULT;
 }
 
 /* The mask holds until the next handler has run; a call that is made again finds it in place. */
@@ -67,9 +67,9 @@ int64_t linux_rt_sigsuspend(uint64_t mask, size_t set_bytes)
         return -EINVAL;
     if (!program_take(&blocked, mask, sizeof blocked))
         return -EFAULT;
-    if (!task->keeps_blocked) {
-        task->kept_blocked = task->blocked;
-        task->keeps_blocked = true;
+    if (!task->restores_sigmask) {
+        task->saved_sigmask = task->blocked;
+        task->restores_sigmask = true;
         signals_block(blocked);
     }
     return linux_pause();
@@ -101,7 +101,7 @@ static int64_t wait_for(uint64_t wanted, uint64_t deadline_ns, struct signal_inf
     return (signals_waiting(task) & wanted) == 0 ? error : signals_take(task, wanted, info);
 }
 
-int64_t linux_rt_sigtimedwait(uint64_t set, uint64_t told, uint64_t timeout, size_t set_bytes)
+int64_t linux_rt_sigtimedwait(uint64_t set, uint64_t user_at, uint64_t timeout, size_t set_bytes)
 {
     struct linux_time time;
     struct signal_info info;
@@ -115,5 +115,5 @@ int64_t linux_rt_sigtimedwait(uint64_t set, uint64_t told, uint64_t timeout, siz
         return -EINVAL;
     uint64_t deadline_ns = timeout == 0 ? ABI_NEVER : deadline_after(&time);
     int64_t number = wait_for(wanted & ~SIGNALS_ALWAYS, deadline_ns, &info);
-    return number > 0 && told != 0 && !program_give(told, &info, sizeof info) ? -EFAULT : number;
+    return number > 0 && user_at != 0 && !program_give(user_at, &info, sizeof info) ? -EFAULT : number;
 }

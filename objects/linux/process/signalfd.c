@@ -14,7 +14,7 @@
 #include "objects/linux/process/signal_numbers.h"
 
 /* The scheduler asks, too, for signal-driven I/O. It has no signals. */
-static uint64_t told_by(const struct file *file)
+static uint64_t reported_by(const struct file *file)
 {
     const struct task *task = task_current();
     return task == NULL ? 0 : signals_waiting(task) & *(const uint64_t *)file->state;
@@ -62,7 +62,7 @@ static int64_t signals_read(struct file *file, void *buffer, size_t bytes)
     if (bytes < 128)
         return -EINVAL;
     bytes = bytes / 128 < SIGNALS_A_TURN ? bytes : (size_t)SIGNALS_A_TURN * 128;
-    for (uint64_t due; (due = told_by(file)) != 0 && bytes - done >= 128; done += 128) {
+    for (uint64_t due; (due = reported_by(file)) != 0 && bytes - done >= 128; done += 128) {
         (void)signals_take(task_current(), due, &info);
         const struct signalfd_siginfo record = record_of(&info);
         memcpy((char *)buffer + done, &record, sizeof record);
@@ -72,7 +72,7 @@ static int64_t signals_read(struct file *file, void *buffer, size_t bytes)
 
 static unsigned signals_ready(struct file *file)
 {
-    return told_by(file) != 0 ? POLLIN : 0;
+    return reported_by(file) != 0 ? POLLIN : 0;
 }
 
 static void signals_close(struct file *file)
@@ -86,14 +86,14 @@ static void signals_describe(const struct file *file, struct text *text)
 }
 
 KEPT(101)
-static const struct file_kind signals_kind = {.name = "[signalfd]",
+static const struct file_operations signals_kind = {.name = "[signalfd]",
                                               .mode = 0600,
                                               .read = signals_read,
-                                              .ready = signals_ready,
+                                              .poll = signals_ready,
                                               .close = signals_close,
-                                              .describe = signals_describe};
+                                              .show_fdinfo = signals_describe};
 
-int64_t linux_signalfd4(int number, uint64_t mask, size_t bytes, uint32_t flags)
+int64_t linux_signalfd4(int fd, uint64_t mask, size_t bytes, uint32_t flags)
 {
     uint64_t wanted;
     if (bytes != sizeof wanted || (flags & ~(uint32_t)(O_NONBLOCK | O_CLOEXEC)) != 0)
@@ -101,13 +101,13 @@ int64_t linux_signalfd4(int number, uint64_t mask, size_t bytes, uint32_t flags)
     if (!program_take(&wanted, mask, sizeof wanted))
         return -EFAULT;
     wanted &= ~SIGNALS_ALWAYS;
-    struct file *file = number == -1 ? NULL : file_of(number);
-    if (number != -1) {
+    struct file *file = fd == -1 ? NULL : file_of(fd);
+    if (fd != -1) {
         if (file == NULL || file->kind != &signals_kind)
             return file == NULL ? -EBADF : -EINVAL;
         *(uint64_t *)file->state = wanted;
         task_event(&signals_as_files);
-        return number;
+        return fd;
     }
     uint64_t *kept = malloc(sizeof *kept);
     if (kept == NULL)
@@ -118,7 +118,7 @@ int64_t linux_signalfd4(int number, uint64_t mask, size_t bytes, uint32_t flags)
         file_await(file, &signals_as_files, NULL);
     else
         free(kept);
-    return file_number(file, 0, (flags & O_CLOEXEC) != 0);
+    return file_install_fd(file, 0, (flags & O_CLOEXEC) != 0);
 }
 
 int64_t linux_signalfd(int number, uint64_t mask, size_t bytes)

@@ -62,7 +62,7 @@ static bool has_room(const struct process *process, const struct signals *signal
         return false;
     if (signals->queued < SIGNALS_SURE)
         return true;
-    if (process->identity.users[EFFECTIVE] != 0 &&
+    if (process->cred.uids[EFFECTIVE] != 0 &&
         STATE(queued_count) >= shortage_share(SIGNALS_ALL_MAX)) {
         shortage_set(SHORTAGE_SIGNALS, true);
         return false;
@@ -284,7 +284,7 @@ void signal_send(struct process *process, struct task *task, int number)
     bool own = process_current() == process;
     if (own && task == NULL && (number == SIGPIPE || number == SIGXFSZ))
         task = task_current();
-    uint64_t user = own ? identity_current()->users[REAL] : 0;
+    uint64_t user = own ? credentials_current()->uids[REAL] : 0;
     const struct signal_info info = {
         .number = number,
         .code = own ? SI_USER : SI_KERNEL,
@@ -372,7 +372,7 @@ static void act_on(struct task *task, const struct signal_info *info)
         call_handler(task, info);
     else if ((SIGNAL_BIT(number) & SIGNALS_STOP) == 0)
         core_end_process(info);
-    else if (number == SIGSTOP || !group_is_orphaned(process->group))
+    else if (number == SIGSTOP || !group_is_orphaned(process->pgid))
         process_stop(process, number);
 }
 
@@ -387,9 +387,9 @@ void signals_deliver(struct registers *registers, int64_t restart)
     while (next_signal(task, &taken, &info))
         act_on(task, &info);
     settle_call(task, NULL);
-    if (task->keeps_blocked) {
-        task->keeps_blocked = false;
-        signals_block(task->kept_blocked);
+    if (task->restores_sigmask) {
+        task->restores_sigmask = false;
+        signals_block(task->saved_sigmask);
         while (next_signal(task, &taken, &info))
             act_on(task, &info);
     }

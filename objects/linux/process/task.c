@@ -171,8 +171,8 @@ static int64_t wait(const void *what, uint64_t deadline_ns, bool (*is_over)(cons
         (void)thread_park(what, deadline_wake_ns(deadline_ns));
     if (is_over(task))
         return -EINTR;
-    task->record.taken_back = threads_rest;
-    return task->record.taken_back ? -EINTR : 0;
+    task->record.is_unwinding = threads_rest;
+    return task->record.is_unwinding ? -EINTR : 0;
 }
 
 int64_t task_wait(const void *what, uint64_t deadline_ns)
@@ -180,14 +180,14 @@ int64_t task_wait(const void *what, uint64_t deadline_ns)
     return wait(what, deadline_ns, signal_is_due);
 }
 
-int64_t task_wait_deaf(const void *what)
+int64_t task_wait_killable(const void *what)
 {
     return wait(what, ABI_NEVER, task_is_ending);
 }
 
 int64_t task_part(int64_t done, int64_t error)
 {
-    return done > 0 && !task_current()->record.taken_back ? done : error;
+    return done > 0 && !task_current()->record.is_unwinding ? done : error;
 }
 
 void task_rest(struct registers *registers)
@@ -202,7 +202,7 @@ void task_hold(const void *what, enum rest how)
 {
     struct task *task = task_current();
     if (threads_rest)
-        thread_rest(task->registers == &task->begins ? NULL : task->registers, how);
+        thread_rest(task->registers == &task->initial_registers ? NULL : task->registers, how);
     else
         (void)thread_park(what, ABI_NEVER);
 }
@@ -247,10 +247,10 @@ static void task_begin(void *argument)
     task_enter(thread_current());
     if (threads_rest)
         thread_rest(NULL, REST_PROGRAM);
-    signals_deliver(&task->begins, -1);
-    fpu_reset(&task->begins);
+    signals_deliver(&task->initial_registers, -1);
+    fpu_reset(&task->initial_registers);
     fpu_load_control(task->fpu_control);
-    entry_go(&task->begins);
+    entry_go(&task->initial_registers);
 }
 
 GATE(060, task_begin);
@@ -298,9 +298,9 @@ struct task *task_new(struct process *process, const struct registers *begins)
     struct thread *thread = thread_create(THREAD_PROGRAM, gate_task_begin, task, NULL);
     if (thread == NULL)
         return NULL;
-    *task = (struct task){.thread = thread, .process = process, .begins = *begins};
+    *task = (struct task){.thread = thread, .process = process, .initial_registers = *begins};
     task->id = process->tasks == 0 ? process->id : process_new_id();
-    task->identity = process->tasks == 0 ? process->identity : task_current()->identity;
+    task->cred = process->tasks == 0 ? process->cred : task_current()->cred;
     task->memory_policy = task_current() == NULL ? 0 : task_current()->memory_policy;
     memcpy(task->name, process->name, sizeof task->name);
     struct task **last = &process->first;
@@ -315,13 +315,13 @@ struct task *task_new(struct process *process, const struct registers *begins)
 }
 
 /* Its children may want a signal then. */
-static void tell_children(const struct task *task)
+static void notify_children(const struct task *task)
 {
     for (struct process *child = processes_next(NULL); child != NULL;
          child = processes_next(child)) {
-        if (child->orphan_signal != 0 && child->parent == task->process->id &&
+        if (child->pdeath_signal != 0 && child->parent == task->process->id &&
             child->parent_task == task->id)
-            signal_send(child, NULL, child->orphan_signal);
+            signal_send(child, NULL, child->pdeath_signal);
     }
 }
 
@@ -360,9 +360,9 @@ _Noreturn void task_exit(void)
     files_close_for_exit();
     if (process->tasks == 1)
         dropping_finish();
-    tell_children(task);
+    notify_children(task);
     task_drop_scratch(task);
-    files_let_go(task);
+    files_release_held(task);
     seccomp_release(task);
     tracees_note_exit(task);
     signals_drop(&task->pending);
@@ -399,7 +399,7 @@ int64_t task_stay_alone(void)
         }
     }
     while (process->tasks > 1) {
-        int64_t error = task_wait_deaf(process);
+        int64_t error = task_wait_killable(process);
         if (error != 0)
             return error;
     }

@@ -25,7 +25,7 @@
  * call begins. */
 struct call_record {
     bool again;           /* it is made again */
-    bool taken_back;      /* task_wait has said so: the call frees what it holds, and leaves */
+    bool is_unwinding;      /* task_wait has said so: the call frees what it holds, and leaves */
     int made;             /* the child that it has made */
     uint64_t deadline_ns; /* until when it waits; 0: none was set */
     uint64_t done;        /* bytes that it has taken or given */
@@ -49,8 +49,8 @@ struct task {
     struct task *next; /* of the same process */
     int id;
     bool ends; /* another one has begun a new program */
-    bool keeps_blocked;
-    uint64_t kept_blocked; /* to be restored behind a handler */
+    bool restores_sigmask;
+    uint64_t saved_sigmask; /* to be restored behind a handler */
     uint64_t blocked;
     uint64_t awaited; /* signals that it waits for though they are blocked */
     struct signals pending;
@@ -65,9 +65,9 @@ struct task {
     struct call_record record;
     uint64_t fs_base, gs_base;
     uint64_t robust_list;    /* of locks that it may hold when it ends */
-    uint64_t cleared_at_end; /* a word, and who waits there for it is woken; 0: none */
-    struct alternate_stack alternate;
-    struct identity identity;
+    uint64_t clear_child_tid; /* a word, and who waits there for it is woken; 0: none */
+    struct alternate_stack sigaltstack;
+    struct credentials cred;
     struct scheduling scheduling;
     struct abi_fault fault; /* the last one that is a signal's */
     char name[16];
@@ -82,7 +82,7 @@ struct task {
     bool is_traced;          /* tracing/tracee.h, */
     uint8_t due_stops;       /* ... likewise */
     uint8_t mce_policy;      /* PR_MCE_KILL_..., exclusive or the default */
-    struct registers begins; /* what it starts with */
+    struct registers initial_registers; /* what it starts with */
 };
 
 static inline bool task_is_ending(const struct task *task)
@@ -132,7 +132,7 @@ uint64_t task_cpu_ns(const struct task *task);
  * at. */
 int64_t task_wait(const void *what, uint64_t deadline_ns);
 /* Likewise, but no signal ends it that does not end the task. */
-int64_t task_wait_deaf(const void *what);
+int64_t task_wait_killable(const void *what);
 /* What a call returns that has dealt with `done` bytes or things when it cannot go on because of `error`. */
 int64_t task_part(int64_t done, int64_t error);
 /* Before the task goes on as a program: if new code waits, it does so there. */

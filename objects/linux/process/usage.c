@@ -135,7 +135,7 @@ struct usage_peaks usage_peaks_of(const struct process *process)
 {
     const struct process_account *account = account_of(process);
     struct usage_peaks peaks = {0};
-    if (account->program == process->programs)
+    if (account->program == process->exec_id)
         peaks = account->peaks;
     if (process->space != NULL) {
         peaks.resident_pages = greater(peaks.resident_pages, space_pages(process->space));
@@ -146,27 +146,27 @@ struct usage_peaks usage_peaks_of(const struct process *process)
 
 uint64_t usage_start_ns(const struct process *process)
 {
-    return process->born_ns + account_of(process)->suspended_ns;
+    return process->start_ns + account_of(process)->suspended_ns;
 }
 
 /* --- System calls ----------------------------------------------------------------------------- */
 
 static uint64_t most_pages_of(const struct process *process)
 {
-    return greater(process->most_pages, usage_peaks_of(process).resident_pages);
+    return greater(process->maxrss_pages, usage_peaks_of(process).resident_pages);
 }
 
 static bool give(struct usage usage, uint64_t pages, uint64_t at)
 {
     const struct linux_time user = linux_time_of(usage.user_ns);
     const struct linux_time system = linux_time_of(usage.system_ns);
-    const struct rusage told = {.ru_utime = {user.s, user.ns / 1000},
+    const struct rusage reported = {.ru_utime = {user.s, user.ns / 1000},
                                 .ru_stime = {system.s, system.ns / 1000},
                                 .ru_maxrss = (long)(pages * PAGE_BYTES / 1024),
                                 .ru_minflt = (long)usage.faults,
                                 .ru_nvcsw = (long)usage.waits,
                                 .ru_nivcsw = (long)usage.preemptions};
-    return program_give(at, &told, sizeof told);
+    return program_give(at, &reported, sizeof reported);
 }
 
 bool usage_give_of_child(const struct process *child, uint64_t at)
@@ -174,28 +174,28 @@ bool usage_give_of_child(const struct process *child, uint64_t at)
     if (child == NULL)
         return at == 0 || give((struct usage){0}, 0, at);
     return at == 0 || give(usage_with_children(child),
-                           greater(most_pages_of(child), child->children_most_pages), at);
+                           greater(most_pages_of(child), child->children_maxrss_pages), at);
 }
 
-int64_t linux_getrusage(int who, uint64_t told)
+int64_t linux_getrusage(int who, uint64_t user_at)
 {
     const struct process *process = process_current();
     if (who < RUSAGE_CHILDREN || who > RUSAGE_THREAD)
         return -EINVAL;
     if (who == RUSAGE_CHILDREN)
-        return give(usage_of_children(process), process->children_most_pages, told) ? 0 : -EFAULT;
+        return give(usage_of_children(process), process->children_maxrss_pages, user_at) ? 0 : -EFAULT;
     const struct usage usage =
         who == RUSAGE_SELF ? usage_of_process(process) : usage_of_task(task_current());
-    return give(usage, most_pages_of(process), told) ? 0 : -EFAULT;
+    return give(usage, most_pages_of(process), user_at) ? 0 : -EFAULT;
 }
 
-int64_t linux_times(uint64_t told)
+int64_t linux_times(uint64_t user_at)
 {
     const struct usage own = usage_of_process(process_current());
     const struct usage children = usage_of_children(process_current());
     const uint64_t ticks[4] = {own.user_ns / NS_A_TICK, own.system_ns / NS_A_TICK,
                                children.user_ns / NS_A_TICK, children.system_ns / NS_A_TICK};
-    if (told != 0 && !program_give(told, ticks, sizeof ticks))
+    if (user_at != 0 && !program_give(user_at, ticks, sizeof ticks))
         return -EFAULT;
     return (int64_t)(abi_clock() / NS_A_TICK);
 }
@@ -218,13 +218,13 @@ static void note_peaks(struct process *process)
 {
     struct process_account *account = account_of(process);
     const struct usage_peaks peaks = usage_peaks_of(process);
-    if (account->program == process->programs &&
+    if (account->program == process->exec_id &&
         peaks.resident_pages == account->peaks.resident_pages &&
         peaks.mapped_bytes == account->peaks.mapped_bytes)
         return; /* no page is written for nothing */
-    account->program = process->programs;
+    account->program = process->exec_id;
     account->peaks = peaks;
-    process->most_pages = greater(process->most_pages, peaks.resident_pages);
+    process->maxrss_pages = greater(process->maxrss_pages, peaks.resident_pages);
 }
 
 void usage_begin_call(const struct task *task, uint64_t number)
@@ -307,6 +307,6 @@ void usage_reap(struct process *parent, const struct process *child)
 {
     add(&account_of(parent)->children, usage_with_children(child));
     parent->children_cpu_ns += child->cpu_ns + child->children_cpu_ns;
-    parent->children_most_pages = greater(parent->children_most_pages,
-                                          greater(child->most_pages, child->children_most_pages));
+    parent->children_maxrss_pages = greater(parent->children_maxrss_pages,
+                                          greater(child->maxrss_pages, child->children_maxrss_pages));
 }

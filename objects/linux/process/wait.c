@@ -23,13 +23,13 @@ struct signal_info wait_info(int pid, uint32_t user, int status)
 {
     bool stopped = (status & 255) == 127, exited = (status & 127) == 0;
     return (struct signal_info){.number = SIGCHLD,
-                                .code = status == GOES_ON                    ? CLD_CONTINUED
+                                .code = status == STATUS_CONTINUED                    ? CLD_CONTINUED
                                         : stopped                            ? CLD_STOPPED
                                         : exited                             ? CLD_EXITED
                                         : (status & STATUS_CORE_DUMPED) != 0 ? CLD_DUMPED
                                                                              : CLD_KILLED,
                                 .words = {(uint32_t)pid | (uint64_t)user << 32,
-                                          status == GOES_ON   ? SIGCONT
+                                          status == STATUS_CONTINUED   ? SIGCONT
                                           : stopped || exited ? (uint64_t)(status >> 8 & 255)
                                                               : (uint64_t)(status & 127)}};
 }
@@ -38,7 +38,7 @@ struct signal_info process_info(const struct process *process, const struct proc
                                 int number, int status)
 {
     struct signal_info info =
-        wait_info(pid_seen_by(receiver, process->id), process->identity.users[REAL], status);
+        wait_info(pid_seen_by(receiver, process->id), process->cred.uids[REAL], status);
     info.number = number;
     const struct usage usage = usage_of_process(process);
     info.words[2] = usage.user_ns / NS_A_TICK;
@@ -51,13 +51,13 @@ static bool matches(int wanted, int id, int group)
 {
     if (wanted > 0)
         return id == wanted;
-    return wanted == -1 || group == (wanted == 0 ? process_current()->group : -wanted);
+    return wanted == -1 || group == (wanted == 0 ? process_current()->pgid : -wanted);
 }
 
 static bool is_meant(const struct process *process, int id, unsigned options)
 {
-    bool is_clone = process->end_signal != SIGCHLD;
-    return process->parent == process_current()->id && matches(id, process->id, process->group) &&
+    bool is_clone = process->exit_signal != SIGCHLD;
+    return process->parent == process_current()->id && matches(id, process->id, process->pgid) &&
            ((options & __WALL) != 0 || is_clone == ((options & __WCLONE) != 0)) &&
            ((options & __WNOTHREAD) == 0 || process->parent_task == task_current()->id);
 }
@@ -65,7 +65,7 @@ static bool is_meant(const struct process *process, int id, unsigned options)
 /* What there is to tell of it, as wait4 has it; -1: nothing. */
 static int status_of(const struct process *process, unsigned options)
 {
-    bool goes_on = process->stop_status == GOES_ON;
+    bool goes_on = process->stop_status == STATUS_CONTINUED;
     if (process->awaits_members)
         return -1;
     if (process->ended)
@@ -101,7 +101,7 @@ static bool search_tracees(int id, unsigned options, struct change *found)
         const struct task *task = tracee->task;
         if (tracee->tracer == NULL || tracee->tracer->process != self->process ||
             ((options & __WNOTHREAD) != 0 && tracee->tracer != self) ||
-            !matches(id, tracee->id, task != NULL ? task->process->group : tracee->group) ||
+            !matches(id, tracee->id, task != NULL ? task->process->pgid : tracee->group) ||
             (task == NULL && (options & WEXITED) == 0))
             continue;
         any = true;
@@ -142,7 +142,7 @@ static void take_change(const struct change *change)
         change->process->stop_status = 0;
 }
 
-int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage)
+int64_t linux_wait4(int id, uint64_t user_at, unsigned options, uint64_t usage)
 {
     struct change found;
     if ((options & ~(WNOHANG | WSTOPPED | WCONTINUED | __WNOTHREAD | __WCLONE | __WALL)) != 0)
@@ -154,7 +154,7 @@ int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage)
     if (error != 0 || found.id == 0)
         return error;
     bool is_told = usage_give_of_child(found.process, usage) &&
-                   (told == 0 || program_give(told, &found.status, sizeof found.status));
+                   (user_at == 0 || program_give(user_at, &found.status, sizeof found.status));
     take_change(&found);
     return is_told ? pid_of(found.id) : -EFAULT;
 }
@@ -179,7 +179,7 @@ static int64_t child_meant(int kind, int id, unsigned *options, int *meant)
 int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t usage)
 {
     struct change found;
-    struct signal_info told = {0};
+    struct signal_info reported = {0};
     int meant;
     const unsigned what = WEXITED | WSTOPPED | WCONTINUED;
     if ((options & what) == 0 || kind < P_ALL || kind > P_PIDFD ||
@@ -194,13 +194,13 @@ int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t
         return error != 0 ? error : otherwise;
     bool is_told = true;
     if (found.id != 0) {
-        told = found.tracee != NULL
+        reported = found.tracee != NULL
                    ? tracee_wait_info(found.tracee)
                    : process_info(found.process, process_current(), SIGCHLD, found.status);
         is_told = usage_give_of_child(found.process, usage);
         if ((options & WNOWAIT) == 0)
             take_change(&found);
     }
-    is_told = is_told && (info == 0 || program_give(info, &told, sizeof told));
+    is_told = is_told && (info == 0 || program_give(info, &reported, sizeof reported));
     return is_told ? 0 : -EFAULT;
 }

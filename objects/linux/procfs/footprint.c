@@ -8,12 +8,12 @@
 
 static enum page_kind kind_of_page(const struct region *region, uint64_t at, uint64_t frame)
 {
-    if (region->node == NULL)
+    if (region->inode == NULL)
         return PAGES_ANONYMOUS;
     if (region->shared)
-        return region->node->names == NULL ? PAGES_OF_SHMEM : PAGES_OF_FILE;
+        return region->inode->aliases == NULL ? PAGES_OF_SHMEM : PAGES_OF_FILE;
     const uint64_t number = (region->offset + (at - region->first)) / PAGE_BYTES;
-    return pages_find(&region->node->pages, number) == frame ? PAGES_OF_FILE : PAGES_ANONYMOUS;
+    return pages_find(&region->inode->pages, number) == frame ? PAGES_OF_FILE : PAGES_ANONYMOUS;
 }
 
 static void add_page(struct resident *sum, const struct region *region, uint64_t at, uint64_t frame)
@@ -21,7 +21,7 @@ static void add_page(struct resident *sum, const struct region *region, uint64_t
     const enum page_kind kind = kind_of_page(region, at, frame);
     const uint32_t mappings = kind == PAGES_ANONYMOUS
                                   ? frame_user_count(frame)
-                                  : pages_mapping_count(&region->node->pages, frame);
+                                  : pages_mapping_count(&region->inode->pages, frame);
     sum->all[kind] += PAGE_BYTES;
     sum->shared[kind] += mappings > 1 ? PAGE_BYTES : 0;
     const uint64_t share = mappings > 1 ? PAGE_BYTES / mappings : PAGE_BYTES;
@@ -53,8 +53,8 @@ uint64_t resident_add(struct resident *sum, const struct space *space, const str
 static void add_region(struct footprint *sum, const struct region *region, bool is_program)
 {
     const uint64_t bytes = region->end - region->first;
-    const bool is_data = (region->rights & PROT_WRITE) != 0 && !region->shared;
-    const bool is_code = (region->rights & (PROT_WRITE | PROT_EXEC)) == PROT_EXEC;
+    const bool is_data = (region->prot & PROT_WRITE) != 0 && !region->shared;
+    const bool is_code = (region->prot & (PROT_WRITE | PROT_EXEC)) == PROT_EXEC;
     const bool is_stack = region->end == STACK_END || (region->flags & REGION_GROWS_DOWN) != 0;
     sum->locked += (region->flags & REGION_LOCKED) != 0 ? bytes : 0;
     if (is_data)
@@ -80,8 +80,8 @@ struct footprint footprint_of(const struct process *process, int64_t budget)
         return sum;
     for (const struct region *region = space_region(space, 0); region != NULL;
          region = region->next) {
-        add_region(&sum, region, region->node != NULL && region->node == process->image.node);
-        if (region->node != NULL && budget > 0)
+        add_region(&sum, region, region->inode != NULL && region->inode == process->exe.inode);
+        if (region->inode != NULL && budget > 0)
             (void)resident_add(&mapped, space, region, region->first, &budget);
     }
     sum.tables = space_tables(space)->count * PAGE_BYTES;

@@ -18,7 +18,7 @@
  * That leaves room for the longest useful path: all tasks are new in /proc, and again in task/. */
 #define PROC_LISTED_MAX 81920
 #define PROC_COST_OF_LISTING 16
-#define PROC_COST_OF_NEW_NODE 8
+#define PROC_COST_OF_NEW_INODE 8
 /* Nodes of processes that have gone. What is left is not listed, and goes in later calls. */
 #define PROC_REMOVED_MAX 16384
 #define PROC_COST_OF_CHECK 8 /* whether an entry is still needed */

@@ -12,8 +12,8 @@
 
 #include "objects/linux/mounts/mount.h"
 
-struct file_kind;
-struct node;
+struct file_operations;
+struct inode;
 struct process;
 struct task;
 struct text;
@@ -22,31 +22,31 @@ struct proc_file {
     const char *name; /* NULL: a number, or none */
     uint32_t mode;
     /* Writes the content, or where a link leads. 0, or an error: then nothing is told. */
-    int64_t (*fill)(struct text *text, const struct node *node);
+    int64_t (*fill)(struct text *text, const struct inode *inode);
     /* In place of `fill`, for a file that may be long: appends some lines. *next is 0 at first, and
      * then what the previous part has left there. 1: more may follow; 0: the end; or an error. */
-    int64_t (*fill_part)(struct text *text, const struct node *node, uint64_t *next);
+    int64_t (*fill_part)(struct text *text, const struct inode *inode, uint64_t *next);
     /* Takes what is written to such a file. */
-    int64_t (*store)(const struct node *node, const char *text, size_t bytes);
-    struct spot (*target)(const struct node *link); /* of a link that leads to no path */
-    void (*list)(struct node *folder);              /* makes the entries as they are now */
-    const struct file_kind *kind;                   /* of one that is no text; NULL: it is */
+    int64_t (*store)(const struct inode *inode, const char *text, size_t bytes);
+    struct path (*target)(const struct inode *link); /* of a link that leads to no path */
+    void (*list)(struct inode *dir);              /* makes the entries as they are now */
+    const struct file_operations *kind;                   /* of one that is no text; NULL: it is */
     const uint32_t *changes; /* counts them, and is an event: who polls such a file is told */
     bool secret;             /* whatever its rights: only who may look into the process reads it */
 };
 
 /* What makes this node; all zeros for one that stands by itself. Never NULL. */
-const struct proc_file *proc_file_of(const struct node *node);
+const struct proc_file *proc_file_of(const struct inode *inode);
 
 /* The current task may look into the process that the node tells of. */
-bool proc_may_look_into(const struct node *node);
+bool proc_may_ptrace(const struct inode *inode);
 
 /* The user who owns the process's files: root, if it is not dumpable and not the current one. */
 uint32_t proc_user_of(const struct process *process);
 
 enum proc_table {
     PROC_NONE,
-    PROC_FOLDERS,
+    PROC_DIRECTORIES,
     PROC_PROCESS,
     PROC_SYSTEM,
     PROC_NETWORK,
@@ -55,8 +55,8 @@ enum proc_table {
     PROC_NET_SYSCTL
 };
 
-extern const struct file_kind file_filled;   /* of those with `fill` */
-extern const struct file_kind file_changing; /* of those with `changes` */
+extern const struct file_operations file_filled;   /* of those with `fill` */
+extern const struct file_operations file_changing; /* of those with `changes` */
 extern const struct proc_file proc_process_files[], proc_system_files[], proc_network_files[];
 extern const struct proc_file proc_sysctl_files[], proc_sysfs_files[], proc_net_sysctl_files[];
 
@@ -65,25 +65,25 @@ enum proc_numbered { PROC_A_PROCESS, PROC_A_TASK, PROC_A_FILE, PROC_A_FILE_STATE
 
 /* Add the files `first` to before `end` of a table, for this process (0: for none) and this item.
  * Those that are there get the owner that the process has now. */
-void proc_add_files(struct node *folder, enum proc_table table, unsigned first, unsigned end,
+void proc_add_files(struct inode *dir, enum proc_table table, unsigned first, unsigned end,
                     int owner, int item);
 /* The node at a path below `folder`, which is made with `mode` if it is missing, as are the
  * directories on the way. NULL: there is no memory, or `folder` is NULL. */
-struct node *proc_make_path(struct node *folder, const char *path, uint32_t mode);
+struct inode *proc_make_path(struct inode *dir, const char *path, uint32_t mode);
 /* Likewise a generated file that belongs to no process. */
-void proc_add_path(struct node *folder, const char *path, enum proc_table table, unsigned which,
+void proc_add_path(struct inode *dir, const char *path, enum proc_table table, unsigned which,
                    int item);
 /* As proc_add_files, an entry that is a number. NULL: there is no memory. */
-struct node *proc_add_number(struct node *folder, int number, enum proc_numbered what,
+struct inode *proc_add_number(struct inode *dir, int number, enum proc_numbered what,
                              const struct process *process, int item);
 /* Entries that are numbers go if `exists` says no. `needed` of them were just added or found. */
-void proc_drop_gone(struct node *folder, unsigned needed, bool (*exists)(const struct node *node));
+void proc_drop_gone(struct inode *dir, unsigned needed, bool (*exists)(const struct inode *inode));
 
 /* Of what a node tells; NULL: it has gone. Of a node for a whole process the task is its first. */
-struct process *proc_process(const struct node *node);
-struct task *proc_task(const struct node *node);
+struct process *proc_process(const struct inode *inode);
+struct task *proc_task(const struct inode *inode);
 /* An id as the proc of this node shows it; 0: it does not. */
-int proc_pid(const struct node *node, int id);
+int proc_pid(const struct inode *inode, int id);
 
 /* numbers.c */
 /* False: what was written is no number. */
@@ -92,72 +92,72 @@ bool proc_parse_number(const char *text, size_t bytes, long *number);
 void proc_add_sizes(struct text *text, const char *names, const uint64_t *bytes);
 
 /* proc_process.c */
-void proc_list_task(struct node *folder);
+void proc_list_task(struct inode *dir);
 
 /* proc_links.c */
-int64_t proc_fill_file(struct text *text, const struct node *link);
-int64_t proc_fill_file_state(struct text *text, const struct node *node);
-int64_t proc_fill_folder(struct text *text, const struct node *link);
-int64_t proc_fill_name_space(struct text *text, const struct node *link);
-struct spot proc_target_file(const struct node *link);
-struct spot proc_target_folder(const struct node *link);
-struct spot proc_target_program(const struct node *link);
-struct spot proc_target_root(const struct node *link);
-struct spot proc_target_name_space(const struct node *link);
-void proc_list_files(struct node *folder);
-void proc_list_file_states(struct node *folder);
+int64_t proc_fill_file(struct text *text, const struct inode *link);
+int64_t proc_fill_file_state(struct text *text, const struct inode *inode);
+int64_t proc_fill_directory(struct text *text, const struct inode *link);
+int64_t proc_fill_name_space(struct text *text, const struct inode *link);
+struct path proc_target_file(const struct inode *link);
+struct path proc_target_cwd(const struct inode *link);
+struct path proc_target_program(const struct inode *link);
+struct path proc_target_root(const struct inode *link);
+struct path proc_target_name_space(const struct inode *link);
+void proc_list_files(struct inode *dir);
+void proc_list_file_states(struct inode *dir);
 
 /* proc_memory.c: a process's memory as a file, and what stands where. */
-extern const struct file_kind file_memory, file_pagemap;
-int64_t proc_fill_maps(struct text *text, const struct node *node, uint64_t *next);
-int64_t proc_fill_sizes(struct text *text, const struct node *node, uint64_t *next);
-int64_t proc_fill_rollup(struct text *text, const struct node *node, uint64_t *next);
+extern const struct file_operations file_memory, file_pagemap;
+int64_t proc_fill_maps(struct text *text, const struct inode *inode, uint64_t *next);
+int64_t proc_fill_sizes(struct text *text, const struct inode *inode, uint64_t *next);
+int64_t proc_fill_rollup(struct text *text, const struct inode *inode, uint64_t *next);
 /* How soon it ends when memory does, and what it says to that (memory/oom.h). */
-int64_t proc_fill_oom_score(struct text *text, const struct node *node);
-int64_t proc_fill_oom_score_adj(struct text *text, const struct node *node);
-int64_t proc_store_oom_score_adj(const struct node *node, const char *text, size_t bytes);
+int64_t proc_fill_oom_score(struct text *text, const struct inode *inode);
+int64_t proc_fill_oom_score_adj(struct text *text, const struct inode *inode);
+int64_t proc_store_oom_score_adj(const struct inode *inode, const char *text, size_t bytes);
 
 /* proc_slabinfo.c */
-int64_t proc_fill_slabinfo(struct text *text, const struct node *node);
+int64_t proc_fill_slabinfo(struct text *text, const struct inode *inode);
 
 /* proc_mounts.c */
-int64_t proc_fill_mounts(struct text *text, const struct node *node);
-int64_t proc_fill_mountinfo(struct text *text, const struct node *node);
+int64_t proc_fill_mounts(struct text *text, const struct inode *inode);
+int64_t proc_fill_mountinfo(struct text *text, const struct inode *inode);
 
 /* proc_system.c, proc_network.c */
-void proc_add_system(struct node *folder);
-void proc_list_network(struct node *folder);
+void proc_add_system(struct inode *dir);
+void proc_list_network(struct inode *dir);
 /* The network namespace that a file of /proc/PID/net shows: an empty one once PID has ended. */
-unsigned proc_netns(const struct node *node);
+unsigned proc_netns(const struct inode *inode);
 
 /* proc_snmp.c */
-int64_t proc_fill_snmp(struct text *text, const struct node *node);
-int64_t proc_fill_sockstat(struct text *text, const struct node *node);
-int64_t proc_fill_netstat(struct text *text, const struct node *node);
-int64_t proc_fill_softnet(struct text *text, const struct node *node);
-int64_t proc_fill_arp(struct text *text, const struct node *node);
+int64_t proc_fill_snmp(struct text *text, const struct inode *inode);
+int64_t proc_fill_sockstat(struct text *text, const struct inode *inode);
+int64_t proc_fill_netstat(struct text *text, const struct inode *inode);
+int64_t proc_fill_softnet(struct text *text, const struct inode *inode);
+int64_t proc_fill_arp(struct text *text, const struct inode *inode);
 
 /* proc_sysctl.c, proc_net_sysctl.c, sysfs.c: each adds what is missing to its volume. */
-void proc_add_sysctl(struct node *root);
-void proc_add_net_sysctl(struct node *root);
-void sysfs_add(struct node *root);
+void proc_add_sysctl(struct inode *root);
+void proc_add_net_sysctl(struct inode *root);
+void sysfs_add(struct inode *root);
 
 /* proc_core.c */
-int64_t proc_fill_core_pattern(struct text *text, const struct node *node);
-int64_t proc_store_core_pattern(const struct node *node, const char *text, size_t bytes);
-int64_t proc_fill_core_uses_pid(struct text *text, const struct node *node);
-int64_t proc_store_core_uses_pid(const struct node *node, const char *text, size_t bytes);
-int64_t proc_fill_coredump_filter(struct text *text, const struct node *node);
-int64_t proc_store_coredump_filter(const struct node *node, const char *text, size_t bytes);
+int64_t proc_fill_core_pattern(struct text *text, const struct inode *inode);
+int64_t proc_store_core_pattern(const struct inode *inode, const char *text, size_t bytes);
+int64_t proc_fill_core_uses_pid(struct text *text, const struct inode *inode);
+int64_t proc_store_core_uses_pid(const struct inode *inode, const char *text, size_t bytes);
+int64_t proc_fill_coredump_filter(struct text *text, const struct inode *inode);
+int64_t proc_store_coredump_filter(const struct inode *inode, const char *text, size_t bytes);
 
 /* Of a node whose `made` is not 0. */
-const struct node_operations *proc_node_operations(const struct node *node);
+const struct inode_operations *proc_inode_operations(const struct inode *inode);
 /* Adds the generated nodes to the tree, unless they are there. */
-void generated_nodes_init(void);
+void generated_inodes_init(void);
 /* Adds those that a world of an earlier release lacks. */
-void generated_nodes_update(void);
+void generated_inodes_update(void);
 /* The root of a new proc for the caller's PID namespace, which is not the first. The caller mounts
  * it. NULL: there is no memory. */
-struct node *generated_nodes_new_proc(void);
+struct inode *generated_inodes_new_proc(void);
 
 #endif

@@ -24,19 +24,19 @@
 /* It is the memory of the program that runs now, not of a later one. */
 static int64_t memory_open(struct file *file)
 {
-    const struct process *process = proc_process(file->node);
-    if (process == NULL || !proc_may_look_into(file->node))
+    const struct process *process = proc_process(file->inode);
+    if (process == NULL || !proc_may_ptrace(file->inode))
         return process == NULL ? -ESRCH : -EACCES;
-    file->state = (void *)(uintptr_t)process->programs;
+    file->state = (void *)(uintptr_t)process->exec_id;
     return 0;
 }
 
 static int64_t memory_move(struct file *file, void *buffer, size_t bytes, bool writes)
 {
-    const struct process *process = proc_process(file->node);
-    if (process == NULL || process->space == NULL || process->programs != (uintptr_t)file->state)
+    const struct process *process = proc_process(file->inode);
+    if (process == NULL || process->space == NULL || process->exec_id != (uintptr_t)file->state)
         return 0;
-    bytes = bytes < READ_PIECE_BYTES ? bytes : READ_PIECE_BYTES;
+    bytes = bytes < READ_CHUNK_BYTES ? bytes : READ_CHUNK_BYTES;
     int64_t moved = process_copy_by_force(process, file->position, buffer, bytes, writes);
     file->position += moved > 0 ? (uint64_t)moved : 0;
     return moved;
@@ -53,7 +53,7 @@ static int64_t memory_write(struct file *file, const void *data, size_t bytes)
 }
 
 KEPT(071)
-const struct file_kind file_memory = {.seeks = true,
+const struct file_operations file_memory = {.seeks = true,
                                       .has_no_end = true,
                                       .mode = S_IFREG | 0600,
                                       .open = memory_open,
@@ -75,22 +75,22 @@ static uint64_t pagemap_entry(const struct space *space, uint64_t at)
         return 0;
     const uint64_t frame = tables_frame(*entry),
                    page = (region->offset + (at - region->first)) / PAGE_BYTES;
-    const bool is_file = region->node != NULL && pages_find(&region->node->pages, page) == frame;
+    const bool is_file = region->inode != NULL && pages_find(&region->inode->pages, page) == frame;
     const uint32_t mappings =
-        is_file ? pages_mapping_count(&region->node->pages, frame) : frame_user_count(frame);
+        is_file ? pages_mapping_count(&region->inode->pages, frame) : frame_user_count(frame);
     return PM_PRESENT | (is_file ? PM_FILE : 0) | (mappings == 1 ? PM_MMAP_EXCLUSIVE : 0);
 }
 
 static int64_t pagemap_read(struct file *file, void *buffer, size_t bytes)
 {
-    const struct process *process = proc_process(file->node);
+    const struct process *process = proc_process(file->inode);
     uint64_t entry, done = 0;
-    if (process == NULL || process->space == NULL || process->programs != (uintptr_t)file->state)
+    if (process == NULL || process->space == NULL || process->exec_id != (uintptr_t)file->state)
         return 0;
     if (file->position % sizeof entry != 0 || bytes % sizeof entry != 0)
         return -EINVAL;
     for (uint64_t page = file->position / sizeof entry;
-         done < bytes && done < READ_PIECE_BYTES && page < PROGRAM_END / PAGE_BYTES; page++) {
+         done < bytes && done < READ_CHUNK_BYTES && page < PROGRAM_END / PAGE_BYTES; page++) {
         entry = pagemap_entry(process->space, page * PAGE_BYTES);
         memcpy((char *)buffer + done, &entry, sizeof entry);
         done += sizeof entry;
@@ -100,7 +100,7 @@ static int64_t pagemap_read(struct file *file, void *buffer, size_t bytes)
 }
 
 KEPT(199)
-const struct file_kind file_pagemap = {.seeks = true,
+const struct file_operations file_pagemap = {.seeks = true,
                                        .has_no_end = true,
                                        .mode = S_IFREG | 0400,
                                        .open = memory_open,
@@ -109,13 +109,13 @@ const struct file_kind file_pagemap = {.seeks = true,
 static const char *place_name(const struct region *region, char path[PATH_BYTES_MAX],
                               const struct process *process)
 {
-    if (region->node == NULL) {
-        bool is_heap = region->first < process->break_end && region->end > process->break_first;
+    if (region->inode == NULL) {
+        bool is_heap = region->first < process->brk && region->end > process->brk_start;
         return region->end == STACK_END ? "[stack]" : is_heap ? "[heap]" : "";
     }
-    if (region->node->number == 0)
+    if (region->inode->ino == 0)
         return region->shared ? "/dev/zero (deleted)" : "[vdso]";
-    size_t bytes = node_path(region->node, path, PATH_BYTES_MAX);
+    size_t bytes = inode_path(region->inode, path, PATH_BYTES_MAX);
     return bytes > 0 ? path : region->shared ? "/dev/zero (deleted)" : "/memfd: (deleted)";
 }
 
@@ -148,7 +148,7 @@ static uint64_t add_sizes(struct text *text, const struct space *space, const st
     /* By the bits of `rights`, of those that it may get, of `at_fork` and of `flags`. */
     static const char flags[][3] = {"rd", "wr", "ex", "sh", "mr", "mw", "me",
                                     "ms", "dc", "wf", "lo", "lf", "gd", "dd"};
-    const unsigned set = (region->rights & 7) | (~region->refused & 7) << 4 |
+    const unsigned set = (region->prot & 7) | (~region->refused & 7) << 4 |
                          (region->shared ? 0x88u : 0) | (unsigned)region->at_fork << 8 |
                          (unsigned)region->flags << 10;
     struct resident sum = {0};
@@ -168,10 +168,10 @@ static uint64_t add_sizes(struct text *text, const struct space *space, const st
 }
 
 /* *next is the address up to which they were told. */
-static int64_t add_regions(struct text *text, const struct node *node, uint64_t *next,
+static int64_t add_regions(struct text *text, const struct inode *inode, uint64_t *next,
                            bool with_sizes)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     char path[PATH_BYTES_MAX];
     if (process == NULL)
         return -ESRCH;
@@ -187,11 +187,11 @@ static int64_t add_regions(struct text *text, const struct node *node, uint64_t 
         const char *name = place_name(region, path, process);
         size_t first = text->bytes;
         text_add(text, "%08lx-%08lx %c%c%c%c %08lx 00:%02x %lu ", region->first, region->end,
-                 (region->rights & PROT_READ) != 0 ? 'r' : '-',
-                 (region->rights & PROT_WRITE) != 0 ? 'w' : '-',
-                 (region->rights & PROT_EXEC) != 0 ? 'x' : '-', region->shared ? 's' : 'p',
-                 region->offset, region->node == NULL ? 0 : volume_of(region->node)->number,
-                 region->node == NULL ? 0 : region->node->number);
+                 (region->prot & PROT_READ) != 0 ? 'r' : '-',
+                 (region->prot & PROT_WRITE) != 0 ? 'w' : '-',
+                 (region->prot & PROT_EXEC) != 0 ? 'x' : '-', region->shared ? 's' : 'p',
+                 region->offset, region->inode == NULL ? 0 : volume_of(region->inode)->number,
+                 region->inode == NULL ? 0 : region->inode->ino);
         if (*name != 0)
             text_fill(text, first, NAME_COLUMN);
         text_add(text, "%s\n", name);
@@ -199,26 +199,26 @@ static int64_t add_regions(struct text *text, const struct node *node, uint64_t 
             pages += add_sizes(text, process->space, region);
     }
     text_add(text, "ffffffffff600000-ffffffffff601000 --xp 00000000 00:00 0%18s[vsyscall]\n", "");
-    const struct region vsyscall = {.end = PAGE_BYTES, .rights = PROT_EXEC, .refused = ~0u};
+    const struct region vsyscall = {.end = PAGE_BYTES, .prot = PROT_EXEC, .refused = ~0u};
     if (with_sizes)
         (void)add_sizes(text, NULL, &vsyscall);
     return 0;
 }
 
-int64_t proc_fill_maps(struct text *text, const struct node *node, uint64_t *next)
+int64_t proc_fill_maps(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    return add_regions(text, node, next, false);
+    return add_regions(text, inode, next, false);
 }
 
-int64_t proc_fill_sizes(struct text *text, const struct node *node, uint64_t *next)
+int64_t proc_fill_sizes(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    return add_regions(text, node, next, true);
+    return add_regions(text, inode, next, true);
 }
 
 /* Until the last part, the sum is kept in the room of the text, which is still empty. */
-int64_t proc_fill_rollup(struct text *text, const struct node *node, uint64_t *next)
+int64_t proc_fill_rollup(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     struct resident sum = {0};
     char *kept = text_reserve(text, sizeof sum);
     if (kept == NULL || process == NULL || process->space == NULL)
@@ -245,9 +245,9 @@ int64_t proc_fill_rollup(struct text *text, const struct node *node, uint64_t *n
 
 /* --- Who ends when memory does ---------------------------------------------------------------- */
 
-int64_t proc_fill_oom_score(struct text *text, const struct node *node)
+int64_t proc_fill_oom_score(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     if (process == NULL)
         return -ESRCH;
     text_add(text, "%d\n", oom_score(process));
@@ -255,30 +255,30 @@ int64_t proc_fill_oom_score(struct text *text, const struct node *node)
 }
 
 /* The older file, whose values are scaled. */
-static bool is_oom_adj(const struct node *node)
+static bool is_oom_adj(const struct inode *inode)
 {
-    return strcmp(proc_file_of(node)->name, "oom_adj") == 0;
+    return strcmp(proc_file_of(inode)->name, "oom_adj") == 0;
 }
 
-int64_t proc_fill_oom_score_adj(struct text *text, const struct node *node)
+int64_t proc_fill_oom_score_adj(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     if (process == NULL)
         return -ESRCH;
     const int bias = process->oom_score_adj;
     const int old =
         bias == OOM_SCORE_ADJ_MAX ? OOM_ADJUST_MAX : bias * OOM_DISABLE / OOM_SCORE_ADJ_MIN;
-    text_add(text, "%d\n", is_oom_adj(node) ? old : bias);
+    text_add(text, "%d\n", is_oom_adj(inode) ? old : bias);
     return 0;
 }
 
-int64_t proc_store_oom_score_adj(const struct node *node, const char *text, size_t bytes)
+int64_t proc_store_oom_score_adj(const struct inode *inode, const char *text, size_t bytes)
 {
-    struct process *process = proc_process(node);
+    struct process *process = proc_process(inode);
     long bias;
     if (!proc_parse_number(text, bytes, &bias))
         return -EINVAL;
-    if (is_oom_adj(node)) {
+    if (is_oom_adj(inode)) {
         if (bias < OOM_DISABLE || bias > OOM_ADJUST_MAX)
             return -EINVAL;
         bias = bias == OOM_ADJUST_MAX ? OOM_SCORE_ADJ_MAX : bias * OOM_SCORE_ADJ_MIN / OOM_DISABLE;
@@ -288,10 +288,10 @@ int64_t proc_store_oom_score_adj(const struct node *node, const char *text, size
     if (process == NULL)
         return -ESRCH;
     /* The file may have been opened when the process, or its id, was this user's. */
-    if (process != process_current() && !identity_can(identity_current(), CAP_DAC_OVERRIDE) &&
-        proc_user_of(process) != identity_current()->users[FOR_FILES])
+    if (process != process_current() && !credentials_capable(credentials_current(), CAP_DAC_OVERRIDE) &&
+        proc_user_of(process) != credentials_current()->uids[FILE_SYSTEM])
         return -EACCES;
-    if (identity_can(identity_current(), CAP_SYS_RESOURCE))
+    if (credentials_capable(credentials_current(), CAP_SYS_RESOURCE))
         process->oom_score_adj_min = (int16_t)bias;
     if (bias < process->oom_score_adj_min)
         return -EACCES;

@@ -46,19 +46,19 @@ static void add_flags(struct text *text, const struct mount *mount, bool read_on
 
 static void add_options(struct text *text, const struct volume *volume)
 {
-    const struct node *root = volume->root;
+    const struct inode *root = volume->root;
     if (!volume_is_for_programs(volume))
         return;
     if (volume->pages_max != 0 && volume->pages_max != options_usual_pages())
         text_add(text, ",size=%luk", volume->pages_max * (unsigned long)(PAGE_BYTES / 1024));
-    if (volume->nodes_max != 0 && volume->nodes_max != options_usual_pages())
-        text_add(text, ",nr_inodes=%lu", volume->nodes_max);
+    if (volume->inodes_max != 0 && volume->inodes_max != options_usual_pages())
+        text_add(text, ",nr_inodes=%lu", volume->inodes_max);
     if ((root->mode & 07777) != 01777)
         text_add(text, ",mode=%03o", root->mode & 07777);
-    if (root->user != 0)
-        text_add(text, ",uid=%u", root->user);
-    if (root->group != 0)
-        text_add(text, ",gid=%u", root->group);
+    if (root->uid != 0)
+        text_add(text, ",uid=%u", root->uid);
+    if (root->gid != 0)
+        text_add(text, ",gid=%u", root->gid);
 }
 
 static void add_short(struct text *text, const struct mount *mount, const char *path)
@@ -79,7 +79,7 @@ static void add_long(struct text *text, const struct mount *mount, const char *p
     text_add(text, "%u %u 0:%u ", mount->number, parent == NULL ? 0 : parent->number,
              mount->volume->number);
     size_t bytes =
-        spot_path((struct spot){0}, (struct spot){&whole, mount->root}, root, sizeof root);
+        path_format((struct path){0}, (struct path){&whole, mount->root}, root, sizeof root);
     struct text group = {0};
     if (cgroupfs_group(mount->root) != NULL)
         cgroupfs_add_path(&group, cgroupfs_group(mount->root));
@@ -100,28 +100,28 @@ static void add_long(struct text *text, const struct mount *mount, const char *p
 }
 
 /* Those that the process can reach from its root. */
-static int64_t add_all(struct text *text, const struct node *node, bool is_long)
+static int64_t add_all(struct text *text, const struct inode *inode, bool is_long)
 {
-    struct process *process = proc_process(node);
+    struct process *process = proc_process(inode);
     char path[PATH_BYTES_MAX];
     if (process == NULL || process->ended)
         return process == NULL ? -ESRCH : -EINVAL;
     for (struct mount *mount = mount_root_of(namespace_of(process, NAMESPACE_MOUNT)); mount != NULL;
          mount = mount->next) {
-        struct spot spot = {mount, mount->root};
-        if (spot_is_within(spot, *process_root(process)) &&
-            spot_path(*process_root(process), spot, path, sizeof path) > 0)
+        struct path location = {mount, mount->root};
+        if (path_is_within(location, *process_root(process)) &&
+            path_format(*process_root(process), location, path, sizeof path) > 0)
             (is_long ? add_long : add_short)(text, mount, path);
     }
     return 0;
 }
 
-int64_t proc_fill_mounts(struct text *text, const struct node *node)
+int64_t proc_fill_mounts(struct text *text, const struct inode *inode)
 {
-    return add_all(text, node, false);
+    return add_all(text, inode, false);
 }
 
-int64_t proc_fill_mountinfo(struct text *text, const struct node *node)
+int64_t proc_fill_mountinfo(struct text *text, const struct inode *inode)
 {
-    return add_all(text, node, true);
+    return add_all(text, inode, true);
 }

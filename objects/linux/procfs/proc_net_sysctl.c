@@ -45,12 +45,12 @@ static unsigned value_of(enum tunable tunable)
     return tunable_get(tunable);
 }
 
-static int64_t fill(struct text *text, const struct node *node)
+static int64_t fill(struct text *text, const struct inode *inode)
 {
-    const unsigned value = value_of((enum tunable)node->item);
-    if (node->item == TUNABLE_CUBIC)
+    const unsigned value = value_of((enum tunable)inode->item);
+    if (inode->item == TUNABLE_CUBIC)
         text_add(text, "%s\n", algorithms[value]);
-    else if (node->item == TUNABLE_LOCAL_PORT_FIRST)
+    else if (inode->item == TUNABLE_LOCAL_PORT_FIRST)
         text_add(text, "%u\t%u\n", value, tunable_get(TUNABLE_LOCAL_PORT_LAST));
     else
         text_add(text, "%u\n", value);
@@ -89,12 +89,12 @@ static int64_t parse_numbers(const char *line, enum tunable first, unsigned coun
 static bool may_change(void)
 {
     return net_namespace_current() == NETNS_FIRST && !pid_namespace_confines_caller() &&
-           identity_can(identity_current(), CAP_NET_ADMIN);
+           credentials_capable(credentials_current(), CAP_NET_ADMIN);
 }
 
-static int64_t store(const struct node *node, const char *text, size_t bytes)
+static int64_t store(const struct inode *inode, const char *text, size_t bytes)
 {
-    const enum tunable first = (enum tunable)node->item;
+    const enum tunable first = (enum tunable)inode->item;
     const unsigned count = first == TUNABLE_LOCAL_PORT_FIRST ? 2 : 1;
     char line[LINE_BYTES] = {0};
     long values[2] = {0};
@@ -118,16 +118,16 @@ static int64_t store(const struct node *node, const char *text, size_t bytes)
 const struct proc_file proc_net_sysctl_files[] = {
     {.mode = S_IFREG | 0644, .fill = fill, .store = store}};
 
-void proc_add_net_sysctl(struct node *root)
+void proc_add_net_sysctl(struct inode *root)
 {
-    struct node *net = proc_make_path(root, "sys/net", S_IFDIR | 0555);
+    struct inode *net = proc_make_path(root, "sys/net", S_IFDIR | 0555);
     for (unsigned i = 0; i < sizeof paths / sizeof *paths; i++) {
-        struct node *node = paths[i] == NULL ? NULL : proc_make_path(net, paths[i], S_IFREG | 0644);
-        if (node == NULL)
+        struct inode *inode = paths[i] == NULL ? NULL : proc_make_path(net, paths[i], S_IFREG | 0644);
+        if (inode == NULL)
             continue;
-        if (node->bytes != 0) /* earlier releases had a plain file or a constant here */
-            (void)node_resize(node, 0);
-        node->made = 0;
+        if (inode->size != 0) /* earlier releases had a plain file or a constant here */
+            (void)inode_resize(inode, 0);
+        inode->generator = 0;
         proc_add_path(net, paths[i], PROC_NET_SYSCTL, 0, (int)i);
     }
 }

@@ -16,16 +16,16 @@
 #include "objects/network/groups.h"
 #include "objects/network/mailbox.h"
 
-unsigned proc_netns(const struct node *node)
+unsigned proc_netns(const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     return process == NULL || process->ended ? NETNS_ABSENT : net_namespace_of(process);
 }
 
 static unsigned long inode_of(const struct socket *socket)
 {
-    const struct node *node = socket->file == NULL ? NULL : file_node(socket->file);
-    return node == NULL ? 0 : node->number;
+    const struct inode *inode = socket->file == NULL ? NULL : file_inode(socket->file);
+    return inode == NULL ? 0 : inode->ino;
 }
 
 static void add_unix(struct text *text, const struct socket *socket)
@@ -46,9 +46,9 @@ static void add_unix(struct text *text, const struct socket *socket)
 }
 
 /* *next counts the sockets that were told, here and in fill_ip. */
-static int64_t fill_unix(struct text *text, const struct node *node, uint64_t *next)
+static int64_t fill_unix(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    const unsigned netns = proc_netns(node);
+    const unsigned netns = proc_netns(inode);
     if (*next == 0)
         text_add(text, "Num       RefCount Protocol Flags    Type St Inode Path\n");
     uint64_t line = 0, first = *next;
@@ -78,8 +78,8 @@ static void add_end(struct text *text, int family, const struct address *address
 static size_t receive_queue_of(const struct socket *socket)
 {
     if (socket->kind == KIND_UDP)
-        return mailbox_queued_bytes(ip_of(socket)->mailbox);
-    return socket->listens ? ip_under_way(socket) : kind_of(socket)->unread(socket);
+        return dgram_queued_bytes(ip_of(socket)->dgram_socket);
+    return socket->listens ? ip_in_flight(socket) : kind_of(socket)->unread(socket);
 }
 
 static void add_ip(struct text *text, const struct socket *socket, unsigned line)
@@ -94,7 +94,7 @@ static void add_ip(struct text *text, const struct socket *socket, unsigned line
              socket->kind == KIND_TCP ? kind_of(socket)->phase(socket)
              : connected              ? TCP_ESTABLISHED
                                       : TCP_CLOSE,
-             (unsigned)(socket->listens ? 0 : ip_under_way(socket)),
+             (unsigned)(socket->listens ? 0 : ip_in_flight(socket)),
              (unsigned)receive_queue_of(socket), socket->user, inode_of(socket),
              socket->kind == KIND_TCP ? "1 0000000000000000 100 0 0 10 0" : "2 0000000000000000 0");
 }
@@ -120,10 +120,10 @@ static void add_ip_head(struct text *text, int family, int type)
     text_add(text, "%s\n", type == SOCK_STREAM ? "" : " ref pointer drops");
 }
 
-static int64_t fill_ip(struct text *text, const struct node *node, int family, int type,
+static int64_t fill_ip(struct text *text, const struct inode *inode, int family, int type,
                        uint64_t *next)
 {
-    const unsigned netns = proc_netns(node);
+    const unsigned netns = proc_netns(inode);
     if (*next == 0)
         add_ip_head(text, family, type);
     uint64_t line = 0, first = *next;
@@ -139,50 +139,50 @@ static int64_t fill_ip(struct text *text, const struct node *node, int family, i
     return 0;
 }
 
-static int64_t fill_tcp(struct text *text, const struct node *node, uint64_t *next)
+static int64_t fill_tcp(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    return fill_ip(text, node, AF_INET, SOCK_STREAM, next);
+    return fill_ip(text, inode, AF_INET, SOCK_STREAM, next);
 }
 
-static int64_t fill_tcp6(struct text *text, const struct node *node, uint64_t *next)
+static int64_t fill_tcp6(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    return fill_ip(text, node, AF_INET6, SOCK_STREAM, next);
+    return fill_ip(text, inode, AF_INET6, SOCK_STREAM, next);
 }
 
-static int64_t fill_udp(struct text *text, const struct node *node, uint64_t *next)
+static int64_t fill_udp(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    return fill_ip(text, node, AF_INET, SOCK_DGRAM, next);
+    return fill_ip(text, inode, AF_INET, SOCK_DGRAM, next);
 }
 
-static int64_t fill_udp6(struct text *text, const struct node *node, uint64_t *next)
+static int64_t fill_udp6(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    return fill_ip(text, node, AF_INET6, SOCK_DGRAM, next);
+    return fill_ip(text, inode, AF_INET6, SOCK_DGRAM, next);
 }
 
-static int64_t fill_interfaces(struct text *text, const struct node *node)
+static int64_t fill_interfaces(struct text *text, const struct inode *inode)
 {
-    const unsigned netns = proc_netns(node);
+    const unsigned netns = proc_netns(inode);
     text_add(text, "Inter-|   Receive                                                |  Transmit\n"
                    " face |bytes    packets errs drop fifo frame compressed multicast|bytes    "
                    "packets errs drop fifo colls carrier compressed\n");
     for (unsigned link = LINK_LOOP; interface_exists(netns, link); link++) {
-        const struct interface told = interface_of(netns, link);
+        const struct interface reported = interface_of(netns, link);
         text_add(text,
                  "%6s: %7lu %7lu    0    0    0     0          0         0 %8lu %7lu    0    0    0"
                  "     0       0          0\n",
-                 told.name, told.came.bytes, told.came.packets, told.left.bytes, told.left.packets);
+                 reported.name, reported.came.bytes, reported.came.packets, reported.left.bytes, reported.left.packets);
     }
     return 0;
 }
 
-static int64_t fill_raw(struct text *text, const struct node *node, uint64_t *next)
+static int64_t fill_raw(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    return fill_ip(text, node, AF_INET, SOCK_RAW, next);
+    return fill_ip(text, inode, AF_INET, SOCK_RAW, next);
 }
 
-static int64_t fill_raw6(struct text *text, const struct node *node, uint64_t *next)
+static int64_t fill_raw6(struct text *text, const struct inode *inode, uint64_t *next)
 {
-    return fill_ip(text, node, AF_INET6, SOCK_RAW, next);
+    return fill_ip(text, inode, AF_INET6, SOCK_RAW, next);
 }
 
 static void add_address6(struct text *text, const struct endpoint *endpoint)
@@ -202,10 +202,10 @@ static uint32_t word_of(const struct endpoint *endpoint)
 enum { IPV6_ADDR_LOOPBACK = 0x10, IPV6_ADDR_LINKLOCAL = 0x20 }; /* of addresses */
 enum { RTF_UP = 1, RTF_GATEWAY = 2 };
 
-static int64_t fill_addresses6(struct text *text, const struct node *node)
+static int64_t fill_addresses6(struct text *text, const struct inode *inode)
 {
     struct own_address all[ROUTES_ADDRESSES_MAX];
-    const unsigned netns = proc_netns(node);
+    const unsigned netns = proc_netns(inode);
     for (unsigned i = 0, count = routes_addresses(netns, all); i < count; i++) {
         const struct own_address *own = &all[i];
         const struct interface interface = interface_of(netns, own->link);
@@ -248,9 +248,9 @@ static void add_routes(struct text *text, unsigned netns, enum endpoint_version 
     }
 }
 
-static int64_t fill_routes(struct text *text, const struct node *node)
+static int64_t fill_routes(struct text *text, const struct inode *inode)
 {
-    const unsigned netns = proc_netns(node);
+    const unsigned netns = proc_netns(inode);
     text_add(
         text,
         "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n");
@@ -258,17 +258,17 @@ static int64_t fill_routes(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_routes6(struct text *text, const struct node *node)
+static int64_t fill_routes6(struct text *text, const struct inode *inode)
 {
-    const unsigned netns = proc_netns(node);
+    const unsigned netns = proc_netns(inode);
     add_routes(text, netns, ENDPOINT_IP6);
     return 0;
 }
 
 /* The node sends the reports, so no timer runs here. */
-static int64_t fill_groups(struct text *text, const struct node *node)
+static int64_t fill_groups(struct text *text, const struct inode *inode)
 {
-    const unsigned netns = proc_netns(node);
+    const unsigned netns = proc_netns(inode);
     text_add(text, "Idx\tDevice    : Count Querier\tGroup    Users Timer\tReporter\n");
     for (unsigned link = LINK_LOOP; netns == NETNS_FIRST && link <= LINK_WIRE; link++) {
         const struct interface interface = interface_of(netns, link);
@@ -286,10 +286,10 @@ static int64_t fill_groups(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_groups6(struct text *text, const struct node *node)
+static int64_t fill_groups6(struct text *text, const struct inode *inode)
 {
     enum { MAF_LOADED = 4 };
-    const unsigned netns = proc_netns(node);
+    const unsigned netns = proc_netns(inode);
     for (unsigned link = LINK_LOOP, members; netns == NETNS_FIRST && link <= LINK_WIRE; link++) {
         const struct interface interface = interface_of(netns, link);
         struct endpoint group = {.version = ENDPOINT_IP6};
@@ -325,8 +325,8 @@ const struct proc_file proc_network_files[] = {
     {"igmp", S_IFREG | 0444, .fill = fill_groups},
     {"igmp6", S_IFREG | 0444, .fill = fill_groups6}};
 
-void proc_list_network(struct node *folder)
+void proc_list_network(struct inode *dir)
 {
-    proc_add_files(folder, PROC_NETWORK, 0, sizeof proc_network_files / sizeof *proc_network_files,
-                   folder->owner, 0);
+    proc_add_files(dir, PROC_NETWORK, 0, sizeof proc_network_files / sizeof *proc_network_files,
+                   dir->owner, 0);
 }

@@ -37,9 +37,9 @@ static int64_t add_stretch(struct text *text, const struct process *process,
 }
 
 /* A title that a program wrote over the end of its arguments goes on where its environment stood. */
-static int64_t fill_command(struct text *text, const struct node *node)
+static int64_t fill_command(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     if (process == NULL)
         return -ESRCH;
     (void)add_stretch(text, process, process->arguments);
@@ -51,16 +51,16 @@ static int64_t fill_command(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_environment(struct text *text, const struct node *node)
+static int64_t fill_environment(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     return process == NULL ? -ESRCH : add_stretch(text, process, process->environment);
 }
 
-static int64_t fill_facts(struct text *text, const struct node *node)
+static int64_t fill_auxv(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
-    return process == NULL ? -ESRCH : add_stretch(text, process, process->facts);
+    const struct process *process = proc_process(inode);
+    return process == NULL ? -ESRCH : add_stretch(text, process, process->auxv);
 }
 
 /* --- Its name and its state ------------------------------------------------------------------- */
@@ -70,18 +70,18 @@ static const char *name_of(const struct process *process, const struct task *tas
     return task == NULL ? process->name : task->name;
 }
 
-static int64_t fill_name(struct text *text, const struct node *node)
+static int64_t fill_name(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     if (process == NULL)
         return -ESRCH;
-    text_add(text, "%s\n", name_of(process, proc_task(node)));
+    text_add(text, "%s\n", name_of(process, proc_task(inode)));
     return 0;
 }
 
-static int64_t store_name(const struct node *node, const char *text, size_t bytes)
+static int64_t store_name(const struct inode *inode, const char *text, size_t bytes)
 {
-    struct task *task = proc_task(node);
+    struct task *task = proc_task(inode);
     size_t used = bytes < sizeof task->name ? bytes : sizeof task->name - 1;
     if (task == NULL || task->process != process_current())
         return task == NULL ? -ESRCH : -EINVAL;
@@ -138,21 +138,21 @@ static void add_signals(struct text *text, const struct process *process, const 
              signals_with_action(process, false), signals_with_action(process, true));
 }
 
-static void add_identity(struct text *text, const struct process *process,
-                         const struct identity *identity)
+static void add_credentials(struct text *text, const struct process *process,
+                         const struct credentials *cred)
 {
-    const uint32_t *users = identity->users, *groups = identity->groups;
+    const uint32_t *users = cred->uids, *groups = cred->gids;
     text_add(text, "Uid:\t%u\t%u\t%u\t%u\nGid:\t%u\t%u\t%u\t%u\nFDSize:\t%d\nGroups:\t", users[0],
              users[1], users[2], users[3], groups[0], groups[1], groups[2], groups[3],
              fdtable_of(process)->room);
-    const struct group_ids more = identity_groups(identity);
+    const struct group_ids more = credentials_groups(cred);
     for (uint32_t i = 0; i < more.count; i++)
         text_add(text, "%u ", more.ids[i]);
     text_add(text,
              "\nCapInh:\t%016lx\nCapPrm:\t%016lx\nCapEff:\t%016lx\nCapBnd:\t%016lx\n"
              "CapAmb:\t%016lx\nNoNewPrivs:\t%d\n",
-             identity->inheritable, identity->permitted, identity->effective, identity->bounding,
-             identity->ambient, identity->gains_nothing);
+             cred->inheritable, cred->permitted, cred->effective, cred->bounding,
+             cred->ambient, cred->no_new_privs);
 }
 
 static void add_size(struct text *text, const char *name, uint64_t bytes)
@@ -193,27 +193,27 @@ static void add_name(struct text *text, const char *name)
     }
 }
 
-static int task_id_of(const struct node *node)
+static int task_id_of(const struct inode *inode)
 {
-    return node->item != 0 ? node->item : node->owner;
+    return inode->item != 0 ? inode->item : inode->owner;
 }
 
-static void add_nested_pids(struct text *text, const struct node *node,
+static void add_nested_pids(struct text *text, const struct inode *inode,
                             const struct process *process)
 {
     static const char *const names[] = {"NStgid", "NSpid", "NSpgid", "NSsid"};
-    const int ids[] = {process->id, task_id_of(node), process->group, process->session};
+    const int ids[] = {process->id, task_id_of(inode), process->pgid, process->sid};
     for (unsigned i = 0; i < sizeof ids / sizeof *ids; i++) {
         text_add(text, "%s:", names[i]);
-        pids_describe(text, volume_pid_namespace(node), process->pid_namespace, ids[i]);
+        pids_describe(text, volume_pid_namespace(inode), process->pid_namespace, ids[i]);
         text_add(text, "\n");
     }
 }
 
-static int64_t fill_status(struct text *text, const struct node *node)
+static int64_t fill_status(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
-    const struct task *task = proc_task(node);
+    const struct process *process = proc_process(inode);
+    const struct task *task = proc_task(inode);
     if (process == NULL)
         return -ESRCH;
     char state = state_of(process, task);
@@ -228,12 +228,12 @@ static int64_t fill_status(struct text *text, const struct node *node)
     text_add(text,
              "\nUmask:\t%04o\nState:\t%c (%s)\nTgid:\t%d\nNgid:\t0\nPid:\t%d\nPPid:\t%d\n"
              "TracerPid:\t%d\n",
-             context != NULL ? *context->mask : process->mask, state, word,
-             proc_pid(node, process->id), proc_pid(node, task_id_of(node)),
-             proc_pid(node, process->parent),
-             proc_pid(node, task == NULL ? process->tracer : tracee_tracer_id(task)));
-    add_identity(text, process, task == NULL ? &process->identity : &task->identity);
-    add_nested_pids(text, node, process);
+             context != NULL ? *context->umask : process->umask, state, word,
+             proc_pid(inode, process->id), proc_pid(inode, task_id_of(inode)),
+             proc_pid(inode, process->parent),
+             proc_pid(inode, task == NULL ? process->tracer : tracee_tracer_id(task)));
+    add_credentials(text, process, task == NULL ? &process->cred : &task->cred);
+    add_nested_pids(text, inode, process);
     if (!process->ended)
         add_memory(text, process);
     text_add(text, "Threads:\t%u\n", process->ended ? 1 : process->tasks);
@@ -254,28 +254,28 @@ static unsigned long ticks_of(uint64_t ns)
 }
 
 /* 52 numbers, in five parts: who it is; what it used; its memory; its signals; where its text is. */
-static int64_t fill_stat(struct text *text, const struct node *node)
+static int64_t fill_stat(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
-    const struct task *task = proc_task(node);
+    const struct process *process = proc_process(inode);
+    const struct task *task = proc_task(inode);
     if (process == NULL)
         return -ESRCH;
     int front = -1;
     uint32_t terminal =
-        process->has_left_terminal ? 0 : terminal_of_session(process->session, &front);
-    text_add(text, "%d (%s) %c %d %d %d %u %d 0 ", proc_pid(node, task_id_of(node)),
-             name_of(process, task), state_of(process, task), proc_pid(node, process->parent),
-             proc_pid(node, process->group), proc_pid(node, process->session), terminal,
-             proc_pid(node, front));
+        process->has_left_terminal ? 0 : terminal_of_session(process->sid, &front);
+    text_add(text, "%d (%s) %c %d %d %d %u %d 0 ", proc_pid(inode, task_id_of(inode)),
+             name_of(process, task), state_of(process, task), proc_pid(inode, process->parent),
+             proc_pid(inode, process->pgid), proc_pid(inode, process->sid), terminal,
+             proc_pid(inode, front));
     const struct usage own =
-        node->item != 0 && task != NULL ? usage_of_task(task) : usage_of_process(process);
+        inode->item != 0 && task != NULL ? usage_of_task(task) : usage_of_process(process);
     const struct usage children = usage_of_children(process);
     const struct scheduling *scheduling = task == NULL ? &process->scheduling : &task->scheduling;
     text_add(text, "%lu %lu 0 0 %lu %lu %lu %lu %d %d %u 0 %lu ", own.faults, children.faults,
              ticks_of(own.user_ns), ticks_of(own.system_ns), ticks_of(children.user_ns),
              ticks_of(children.system_ns), 20 + scheduling->nice, scheduling->nice,
              process->ended ? 1 : process->tasks, ticks_of(usage_start_ns(process)));
-    bool shows_addresses = process_may_access(process, FOR_FILES);
+    bool shows_addresses = process_may_access(process, FILE_SYSTEM);
     const struct footprint sizes =
         shows_addresses ? footprint_of(process, 0) : (struct footprint){0};
     text_add(text, "%lu %lu %lu %lu %lu %lu 0 0 ", bytes_of(process), pages_of(process),
@@ -285,11 +285,11 @@ static int64_t fill_stat(struct text *text, const struct node *node)
              task == NULL ? 0 : task->pending.bits & INT32_MAX,
              task == NULL ? 0 : task->blocked & INT32_MAX,
              signals_with_action(process, false) & INT32_MAX,
-             signals_with_action(process, true) & INT32_MAX, process->end_signal,
-             scheduling->class);
+             signals_with_action(process, true) & INT32_MAX, process->exit_signal,
+             scheduling->policy);
     if (shows_addresses)
         text_add(text, "%lu %lu %lu %lu %lu %lu %lu %d\n", sizes.data_first, sizes.data_end,
-                 process->break_first, process->arguments[0], process->arguments[1],
+                 process->brk_start, process->arguments[0], process->arguments[1],
                  process->environment[0], process->environment[1],
                  process->ended ? process->status : 0);
     else
@@ -297,9 +297,9 @@ static int64_t fill_stat(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_statm(struct text *text, const struct node *node)
+static int64_t fill_statm(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     if (process == NULL)
         return -ESRCH;
     const struct footprint sizes = footprint_of(process, PROC_STATUS_PAGES);
@@ -311,10 +311,10 @@ static int64_t fill_statm(struct text *text, const struct node *node)
 }
 
 /* The last three are of block devices. */
-static int64_t fill_io(struct text *text, const struct node *node)
+static int64_t fill_io(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
-    const struct task *task = node->item != 0 ? proc_task(node) : NULL;
+    const struct process *process = proc_process(inode);
+    const struct task *task = inode->item != 0 ? proc_task(inode) : NULL;
     if (process == NULL)
         return -ESRCH;
     const struct usage usage = task != NULL ? usage_of_task(task) : usage_with_children(process);
@@ -333,17 +333,17 @@ static const struct registers *blocked_call(const struct task *task)
 }
 
 /* The system call stands for the kernel's function. */
-static int64_t fill_wchan(struct text *text, const struct node *node)
+static int64_t fill_wchan(struct text *text, const struct inode *inode)
 {
-    const struct task *task = proc_task(node);
-    const bool is_shown = blocked_call(task) != NULL && proc_may_look_into(node);
+    const struct task *task = proc_task(inode);
+    const bool is_shown = blocked_call(task) != NULL && proc_may_ptrace(inode);
     text_add(text, "%s", is_shown ? subsystems.syscall_name(task->record.call - 1) : "0");
     return 0;
 }
 
-static int64_t fill_syscall(struct text *text, const struct node *node)
+static int64_t fill_syscall(struct text *text, const struct inode *inode)
 {
-    const struct task *task = proc_task(node);
+    const struct task *task = proc_task(inode);
     if (task == NULL)
         return -ESRCH;
     const struct registers *at = task == task_current() ? task->registers : blocked_call(task);
@@ -358,9 +358,9 @@ static int64_t fill_syscall(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_personality(struct text *text, const struct node *node)
+static int64_t fill_personality(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     if (process == NULL)
         return -ESRCH;
     text_add(text, "%08x\n", process->personality);
@@ -371,32 +371,32 @@ static int64_t check_slack(const struct process *process)
 {
     if (process == NULL)
         return -ESRCH;
-    return process == process_current() || identity_can(identity_current(), CAP_SYS_NICE) ? 0
+    return process == process_current() || credentials_capable(credentials_current(), CAP_SYS_NICE) ? 0
                                                                                           : -EPERM;
 }
 
-static int64_t fill_slack(struct text *text, const struct node *node)
+static int64_t fill_slack(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     const int64_t error = check_slack(process);
     if (error == 0)
-        text_add(text, "%lu\n", process->slack_ns == 0 ? SLACK_USUAL_NS : process->slack_ns);
+        text_add(text, "%lu\n", process->timer_slack_ns == 0 ? SLACK_USUAL_NS : process->timer_slack_ns);
     return error;
 }
 
-static int64_t store_slack(const struct node *node, const char *text, size_t bytes)
+static int64_t store_slack(const struct inode *inode, const char *text, size_t bytes)
 {
-    struct process *process = proc_process(node);
+    struct process *process = proc_process(inode);
     long ns;
     const int64_t error =
         proc_parse_number(text, bytes, &ns) && ns >= 0 ? check_slack(process) : -EINVAL;
     if (error != 0)
         return error;
-    process->slack_ns = (uint64_t)ns;
+    process->timer_slack_ns = (uint64_t)ns;
     return (int64_t)bytes;
 }
 
-static int64_t fill_limits(struct text *text, const struct node *node)
+static int64_t fill_limits(struct text *text, const struct inode *inode)
 {
     static const char *const names[RLIM_NLIMITS][2] = {
         {"Max cpu time", "seconds"},     {"Max file size", "bytes"},
@@ -407,17 +407,17 @@ static int64_t fill_limits(struct text *text, const struct node *node)
         {"Max file locks", "locks"},     {"Max pending signals", "signals"},
         {"Max msgqueue size", "bytes"},  {"Max nice priority", ""},
         {"Max realtime priority", ""},   {"Max realtime timeout", "us"}};
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     if (process == NULL)
         return -ESRCH;
     text_add(text, "%-26s%-21s%-21s%-10s\n", "Limit", "Soft Limit", "Hard Limit", "Units");
     for (unsigned i = 0; i < RLIM_NLIMITS; i++) {
         text_add(text, "%-26s", names[i][0]);
         for (unsigned j = 0; j < 2; j++) {
-            if (process->limits[i][j] == UINT64_MAX)
+            if (process->rlimits[i][j] == UINT64_MAX)
                 text_add(text, "%-21s", "unlimited");
             else
-                text_add(text, "%-21lu", process->limits[i][j]);
+                text_add(text, "%-21lu", process->rlimits[i][j]);
         }
         /* pam_limits knows a line without a unit by its length. */
         text_add(text, "%-*s\n", *names[i][1] == 0 ? 0 : 10, names[i][1]);
@@ -427,19 +427,19 @@ static int64_t fill_limits(struct text *text, const struct node *node)
 
 /* --- The same for each, or nearly so ---------------------------------------------------------- */
 
-static int64_t fill_children(struct text *text, const struct node *node)
+static int64_t fill_children(struct text *text, const struct inode *inode)
 {
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if (process->parent == node->owner && process->parent_task == node->item)
-            text_add(text, "%d ", proc_pid(node, process->id));
+        if (process->parent == inode->owner && process->parent_task == inode->item)
+            text_add(text, "%d ", proc_pid(inode, process->id));
     }
     return 0;
 }
 
-static int64_t fill_group(struct text *text, const struct node *node)
+static int64_t fill_group(struct text *text, const struct inode *inode)
 {
-    const struct process *process = proc_process(node);
+    const struct process *process = proc_process(inode);
     if (process == NULL)
         return -ESRCH;
     text_add(text, "0::");
@@ -448,16 +448,16 @@ static int64_t fill_group(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_ids(struct text *text, const struct node *node)
+static int64_t fill_ids(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     text_add(text, "%10u %10u %10u\n", 0, 0, UINT32_MAX);
     return 0;
 }
 
 /* --- All -------------------------------------------------------------------------------------- */
 
-static void list_name_spaces(struct node *folder);
+static void list_name_spaces(struct inode *dir);
 
 enum { CGROUP_NAMESPACE = 34, PID_FOR_CHILDREN = 42 }; /* belong to ns/, like the first rows */
 
@@ -468,16 +468,16 @@ const struct proc_file proc_process_files[] = {
     {"mnt", S_IFLNK | 0777, .fill = proc_fill_name_space, .target = proc_target_name_space},
     {"ipc", S_IFLNK | 0777, .fill = proc_fill_name_space, .target = proc_target_name_space},
     {"uts", S_IFLNK | 0777, .fill = proc_fill_name_space, .target = proc_target_name_space},
-    {"auxv", S_IFREG | 0400, .fill = fill_facts, .secret = true},
+    {"auxv", S_IFREG | 0400, .fill = fill_auxv, .secret = true},
     {"children", S_IFREG | 0444, .fill = fill_children},
     {"cmdline", S_IFREG | 0444, .fill = fill_command},
     {"cgroup", S_IFREG | 0444, .fill = fill_group},
     {"comm", S_IFREG | 0644, .fill = fill_name, .store = store_name},
     {"coredump_filter", S_IFREG | 0644, .fill = proc_fill_coredump_filter,
      .store = proc_store_coredump_filter},
-    {"cwd", S_IFLNK | 0777, .fill = proc_fill_folder, .target = proc_target_folder},
+    {"cwd", S_IFLNK | 0777, .fill = proc_fill_directory, .target = proc_target_cwd},
     {"environ", S_IFREG | 0400, .fill = fill_environment, .secret = true},
-    {"exe", S_IFLNK | 0777, .fill = proc_fill_folder, .target = proc_target_program},
+    {"exe", S_IFLNK | 0777, .fill = proc_fill_directory, .target = proc_target_program},
     {"fd", S_IFDIR | 0500, .list = proc_list_files},
     {"fdinfo", S_IFDIR | 0555, .list = proc_list_file_states, .secret = true},
     {"gid_map", S_IFREG | 0644, .fill = fill_ids},
@@ -494,7 +494,7 @@ const struct proc_file proc_process_files[] = {
     {"oom_score", S_IFREG | 0444, .fill = proc_fill_oom_score},
     {"oom_score_adj", S_IFREG | 0644, .fill = proc_fill_oom_score_adj,
      .store = proc_store_oom_score_adj},
-    {"root", S_IFLNK | 0777, .fill = proc_fill_folder, .target = proc_target_root},
+    {"root", S_IFLNK | 0777, .fill = proc_fill_directory, .target = proc_target_root},
     {"smaps", S_IFREG | 0444, .fill_part = proc_fill_sizes, .secret = true},
     {"stat", S_IFREG | 0444, .fill = fill_stat},
     {"statm", S_IFREG | 0444, .fill = fill_statm},
@@ -516,19 +516,19 @@ enum { NAME_SPACES = 6, FILES = sizeof proc_process_files / sizeof *proc_process
 
 static_assert(FILES == PID_FOR_CHILDREN + 1, "proc_list_task must add any later row");
 
-static void list_name_spaces(struct node *folder)
+static void list_name_spaces(struct inode *dir)
 {
-    proc_add_files(folder, PROC_PROCESS, 0, NAME_SPACES, folder->owner, folder->item);
-    proc_add_files(folder, PROC_PROCESS, CGROUP_NAMESPACE, CGROUP_NAMESPACE + 1, folder->owner,
-                   folder->item);
-    proc_add_files(folder, PROC_PROCESS, PID_FOR_CHILDREN, PID_FOR_CHILDREN + 1, folder->owner,
-                   folder->item);
+    proc_add_files(dir, PROC_PROCESS, 0, NAME_SPACES, dir->owner, dir->item);
+    proc_add_files(dir, PROC_PROCESS, CGROUP_NAMESPACE, CGROUP_NAMESPACE + 1, dir->owner,
+                   dir->item);
+    proc_add_files(dir, PROC_PROCESS, PID_FOR_CHILDREN, PID_FOR_CHILDREN + 1, dir->owner,
+                   dir->item);
 }
 
-void proc_list_task(struct node *folder)
+void proc_list_task(struct inode *dir)
 {
-    proc_add_files(folder, PROC_PROCESS, NAME_SPACES, CGROUP_NAMESPACE, folder->owner,
-                   folder->item);
-    proc_add_files(folder, PROC_PROCESS, CGROUP_NAMESPACE + 1, PID_FOR_CHILDREN, folder->owner,
-                   folder->item);
+    proc_add_files(dir, PROC_PROCESS, NAME_SPACES, CGROUP_NAMESPACE, dir->owner,
+                   dir->item);
+    proc_add_files(dir, PROC_PROCESS, CGROUP_NAMESPACE + 1, PID_FOR_CHILDREN, dir->owner,
+                   dir->item);
 }

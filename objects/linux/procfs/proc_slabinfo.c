@@ -84,9 +84,9 @@ static void add_network(struct text *text)
     add_row(text, "tcp_clock_s", network_tcp_clock_ms() / 1000, INT32_MAX, 0);
 }
 
-int64_t proc_fill_slabinfo(struct text *text, const struct node *node)
+int64_t proc_fill_slabinfo(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     text_add(text, "slabinfo - version: 2.1\n"
                    "# name <active_objs> <num_objs> <objsize> <objperslab> <pagesperslab>"
                    " : tunables <limit> <batchcount> <sharedfactor>"

@@ -18,12 +18,12 @@ static void add_table(struct text *text, const char *protocol, const char *names
 }
 
 /* Some readers go by position, so a column that nothing counts is 0 unless it is at the end. */
-int64_t proc_fill_snmp(struct text *text, const struct node *node)
+int64_t proc_fill_snmp(struct text *text, const struct inode *inode)
 {
     enum { NOT_FORWARDING = 2, TTL = 64, ALGORITHM_OTHER = 1 };
     const struct mib *all = mib_counters();
     const struct mib2 *mib = &all->mib2;
-    (void)node;
+    (void)inode;
     const uint64_t ip[] = {NOT_FORWARDING,
                            TTL,
                            mib->ipinreceives,
@@ -86,20 +86,20 @@ int64_t proc_fill_snmp(struct text *text, const struct node *node)
 }
 
 /* Of Linux's further counters, those for mechanisms that a world does not have. */
-int64_t proc_fill_netstat(struct text *text, const struct node *node)
+int64_t proc_fill_netstat(struct text *text, const struct inode *inode)
 {
     const uint64_t zeros[3] = {0};
-    (void)node;
+    (void)inode;
     add_table(text, "TcpExt", "SyncookiesSent SyncookiesRecv SyncookiesFailed", zeros,
               sizeof zeros);
     add_table(text, "IpExt", "InNoRoutes", zeros, sizeof *zeros);
     return 0;
 }
 
-int64_t proc_fill_sockstat(struct text *text, const struct node *node)
+int64_t proc_fill_sockstat(struct text *text, const struct inode *inode)
 {
-    const int family = strchr(proc_file_of(node)->name, '6') != NULL ? AF_INET6 : AF_INET;
-    const unsigned netns = proc_netns(node);
+    const int family = strchr(proc_file_of(inode)->name, '6') != NULL ? AF_INET6 : AF_INET;
+    const unsigned netns = proc_netns(inode);
     unsigned used = 0, allocated = 0, tcp = 0, udp = 0, raw = 0;
     for (const struct socket *socket = sockets_next(NULL); socket != NULL;
          socket = sockets_next(socket)) {
@@ -124,11 +124,11 @@ int64_t proc_fill_sockstat(struct text *text, const struct node *node)
 }
 
 /* Packets processed. The other columns are about a backlog queue and other processors. */
-int64_t proc_fill_softnet(struct text *text, const struct node *node)
+int64_t proc_fill_softnet(struct text *text, const struct inode *inode)
 {
     enum { COLUMNS = 13 };
     const struct network_counts *counts = network_counts();
-    (void)node;
+    (void)inode;
     text_add(text, "%08x", (uint32_t)(counts->came.packets + counts->within.packets));
     for (unsigned i = 1; i < COLUMNS; i++)
         text_add(text, " 00000000");
@@ -136,10 +136,10 @@ int64_t proc_fill_softnet(struct text *text, const struct node *node)
     return 0;
 }
 
-int64_t proc_fill_arp(struct text *text, const struct node *node)
+int64_t proc_fill_arp(struct text *text, const struct inode *inode)
 {
     struct neighbour all[ROUTES_NEIGHBOURS_MAX];
-    const unsigned netns = proc_netns(node);
+    const unsigned netns = proc_netns(inode);
     const struct interface interface = interface_of(netns, LINK_WIRE);
     text_add(text,
              "IP address       HW type     Flags       HW address            Mask     Device\n");

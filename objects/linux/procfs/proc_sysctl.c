@@ -139,43 +139,43 @@ static const char *const numa_files[][2] = {{"online", "0\n"},          {"possib
                                             {"node0/cpulist", "0\n"},   {"node0/cpumap", "1\n"},
                                             {"node0/distance", "10\n"}, {"node0/meminfo", NULL}};
 
-static int64_t fill_numa(struct text *text, const struct node *node)
+static int64_t fill_numa(struct text *text, const struct inode *inode)
 {
-    if (numa_files[node->item][1] != NULL)
-        text_add(text, "%s", numa_files[node->item][1]);
+    if (numa_files[inode->item][1] != NULL)
+        text_add(text, "%s", numa_files[inode->item][1]);
     else
         text_add(text, "Node 0 MemTotal:       %8lu kB\nNode 0 MemFree:        %8lu kB\n",
                  meminfo_read().total / 1024, meminfo_read().free / 1024);
     return 0;
 }
 
-static enum sysctl setting_of(const struct node *node)
+static enum sysctl setting_of(const struct inode *inode)
 {
     enum sysctl setting = 0;
-    while (strcmp(sysctl_path(setting), constants[node->item].path) != 0)
+    while (strcmp(sysctl_path(setting), constants[inode->item].path) != 0)
         setting++;
     return setting;
 }
 
-static int64_t fill_constant(struct text *text, const struct node *node)
+static int64_t fill_constant(struct text *text, const struct inode *inode)
 {
-    if (constants[node->item].path == NULL) /* in a proc that no live update has found */
+    if (constants[inode->item].path == NULL) /* in a proc that no live update has found */
         return -ENOENT;
-    if (constants[node->item].text == NULL)
-        sysctl_read(setting_of(node), text);
+    if (constants[inode->item].text == NULL)
+        sysctl_read(setting_of(inode), text);
     else
-        text_add(text, "%s", constants[node->item].text);
+        text_add(text, "%s", constants[inode->item].text);
     return 0;
 }
 
 /* A constant accepts only the value that it has. */
-static int64_t store_constant(const struct node *node, const char *text, size_t bytes)
+static int64_t store_constant(const struct inode *inode, const char *text, size_t bytes)
 {
-    const char *value = constants[node->item].text;
-    if (constants[node->item].path == NULL)
+    const char *value = constants[inode->item].text;
+    if (constants[inode->item].path == NULL)
         return -ENOENT;
     if (value == NULL)
-        return sysctl_write(setting_of(node), text, bytes);
+        return sysctl_write(setting_of(inode), text, bytes);
     const size_t length = strlen(value);
     bool is_same = bytes == length || bytes + 1 == length;
     for (size_t i = 0; is_same && i < bytes; i++)
@@ -183,16 +183,16 @@ static int64_t store_constant(const struct node *node, const char *text, size_t 
     return is_same ? (int64_t)bytes : -EPERM;
 }
 
-static int64_t fill_file_count(struct text *text, const struct node *node)
+static int64_t fill_file_count(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     text_add(text, "%lu\t0\t%lu\n", load_counters()->open_files, sysctl_get(SYSCTL_FILE_MAX));
     return 0;
 }
 
-static int64_t fill_cgroups(struct text *text, const struct node *node)
+static int64_t fill_cgroups(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     cgroupfs_add_summary(text);
     return 0;
 }
@@ -214,7 +214,7 @@ const struct proc_file proc_sysctl_files[] = {
     [NUMA] = {.mode = S_IFREG | 0444, .fill = fill_numa},
     [CGROUPS] = {.mode = S_IFREG | 0444, .fill = fill_cgroups}};
 
-void proc_add_sysctl(struct node *root)
+void proc_add_sysctl(struct inode *root)
 {
     for (unsigned i = 0; i < sizeof constants / sizeof *constants; i++) {
         const char *path = constants[i].path;
@@ -230,7 +230,7 @@ void proc_add_sysctl(struct node *root)
     proc_add_path(root, "sys/kernel/core_pattern", PROC_SYSCTL, CORE_PATTERN, 0);
     proc_add_path(root, "sys/kernel/core_uses_pid", PROC_SYSCTL, CORE_USES_PID, 0);
     proc_add_path(root, "cgroups", PROC_SYSCTL, CGROUPS, 0);
-    struct node *numa =
+    struct inode *numa =
         proc_make_path(volume_of_type(VOLUME_SYSTEM)->root, "devices/system/node", S_IFDIR | 0555);
     for (unsigned i = 0; i < sizeof numa_files / sizeof *numa_files; i++)
         proc_add_path(numa, numa_files[i][0], PROC_SYSCTL, NUMA, (int)i);

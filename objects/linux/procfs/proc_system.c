@@ -29,7 +29,7 @@
 /* A child of vfork has its parent's. */
 static bool has_own_space(const struct process *process)
 {
-    return process->space != NULL && !process->borrows;
+    return process->space != NULL && !process->is_vfork_child;
 }
 
 static uint64_t table_bytes(const struct meminfo *info)
@@ -52,16 +52,16 @@ static uint64_t committed_bytes(void)
         bytes += space_bytes(process->space);
         for (const struct region *region = space_region(process->space, 0);
              region != NULL && regions++ < PROC_MEMINFO_REGIONS; region = region->next) {
-            if (region->shared || (region->rights & PROT_WRITE) == 0)
+            if (region->shared || (region->prot & PROT_WRITE) == 0)
                 bytes -= region->end - region->first;
         }
     }
     return bytes;
 }
 
-static int64_t fill_memory(struct text *text, const struct node *node)
+static int64_t fill_memory(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     const struct meminfo info = meminfo_read();
     const uint64_t tables = table_bytes(&info), anonymous = info.programs - tables;
     const uint64_t active = anonymous + info.shared, inactive = info.cached - info.shared;
@@ -82,9 +82,9 @@ static int64_t fill_memory(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_pages(struct text *text, const struct node *node)
+static int64_t fill_pages(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     const struct meminfo info = meminfo_read();
     const uint64_t tables = table_bytes(&info), page = PAGE_BYTES;
     text_add(text,
@@ -97,9 +97,9 @@ static int64_t fill_pages(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_swaps(struct text *text, const struct node *node)
+static int64_t fill_swaps(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     text_add(text, "Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority\n");
     const struct meminfo info = meminfo_read();
     if (info.swap_total > 0)
@@ -110,9 +110,9 @@ static int64_t fill_swaps(struct text *text, const struct node *node)
 
 /* --- Time --------------------------------------------------------------------------------------- */
 
-static int64_t fill_uptime(struct text *text, const struct node *node)
+static int64_t fill_uptime(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     const uint64_t ns = timeline_now_ns(TIMELINE_BOOT), idle_ns = load_counters()->idle_ns;
     text_add(text, "%lu.%02lu %lu.%02lu\n", ns / NS_PER_S, ns % NS_PER_S / NS_A_TICK,
              idle_ns / NS_PER_S, idle_ns % NS_PER_S / NS_A_TICK);
@@ -120,11 +120,11 @@ static int64_t fill_uptime(struct text *text, const struct node *node)
 }
 
 /* A world has no interrupts and no disk to wait for. */
-static int64_t fill_times(struct text *text, const struct node *node)
+static int64_t fill_times(struct text *text, const struct inode *inode)
 {
     const struct load_counters *counters = load_counters();
     unsigned runnable;
-    (void)node;
+    (void)inode;
     (void)load_count_tasks(&runnable);
     for (unsigned i = 0; i < 2; i++)
         text_add(text, "cpu%c %lu %lu %lu %lu 0 0 0 0 0 0\n", i == 0 ? ' ' : '0',
@@ -137,11 +137,11 @@ static int64_t fill_times(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_load(struct text *text, const struct node *node)
+static int64_t fill_load(struct text *text, const struct inode *inode)
 {
     unsigned runnable;
     const unsigned tasks = load_count_tasks(&runnable);
-    (void)node;
+    (void)inode;
     for (unsigned i = 0; i < 3; i++) {
         const uint32_t rounded = load_averages()[i] + LOAD_ONE / 200;
         text_add(text, "%u.%02u ", rounded / LOAD_ONE, rounded % LOAD_ONE * 100 / LOAD_ONE);
@@ -169,9 +169,9 @@ static void add_flags(struct text *text)
 }
 
 /* The frequency is that of rdtsc, which counts nanoseconds in a world. */
-static int64_t fill_processor(struct text *text, const struct node *node)
+static int64_t fill_processor(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     text_add(text, "processor\t: 0\nvendor_id\t: Eidolon\ncpu family\t: 6\nmodel\t\t: 1\n"
                    "model name\t: world\nstepping\t: 1\ncpu MHz\t\t: 1000.000\n"
                    "cache size\t: 1024 KB\nphysical id\t: 0\nsiblings\t: 1\ncore id\t\t: 0\n"
@@ -185,24 +185,24 @@ static int64_t fill_processor(struct text *text, const struct node *node)
 
 /* --- Names -------------------------------------------------------------------------------------- */
 
-static int64_t fill_host(struct text *text, const struct node *node)
+static int64_t fill_host(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     text_add(text, "%s\n", system_name(0));
     return 0;
 }
 
-static int64_t fill_domain(struct text *text, const struct node *node)
+static int64_t fill_domain(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     text_add(text, "%s\n", system_name(1));
     return 0;
 }
 
-static int64_t store_system_name(const struct node *node, const char *text, size_t bytes)
+static int64_t store_system_name(const struct inode *inode, const char *text, size_t bytes)
 {
     const char *end = memchr(text, '\n', bytes);
-    system_set_name(proc_file_of(node)->fill == fill_domain, text,
+    system_set_name(proc_file_of(inode)->fill == fill_domain, text,
                     end == NULL ? bytes : (size_t)(end - text));
     return (int64_t)bytes;
 }
@@ -213,20 +213,20 @@ static void add_uuid(struct text *text, const uint16_t parts[8])
              parts[3] & 0xfffu, parts[4] & 0xfffu, parts[5], parts[6], parts[7]);
 }
 
-static int64_t fill_uuid(struct text *text, const struct node *node)
+static int64_t fill_uuid(struct text *text, const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
     uint16_t parts[8] = {0};
     abi_entropy(parts, sizeof parts);
     add_uuid(text, parts);
     return 0;
 }
 
-static int64_t fill_birth(struct text *text, const struct node *node)
+static int64_t fill_boot_id(struct text *text, const struct inode *inode)
 {
     static uint16_t parts[8];
     static bool is_known;
-    (void)node;
+    (void)inode;
     if (!is_known)
         abi_entropy(parts, sizeof parts);
     is_known = true;
@@ -237,7 +237,7 @@ static int64_t fill_birth(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_fixed(struct text *text, const struct node *node);
+static int64_t fill_fixed(struct text *text, const struct inode *inode);
 
 /* --- All ---------------------------------------------------------------------------------------- */
 
@@ -249,8 +249,8 @@ enum {
     FIXED_END,
     HOST = FIXED_END + 7,
     RANDOM = HOST + 2,
-    KEYED = RANDOM + 2,
-    END = KEYED + 3
+    IPC_PERM = RANDOM + 2,
+    END = IPC_PERM + 3
 };
 
 const struct proc_file proc_system_files[] = {
@@ -270,14 +270,14 @@ const struct proc_file proc_system_files[] = {
     {"domainname", S_IFREG | 0644, .fill = fill_domain, .store = store_system_name,
      .kind = &file_changing, .changes = &system_name_changes[1]},
     [RANDOM] = {"uuid", S_IFREG | 0444, .fill = fill_uuid},
-    {"boot_id", S_IFREG | 0444, .fill = fill_birth},
-    [KEYED] = {"shm", S_IFREG | 0444, .fill_part = proc_fill_segments},
+    {"boot_id", S_IFREG | 0444, .fill = fill_boot_id},
+    [IPC_PERM] = {"shm", S_IFREG | 0444, .fill_part = proc_fill_segments},
     {"sem", S_IFREG | 0444, .fill_part = proc_fill_semaphores},
     {"msg", S_IFREG | 0444, .fill_part = proc_fill_queues}};
 
 _Static_assert(sizeof proc_system_files / sizeof *proc_system_files == END, "each has its place");
 
-static int64_t fill_fixed(struct text *text, const struct node *node)
+static int64_t fill_fixed(struct text *text, const struct inode *inode)
 {
     static const char *const texts[FIXED_END] = {
         [COMMAND] = "world\n",
@@ -285,30 +285,30 @@ static int64_t fill_fixed(struct text *text, const struct node *node)
         [SYSTEMS] = ("nodev\tproc\nnodev\ttmpfs\nnodev\tsysfs\nnodev\tdevtmpfs\n"
                      "nodev\tdevpts\nnodev\tmqueue\nnodev\tcgroup2\n"),
         [VERSION] = "Linux version 6.1.0 (eidolon) #1 Eidolon\n"};
-    text_add(text, "%s", texts[node->made & 255]);
+    text_add(text, "%s", texts[inode->generator & 255]);
     return 0;
 }
 
-static void add_to(struct node *root, const char *path, unsigned first, unsigned end)
+static void add_to(struct inode *root, const char *path, unsigned first, unsigned end)
 {
-    struct node *folder = proc_make_path(root, path, S_IFDIR | 0555);
-    if (folder != NULL)
-        proc_add_files(folder, PROC_SYSTEM, first, end, 0, 0);
+    struct inode *dir = proc_make_path(root, path, S_IFDIR | 0555);
+    if (dir != NULL)
+        proc_add_files(dir, PROC_SYSTEM, first, end, 0, 0);
 }
 
-static void add_link(struct node *root, const char *name, const char *target)
+static void add_link(struct inode *root, const char *name, const char *target)
 {
-    struct node *link = proc_make_path(root, name, S_IFLNK | 0777);
+    struct inode *link = proc_make_path(root, name, S_IFLNK | 0777);
     if (link != NULL)
-        (void)node_set_text(link, target, strlen(target));
+        (void)inode_set_target(link, target, strlen(target));
 }
 
-void proc_add_system(struct node *folder)
+void proc_add_system(struct inode *dir)
 {
-    proc_add_files(folder, PROC_SYSTEM, COMMAND, HOST, 0, 0);
-    add_to(folder, "sysvipc", KEYED, END);
-    add_to(folder, "sys/kernel", HOST, RANDOM);
-    add_to(folder, "sys/kernel/random", RANDOM, KEYED);
-    add_link(folder, "mounts", "self/mounts");
-    add_link(folder, "net", "self/net");
+    proc_add_files(dir, PROC_SYSTEM, COMMAND, HOST, 0, 0);
+    add_to(dir, "sysvipc", IPC_PERM, END);
+    add_to(dir, "sys/kernel", HOST, RANDOM);
+    add_to(dir, "sys/kernel/random", RANDOM, IPC_PERM);
+    add_link(dir, "mounts", "self/mounts");
+    add_link(dir, "net", "self/net");
 }

@@ -78,10 +78,10 @@ static uint64_t number_of(unsigned attribute, unsigned link, const struct interf
     return attribute < FIRST_ZERO ? numbers[attribute] : 0;
 }
 
-static int64_t fill_attribute(struct text *text, const struct node *node)
+static int64_t fill_attribute(struct text *text, const struct inode *inode)
 {
-    const unsigned link = (unsigned)node->item / ATTRIBUTES_MAX;
-    const unsigned attribute = (unsigned)node->item % ATTRIBUTES_MAX;
+    const unsigned link = (unsigned)inode->item / ATTRIBUTES_MAX;
+    const unsigned attribute = (unsigned)inode->item % ATTRIBUTES_MAX;
     const unsigned netns = net_namespace_current(); /* all mounts of sysfs share their nodes */
     if (!interface_exists(netns, link))
         return -ENODEV;
@@ -112,9 +112,9 @@ static int64_t fill_attribute(struct text *text, const struct node *node)
     }
 }
 
-static int64_t fill_class_link(struct text *text, const struct node *node)
+static int64_t fill_class_link(struct text *text, const struct inode *inode)
 {
-    const struct interface interface = interface_of(NETNS_FIRST, (unsigned)node->item);
+    const struct interface interface = interface_of(NETNS_FIRST, (unsigned)inode->item);
     text_add(text, "../../devices/virtual/net/%s", interface.name);
     return 0;
 }
@@ -125,7 +125,7 @@ const struct proc_file proc_sysfs_files[] = {
     [ATTRIBUTE] = {.mode = S_IFREG | 0444, .fill = fill_attribute},
     [CLASS_LINK] = {.mode = S_IFLNK | 0777, .fill = fill_class_link}};
 
-void sysfs_add(struct node *root)
+void sysfs_add(struct inode *root)
 {
     static const char *const empty[] = {
         "block",     "bus",      "class/block", "class/power_supply",
@@ -133,14 +133,14 @@ void sysfs_add(struct node *root)
     const uint32_t mode = S_IFDIR | 0755;
     for (unsigned i = 0; i < sizeof empty / sizeof *empty; i++)
         (void)proc_make_path(root, empty[i], mode);
-    struct node *devices = proc_make_path(root, "devices/virtual/net", mode);
-    struct node *links = proc_make_path(root, "class/net", mode);
+    struct inode *devices = proc_make_path(root, "devices/virtual/net", mode);
+    struct inode *links = proc_make_path(root, "class/net", mode);
     for (unsigned link = LINK_LOOP; link <= LINK_WIRE; link++) {
         const struct interface interface = interface_of(NETNS_FIRST, link);
-        struct node *folder = proc_make_path(devices, interface.name, mode);
+        struct inode *dir = proc_make_path(devices, interface.name, mode);
         proc_add_path(links, interface.name, PROC_SYSFS, CLASS_LINK, (int)link);
         for (unsigned i = 0; i < sizeof attributes / sizeof *attributes; i++)
-            proc_add_path(folder, attributes[i], PROC_SYSFS, ATTRIBUTE,
+            proc_add_path(dir, attributes[i], PROC_SYSFS, ATTRIBUTE,
                           (int)(link * ATTRIBUTES_MAX + i));
     }
 }

@@ -20,28 +20,28 @@ struct ip6_address {
 static const uint8_t any[16], loopback6[16] = {[15] = 1};
 static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff}; /* before an address of IPv4 */
 
-int64_t address_take(struct address *address, uint64_t told, uint32_t bytes)
+int64_t address_take(struct address *address, uint64_t user_at, uint32_t bytes)
 {
     if (bytes > ADDRESS_BYTES_MAX)
         return -EINVAL;
     *address = (struct address){.bytes = bytes};
-    return program_take(address->data, told, bytes) ? 0 : -EFAULT;
+    return program_take(address->data, user_at, bytes) ? 0 : -EFAULT;
 }
 
-int64_t address_give(const struct address *address, uint64_t told, uint32_t room)
+int64_t address_give(const struct address *address, uint64_t user_at, uint32_t room)
 {
     if ((int32_t)room < 0)
         return -EINVAL;
     uint32_t bytes = room < address->bytes ? room : address->bytes;
-    return program_give(told, address->data, bytes) ? 0 : -EFAULT;
+    return program_give(user_at, address->data, bytes) ? 0 : -EFAULT;
 }
 
-int64_t address_tell(const struct address *address, uint64_t told, uint64_t room_at)
+int64_t address_copy_out(const struct address *address, uint64_t user_at, uint64_t room_at)
 {
     uint32_t room;
     if (!program_take(&room, room_at, sizeof room))
         return -EFAULT;
-    int64_t error = address_give(address, told, room);
+    int64_t error = address_give(address, user_at, room);
     if (error != 0)
         return error;
     return program_give(room_at, &address->bytes, sizeof address->bytes) ? 0 : -EFAULT;

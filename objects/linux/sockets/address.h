@@ -23,11 +23,11 @@ struct address {
 };
 
 /* From a program, which says how long it is. -EINVAL: longer than any; -EFAULT. */
-int64_t address_take(struct address *address, uint64_t told, uint32_t bytes);
+int64_t address_take(struct address *address, uint64_t user_at, uint32_t bytes);
 /* To a program that has room for `room` bytes: as much as fits. -EINVAL: less than none; -EFAULT. */
-int64_t address_give(const struct address *address, uint64_t told, uint32_t room);
+int64_t address_give(const struct address *address, uint64_t user_at, uint32_t room);
 /* Likewise; the room stands at `room_at`, and the address's whole length stands there then. */
-int64_t address_tell(const struct address *address, uint64_t told, uint64_t room_at);
+int64_t address_copy_out(const struct address *address, uint64_t user_at, uint64_t room_at);
 
 /* -EINVAL: it is too short; -EAFNOSUPPORT: of another family; -ENETUNREACH: of another link. */
 int64_t address_endpoint(const struct address *address, int family, struct endpoint *endpoint);

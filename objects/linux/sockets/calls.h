@@ -10,30 +10,30 @@
 /* socket.c */
 int64_t linux_socket(int family, uint32_t type, int protocol);
 int64_t linux_socketpair(int family, uint32_t type, int protocol, uint64_t numbers);
-int64_t linux_bind(int number, uint64_t address, uint32_t bytes);
-int64_t linux_listen(int number, int backlog);
-int64_t linux_accept(int number, uint64_t address, uint64_t room_at);
-int64_t linux_accept4(int number, uint64_t address, uint64_t room_at, uint32_t flags);
-int64_t linux_connect(int number, uint64_t address, uint32_t bytes);
-int64_t linux_getsockname(int number, uint64_t address, uint64_t room_at);
-int64_t linux_getpeername(int number, uint64_t address, uint64_t room_at);
-int64_t linux_shutdown(int number, int how);
+int64_t linux_bind(int fd, uint64_t address, uint32_t bytes);
+int64_t linux_listen(int fd, int backlog);
+int64_t linux_accept(int fd, uint64_t address, uint64_t room_at);
+int64_t linux_accept4(int fd, uint64_t address, uint64_t room_at, uint32_t flags);
+int64_t linux_connect(int fd, uint64_t address, uint32_t bytes);
+int64_t linux_getsockname(int fd, uint64_t address, uint64_t room_at);
+int64_t linux_getpeername(int fd, uint64_t address, uint64_t room_at);
+int64_t linux_shutdown(int fd, int how);
 
 /* transfer.c */
-int64_t linux_sendto(int number, uint64_t data, size_t bytes, int flags, uint64_t to,
+int64_t linux_sendto(int fd, uint64_t data, size_t bytes, int flags, uint64_t to,
                      uint32_t to_bytes);
-int64_t linux_recvfrom(int number, uint64_t buffer, size_t bytes, int flags, uint64_t from,
+int64_t linux_recvfrom(int fd, uint64_t buffer, size_t bytes, int flags, uint64_t from,
                        uint64_t room_at);
 
 /* messages.c */
-int64_t linux_sendmsg(int number, uint64_t message, int flags);
-int64_t linux_recvmsg(int number, uint64_t message, int flags);
-int64_t linux_sendmmsg(int number, uint64_t messages, unsigned count, int flags);
-int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags, uint64_t timeout);
+int64_t linux_sendmsg(int fd, uint64_t message, int flags);
+int64_t linux_recvmsg(int fd, uint64_t message, int flags);
+int64_t linux_sendmmsg(int fd, uint64_t messages, unsigned count, int flags);
+int64_t linux_recvmmsg(int fd, uint64_t messages, unsigned count, int flags, uint64_t timeout);
 
 /* sockopt.c */
-int64_t linux_setsockopt(int number, int level, int option, uint64_t value, uint32_t bytes);
-int64_t linux_getsockopt(int number, int level, int option, uint64_t value, uint64_t room_at);
+int64_t linux_setsockopt(int fd, int level, int option, uint64_t value, uint32_t bytes);
+int64_t linux_getsockopt(int fd, int level, int option, uint64_t value, uint64_t room_at);
 
 /* interfaces.c: what ioctl asks of them. */
 int64_t interfaces_control(unsigned netns, uint64_t request, uint64_t argument);

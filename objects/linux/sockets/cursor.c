@@ -15,11 +15,11 @@ void cursor_of_buffer(struct cursor *cursor, uint64_t at, size_t bytes)
     cursor->next = &cursor->one;
 }
 
-int64_t cursor_of_pieces(struct cursor *cursor, uint64_t told, int64_t count)
+int64_t cursor_of_iovecs(struct cursor *cursor, uint64_t user_at, int64_t count)
 {
-    struct piece *all;
+    struct user_iovec *all;
     *cursor = (struct cursor){.bytes = 0};
-    int64_t error = pieces_take(told, count, &all);
+    int64_t error = iovecs_import(user_at, count, &all);
     for (int64_t i = 0; error == 0 && i < count; i++)
         cursor->bytes += all[i].bytes;
     cursor->next = all;
@@ -27,14 +27,14 @@ int64_t cursor_of_pieces(struct cursor *cursor, uint64_t told, int64_t count)
 }
 
 /* The next bytes that lie together, at most so many. */
-static size_t next_piece(struct cursor *cursor, size_t bytes, uint64_t *at)
+static size_t next_chunk(struct cursor *cursor, size_t bytes, uint64_t *at)
 {
     while (cursor->offset == cursor->next->bytes) {
         cursor->next++;
         cursor->offset = 0;
     }
     size_t left = cursor->next->bytes - cursor->offset;
-    *at = cursor->next->at + cursor->offset;
+    *at = cursor->next->base + cursor->offset;
     return left < bytes ? left : bytes;
 }
 
@@ -43,9 +43,9 @@ void cursor_pass(struct cursor *cursor, size_t bytes)
     cursor->bytes -= bytes;
     while (bytes > 0) {
         uint64_t at;
-        size_t piece = next_piece(cursor, bytes, &at);
-        cursor->offset += piece;
-        bytes -= piece;
+        size_t chunk = next_chunk(cursor, bytes, &at);
+        cursor->offset += chunk;
+        bytes -= chunk;
     }
 }
 
@@ -62,20 +62,20 @@ static void *gathering(struct cursor *cursor, size_t bytes)
 enum direction { FROM_PROGRAM, TO_PROGRAM, NOWHERE };
 
 /* Copies the next bytes, or only looks whether all can be written. */
-static bool go_through(const struct cursor *cursor, uint8_t *own, size_t bytes, enum direction way)
+static bool go_through(const struct cursor *cursor, uint8_t *own, size_t bytes, enum direction direction)
 {
     struct cursor ahead = *cursor;
     if (cursor->next == &cursor->one)
         ahead.next = &ahead.one;
     while (bytes > 0) {
         uint64_t at;
-        size_t wanted = next_piece(&ahead, bytes, &at), reached = wanted;
-        bool done = way == FROM_PROGRAM ? program_take(own, at, wanted)
-                    : way == TO_PROGRAM ? program_give(at, own, wanted)
+        size_t wanted = next_chunk(&ahead, bytes, &at), reached = wanted;
+        bool done = direction == FROM_PROGRAM ? program_take(own, at, wanted)
+                    : direction == TO_PROGRAM ? program_give(at, own, wanted)
                                         : program_write(at, &reached) != NULL && reached == wanted;
         if (!done)
             return false;
-        if (way != NOWHERE)
+        if (direction != NOWHERE)
             own += wanted;
         bytes -= wanted;
         cursor_pass(&ahead, wanted);
@@ -90,7 +90,7 @@ int64_t cursor_read(struct cursor *cursor, size_t bytes, const void **data)
     *data = cursor; /* of nothing, it is any address */
     if (bytes == 0)
         return 0;
-    if (next_piece(cursor, bytes, &at) == bytes) {
+    if (next_chunk(cursor, bytes, &at) == bytes) {
         *data = program_read(at, &reached);
         return *data != NULL && reached == bytes ? 0 : -EFAULT;
     }
@@ -107,7 +107,7 @@ int64_t cursor_room(struct cursor *cursor, size_t bytes, void **room)
     *room = cursor;
     if (bytes == 0)
         return 0;
-    if (next_piece(cursor, bytes, &at) == bytes) {
+    if (next_chunk(cursor, bytes, &at) == bytes) {
         *room = program_write(at, &reached);
         return *room != NULL && reached == bytes ? 0 : -EFAULT;
     }

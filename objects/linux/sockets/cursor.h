@@ -14,16 +14,16 @@
 struct cursor {
     size_t bytes; /* that are left */
     /* The rest is cursor.c's. */
-    const struct piece *next; /* copied: the program may change its own meanwhile */
+    const struct user_iovec *next; /* copied: the program may change its own meanwhile */
     size_t offset;            /* in it */
-    struct piece one;
+    struct user_iovec one;
     void *gathered;
     size_t gathered_bytes_max;
 };
 
 void cursor_of_buffer(struct cursor *cursor, uint64_t at, size_t bytes);
 /* Those that `count` structures at `told` name. Errors are those of pieces_take. */
-int64_t cursor_of_pieces(struct cursor *cursor, uint64_t told, int64_t count);
+int64_t cursor_of_iovecs(struct cursor *cursor, uint64_t user_at, int64_t count);
 
 /* The next bytes of the program: all of them or none, as Linux has it of what goes at once. -EFAULT;
  * -ENOMEM: there is none to gather them in. */

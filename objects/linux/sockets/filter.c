@@ -22,34 +22,34 @@ struct socket_filter {
 STATE_VARIABLE(uint32_t, filter_instructions);
 
 /* Makes the network call screen_ask_owner for it. */
-static bool begin_screening(const struct socket *socket)
+static bool begin_filtering(const struct socket *socket)
 {
     if (socket->kind == KIND_UDP)
-        mailbox_set_screener(ip_of(socket)->mailbox, socket);
-    return socket->kind != KIND_TCP || stream_set_screener(ip_of(socket)->stream, socket);
+        dgram_set_filter(ip_of(socket)->dgram_socket, socket);
+    return socket->kind != KIND_TCP || stream_set_filter(ip_of(socket)->stream, socket);
 }
 
 int64_t filter_attach(struct socket *socket, const void *value, uint32_t bytes)
 {
-    struct sock_fprog told;
-    if (bytes != sizeof told)
+    struct sock_fprog reported;
+    if (bytes != sizeof reported)
         return -EINVAL;
-    memcpy(&told, value, sizeof told);
+    memcpy(&reported, value, sizeof reported);
     if (option_value(socket, SOL_SOCKET, SO_LOCK_FILTER) != 0)
         return -EPERM;
-    if (told.filter == NULL || told.len == 0 || told.len > BPF_MAXINSNS)
+    if (reported.filter == NULL || reported.len == 0 || reported.len > BPF_MAXINSNS)
         return -EINVAL;
     uint64_t most =
         shortage_is_exempt() ? FILTER_INSTRUCTIONS_MAX : shortage_share(FILTER_INSTRUCTIONS_MAX);
-    size_t program_bytes = told.len * sizeof *told.filter;
-    struct socket_filter *filter = STATE(filter_instructions) + told.len > most
+    size_t program_bytes = reported.len * sizeof *reported.filter;
+    struct socket_filter *filter = STATE(filter_instructions) + reported.len > most
                                        ? NULL
                                        : malloc(sizeof *filter + program_bytes);
     if (filter == NULL)
         return -ENOMEM;
-    int64_t error = !program_take(filter->program, (uintptr_t)told.filter, program_bytes) ? -EFAULT
-                    : !bpf_check(filter->program, told.len, BPF_FOR_SOCKET)               ? -EINVAL
-                    : !begin_screening(socket) ? -EOPNOTSUPP
+    int64_t error = !program_take(filter->program, (uintptr_t)reported.filter, program_bytes) ? -EFAULT
+                    : !bpf_check(filter->program, reported.len, BPF_FOR_SOCKET)               ? -EINVAL
+                    : !begin_filtering(socket) ? -EOPNOTSUPP
                                                : 0;
     if (error != 0) {
         free(filter);
@@ -57,8 +57,8 @@ int64_t filter_attach(struct socket *socket, const void *value, uint32_t bytes)
     }
     filter_release(socket);
     filter->references = 1;
-    filter->count = told.len;
-    STATE(filter_instructions) += told.len;
+    filter->count = reported.len;
+    STATE(filter_instructions) += reported.len;
     socket->filter = filter;
     socket->has_filter = true;
     return 0;
@@ -88,7 +88,7 @@ int64_t filter_give(const struct socket *socket, uint64_t to, uint32_t room, uin
 
 void filter_inherit(struct socket *accepted, const struct socket *listener)
 {
-    if (listener->filter == NULL || !begin_screening(accepted))
+    if (listener->filter == NULL || !begin_filtering(accepted))
         return;
     accepted->filter = listener->filter;
     accepted->filter->references++;
@@ -111,7 +111,7 @@ void filter_release(struct socket *socket)
 static bool load_other(const struct bpf_input *input, int32_t offset, unsigned bytes,
                        uint32_t *value)
 {
-    const struct screened *packet = input->context;
+    const struct filter_input *packet = input->context;
     bool six = packet->head != NULL && packet->head[0] >> 4 == 6;
     int32_t head_bytes = six ? IP6_HEAD_BYTES : IP_HEAD_BYTES;
     *value = 0;
@@ -130,7 +130,7 @@ static bool load_other(const struct bpf_input *input, int32_t offset, unsigned b
     return offset >= SKF_AD_OFF && offset < 0;
 }
 
-static uint32_t run(const struct socket *socket, const struct screened *packet)
+static uint32_t run(const struct socket *socket, const struct filter_input *packet)
 {
     const struct bpf_input input = {.data = packet->data,
                                     .bytes = (uint32_t)packet->bytes,
@@ -142,12 +142,12 @@ static uint32_t run(const struct socket *socket, const struct screened *packet)
 
 bool filter_passes(const struct socket *socket, const void *data, size_t *bytes)
 {
-    uint32_t kept = run(socket, &(const struct screened){.data = data, .bytes = *bytes});
+    uint32_t kept = run(socket, &(const struct filter_input){.data = data, .bytes = *bytes});
     *bytes = kept < *bytes ? kept : *bytes;
     return kept > 0;
 }
 
-size_t screen_ask_owner(const void *owner, const struct screened *packet)
+size_t filter_ask_owner(const void *owner, const struct filter_input *packet)
 {
     const struct socket *socket = owner;
     if (socket->type == SOCK_RAW && icmp_is_blocked(socket, packet->data))

@@ -22,11 +22,11 @@ static bool is_checksum(const struct socket *socket, int level, int option)
            (level == SOL_RAW || level == IPPROTO_IPV6);
 }
 
-int64_t icmp_set(struct socket *socket, int level, int option, uint64_t told, uint32_t bytes)
+int64_t icmp_set(struct socket *socket, int level, int option, uint64_t user_at, uint32_t bytes)
 {
     if (is_checksum(socket, level, option)) { /* it is always computed */
         int32_t offset = 0;
-        if (bytes >= sizeof offset && !program_take(&offset, told, sizeof offset))
+        if (bytes >= sizeof offset && !program_take(&offset, user_at, sizeof offset))
             return -EFAULT;
         return level == SOL_RAW && offset == CHECKSUM_OFFSET ? 0 : -EINVAL;
     }
@@ -36,8 +36,8 @@ int64_t icmp_set(struct socket *socket, int level, int option, uint64_t told, ui
     struct udp_annex *annex = udp_annex(socket);
     if (annex == NULL)
         return -ENOMEM;
-    mailbox_set_screener(ip_of(socket)->mailbox, socket);
-    return program_take(annex->blocked_types, told, bytes < most ? bytes : most) ? 0 : -EFAULT;
+    dgram_set_filter(ip_of(socket)->dgram_socket, socket);
+    return program_take(annex->blocked_types, user_at, bytes < most ? bytes : most) ? 0 : -EFAULT;
 }
 
 int64_t icmp_get(const struct socket *socket, int level, int option, uint32_t value[8])

@@ -62,7 +62,7 @@ bool interface_exists(unsigned netns, unsigned link)
 
 bool interfaces_may_change(unsigned netns)
 {
-    return netns != NETNS_FIRST && identity_can(identity_current(), CAP_NET_ADMIN);
+    return netns != NETNS_FIRST && credentials_capable(credentials_current(), CAP_NET_ADMIN);
 }
 
 int interface_set_flags(unsigned netns, unsigned link, uint32_t flags, uint32_t mask)
@@ -122,7 +122,7 @@ struct list {
     uint64_t at; /* 0: only how many there would be */
 };
 
-static int64_t set_address(struct question *told, unsigned netns, unsigned link, uint32_t request)
+static int64_t set_address(struct question *reported, unsigned netns, unsigned link, uint32_t request)
 {
     struct own_address all[ROUTES_ADDRESSES_MAX];
     const struct own_address *own = all, *end = all + routes_addresses(netns, all);
@@ -130,41 +130,41 @@ static int64_t set_address(struct question *told, unsigned netns, unsigned link,
         own++;
     if (own == end)
         return -EADDRNOTAVAIL;
-    told->ip.family = AF_INET;
-    memcpy(&told->ip.address, own->address.address, sizeof told->ip.address);
+    reported->ip.family = AF_INET;
+    memcpy(&reported->ip.address, own->address.address, sizeof reported->ip.address);
     if (request == SIOCGIFNETMASK || request == SIOCGIFBRDADDR)
-        told->ip.address =
+        reported->ip.address =
             request == SIOCGIFNETMASK ? netmask_of(own->prefix_bits) : broadcast_of(own);
     return 0;
 }
 
-static int64_t answer(uint32_t request, unsigned netns, unsigned link, struct question *told)
+static int64_t answer(uint32_t request, unsigned netns, unsigned link, struct question *reported)
 {
     const struct interface interface = interface_of(netns, link);
-    memcpy(told->name, interface.name, sizeof told->name);
-    memset(told->bytes, 0, sizeof told->bytes);
+    memcpy(reported->name, interface.name, sizeof reported->name);
+    memset(reported->bytes, 0, sizeof reported->bytes);
     switch (request) {
     case SIOCGIFNAME:
     case SIOCGIFINDEX:
-        told->number = (int32_t)link;
+        reported->number = (int32_t)link;
         return 0;
     case SIOCGIFFLAGS:
-        told->flags = (int16_t)interface.flags;
+        reported->flags = (int16_t)interface.flags;
         return 0;
     case SIOCGIFADDR:
     case SIOCGIFDSTADDR:
     case SIOCGIFBRDADDR:
     case SIOCGIFNETMASK:
-        return set_address(told, netns, link, request);
+        return set_address(reported, netns, link, request);
     case SIOCGIFMTU:
-        told->number = (int32_t)interface.packet_bytes_max;
+        reported->number = (int32_t)interface.packet_bytes_max;
         return 0;
     case SIOCGIFTXQLEN:
-        told->number = INTERFACE_QUEUE_PACKETS;
+        reported->number = INTERFACE_QUEUE_PACKETS;
         return 0;
     case SIOCGIFHWADDR:
-        told->ip.family = interface.kind;
-        memcpy(told->bytes + sizeof told->ip.family, interface.hardware, sizeof interface.hardware);
+        reported->ip.family = interface.kind;
+        memcpy(reported->bytes + sizeof reported->ip.family, interface.hardware, sizeof interface.hardware);
         return 0;
     case SIOCGIFMETRIC:
     case SIOCGIFMAP:
@@ -176,45 +176,45 @@ static int64_t answer(uint32_t request, unsigned netns, unsigned link, struct qu
     }
 }
 
-static int64_t tell_list(unsigned netns, uint64_t argument)
+static int64_t report_list(unsigned netns, uint64_t argument)
 {
     struct list list;
     if (!program_take(&list, argument, sizeof list))
         return -EFAULT;
-    int32_t fit = list.at == 0 ? 0 : list.bytes / (int32_t)sizeof(struct question), told = 0;
-    for (unsigned link = LINK_LOOP; link <= LINK_WIRE && (list.at == 0 || told < fit); link++) {
+    int32_t fit = list.at == 0 ? 0 : list.bytes / (int32_t)sizeof(struct question), reported = 0;
+    for (unsigned link = LINK_LOOP; link <= LINK_WIRE && (list.at == 0 || reported < fit); link++) {
         struct question question;
         if (answer(SIOCGIFADDR, netns, link, &question) != 0)
             continue;
         if (list.at != 0 &&
-            !program_give(list.at + (uint64_t)told * sizeof question, &question, sizeof question))
+            !program_give(list.at + (uint64_t)reported * sizeof question, &question, sizeof question))
             return -EFAULT;
-        told++;
+        reported++;
     }
-    list.bytes = told * (int32_t)sizeof(struct question);
+    list.bytes = reported * (int32_t)sizeof(struct question);
     return program_give(argument, &list, sizeof list) ? 0 : -EFAULT;
 }
 
 int64_t interfaces_control(unsigned netns, uint64_t whole_request, uint64_t argument)
 {
     uint32_t request = (uint32_t)whole_request;
-    struct question told;
+    struct question reported;
     if (request == SIOCGIFCONF)
-        return tell_list(netns, argument);
+        return report_list(netns, argument);
     if (request == SIOCADDRT || request == SIOCDELRT)
         return -EPERM;
     if ((request < SIOCGIFNAME || request > SIOCETHTOOL) && request != SIOCGIFMAP)
         return -ENOTTY;
-    if (!program_take(&told, argument, sizeof told))
+    if (!program_take(&reported, argument, sizeof reported))
         return -EFAULT;
-    unsigned link = request == SIOCGIFNAME ? (unsigned)told.number
-                                           : interface_named(netns, told.name, sizeof told.name);
+    unsigned link = request == SIOCGIFNAME ? (unsigned)reported.number
+                                           : interface_named(netns, reported.name, sizeof reported.name);
     if (!interface_exists(netns, link))
         return -ENODEV;
     if (request == SIOCSIFFLAGS)
-        return interface_set_flags(netns, link, (uint16_t)told.flags, UINT16_MAX);
-    int64_t error = answer(request, netns, link, &told);
+        return interface_set_flags(netns, link, (uint16_t)reported.flags, UINT16_MAX);
+    int64_t error = answer(request, netns, link, &reported);
     if (error != 0)
         return error;
-    return program_give(argument, &told, sizeof told) ? 0 : -EFAULT;
+    return program_give(argument, &reported, sizeof reported) ? 0 : -EFAULT;
 }

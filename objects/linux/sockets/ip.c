@@ -54,7 +54,7 @@ struct ip_socket *ip_of(const struct socket *socket)
 void ip_opened(struct socket *socket, struct file *file)
 {
     const struct ip_socket *ip = ip_of(socket);
-    file_await(file, ip->stream != NULL ? (const void *)ip->stream : ip->mailbox, NULL);
+    file_await(file, ip->stream != NULL ? (const void *)ip->stream : ip->dgram_socket, NULL);
 }
 
 /* --- Addresses -------------------------------------------------------------------------------- */
@@ -82,7 +82,7 @@ static struct endpoint local_of(const struct socket *socket)
     if (ip->stream != NULL)
         stream_local(ip->stream, &local);
     else
-        mailbox_local(ip->mailbox, &local);
+        dgram_local(ip->dgram_socket, &local);
     return local;
 }
 
@@ -95,7 +95,7 @@ bool ip_remote(const struct socket *socket, struct endpoint *remote)
 {
     const struct ip_socket *ip = ip_of(socket);
     return ip->stream != NULL ? stream_remote(ip->stream, remote)
-                              : mailbox_remote(ip->mailbox, remote);
+                              : dgram_remote(ip->dgram_socket, remote);
 }
 
 struct endpoint ip_as_bound(const struct socket *socket, struct endpoint local)
@@ -105,14 +105,14 @@ struct endpoint ip_as_bound(const struct socket *socket, struct endpoint local)
     return local;
 }
 
-static int64_t bind_to(struct socket *socket, struct endpoint told)
+static int64_t bind_to(struct socket *socket, struct endpoint reported)
 {
     struct ip_socket *ip = ip_of(socket);
-    struct endpoint local = ip_as_bound(socket, told);
+    struct endpoint local = ip_as_bound(socket, reported);
     if (socket->type == SOCK_RAW)
         local.port = (uint16_t)socket->protocol; /* as Linux shows it */
     return error_of(ip->stream != NULL ? stream_bind(ip->stream, &local)
-                                       : mailbox_bind(ip->mailbox, &local));
+                                       : dgram_bind(ip->dgram_socket, &local));
 }
 
 int64_t ip_take_port(struct socket *socket)
@@ -170,7 +170,7 @@ static int64_t may_bind(const struct socket *socket, const struct endpoint *loca
     if (is_icmp(socket))
         return 0;
     if (local->port != 0 && local->port < tunable_get(TUNABLE_UNPRIVILEGED_PORT_START) &&
-        netns_host(socket->netns) == 0 && !identity_can(identity_current(), CAP_NET_BIND_SERVICE))
+        netns_host(socket->netns) == 0 && !credentials_capable(credentials_current(), CAP_NET_BIND_SERVICE))
         return -EACCES;
     if (socket->kind == KIND_TCP && local->port == SSH_PORT && socket->netns == NETNS_FIRST)
         return -EADDRINUSE; /* also of IPv6: clients would meet two servers, with two host keys */
@@ -178,15 +178,15 @@ static int64_t may_bind(const struct socket *socket, const struct endpoint *loca
     return ip_is_another_users(socket, &wanted) ? -EADDRINUSE : 0;
 }
 
-int64_t ip_bind(struct socket *socket, const struct address *told)
+int64_t ip_bind(struct socket *socket, const struct address *reported)
 {
     struct ip_socket *ip = ip_of(socket);
     struct endpoint local;
-    struct address address = *told;
+    struct address address = *reported;
     if (socket->family == AF_INET && address.family == AF_UNSPEC) /* as old programs say it */
         address.family = AF_INET;
     int64_t error = address_endpoint(&address, socket->family, &local);
-    if (error == 0 && told->family == AF_UNSPEC && !endpoint_is_any(&local))
+    if (error == 0 && reported->family == AF_UNSPEC && !endpoint_is_any(&local))
         return -EAFNOSUPPORT;
     if (error != 0)
         return error == -ENETUNREACH ? -EADDRNOTAVAIL : error;
@@ -282,9 +282,9 @@ int64_t ip_packet_bytes_max(const struct socket *socket)
     return has_route ? (int64_t)route.packet_bytes_max : -ENOTCONN;
 }
 
-size_t ip_under_way(const struct socket *socket)
+size_t ip_in_flight(const struct socket *socket)
 {
-    return socket->kind == KIND_TCP ? stream_under_way(ip_of(socket)->stream) : 0;
+    return socket->kind == KIND_TCP ? stream_in_flight(ip_of(socket)->stream) : 0;
 }
 
 /* --- Births ----------------------------------------------------------------------------------- */
@@ -371,19 +371,19 @@ struct socket *ip_socket_new(int family, int type, int protocol, unsigned netns)
     if (!shortage_admits(SHORTAGE_UDP_SOCKETS, network_mailboxes_used(), NETWORK_MAILBOXES_MAX))
         return NULL;
     struct ip_socket *ip = calloc(1, sizeof *ip);
-    enum mailbox_type its = protocol == IPPROTO_UDP ? MAILBOX_UDP
-                            : type == SOCK_RAW      ? MAILBOX_RAW_ICMP
-                                                    : MAILBOX_ECHO;
-    struct mailbox *mailbox = ip == NULL ? NULL : mailbox_new(its, netns);
-    if (mailbox == NULL) {
+    enum dgram_type its = protocol == IPPROTO_UDP ? DGRAM_UDP
+                            : type == SOCK_RAW      ? DGRAM_RAW_ICMP
+                                                    : DGRAM_ECHO;
+    struct dgram_socket *dgram = ip == NULL ? NULL : dgram_new(its, netns);
+    if (dgram == NULL) {
         free(ip);
         return NULL;
     }
     ip_init(ip, KIND_UDP, family, type, protocol);
-    ip->mailbox = mailbox;
+    ip->dgram_socket = dgram;
     if (is_ordinary)
-        mailbox_set_ordinary(mailbox);
-    mailbox_listen(mailbox, MAILBOX_HEARS_PEER);
+        dgram_set_ordinary(dgram);
+    dgram_set_error_flags(dgram, DGRAM_REPORTS_REFUSAL);
     defaults_apply(&ip->socket);
     if (type == SOCK_RAW)
         (void)ip_take_port(&ip->socket); /* it receives from now on */

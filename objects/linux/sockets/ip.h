@@ -6,19 +6,19 @@
 #include "objects/linux/sockets/socket.h"
 #include "objects/network/ipv6/routes.h"
 
-struct mailbox;
+struct dgram_socket;
 struct stream;
 struct udp_annex;
 
 struct ip_socket {
     struct socket socket;
     struct stream *stream;   /* of TCP; NULL: it is of UDP */
-    struct mailbox *mailbox; /* likewise */
+    struct dgram_socket *dgram_socket; /* likewise */
     struct endpoint bound;   /* as the program said it; else any of its family */
     bool is_bound;
     bool was_refused;        /* then it reads as if it had ended */
     bool connecting;         /* nobody was told yet how that ended */
-    bool tells_left;         /* with what is read: how much more there is */
+    bool reports_inq;         /* with what is read: how much more there is */
     uint64_t last_ns;        /* by the wall clock: the last datagram that was read had come */
     struct udp_annex *annex; /* owned; NULL: it has needed none */
 };
@@ -38,11 +38,11 @@ unsigned ip_device(const struct socket *socket);
 /* When the datagram came that was read last. 0: none was. */
 uint64_t udp_last_ns(const struct socket *socket);
 /* -EMSGSIZE; of IPv6 it stands in the queue of errors, too. */
-int64_t udp_refuse_length(struct socket *socket, const struct letter *letter);
+int64_t udp_refuse_length(struct socket *socket, const struct ancillary *ancillary);
 /* The oldest of that queue: how much of its data came to the program. -EAGAIN, -EFAULT. */
-int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct letter *letter);
+int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct ancillary *ancillary);
 /* Of any socket: what was sent and has not arrived; of one that listens, who waits for it. */
-size_t ip_under_way(const struct socket *socket);
+size_t ip_in_flight(const struct socket *socket);
 /* The longest packet to its peer. -ENOTCONN. */
 int64_t ip_packet_bytes_max(const struct socket *socket);
 /* Whether it has a port. */
@@ -64,7 +64,7 @@ struct ip_socket *ip_of(const struct socket *socket);
 int64_t error_of(enum network_status status);
 unsigned events_of(unsigned ready); /* of the network, as poll has them */
 void ip_opened(struct socket *socket, struct file *file);
-int64_t ip_bind(struct socket *socket, const struct address *told);
+int64_t ip_bind(struct socket *socket, const struct address *reported);
 int64_t ip_name(const struct socket *socket, bool peer, struct address *address);
 /* Any address of IPv6 is any of IPv4, too, unless the program says no. */
 struct endpoint ip_as_bound(const struct socket *socket, struct endpoint local);

@@ -4,7 +4,7 @@
 #define OBJECTS_LINUX_SOCKETS_LIMITS_H
 
 /* As Linux has them. */
-#define MESSAGE_PIECES_MAX 1024    /* and messages of one call */
+#define MESSAGE_IOVECS_MAX 1024    /* and messages of one call */
 #define CONTROL_BYTES_MAX 20480u   /* beside a message that is sent */
 #define PASSED_MAX 253             /* files in one message */
 #define UDP_SEGMENTS_MAX 64u       /* of one call with UDP_SEGMENT */
@@ -20,11 +20,11 @@
  * 319 KiB at most with its usual room, which the queue of its segments holds. */
 #define SEND_MORE_BYTES_SURE (128u << 10)
 #define SEND_MORE_PARTS 32u
-#define SEND_PIECE_BYTES 65536u /* of a stream's data, taken at once: what a connection takes */
+#define SEND_CHUNK_BYTES 65536u /* of a stream's data, taken at once: what a connection takes */
 #define OPTIONS_MAX 96          /* that are kept of each socket: some 85 are known */
 #define OPTION_WORDS_MAX 58     /* of the longest one, TCP's facts */
-#define NOTES_MAX 8             /* beside a datagram: so many kinds can come together */
-#define NOTE_BYTES_MAX 44       /* an error, with who told of it */
+#define CMSGS_MAX 8             /* beside a datagram: so many kinds can come together */
+#define CMSG_BYTES_MAX 44       /* an error, with who told of it */
 
 #define NETLINK_MESSAGE_BYTES_MAX 1024  /* of an answer: a link's has some 450 */
 #define NETLINK_QUEUED_BYTES_MAX 65536u /* in a socket: all that there is to tell, ten times */
@@ -32,8 +32,8 @@
 #define FILTER_INSTRUCTIONS_MAX 65536u /* of all socket filters: a broadcast may run them all */
 
 #define SOCKETS_MAX 65536u          /* of all kinds: binding a port and /proc go through them */
-#define CALL_PIECE_BYTES (1u << 20) /* that one call sends or receives before others run, */
-#define CALL_PIECE_MESSAGES 64u     /* ... or so many messages */
+#define CALL_CHUNK_BYTES (1u << 20) /* that one call sends or receives before others run, */
+#define CALL_CHUNK_MESSAGES 64u     /* ... or so many messages */
 
 /* Between sockets of the world. */
 #define NAME_BUCKETS 4096u             /* of abstract names: 16 in each at most, on average */
@@ -45,6 +45,6 @@
 /* That wait in all of them together: half of the personality's heap in a world of 512 MiB. Nobody has
  * more than what is left, but each socket may have one packet. */
 #define QUEUED_BYTES_MAX (24u << 20)
-#define FILES_UNDER_WAY_MAX 16384u /* each keeps something open that no process counts */
+#define FILES_IN_FLIGHT_MAX 16384u /* each keeps something open that no process counts */
 
 #endif

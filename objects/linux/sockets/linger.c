@@ -10,7 +10,7 @@ bool socket_must_linger(const struct file *file)
 {
     struct socket *socket = file->state;
     return socket->linger[0] != 0 && socket->linger[1] != 0 && !socket->listens &&
-           file->references == 1 && ip_under_way(socket) != 0 && tcp_kind.unread(socket) == 0;
+           file->references == 1 && ip_in_flight(socket) != 0 && tcp_kind.unread(socket) == 0;
 }
 
 void socket_linger(struct file *file)
@@ -21,7 +21,7 @@ void socket_linger(struct file *file)
     epolls_forget(file);
     listener_forget(file);
     int64_t error = tcp_kind.shutdown(socket, SEND_SHUTDOWN);
-    while (error == 0 && ip_under_way(socket) > FIN_BYTES && tcp_kind.unread(socket) == 0 &&
+    while (error == 0 && ip_in_flight(socket) > FIN_BYTES && tcp_kind.unread(socket) == 0 &&
            abi_clock() < deadline_ns)
         error = file_wait(file, file->awaited, deadline_ns);
 }

@@ -18,23 +18,23 @@
 enum { SCM_RIGHTS = 1, SCM_CREDENTIALS = 2 };
 
 /* struct msghdr and struct mmsghdr. */
-struct message {
+struct user_msghdr {
     uint64_t address;
     uint32_t address_bytes, padding;
-    uint64_t pieces, count;
+    uint64_t iovecs, count;
     uint64_t control, control_bytes;
     int32_t flags, more_padding;
 };
 
-struct many_messages {
-    struct message message;
+struct mmsghdr {
+    struct user_msghdr message;
     uint32_t bytes, padding;
 };
 
-_Static_assert(sizeof(struct message) == 56 && sizeof(struct many_messages) == 64, "as programs");
+_Static_assert(sizeof(struct user_msghdr) == 56 && sizeof(struct mmsghdr) == 64, "as programs");
 
 /* The head of a control message; its data follow. */
-struct control {
+struct user_cmsghdr {
     uint64_t bytes;
     int32_t level, type;
 };
@@ -43,16 +43,16 @@ struct control {
 
 /* --- What a program sends beside the bytes ---------------------------------------------------- */
 
-static int64_t take_files(const int32_t *numbers, size_t count, struct letter *letter)
+static int64_t take_files(const int32_t *numbers, size_t count, struct ancillary *ancillary)
 {
-    if (letter->file_count + count > PASSED_MAX)
+    if (ancillary->file_count + count > PASSED_MAX)
         return -EINVAL;
     for (size_t i = 0; i < count; i++) {
         struct file *file = file_or_path_of(numbers[i]);
         if (file == NULL)
             return -EBADF;
         file->references++;
-        letter->files[letter->file_count++] = file;
+        ancillary->files[ancillary->file_count++] = file;
     }
     return 0;
 }
@@ -63,26 +63,26 @@ static bool is_one_of(const uint32_t ids[IDS], uint32_t id)
 }
 
 /* A program may tell who it is, and root that it is another one. */
-static int64_t take_credentials(const void *data, size_t bytes, struct letter *letter)
+static int64_t take_credentials(const void *data, size_t bytes, struct ancillary *ancillary)
 {
-    const struct identity *own = identity_current();
-    struct credentials *sender = &letter->sender;
+    const struct credentials *own = credentials_current();
+    struct ucred *sender = &ancillary->sender;
     if (bytes != sizeof *sender)
         return -EINVAL;
     memcpy(sender, data, sizeof *sender);
-    sender->process = pid_to_id(sender->process);
-    if (sender->user == UINT32_MAX || sender->group == UINT32_MAX)
+    sender->pid = pid_to_id(sender->pid);
+    if (sender->uid == UINT32_MAX || sender->gid == UINT32_MAX)
         return -EINVAL;
-    if ((sender->process != process_current()->id && !identity_can(own, CAP_SYS_ADMIN)) ||
-        (!is_one_of(own->users, sender->user) && !identity_can(own, CAP_SETUID)) ||
-        (!is_one_of(own->groups, sender->group) && !identity_can(own, CAP_SETGID)))
+    if ((sender->pid != process_current()->id && !credentials_capable(own, CAP_SYS_ADMIN)) ||
+        (!is_one_of(own->uids, sender->uid) && !credentials_capable(own, CAP_SETUID)) ||
+        (!is_one_of(own->gids, sender->gid) && !credentials_capable(own, CAP_SETGID)))
         return -EPERM;
-    letter->has_sender = true;
-    return process_of(sender->process) != NULL ? 0 : -ESRCH;
+    ancillary->has_sender = true;
+    return process_of(sender->pid) != NULL ? 0 : -ESRCH;
 }
 
 /* A byte of the IP header. With IPv6, -1 means the socket's own. */
-static int64_t take_byte(const struct control *control, const uint8_t *data, size_t bytes,
+static int64_t take_byte(const struct user_cmsghdr *control, const uint8_t *data, size_t bytes,
                          int *value, bool *has_value)
 {
     bool six = control->level == IPPROTO_IPV6;
@@ -97,74 +97,74 @@ static int64_t take_byte(const struct control *control, const uint8_t *data, siz
     return *value < least || *value > UINT8_MAX ? -EINVAL : 0;
 }
 
-static int64_t take_packet_info(bool six, const uint8_t *data, size_t bytes, struct letter *letter)
+static int64_t take_packet_info(bool six, const uint8_t *data, size_t bytes, struct ancillary *ancillary)
 {
     struct address source = {.bytes = sizeof(struct sockaddr_in6), .family = AF_INET6};
     if (bytes < (six ? sizeof(struct in6_pktinfo) : sizeof(struct in_pktinfo)))
         return -EINVAL;
-    memcpy(&letter->link, data + (six ? offsetof(struct in6_pktinfo, ipi6_ifindex) : 0),
-           sizeof letter->link);
+    memcpy(&ancillary->link, data + (six ? offsetof(struct in6_pktinfo, ipi6_ifindex) : 0),
+           sizeof ancillary->link);
     if (!six) {
-        memcpy(letter->source.address, data + offsetof(struct in_pktinfo, ipi_spec_dst),
-               sizeof letter->source.address);
+        memcpy(ancillary->source.address, data + offsetof(struct in_pktinfo, ipi_spec_dst),
+               sizeof ancillary->source.address);
         return 0;
     }
     memcpy(source.data + offsetof(struct sockaddr_in6, sin6_addr), data, sizeof(struct in6_addr));
-    return address_endpoint(&source, AF_INET6, &letter->source);
+    return address_endpoint(&source, AF_INET6, &ancillary->source);
 }
 
 /* How one datagram is to be sent. */
-static int64_t take_head(const struct socket *socket, const struct control *control,
-                         const uint8_t *data, size_t bytes, struct letter *letter)
+static int64_t take_head(const struct socket *socket, const struct user_cmsghdr *control,
+                         const uint8_t *data, size_t bytes, struct ancillary *ancillary)
 {
     bool six = control->level == IPPROTO_IPV6 && socket->family == AF_INET6;
     if (control->level == IPPROTO_UDP && socket->protocol == IPPROTO_UDP) {
-        if (control->type != UDP_SEGMENT || bytes != sizeof letter->segment_bytes)
+        if (control->type != UDP_SEGMENT || bytes != sizeof ancillary->segment_bytes)
             return -EINVAL;
-        memcpy(&letter->segment_bytes, data, bytes);
-        letter->has_segment = true;
+        memcpy(&ancillary->segment_bytes, data, bytes);
+        ancillary->has_segment = true;
     }
     if (control->level != IPPROTO_IP && !six)
         return 0;
     if (control->type == (six ? IPV6_TCLASS : IP_TOS))
-        return take_byte(control, data, bytes, &letter->service, &letter->has_service);
+        return take_byte(control, data, bytes, &ancillary->service, &ancillary->has_tos);
     if (control->type == (six ? IPV6_HOPLIMIT : IP_TTL))
-        return take_byte(control, data, bytes, &letter->hops, &letter->has_hops);
+        return take_byte(control, data, bytes, &ancillary->hops, &ancillary->has_hops);
     if (control->type == (six ? IPV6_PKTINFO : IP_PKTINFO))
-        return take_packet_info(six, data, bytes, letter);
+        return take_packet_info(six, data, bytes, ancillary);
     return six ? 0 : -EINVAL;
 }
 
-static int64_t take_one(const struct socket *socket, const struct control *control,
-                        const uint8_t *data, size_t bytes, struct letter *letter)
+static int64_t take_one(const struct socket *socket, const struct user_cmsghdr *control,
+                        const uint8_t *data, size_t bytes, struct ancillary *ancillary)
 {
     if (socket->family != AF_UNIX)
-        return socket->kind == KIND_UDP ? take_head(socket, control, data, bytes, letter) : 0;
+        return socket->kind == KIND_UDP ? take_head(socket, control, data, bytes, ancillary) : 0;
     if (control->level != SOL_SOCKET)
         return 0;
     if (control->type == SCM_RIGHTS)
-        return take_files((const int32_t *)(const void *)data, bytes / sizeof(int32_t), letter);
-    return control->type == SCM_CREDENTIALS ? take_credentials(data, bytes, letter) : -EINVAL;
+        return take_files((const int32_t *)(const void *)data, bytes / sizeof(int32_t), ancillary);
+    return control->type == SCM_CREDENTIALS ? take_credentials(data, bytes, ancillary) : -EINVAL;
 }
 
-static int64_t take_control(const struct socket *socket, uint64_t told, uint64_t bytes,
-                            struct letter *letter)
+static int64_t take_control(const struct socket *socket, uint64_t user_at, uint64_t bytes,
+                            struct ancillary *ancillary)
 {
     if (bytes > CONTROL_BYTES_MAX)
         return -ENOBUFS;
     uint8_t *at = task_scratch(bytes + 1);
     if (at == NULL)
         return -ENOBUFS;
-    if (!program_take(at, told, bytes))
+    if (!program_take(at, user_at, bytes))
         return -EFAULT;
     int64_t error = 0;
-    while (bytes >= sizeof(struct control) && error == 0) {
-        struct control control;
+    while (bytes >= sizeof(struct user_cmsghdr) && error == 0) {
+        struct user_cmsghdr control;
         memcpy(&control, at, sizeof control);
         if (control.bytes < sizeof control || control.bytes > bytes)
             return -EINVAL;
         error =
-            take_one(socket, &control, at + sizeof control, control.bytes - sizeof control, letter);
+            take_one(socket, &control, at + sizeof control, control.bytes - sizeof control, ancillary);
         uint64_t used = ALIGNED(control.bytes) < bytes ? ALIGNED(control.bytes) : bytes;
         at += used;
         bytes -= used;
@@ -180,14 +180,14 @@ bool socket_wants_stamps(const struct socket *socket)
            option_value(socket, SOL_SOCKET, SO_TIMESTAMPNS) != 0;
 }
 
-void letter_add_stamp(const struct socket *socket, uint64_t wall_ns, struct letter *letter)
+void ancillary_add_timestamp(const struct socket *socket, uint64_t wall_ns, struct ancillary *ancillary)
 {
     int64_t time[2] = {(int64_t)(wall_ns / 1000000000u), (int64_t)(wall_ns % 1000000000u)};
     if (option_value(socket, SOL_SOCKET, SO_TIMESTAMPNS) != 0) {
-        letter_add_note(letter, SOL_SOCKET, SO_TIMESTAMPNS, time, sizeof time);
+        ancillary_add_cmsg(ancillary, SOL_SOCKET, SO_TIMESTAMPNS, time, sizeof time);
     } else if (option_value(socket, SOL_SOCKET, SO_TIMESTAMP) != 0) {
         time[1] /= 1000;
-        letter_add_note(letter, SOL_SOCKET, SO_TIMESTAMP, time, sizeof time);
+        ancillary_add_cmsg(ancillary, SOL_SOCKET, SO_TIMESTAMP, time, sizeof time);
     }
 }
 
@@ -196,10 +196,10 @@ struct control_room {
 };
 
 /* Returns whether all of it had room. */
-static bool tell_control(struct control_room *room, int level, int type, const void *data,
+static bool report_control(struct control_room *room, int level, int type, const void *data,
                          size_t bytes)
 {
-    struct control control = {sizeof control + bytes, level, type};
+    struct user_cmsghdr control = {sizeof control + bytes, level, type};
     if (room->at == 0 || room->left < sizeof control)
         return false;
     bool fits = control.bytes <= room->left;
@@ -214,119 +214,119 @@ static bool tell_control(struct control_room *room, int level, int type, const v
 }
 
 /* Files that find no room are closed. */
-static bool tell_files(struct control_room *room, struct letter *letter, bool closes)
+static bool report_files(struct control_room *room, struct ancillary *ancillary, bool closes)
 {
     int32_t numbers[PASSED_MAX];
     unsigned given = 0;
-    size_t fit = room->at == 0 || room->left < sizeof(struct control)
+    size_t fit = room->at == 0 || room->left < sizeof(struct user_cmsghdr)
                      ? 0
-                     : (room->left - sizeof(struct control)) / sizeof *numbers;
-    fit = fit < letter->file_count ? fit : letter->file_count;
-    size_t wanted = sizeof(struct control) + fit * sizeof *numbers, reached = wanted;
+                     : (room->left - sizeof(struct user_cmsghdr)) / sizeof *numbers;
+    fit = fit < ancillary->file_count ? fit : ancillary->file_count;
+    size_t wanted = sizeof(struct user_cmsghdr) + fit * sizeof *numbers, reached = wanted;
     if (fit > 0 && (program_write(room->at, &reached) == NULL || reached < wanted))
         fit = 0;
     while (given < fit) {
-        struct file *file = letter->files[given];
+        struct file *file = ancillary->files[given];
         file->references++;
-        int64_t number = file_number(file, 0, closes);
+        int64_t number = file_install_fd(file, 0, closes);
         if (number < 0)
             break;
         numbers[given++] = (int32_t)number;
     }
-    bool all = given == letter->file_count;
-    letter_drop_files(letter);
+    bool all = given == ancillary->file_count;
+    ancillary_drop_files(ancillary);
     if (given > 0)
-        (void)tell_control(room, SOL_SOCKET, SCM_RIGHTS, numbers, given * sizeof *numbers);
+        (void)report_control(room, SOL_SOCKET, SCM_RIGHTS, numbers, given * sizeof *numbers);
     return all;
 }
 
 /* Returns whether all had room; what there was of it is left in `room`. */
-static bool tell_all(struct control_room *room, struct letter *letter, bool closes)
+static bool report_all(struct control_room *room, struct ancillary *ancillary, bool closes)
 {
     bool fits = true;
-    for (unsigned i = 0; i < letter->note_count; i++) {
-        const struct note *note = &letter->notes[i];
-        fits = tell_control(room, note->level, note->type, note->data, note->bytes) && fits;
+    for (unsigned i = 0; i < ancillary->cmsg_count; i++) {
+        const struct cmsg *cmsg = &ancillary->cmsgs[i];
+        fits = report_control(room, cmsg->level, cmsg->type, cmsg->data, cmsg->bytes) && fits;
     }
-    if (letter->has_sender) {
-        struct credentials sender = letter->sender;
-        sender.process = pid_of(sender.process);
-        fits = tell_control(room, SOL_SOCKET, SCM_CREDENTIALS, &sender, sizeof sender) && fits;
+    if (ancillary->has_sender) {
+        struct ucred sender = ancillary->sender;
+        sender.pid = pid_of(sender.pid);
+        fits = report_control(room, SOL_SOCKET, SCM_CREDENTIALS, &sender, sizeof sender) && fits;
     }
-    if (letter->file_count > 0)
-        fits = tell_files(room, letter, closes) && fits;
+    if (ancillary->file_count > 0)
+        fits = report_files(room, ancillary, closes) && fits;
     return fits;
 }
 
 /* --- Calls ------------------------------------------------------------------------------------ */
 
-static int64_t take_pieces(struct cursor *cursor, const struct message *message)
+static int64_t import_iovecs(struct cursor *cursor, const struct user_msghdr *message)
 {
-    return message->count > MESSAGE_PIECES_MAX
+    return message->count > MESSAGE_IOVECS_MAX
                ? -EMSGSIZE
-               : cursor_of_pieces(cursor, message->pieces, (int64_t)message->count);
+               : cursor_of_iovecs(cursor, message->iovecs, (int64_t)message->count);
 }
 
 /* *is_whole is set on success: a stream may take only a part. */
-static int64_t send_message(int number, uint64_t told, int flags, bool *is_whole)
+static int64_t send_message(int fd, uint64_t user_at, int flags, bool *is_whole)
 {
     int64_t error;
-    struct message message;
+    struct user_msghdr message;
     struct cursor cursor;
-    struct socket *socket = socket_of_number(number, &error);
+    struct socket *socket = socket_of_fd(fd, &error);
     if (error != 0)
         return error;
-    if (!program_take(&message, told, sizeof message))
+    if (!program_take(&message, user_at, sizeof message))
         return -EFAULT;
-    struct letter letter = {.file_count = 0};
+    struct ancillary ancillary = {.file_count = 0};
     if ((int32_t)message.address_bytes > ADDRESS_BYTES_MAX)
         message.address_bytes = ADDRESS_BYTES_MAX;
     if (message.address != 0)
-        error = address_take(&letter.address, message.address, message.address_bytes);
+        error = address_take(&ancillary.address, message.address, message.address_bytes);
     if (error == 0)
-        error = take_pieces(&cursor, &message);
+        error = import_iovecs(&cursor, &message);
     if (error == 0 && message.control_bytes != 0)
-        error = take_control(socket, message.control, message.control_bytes, &letter);
-    int64_t sent = error != 0 ? error : socket_send(socket, &cursor, flags, &letter);
-    letter_drop_files(&letter);
+        error = take_control(socket, message.control, message.control_bytes, &ancillary);
+    int64_t sent = error != 0 ? error : socket_send(socket, &cursor, flags, &ancillary);
+    ancillary_drop_files(&ancillary);
     *is_whole = error == 0 && cursor.bytes == 0;
     return sent;
 }
 
-int64_t linux_sendmsg(int number, uint64_t told, int flags)
+int64_t linux_sendmsg(int number, uint64_t user_at, int flags)
 {
     bool is_whole;
-    return send_message(number, told, flags, &is_whole);
+    return send_message(number, user_at, flags, &is_whole);
 }
 
-int64_t linux_recvmsg(int number, uint64_t told, int flags)
+int64_t linux_recvmsg(int fd, uint64_t user_at, int flags)
 {
     int64_t error;
-    struct message message;
+    struct user_msghdr message;
     struct cursor cursor;
-    struct socket *socket = socket_of_number(number, &error);
+    struct socket *socket = socket_of_fd(fd, &error);
     if (error != 0)
         return error;
-    if (!program_take(&message, told, sizeof message))
+    if (!program_take(&message, user_at, sizeof message))
         return -EFAULT;
     if (message.address != 0 && (int32_t)message.address_bytes < 0)
         return -EINVAL;
-    error = take_pieces(&cursor, &message);
+    error = import_iovecs(&cursor, &message);
     if (error != 0)
         return error;
-    struct letter letter = {.file_count = 0};
-    int64_t got = socket_receive(socket, &cursor, flags, &letter);
+    struct ancillary ancillary = {.file_count = 0};
+    int64_t got = socket_receive(socket, &cursor, flags, &ancillary);
     if (got < 0)
         return got;
     struct control_room room = {message.control, message.control_bytes};
-    bool fits = tell_all(&room, &letter, (flags & MSG_CMSG_CLOEXEC) != 0);
+    bool fits = report_all(&room, &ancillary, (flags & MSG_CMSG_CLOEXEC) != 0);
     if (message.address != 0) {
-        error = address_give(&letter.address, message.address, message.address_bytes);
-        message.address_bytes = letter.address.bytes;
+        error = address_give(&ancillary.address, message.address, message.address_bytes);
+        message.address_bytes = ancillary.address.bytes;
     }
-    message.flags = letter.flags | (fits ? 0 : MSG_CTRUNC) | (flags & MSG_CMSG_CLOEXEC);
+    message.flags = ancillary.flags | (fits ? 0 : MSG_CTRUNC) | (flags & MSG_CMSG_CLOEXEC);
     message.control_bytes -= room.left;
-    if (error == 0 && !program_give(told, &message, sizeof message))
+    if (error == 0 && !program_give(user_at, &message, sizeof message))
         error = -EFAULT;
     return error != 0 ? error : got;
 }
@@ -334,30 +334,30 @@ int64_t linux_recvmsg(int number, uint64_t told, int flags)
 /* Where the count of a message's bytes stands. */
 static uint64_t bytes_at(uint64_t messages, unsigned i)
 {
-    return messages + i * sizeof(struct many_messages) + offsetof(struct many_messages, bytes);
+    return messages + i * sizeof(struct mmsghdr) + offsetof(struct mmsghdr, bytes);
 }
 
 /* Behind a message of `bytes`; *work counts since others last ran. False: the task is to end. */
 static bool end_message(uint32_t bytes, uint64_t *work)
 {
     task_drop_scratch(task_current());
-    *work += bytes + CALL_PIECE_BYTES / CALL_PIECE_MESSAGES;
-    if (*work < CALL_PIECE_BYTES && !entry_watch.tick_is_due)
+    *work += bytes + CALL_CHUNK_BYTES / CALL_CHUNK_MESSAGES;
+    if (*work < CALL_CHUNK_BYTES && !entry_watch.tick_is_due)
         return true;
     *work = 0;
     return pause_for_others();
 }
 
-int64_t linux_sendmmsg(int number, uint64_t messages, unsigned count, int flags)
+int64_t linux_sendmmsg(int fd, uint64_t messages, unsigned count, int flags)
 {
     int64_t error;
-    if (socket_of_number(number, &error) == NULL)
+    if (socket_of_fd(fd, &error) == NULL)
         return error;
-    count = count < MESSAGE_PIECES_MAX ? count : MESSAGE_PIECES_MAX;
+    count = count < MESSAGE_IOVECS_MAX ? count : MESSAGE_IOVECS_MAX;
     uint64_t work = 0;
     for (unsigned i = 0; i < count; i++) {
         bool is_whole = false;
-        int64_t sent = send_message(number, messages + i * sizeof(struct many_messages),
+        int64_t sent = send_message(fd, messages + i * sizeof(struct mmsghdr),
                                     flags | (i > 0 ? LATER_ONE : 0), &is_whole);
         const uint32_t bytes = (uint32_t)sent;
         if (sent >= 0 && !program_give(bytes_at(messages, i), &bytes, sizeof bytes))
@@ -380,19 +380,19 @@ static bool give_time_left(uint64_t to, uint64_t deadline_ns)
 }
 
 /* The time is looked at behind each message only, as on Linux. */
-int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags, uint64_t timeout)
+int64_t linux_recvmmsg(int fd, uint64_t messages, unsigned count, int flags, uint64_t timeout)
 {
-    struct linux_time patience;
-    if (timeout != 0 && !program_take(&patience, timeout, sizeof patience))
+    struct linux_time time_left;
+    if (timeout != 0 && !program_take(&time_left, timeout, sizeof time_left))
         return -EFAULT;
-    if (timeout != 0 && !time_is_valid(&patience))
+    if (timeout != 0 && !time_is_valid(&time_left))
         return -EINVAL;
     int64_t error;
-    if (socket_of_number(number, &error) == NULL)
+    if (socket_of_fd(fd, &error) == NULL)
         return error;
-    uint64_t deadline_ns = timeout == 0 ? ABI_NEVER : deadline_after(&patience), work = 0;
+    uint64_t deadline_ns = timeout == 0 ? ABI_NEVER : deadline_after(&time_left), work = 0;
     for (unsigned i = 0; i < count; i++) {
-        int64_t got = linux_recvmsg(number, messages + i * sizeof(struct many_messages),
+        int64_t got = linux_recvmsg(fd, messages + i * sizeof(struct mmsghdr),
                                     (flags & ~MSG_WAITFORONE) | (i > 0 ? LATER_ONE : 0));
         const uint32_t bytes = (uint32_t)got;
         if (got >= 0 && !program_give(bytes_at(messages, i), &bytes, sizeof bytes))

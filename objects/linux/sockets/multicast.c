@@ -67,21 +67,21 @@ static unsigned link_named(int index, uint32_t address)
 }
 
 static struct group_request decode(const struct group_option *option, bool six,
-                                   const union request *told, uint32_t bytes)
+                                   const union request *reported, uint32_t bytes)
 {
-    struct group_request request = {.change = option->change, .group = endpoint_from(six, told)};
+    struct group_request request = {.change = option->change, .group = endpoint_from(six, reported)};
     if (option->form == IP_MREQN) {
-        request.link = link_named(bytes < sizeof told->four ? 0 : told->four.imr_ifindex,
-                                  told->four.imr_address.s_addr);
+        request.link = link_named(bytes < sizeof reported->four ? 0 : reported->four.imr_ifindex,
+                                  reported->four.imr_address.s_addr);
     } else if (option->form == IP_MREQ_SOURCE) {
-        request.link = link_named(0, told->four_with_source.imr_interface);
-        request.source = endpoint_from(false, &told->four_with_source.imr_sourceaddr);
+        request.link = link_named(0, reported->four_with_source.imr_interface);
+        request.source = endpoint_from(false, &reported->four_with_source.imr_sourceaddr);
     } else if (option->form == IPV6_MREQ) {
-        request.link = (unsigned)told->six.ipv6mr_ifindex;
+        request.link = (unsigned)reported->six.ipv6mr_ifindex;
     } else {
-        request.link = told->either.gsr_interface;
-        request.group = endpoint_in(six, &told->either.gsr_group);
-        request.source = endpoint_in(six, &told->either.gsr_source);
+        request.link = reported->either.gsr_interface;
+        request.group = endpoint_in(six, &reported->either.gsr_group);
+        request.source = endpoint_in(six, &reported->either.gsr_source);
     }
     return request;
 }
@@ -89,36 +89,36 @@ static struct group_request decode(const struct group_option *option, bool six,
 static int64_t change_membership(const struct socket *socket, const struct group_option *option,
                                  bool six, uint64_t at, uint32_t bytes)
 {
-    union request told = {.either = {0}};
+    union request reported = {.either = {0}};
     if (socket->kind != KIND_UDP)
         return -EPROTO;
     if (bytes < form_bytes_min[option->form])
         return -EINVAL;
-    if (!program_take(&told, at, bytes < sizeof told ? bytes : sizeof told))
+    if (!program_take(&reported, at, bytes < sizeof reported ? bytes : sizeof reported))
         return -EFAULT;
     if (option->level == EITHER_LEVEL &&
-        told.either.gsr_group.ss_family != (six ? AF_INET6 : AF_INET))
+        reported.either.gsr_group.ss_family != (six ? AF_INET6 : AF_INET))
         return six || option->form == GROUP_SOURCE_REQ ? -EADDRNOTAVAIL : -EINVAL;
-    const struct group_request request = decode(option, six, &told, bytes);
+    const struct group_request request = decode(option, six, &reported, bytes);
     if (!endpoint_is_group(&request.group) && (six || request.change != GROUP_LEAVE))
         return -EINVAL;
     if ((request.link > LINK_WIRE || socket->netns != NETNS_FIRST) && request.change != GROUP_LEAVE)
         return -ENODEV;
-    enum network_status status = groups_change(ip_of(socket)->mailbox, &request);
+    enum network_status status = groups_change(ip_of(socket)->dgram_socket, &request);
     return status == NETWORK_NO_HOST ? -EADDRNOTAVAIL : error_of(status);
 }
 
 /* From a struct in_addr, ip_mreq or ip_mreqn. */
 static int64_t choose_interface(struct socket *socket, uint64_t at, uint32_t bytes)
 {
-    struct ip_mreqn told = {0};
-    if (socket->kind != KIND_UDP || bytes < sizeof told.imr_address)
+    struct ip_mreqn reported = {0};
+    if (socket->kind != KIND_UDP || bytes < sizeof reported.imr_address)
         return -EINVAL;
-    size_t whole = bytes < sizeof told ? sizeof(struct ip_mreq) : sizeof told;
-    if (bytes < whole ? !program_take(&told.imr_address, at, sizeof told.imr_address)
-                      : !program_take(&told, at, whole))
+    size_t whole = bytes < sizeof reported ? sizeof(struct ip_mreq) : sizeof reported;
+    if (bytes < whole ? !program_take(&reported.imr_address, at, sizeof reported.imr_address)
+                      : !program_take(&reported, at, whole))
         return -EFAULT;
-    unsigned link = link_named(told.imr_ifindex, told.imr_address.s_addr);
+    unsigned link = link_named(reported.imr_ifindex, reported.imr_address.s_addr);
     if (link > LINK_WIRE || (link != 0 && socket->netns != NETNS_FIRST))
         return -EADDRNOTAVAIL;
     if (link != 0 && ip_device(socket) != 0 && link != ip_device(socket))
@@ -127,18 +127,18 @@ static int64_t choose_interface(struct socket *socket, uint64_t at, uint32_t byt
     if (annex == NULL)
         return -ENOMEM;
     annex->multicast_link = (uint8_t)link;
-    option_store(socket, IPPROTO_IP, IP_MULTICAST_IF, (int)told.imr_address.s_addr);
+    option_store(socket, IPPROTO_IP, IP_MULTICAST_IF, (int)reported.imr_address.s_addr);
     return 0;
 }
 
-int64_t multicast_set(struct socket *socket, int level, int option, uint64_t told, uint32_t bytes)
+int64_t multicast_set(struct socket *socket, int level, int option, uint64_t user_at, uint32_t bytes)
 {
     if (level == IPPROTO_IP && option == IP_MULTICAST_IF)
-        return choose_interface(socket, told, bytes);
+        return choose_interface(socket, user_at, bytes);
     for (unsigned i = 0; i < sizeof group_options / sizeof *group_options; i++) {
         const struct group_option *known = &group_options[i];
         if (known->number == option && (known->level == level || known->level == EITHER_LEVEL))
-            return change_membership(socket, known, level == IPPROTO_IPV6, told, bytes);
+            return change_membership(socket, known, level == IPPROTO_IPV6, user_at, bytes);
     }
     return -ENOPROTOOPT;
 }

@@ -78,7 +78,7 @@ int64_t net_namespace_control(const struct socket *socket, uint32_t request, uin
 {
     if (!socket_is_ip(socket))
         return -ENOTTY;
-    if (!identity_can(identity_current(), CAP_NET_ADMIN))
+    if (!credentials_capable(credentials_current(), CAP_NET_ADMIN))
         return -EPERM;
     return (request == BRIDGE_JOIN ? join : publish)(socket->netns, argument);
 }

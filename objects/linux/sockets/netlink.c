@@ -11,8 +11,8 @@
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/sockets/filter.h"
 
-struct told {
-    struct told *next;
+struct queued_message {
+    struct queued_message *next;
     size_t bytes;
     uint8_t data[];
 };
@@ -20,7 +20,7 @@ struct told {
 struct netlink_socket {
     struct socket socket;
     uint32_t port, groups;     /* port 0: it has none yet */
-    struct told *first, *last; /* `last` counts if there is a first one */
+    struct queued_message *first, *last; /* `last` counts if there is a first one */
     size_t queued_bytes;
     int failure; /* nobody was told yet */
     int reserved;
@@ -130,27 +130,27 @@ static void queue(const struct netlink_request *request, unsigned type, unsigned
     const struct nlmsghdr head = {(uint32_t)(sizeof head + answer->bytes), (uint16_t)type,
                                   (uint16_t)flags, request->head.nlmsg_seq, netlink->port};
     bool has_room = netlink->queued_bytes + head.nlmsg_len <= NETLINK_QUEUED_BYTES_MAX;
-    struct told *told = has_room ? malloc(sizeof *told + head.nlmsg_len) : NULL;
-    if (told == NULL) {
+    struct queued_message *reported = has_room ? malloc(sizeof *reported + head.nlmsg_len) : NULL;
+    if (reported == NULL) {
         netlink->failure = ENOBUFS;
         return;
     }
-    *told = (struct told){.bytes = head.nlmsg_len};
-    memcpy(told->data, &head, sizeof head);
-    memcpy(told->data + sizeof head, answer->data, answer->bytes);
-    if (!filter_passes(request->socket, told->data, &told->bytes)) {
-        free(told);
+    *reported = (struct queued_message){.bytes = head.nlmsg_len};
+    memcpy(reported->data, &head, sizeof head);
+    memcpy(reported->data + sizeof head, answer->data, answer->bytes);
+    if (!filter_passes(request->socket, reported->data, &reported->bytes)) {
+        free(reported);
         return;
     }
     if (netlink->first == NULL)
-        netlink->first = told;
+        netlink->first = reported;
     else
-        netlink->last->next = told;
-    netlink->last = told;
-    netlink->queued_bytes += told->bytes;
+        netlink->last->next = reported;
+    netlink->last = reported;
+    netlink->queued_bytes += reported->bytes;
 }
 
-void netlink_tell(const struct netlink_request *request, unsigned type,
+void netlink_report(const struct netlink_request *request, unsigned type,
                   const struct netlink_answer *answer)
 {
     queue(request, type, request->wants_all ? NLM_F_MULTI : 0, answer);
@@ -162,7 +162,7 @@ static void tell_end(const struct netlink_request *request, int32_t error)
     struct netlink_answer answer = {.bytes = 0};
     netlink_add(&answer, &error, sizeof error);
     if (error == 0 && request->wants_all) {
-        netlink_tell(request, NLMSG_DONE, &answer);
+        netlink_report(request, NLMSG_DONE, &answer);
     } else if (error != 0 || (request->head.nlmsg_flags & NLM_F_ACK) != 0) {
         netlink_add(&answer, &request->head, sizeof request->head);
         bool quotes = error != 0 && aligned(request->bytes) <= sizeof answer.data - answer.bytes;
@@ -205,10 +205,10 @@ static void answer_request(struct netlink_request *request)
 
 /* What is no whole message is passed over, as on Linux, and so is all behind a lost answer. */
 static int64_t netlink_send(struct socket *socket, const void *data, size_t bytes,
-                            struct letter *letter)
+                            struct ancillary *ancillary)
 {
     int64_t error =
-        letter != NULL && letter->address.bytes > 0 ? netlink_connect(socket, &letter->address) : 0;
+        ancillary != NULL && ancillary->address.bytes > 0 ? netlink_connect(socket, &ancillary->address) : 0;
     if (error != 0 || bytes == 0)
         return error != 0 ? error : -ENODATA;
     take_port(socket);
@@ -235,10 +235,10 @@ static int64_t netlink_send(struct socket *socket, const void *data, size_t byte
 
 static void drop_first(struct netlink_socket *netlink)
 {
-    struct told *told = netlink->first;
-    netlink->first = told->next;
-    netlink->queued_bytes -= told->bytes;
-    free(told);
+    struct queued_message *reported = netlink->first;
+    netlink->first = reported->next;
+    netlink->queued_bytes -= reported->bytes;
+    free(reported);
 }
 
 static int netlink_take_failure(struct socket *socket)
@@ -249,7 +249,7 @@ static int netlink_take_failure(struct socket *socket)
 }
 
 static int64_t netlink_receive(struct socket *socket, void *buffer, size_t bytes, int flags,
-                               struct letter *letter)
+                               struct ancillary *ancillary)
 {
     struct netlink_socket *netlink = netlink_of(socket);
     if (netlink->failure != 0)
@@ -260,13 +260,13 @@ static int64_t netlink_receive(struct socket *socket, void *buffer, size_t bytes
     memcpy(buffer, netlink->first->data, whole < bytes ? whole : bytes);
     if ((flags & MSG_PEEK) == 0)
         drop_first(netlink);
-    if (letter != NULL) {
-        make_name(0, 0, &letter->address);
-        letter->flags |= whole > bytes ? MSG_TRUNC : 0;
-        letter->has_sender = option_value(socket, SOL_SOCKET, SO_PASSCRED) != 0;
+    if (ancillary != NULL) {
+        make_name(0, 0, &ancillary->address);
+        ancillary->flags |= whole > bytes ? MSG_TRUNC : 0;
+        ancillary->has_sender = option_value(socket, SOL_SOCKET, SO_PASSCRED) != 0;
         const struct nl_pktinfo info = {.group = 0};
         if (option_value(socket, SOL_NETLINK, NETLINK_PKTINFO) != 0)
-            letter_add_note(letter, SOL_NETLINK, NETLINK_PKTINFO, &info, sizeof info);
+            ancillary_add_cmsg(ancillary, SOL_NETLINK, NETLINK_PKTINFO, &info, sizeof info);
     }
     return (int64_t)whole;
 }
@@ -286,7 +286,7 @@ static unsigned netlink_ready(const struct socket *socket)
 
 static size_t netlink_unread(const struct socket *socket)
 {
-    const struct told *first = netlink_of(socket)->first;
+    const struct queued_message *first = netlink_of(socket)->first;
     return first == NULL ? 0 : first->bytes;
 }
 
@@ -320,7 +320,7 @@ static void netlink_opened(struct socket *socket, struct file *file)
     file_await(file, socket, NULL);
 }
 
-const struct socket_kind netlink_kind = {.bind = netlink_bind,
+const struct socket_operations netlink_kind = {.bind = netlink_bind,
                                          .connect = netlink_connect,
                                          .send = netlink_send,
                                          .receive = netlink_receive,

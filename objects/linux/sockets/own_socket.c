@@ -60,33 +60,33 @@ static struct socket *new_unix_socket(void)
     return NULL;
 }
 
-struct socket *own_socket_listen_unix(struct node *node, const char *path)
+struct socket *own_socket_listen_unix(struct inode *inode, const char *path)
 {
     struct socket *socket = new_unix_socket();
     if (socket == NULL)
         return NULL;
     struct end *end = end_of(socket);
-    socket->user = node->user;
-    socket->peer = (struct credentials){0, node->user, node->group};
+    socket->user = inode->uid;
+    socket->peer = (struct ucred){0, inode->uid, inode->gid};
     socket->listens = true;
     end->backlog = BACKLOG;
     end->name.family = AF_UNIX;
     end->name.bytes = (uint32_t)(UNIX_PATH_FIRST + strlen(path) + 1);
     memcpy(end->name.data + UNIX_PATH_FIRST, path, strlen(path) + 1);
-    end->node = node;
-    node->bound = end;
-    node->opened++;
+    end->inode = inode;
+    inode->bound = end;
+    inode->open_count++;
     return socket;
 }
 
-int64_t own_socket_connect_unix(const struct node *node, uint32_t user, uint32_t group,
+int64_t own_socket_connect_unix(const struct inode *inode, uint32_t user, uint32_t group,
                                 struct socket **connected)
 {
-    struct end *listener = S_ISSOCK(node->mode) ? node->bound : NULL;
+    struct end *listener = S_ISSOCK(inode->mode) ? inode->bound : NULL;
     if (listener == NULL || !listener->socket.listens || listener->socket.type != SOCK_STREAM ||
         (listener->socket.shut & RCV_SHUTDOWN) != 0)
         return -ECONNREFUSED;
-    if (listener->socket.peer.user != user)
+    if (listener->socket.peer.uid != user)
         return -EACCES;
     if (listener->waiting_count >= BACKLOG) /* not its own backlog, as we cannot wait */
         return -EAGAIN;
@@ -98,7 +98,7 @@ int64_t own_socket_connect_unix(const struct node *node, uint32_t user, uint32_t
     }
     client->user = server->user = user;
     client->peer = listener->socket.peer;
-    server->peer = (struct credentials){0, user, group};
+    server->peer = (struct ucred){0, user, group};
     unix_queue_connection(listener, client, server);
     *connected = client;
     return 0;
@@ -139,8 +139,8 @@ int64_t own_socket_send(struct socket *socket, const void *data, size_t bytes)
 {
     if (socket->kind != KIND_UNIX)
         return kind_of(socket)->send(socket, data, bytes, NULL);
-    struct letter letter = {.has_sender = true, .sender = end_of(socket)->peer->socket.peer};
-    return unix_send(socket, data, bytes, &letter);
+    struct ancillary ancillary = {.has_sender = true, .sender = end_of(socket)->peer->socket.peer};
+    return unix_send(socket, data, bytes, &ancillary);
 }
 
 void own_socket_close(struct socket *socket, bool resets)

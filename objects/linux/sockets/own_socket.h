@@ -7,17 +7,17 @@
 
 #include "objects/linux/sockets/socket.h"
 
-struct node;
+struct inode;
 
 /* A port of 0 in `local` becomes the chosen one. `*listener` is returned. 0; -EACCES: a privileged
  * port; -EADDRINUSE; -ENOBUFS, also where only root's reserve is left. */
 int64_t own_socket_listen_tcp(struct endpoint *local, uint32_t user, struct socket **listener);
 /* On a new node of type S_IFSOCK, as its owner. `path` fits an address. NULL: there is no memory. */
-struct socket *own_socket_listen_unix(struct node *node, const char *path);
+struct socket *own_socket_listen_unix(struct inode *inode, const char *path);
 
 /* Connect as `user` to that user's own listener at `node`. `*connected` is returned. 0;
  * -ECONNREFUSED; -EACCES: another user listens; -EAGAIN: too many wait there; -ENOMEM. */
-int64_t own_socket_connect_unix(const struct node *node, uint32_t user, uint32_t group,
+int64_t own_socket_connect_unix(const struct inode *inode, uint32_t user, uint32_t group,
                                 struct socket **connected);
 
 /* Returned. NULL: nobody waits, or there is no memory. */

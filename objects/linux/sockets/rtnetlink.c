@@ -70,7 +70,7 @@ static void tell_link(const struct netlink_request *request, unsigned link)
     netlink_add_attribute(&answer, IFLA_BROADCAST, interface.broadcast, sizeof interface.broadcast);
     netlink_add_attribute(&answer, IFLA_STATS64, &counts, sizeof counts);
     netlink_add_attribute(&answer, IFLA_STATS, &short_counts, sizeof short_counts);
-    netlink_tell(request, RTM_NEWLINK, &answer);
+    netlink_report(request, RTM_NEWLINK, &answer);
 }
 
 /* The index of the link that the request names, or an error. */
@@ -90,7 +90,7 @@ static int find_link(const struct netlink_request *request)
     return interface_exists(request->socket->netns, link) ? (int)link : -ENODEV;
 }
 
-static int tell_one_link(const struct netlink_request *request)
+static int report_one_link(const struct netlink_request *request)
 {
     const int link = find_link(request);
     if (link < 0)
@@ -121,7 +121,7 @@ static int set_link(const struct netlink_request *request)
 
 /* --- Addresses -------------------------------------------------------------------------------- */
 
-static void tell_address(const struct netlink_request *request, const struct own_address *own)
+static void report_address(const struct netlink_request *request, const struct own_address *own)
 {
     const struct ifaddrmsg head = {.ifa_family = family_of(&own->address),
                                    .ifa_prefixlen = own->prefix_bits,
@@ -146,15 +146,15 @@ static void tell_address(const struct netlink_request *request, const struct own
     }
     netlink_add_attribute(&answer, IFA_CACHEINFO, &lifetimes, sizeof lifetimes);
     add_number(&answer, IFA_FLAGS, head.ifa_flags);
-    netlink_tell(request, RTM_NEWADDR, &answer);
+    netlink_report(request, RTM_NEWADDR, &answer);
 }
 
-static void tell_addresses(const struct netlink_request *request)
+static void report_addresses(const struct netlink_request *request)
 {
     struct own_address all[ROUTES_ADDRESSES_MAX];
     for (unsigned i = 0, count = routes_addresses(request->socket->netns, all); i < count; i++) {
         if (is_asked_for(request, &all[i].address))
-            tell_address(request, &all[i]);
+            report_address(request, &all[i]);
     }
 }
 
@@ -178,7 +178,7 @@ static int add_loopback_address(const struct netlink_request *request)
 
 /* --- Routes ----------------------------------------------------------------------------------- */
 
-static void tell_route(const struct netlink_request *request, const struct route *route)
+static void report_route(const struct netlink_request *request, const struct route *route)
 {
     bool six = route->target.version == ENDPOINT_IP6, is_near = endpoint_is_any(&route->gateway);
     struct rtmsg head = {.rtm_family = family_of(&route->target),
@@ -202,19 +202,19 @@ static void tell_route(const struct netlink_request *request, const struct route
     add_number(&answer, RTA_OIF, route->link);
     if (six)
         add_number(&answer, RTA_PRIORITY, is_near ? METRIC_NEAR : METRIC_ROUTER);
-    netlink_tell(request, RTM_NEWROUTE, &answer);
+    netlink_report(request, RTM_NEWROUTE, &answer);
 }
 
-static void tell_routes(const struct netlink_request *request)
+static void report_routes(const struct netlink_request *request)
 {
     struct route all[ROUTES_MAX];
     for (unsigned i = 0, count = routes_list(request->socket->netns, all); i < count; i++) {
         if (is_asked_for(request, &all[i].target))
-            tell_route(request, &all[i]);
+            report_route(request, &all[i]);
     }
 }
 
-static int tell_one_route(const struct netlink_request *request)
+static int report_one_route(const struct netlink_request *request)
 {
     struct endpoint target = {.version =
                                   request->body[0] == AF_INET6 ? ENDPOINT_IP6 : ENDPOINT_IP4};
@@ -226,11 +226,11 @@ static int tell_one_route(const struct netlink_request *request)
     memcpy(target.address6, address, bytes);
     if (!routes_find(request->socket->netns, &target, &route))
         return -ENETUNREACH;
-    tell_route(request, &route);
+    report_route(request, &route);
     return 0;
 }
 
-static void tell_neighbours(const struct netlink_request *request)
+static void report_neighbours(const struct netlink_request *request)
 {
     struct neighbour all[ROUTES_NEIGHBOURS_MAX];
     for (unsigned i = 0, count = routes_neighbours(request->socket->netns, all); i < count; i++) {
@@ -244,7 +244,7 @@ static void tell_neighbours(const struct netlink_request *request)
         add_address(&answer, NDA_DST, &all[i].address);
         netlink_add_attribute(&answer, NDA_LLADDR, all[i].hardware, sizeof all[i].hardware);
         if (is_asked_for(request, &all[i].address))
-            netlink_tell(request, RTM_NEWNEIGH, &answer);
+            netlink_report(request, RTM_NEWNEIGH, &answer);
     }
 }
 
@@ -273,8 +273,8 @@ int netlink_answer_routes(const struct netlink_request *request)
     if (request->bytes == 0)
         return -EINVAL;
     if (!request->wants_all)
-        return type == RTM_GETLINK    ? tell_one_link(request)
-               : type == RTM_GETROUTE ? tell_one_route(request)
+        return type == RTM_GETLINK    ? report_one_link(request)
+               : type == RTM_GETROUTE ? report_one_route(request)
                                       : -EOPNOTSUPP;
     switch (type) {
     case RTM_GETLINK:
@@ -282,13 +282,13 @@ int netlink_answer_routes(const struct netlink_request *request)
             tell_link(request, link);
         return 0;
     case RTM_GETADDR:
-        tell_addresses(request);
+        report_addresses(request);
         return 0;
     case RTM_GETROUTE:
-        tell_routes(request);
+        report_routes(request);
         return 0;
     case RTM_GETNEIGH:
-        tell_neighbours(request);
+        report_neighbours(request);
         return 0;
     default:
         return -EOPNOTSUPP;

@@ -26,9 +26,9 @@
 #include "objects/linux/sockets/netlink.h"
 #include "objects/linux/sockets/unix.h"
 
-const struct socket_kind *kind_of(const struct socket *socket)
+const struct socket_operations *kind_of(const struct socket *socket)
 {
-    static const struct socket_kind *const kinds[KINDS] = {[KIND_TCP] = &tcp_kind,
+    static const struct socket_operations *const kinds[KINDS] = {[KIND_TCP] = &tcp_kind,
                                                            [KIND_UDP] = &udp_kind,
                                                            [KIND_UNIX] = &unix_kind,
                                                            [KIND_NETLINK] = &netlink_kind};
@@ -57,9 +57,9 @@ static int64_t socket_write(struct file *file, const void *data, size_t bytes)
 
 static int64_t receive_data(struct file *file, struct cursor *cursor)
 {
-    struct letter letter = {.file_count = 0};
-    int64_t got = socket_receive(file->state, cursor, 0, &letter);
-    letter_drop_files(&letter);
+    struct ancillary ancillary = {.file_count = 0};
+    int64_t got = socket_receive(file->state, cursor, 0, &ancillary);
+    ancillary_drop_files(&ancillary);
     return got;
 }
 
@@ -83,16 +83,16 @@ static int64_t socket_read_call(struct file *file, uint64_t to, size_t bytes)
 static int64_t socket_readv(struct file *file, uint64_t iov, int count)
 {
     struct cursor cursor;
-    int64_t error = cursor_of_pieces(&cursor, iov, count);
+    int64_t error = cursor_of_iovecs(&cursor, iov, count);
     return error != 0 || cursor.bytes == 0 ? error : receive_data(file, &cursor);
 }
 
 static int64_t socket_writev(struct file *file, uint64_t iov, int count)
 {
     struct cursor cursor;
-    struct letter letter = {.file_count = 0};
-    int64_t error = cursor_of_pieces(&cursor, iov, count);
-    return error != 0 || cursor.bytes == 0 ? error : socket_send(file->state, &cursor, 0, &letter);
+    struct ancillary ancillary = {.file_count = 0};
+    int64_t error = cursor_of_iovecs(&cursor, iov, count);
+    return error != 0 || cursor.bytes == 0 ? error : socket_send(file->state, &cursor, 0, &ancillary);
 }
 
 static unsigned socket_ready(struct file *file)
@@ -104,7 +104,7 @@ static unsigned socket_ready(struct file *file)
 static uint64_t socket_due_ns(const struct file *file)
 {
     const struct socket *socket = file->state;
-    const struct socket_kind *kind = kind_of(socket);
+    const struct socket_operations *kind = kind_of(socket);
     return kind->due_ns == NULL ? ABI_NEVER : kind->due_ns(socket);
 }
 
@@ -122,20 +122,20 @@ static int64_t give(uint64_t to, const void *what, size_t bytes)
 static int64_t socket_control(struct file *file, uint64_t request, uint64_t argument)
 {
     const struct socket *socket = file->state;
-    int32_t told = 0;
+    int32_t reported = 0;
     switch ((uint32_t)request) {
     case FIONREAD:
         if (socket->listens)
             return -EINVAL;
-        told = (int32_t)(socket->type == SOCK_SEQPACKET ? end_of(socket)->unread
+        reported = (int32_t)(socket->type == SOCK_SEQPACKET ? end_of(socket)->unread
                          : socket->kind == KIND_TCP     ? tcp_readable_bytes(socket)
                                                         : kind_of(socket)->unread(socket));
-        return give(argument, &told, sizeof told);
+        return give(argument, &reported, sizeof reported);
     case TIOCOUTQ:
         if (socket->kind == KIND_TCP && socket->listens)
             return -EINVAL;
-        told = (int32_t)(socket->kind == KIND_UNIX ? unix_under_way(socket) : ip_under_way(socket));
-        return give(argument, &told, sizeof told);
+        reported = (int32_t)(socket->kind == KIND_UNIX ? unix_in_flight(socket) : ip_in_flight(socket));
+        return give(argument, &reported, sizeof reported);
     case SIOCOUTQNSD: {
         struct tcp_info info;
         if (socket->kind != KIND_TCP || socket->listens)
@@ -146,8 +146,8 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
     case SIOCATMARK:
         if (kind_of(socket)->is_at_mark == NULL)
             return -ENOTTY;
-        told = kind_of(socket)->is_at_mark(socket);
-        return give(argument, &told, sizeof told);
+        reported = kind_of(socket)->is_at_mark(socket);
+        return give(argument, &reported, sizeof reported);
     case SIOCGSTAMPNS_OLD:
     case SIOCGSTAMP_OLD: {
         uint64_t unit_ns = (uint32_t)request == SIOCGSTAMP_OLD ? 1000 : 1;
@@ -165,12 +165,12 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
 }
 
 KEPT(112)
-static const struct file_kind socket_kind = {.mode = S_IFSOCK | 0777,
+static const struct file_operations socket_operations = {.mode = S_IFSOCK | 0777,
                                              .read = socket_read,
                                              .write = socket_write,
-                                             .ready = socket_ready,
+                                             .poll = socket_ready,
                                              .due_ns = socket_due_ns,
-                                             .control = socket_control,
+                                             .ioctl = socket_control,
                                              .close = socket_close,
                                              .read_call = socket_read_call,
                                              .readv_call = socket_readv,
@@ -180,7 +180,7 @@ static const struct file_kind socket_kind = {.mode = S_IFSOCK | 0777,
 
 struct socket *socket_of_file(const struct file *file)
 {
-    return file->kind == &socket_kind ? file->state : NULL;
+    return file->kind == &socket_operations ? file->state : NULL;
 }
 
 static struct socket *sockets;
@@ -220,7 +220,7 @@ void socket_init(struct socket *socket, uint32_t kind, int family, int type, int
     socket->family = family;
     socket->type = type;
     socket->protocol = protocol;
-    socket->user = identity_current()->users[EFFECTIVE];
+    socket->user = credentials_current()->uids[EFFECTIVE];
     socket->is_confined = pid_namespace_confines_caller();
     socket->next = sockets;
     socket->link = &sockets;
@@ -228,7 +228,7 @@ void socket_init(struct socket *socket, uint32_t kind, int family, int type, int
         sockets->link = &socket->next;
     sockets = socket;
     socket_count++;
-    socket->peer = (struct credentials){0, UINT32_MAX, UINT32_MAX};
+    socket->peer = (struct ucred){0, UINT32_MAX, UINT32_MAX};
     options_init(socket);
 }
 
@@ -239,33 +239,33 @@ bool socket_is_exempt(const struct socket *socket)
 
 struct file *socket_add_file(struct socket *socket, uint32_t flags)
 {
-    struct file *file = file_new(&socket_kind, (flags & O_NONBLOCK) | O_RDWR, socket);
+    struct file *file = file_new(&socket_operations, (flags & O_NONBLOCK) | O_RDWR, socket);
     if (file == NULL)
         return NULL;
     socket->file = file;
-    file->quiet = socket->type != SOCK_STREAM;
+    file->no_sigpipe = socket->type != SOCK_STREAM;
     kind_of(socket)->opened(socket, file);
     return file;
 }
 
-int64_t socket_number(struct socket *socket, uint32_t flags)
+int64_t socket_install_fd(struct socket *socket, uint32_t flags)
 {
     struct file *file = socket_add_file(socket, flags);
     if (file == NULL)
         kind_of(socket)->close(socket);
-    return file_number(file, 0, (flags & O_CLOEXEC) != 0);
+    return file_install_fd(file, 0, (flags & O_CLOEXEC) != 0);
 }
 
-struct credentials credentials_own(void)
+struct ucred ucred_current(void)
 {
-    const struct identity *identity = identity_current();
-    return (struct credentials){process_current()->id, identity->users[EFFECTIVE],
-                                identity->groups[EFFECTIVE]};
+    const struct credentials *cred = credentials_current();
+    return (struct ucred){process_current()->id, cred->uids[EFFECTIVE],
+                                cred->gids[EFFECTIVE]};
 }
 
-struct socket *socket_of_number(int number, int64_t *error)
+struct socket *socket_of_fd(int fd, int64_t *error)
 {
-    const struct file *file = file_of(number);
+    const struct file *file = file_of(fd);
     struct socket *socket = file == NULL ? NULL : socket_of_file(file);
     *error = file == NULL ? -EBADF : socket == NULL ? -ENOTSOCK : 0;
     return socket;
@@ -295,7 +295,7 @@ static int64_t make_socket(int family, uint32_t type, int protocol, struct socke
             return -ESOCKTNOSUPPORT;
         int usual = kind == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
         bool is_icmp = protocol == (family == AF_INET ? IPPROTO_ICMP : IPPROTO_ICMPV6);
-        if (kind == SOCK_RAW && protocol != 0 && !identity_can(identity_current(), CAP_NET_RAW))
+        if (kind == SOCK_RAW && protocol != 0 && !credentials_capable(credentials_current(), CAP_NET_RAW))
             return -EPERM;
         if (is_icmp ? kind == SOCK_STREAM
                     : kind == SOCK_RAW || (protocol != 0 && protocol != usual))
@@ -317,7 +317,7 @@ int64_t linux_socket(int family, uint32_t type, int protocol)
 {
     struct socket *socket;
     int64_t error = make_socket(family, type, protocol, &socket);
-    return error != 0 ? error : socket_number(socket, type);
+    return error != 0 ? error : socket_install_fd(socket, type);
 }
 
 int64_t linux_socketpair(int family, uint32_t type, int protocol, uint64_t numbers)
@@ -339,9 +339,9 @@ int64_t linux_socketpair(int family, uint32_t type, int protocol, uint64_t numbe
         kind_of(other)->close(other);
         return -ENOMEM;
     }
-    int64_t first = socket_number(one, type), second = socket_number(other, type);
-    const int32_t told[2] = {(int32_t)first, (int32_t)second};
-    error = first < 0 ? first : second < 0 ? second : give(numbers, told, sizeof told);
+    int64_t first = socket_install_fd(one, type), second = socket_install_fd(other, type);
+    const int32_t reported[2] = {(int32_t)first, (int32_t)second};
+    error = first < 0 ? first : second < 0 ? second : give(numbers, reported, sizeof reported);
     if (error != 0) {
         (void)linux_close((int)first);
         (void)linux_close((int)second);
@@ -351,23 +351,23 @@ int64_t linux_socketpair(int family, uint32_t type, int protocol, uint64_t numbe
 
 /* --- Connections ------------------------------------------------------------------------------ */
 
-int64_t linux_bind(int number, uint64_t told, uint32_t bytes)
+int64_t linux_bind(int fd, uint64_t user_at, uint32_t bytes)
 {
     int64_t error;
     struct address address;
-    struct socket *socket = socket_of_number(number, &error);
+    struct socket *socket = socket_of_fd(fd, &error);
     if (error == 0)
-        error = address_take(&address, told, bytes);
+        error = address_take(&address, user_at, bytes);
     return error != 0 ? error : kind_of(socket)->bind(socket, &address);
 }
 
-int64_t linux_listen(int number, int backlog)
+int64_t linux_listen(int fd, int backlog)
 {
     int64_t error;
-    struct socket *socket = socket_of_number(number, &error);
+    struct socket *socket = socket_of_fd(fd, &error);
     if (error != 0)
         return error;
-    const struct socket_kind *kind = kind_of(socket);
+    const struct socket_operations *kind = kind_of(socket);
     error = kind->listen == NULL ? -EOPNOTSUPP : kind->listen(socket, backlog);
     if (error == 0)
         socket->listens = true;
@@ -394,19 +394,19 @@ static int64_t accept_once(struct socket *socket, struct socket **accepted)
     return kind_of(socket)->accept(socket, accepted);
 }
 
-int64_t linux_accept4(int number, uint64_t told, uint64_t room_at, uint32_t flags)
+int64_t linux_accept4(int fd, uint64_t user_at, uint64_t room_at, uint32_t flags)
 {
     int64_t error;
-    struct socket *socket = socket_of_number(number, &error), *accepted;
+    struct socket *socket = socket_of_fd(fd, &error), *accepted;
     if (error != 0)
         return error;
-    const struct socket_kind *kind = kind_of(socket);
+    const struct socket_operations *kind = kind_of(socket);
     if ((flags & ~(uint32_t)(O_NONBLOCK | O_CLOEXEC)) != 0)
         return -EINVAL;
     if (kind->accept == NULL)
         return -EOPNOTSUPP;
     struct file *file = socket->file;
-    uint64_t deadline_ns = file_deadline(file->read_patience_ns);
+    uint64_t deadline_ns = file_deadline(file->read_timeout_ns);
     while ((error = accept_once(socket, &accepted)) == -EAGAIN) {
         error = socket_wait(file, file->awaited, 0, deadline_ns);
         if (error != 0)
@@ -418,16 +418,16 @@ int64_t linux_accept4(int number, uint64_t told, uint64_t room_at, uint32_t flag
     memcpy(accepted->linger, socket->linger, sizeof accepted->linger);
     accepted->has_low_water = socket->has_low_water;
     accepted->congestion = socket->congestion;
-    int64_t given = socket_number(accepted, flags);
+    int64_t given = socket_install_fd(accepted, flags);
     if (given >= 0 && socket->kind == KIND_TCP) {
-        accepted->file->read_patience_ns = file->read_patience_ns;
-        accepted->file->write_patience_ns = file->write_patience_ns;
+        accepted->file->read_timeout_ns = file->read_timeout_ns;
+        accepted->file->write_timeout_ns = file->write_timeout_ns;
     }
-    if (given < 0 || told == 0)
+    if (given < 0 || user_at == 0)
         return given;
     struct address address;
     error = kind_of(accepted)->name(accepted, true, &address);
-    error = error != 0 ? -ECONNABORTED : address_tell(&address, told, room_at);
+    error = error != 0 ? -ECONNABORTED : address_copy_out(&address, user_at, room_at);
     if (error != 0)
         (void)linux_close((int)given); /* as Linux does: the connection is lost */
     return error != 0 ? error : given;
@@ -438,18 +438,18 @@ int64_t linux_accept(int number, uint64_t address, uint64_t room_at)
     return linux_accept4(number, address, room_at, 0);
 }
 
-int64_t linux_connect(int number, uint64_t told, uint32_t bytes)
+int64_t linux_connect(int fd, uint64_t user_at, uint32_t bytes)
 {
     int64_t error;
     struct address address;
-    struct socket *socket = socket_of_number(number, &error);
+    struct socket *socket = socket_of_fd(fd, &error);
     if (error == 0)
-        error = address_take(&address, told, bytes);
+        error = address_take(&address, user_at, bytes);
     if (error != 0)
         return error;
-    const struct socket_kind *kind = kind_of(socket);
+    const struct socket_operations *kind = kind_of(socket);
     struct file *file = socket->file;
-    uint64_t deadline_ns = file_deadline(file->write_patience_ns);
+    uint64_t deadline_ns = file_deadline(file->write_timeout_ns);
     while ((error = kind->connect(socket, &address)) == -EAGAIN) { /* others are first */
         error = socket_wait(file, file->awaited_too, 0, deadline_ns);
         if (error != 0)
@@ -467,34 +467,34 @@ int64_t linux_connect(int number, uint64_t told, uint32_t bytes)
     return error;
 }
 
-static int64_t tell_name(int number, bool peer, uint64_t told, uint64_t room_at)
+static int64_t report_name(int fd, bool peer, uint64_t user_at, uint64_t room_at)
 {
     int64_t error;
     struct address address;
-    const struct socket *socket = socket_of_number(number, &error);
+    const struct socket *socket = socket_of_fd(fd, &error);
     if (error != 0)
         return error;
-    const struct socket_kind *kind = kind_of(socket);
+    const struct socket_operations *kind = kind_of(socket);
     if (peer && kind->phase != NULL && kind->phase(socket) == TCP_CLOSE)
         return -ENOTCONN;
     error = kind->name(socket, peer, &address);
-    return error != 0 ? error : address_tell(&address, told, room_at);
+    return error != 0 ? error : address_copy_out(&address, user_at, room_at);
 }
 
 int64_t linux_getsockname(int number, uint64_t address, uint64_t room_at)
 {
-    return tell_name(number, false, address, room_at);
+    return report_name(number, false, address, room_at);
 }
 
 int64_t linux_getpeername(int number, uint64_t address, uint64_t room_at)
 {
-    return tell_name(number, true, address, room_at);
+    return report_name(number, true, address, room_at);
 }
 
-int64_t linux_shutdown(int number, int how)
+int64_t linux_shutdown(int fd, int how)
 {
     int64_t error;
-    struct socket *socket = socket_of_number(number, &error);
+    struct socket *socket = socket_of_fd(fd, &error);
     if (error != 0)
         return error;
     if (how < SHUT_RD || how > SHUT_RDWR)

@@ -64,9 +64,9 @@ struct socket;
 struct socket_filter;
 struct stream;
 
-struct credentials {
-    int32_t process;
-    uint32_t user, group;
+struct ucred {
+    int32_t pid;
+    uint32_t uid, gid;
 };
 
 /* Supplementary groups, for SO_PEERGROUPS. */
@@ -76,43 +76,43 @@ struct peer_groups {
 };
 
 /* A control message, as programs read it. */
-struct note {
+struct cmsg {
     int32_t level, type;
     uint32_t bytes;
-    uint8_t data[NOTE_BYTES_MAX];
+    uint8_t data[CMSG_BYTES_MAX];
 };
 
 /* What goes with the bytes of a message. */
-struct letter {
+struct ancillary {
     struct address address; /* to whom it goes, or from whom it came */
     bool has_sender;
-    struct credentials sender;
+    struct ucred sender;
     int flags; /* of the call that sends it; or of what came: MSG_TRUNC, ... */
     /* What control messages choose instead of the socket's options. */
-    bool has_service, has_hops, has_segment;
+    bool has_tos, has_hops, has_segment;
     int service, hops;
     uint16_t segment_bytes;
     struct endpoint source; /* unless it is any */
     unsigned link;          /* unless it is 0 */
-    unsigned note_count;
-    struct note notes[NOTES_MAX];
+    unsigned cmsg_count;
+    struct cmsg cmsgs[CMSGS_MAX];
     unsigned file_count;
     struct file *files[PASSED_MAX]; /* each with a reference */
 };
 
 /* None of these waits: -EAGAIN says that the caller has to, for the file's events. Buffers and
  * addresses are the personality's own memory, or a program's that was looked up. */
-struct socket_kind {
+struct socket_operations {
     int64_t (*bind)(struct socket *socket, const struct address *address);
     int64_t (*listen)(struct socket *socket, int backlog);
     /* -EINPROGRESS: `connected` tells later how it ended. */
     int64_t (*connect)(struct socket *socket, const struct address *address);
     int64_t (*connected)(struct socket *socket);
     int64_t (*accept)(struct socket *socket, struct socket **accepted);
-    int64_t (*send)(struct socket *socket, const void *data, size_t bytes, struct letter *letter);
+    int64_t (*send)(struct socket *socket, const void *data, size_t bytes, struct ancillary *ancillary);
     /* Of a message its whole length, however much of it had room. */
     int64_t (*receive)(struct socket *socket, void *buffer, size_t bytes, int flags,
-                       struct letter *letter);
+                       struct ancillary *ancillary);
     /* Of streams. The urgent byte: 1; 0 or -EAGAIN: it has not come; -EINVAL: there is none. */
     int64_t (*receive_urgent)(struct socket *socket, uint8_t *byte, bool peeks);
     bool (*is_at_mark)(const struct socket *socket);
@@ -134,7 +134,7 @@ struct socket_kind {
 
 /* Numbers, as code that takes over has the kinds elsewhere. None is used twice. */
 enum { KIND_TCP = 1, KIND_UDP = 2, KIND_UNIX = 3, KIND_NETLINK = 4, KINDS };
-extern const struct socket_kind tcp_kind, udp_kind, unix_kind, netlink_kind;
+extern const struct socket_operations tcp_kind, udp_kind, unix_kind, netlink_kind;
 
 /* The first part of each socket. */
 struct socket {
@@ -147,7 +147,7 @@ struct socket {
     uint8_t netns;             /* with a reference (net_namespace.h) */
     bool is_confined;          /* its creator was, by a PID namespace */
     unsigned shut, congestion; /* CONGESTION_CUBIC; else it is Reno */
-    struct credentials peer;   /* as they were when it was connected */
+    struct ucred peer;   /* as they were when it was connected */
     int32_t values[OPTIONS_MAX];
     int32_t linger[2];
     struct peer_groups *peer_groups; /* owned; NULL: the peer has none */
@@ -158,7 +158,7 @@ struct socket {
     struct packet *urgent; /* in a Unix stream's queue: the byte for MSG_OOB; NULL: none */
 };
 
-const struct socket_kind *kind_of(const struct socket *socket);
+const struct socket_operations *kind_of(const struct socket *socket);
 /* Whether it may use root's reserves (shortage.h). */
 bool socket_is_exempt(const struct socket *socket);
 /* Of TCP, UDP or ICMP. */
@@ -166,16 +166,16 @@ bool socket_is_ip(const struct socket *socket);
 /* NULL: the file is no socket. */
 struct socket *socket_of_file(const struct file *file);
 /* Of a program's number. NULL: *error says why there is none. */
-struct socket *socket_of_number(int number, int64_t *error);
+struct socket *socket_of_fd(int number, int64_t *error);
 void socket_init(struct socket *socket, uint32_t kind, int family, int type, int protocol);
 /* Its file, which owns it from then on. NULL: there is no memory, and it stays the caller's. */
 struct file *socket_add_file(struct socket *socket, uint32_t flags);
 /* A number for a socket, which is taken. */
-int64_t socket_number(struct socket *socket, uint32_t flags);
+int64_t socket_install_fd(struct socket *socket, uint32_t flags);
 /* Before its memory is given back. */
 void socket_end(struct socket *socket);
 const struct socket *sockets_next(const struct socket *previous);
-struct credentials credentials_own(void);
+struct ucred ucred_current(void);
 /* Whether the caller may have one more socket of any kind. */
 bool sockets_admit(void);
 /* Wait for the file, or say how a call with these `flags` ends instead. */
@@ -190,18 +190,18 @@ void socket_linger(struct file *file);
 /* -- transfer.c -- */
 
 /* Wait as long as the socket may, if it may. They return what was sent or came, or an error. */
-int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct letter *letter);
+int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct ancillary *ancillary);
 int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
-                       struct letter *letter);
-void letter_drop_files(struct letter *letter);
+                       struct ancillary *ancillary);
+void ancillary_drop_files(struct ancillary *ancillary);
 /* One of the same kind is replaced. */
-void letter_add_note(struct letter *letter, int level, int type, const void *data, uint32_t bytes);
+void ancillary_add_cmsg(struct ancillary *ancillary, int level, int type, const void *data, uint32_t bytes);
 
 /* -- messages.c -- */
 
 /* Whether SO_TIMESTAMP or SO_TIMESTAMPNS is set; and the control message for it, if so. */
 bool socket_wants_stamps(const struct socket *socket);
-void letter_add_stamp(const struct socket *socket, uint64_t wall_ns, struct letter *letter);
+void ancillary_add_timestamp(const struct socket *socket, uint64_t wall_ns, struct ancillary *ancillary);
 
 /* -- sockopt.c -- */
 

@@ -167,29 +167,29 @@ static int64_t unknown(const struct socket *socket, int level)
 
 static int64_t note_change(struct socket *socket, int level, int option, int value)
 {
-    const struct socket_kind *kind = kind_of(socket);
+    const struct socket_operations *kind = kind_of(socket);
     return kind->set == NULL ? 0 : kind->set(socket, level, option, value);
 }
 
 /* Seconds and microseconds. One that is negative has passed already. */
-static int64_t set_patience(uint64_t *patience_ns, const int64_t time[2], uint32_t bytes)
+static int64_t set_timeout(uint64_t *timeout_ns, const int64_t time[2], uint32_t bytes)
 {
     if (bytes < 16)
         return -EINVAL;
     if (time[1] < 0 || time[1] >= 1000000)
         return -EDOM;
     uint64_t ns = (uint64_t)time[0] * 1000000000u + (uint64_t)time[1] * 1000;
-    *patience_ns = time[0] < 0 ? 1 : time[0] > INT64_MAX / 1000000000 ? 0 : ns;
+    *timeout_ns = time[0] < 0 ? 1 : time[0] > INT64_MAX / 1000000000 ? 0 : ns;
     return 0;
 }
 
-static int64_t set_linger(struct socket *socket, const int32_t *told, uint32_t bytes)
+static int64_t set_linger(struct socket *socket, const int32_t *reported, uint32_t bytes)
 {
     if (bytes < 8)
         return -EINVAL;
-    socket->linger[0] = told[0] != 0;
-    socket->linger[1] = told[0] != 0 ? told[1] : socket->linger[1];
-    return note_change(socket, SOL_SOCKET, SO_LINGER, told[0] != 0 && told[1] == 0);
+    socket->linger[0] = reported[0] != 0;
+    socket->linger[1] = reported[0] != 0 ? reported[1] : socket->linger[1];
+    return note_change(socket, SOL_SOCKET, SO_LINGER, reported[0] != 0 && reported[1] == 0);
 }
 
 static const char congestion[2][16] = {"reno", "cubic"};
@@ -260,7 +260,7 @@ static int64_t bound_of_socket(struct socket *socket, int option, int *wanted)
     case SO_LOCK_FILTER:
         return is_set && *wanted == 0 ? -EPERM : 0;
     case SO_BINDTOIFINDEX:
-        if (is_set && !identity_can(identity_current(), CAP_NET_RAW))
+        if (is_set && !credentials_capable(credentials_current(), CAP_NET_RAW))
             return -EPERM;
         if (*wanted > 0 && socket->netns != NETNS_FIRST)
             return -EOPNOTSUPP;
@@ -328,14 +328,14 @@ static int64_t set_known(struct socket *socket, int place, bool forced, const in
 /* Of SOL_SOCKET (socket(7)). */
 static int64_t may_set(int option, int value)
 {
-    const struct identity *identity = identity_current();
-    if (identity_can(identity, CAP_NET_ADMIN))
+    const struct credentials *cred = credentials_current();
+    if (credentials_capable(cred, CAP_NET_ADMIN))
         return 0;
     if (option == SO_DEBUG && value != 0)
         return -EACCES;
     bool is_privileged =
         option == SO_MARK || (option == SO_PRIORITY && (unsigned)value > PRIORITY_OF_ALL_MAX);
-    return is_privileged && !identity_can(identity, CAP_NET_RAW) ? -EPERM : 0;
+    return is_privileged && !credentials_capable(cred, CAP_NET_RAW) ? -EPERM : 0;
 }
 
 static int64_t set_device(struct socket *socket, const char name[INTERFACE_NAME_BYTES])
@@ -368,10 +368,10 @@ static int64_t set_of_socket(struct socket *socket, int option, const int32_t *v
     switch (option) {
     case SO_RCVTIMEO_OLD:
     case SO_RCVTIMEO_NEW:
-        return set_patience(&file->read_patience_ns, (const int64_t *)(const void *)value, bytes);
+        return set_timeout(&file->read_timeout_ns, (const int64_t *)(const void *)value, bytes);
     case SO_SNDTIMEO_OLD:
     case SO_SNDTIMEO_NEW:
-        return set_patience(&file->write_patience_ns, (const int64_t *)(const void *)value, bytes);
+        return set_timeout(&file->write_timeout_ns, (const int64_t *)(const void *)value, bytes);
     case SO_LINGER:
         return set_linger(socket, value, bytes);
     case SO_ATTACH_FILTER:
@@ -383,7 +383,7 @@ static int64_t set_of_socket(struct socket *socket, int option, const int32_t *v
     default:
         break;
     }
-    if (forced && !identity_can(identity_current(), CAP_NET_ADMIN))
+    if (forced && !credentials_capable(credentials_current(), CAP_NET_ADMIN))
         return -EPERM;
     int64_t error = may_set(option, *value);
     if (error != 0)
@@ -394,27 +394,27 @@ static int64_t set_of_socket(struct socket *socket, int option, const int32_t *v
     return place < 0 ? -ENOPROTOOPT : set_known(socket, place, forced, value, bytes);
 }
 
-int64_t linux_setsockopt(int number, int level, int option, uint64_t told, uint32_t bytes)
+int64_t linux_setsockopt(int fd, int level, int option, uint64_t user_at, uint32_t bytes)
 {
     int64_t error;
     int32_t value[4] __attribute__((aligned(8))) = {0};
-    struct socket *socket = socket_of_number(number, &error);
+    struct socket *socket = socket_of_fd(fd, &error);
     if (error != 0)
         return error;
     if ((int32_t)bytes < 0)
         return -EINVAL;
-    bool is_zero = level == IPPROTO_IPV6 && told == 0; /* as Linux reads it */
-    if (!is_zero && !program_take(value, told, bytes < sizeof value ? bytes : sizeof value))
+    bool is_zero = level == IPPROTO_IPV6 && user_at == 0; /* as Linux reads it */
+    if (!is_zero && !program_take(value, user_at, bytes < sizeof value ? bytes : sizeof value))
         return -EFAULT;
     if (level == SOL_SOCKET)
         return set_of_socket(socket, option, value, bytes);
     if (level == IPPROTO_TCP && option == TCP_CONGESTION && socket->kind == KIND_TCP)
         return set_congestion(socket, (const char *)value,
                               bytes < sizeof value ? bytes : sizeof value);
-    error = is_raw(socket) ? icmp_set(socket, level, option, told, bytes) : -ENOPROTOOPT;
+    error = is_raw(socket) ? icmp_set(socket, level, option, user_at, bytes) : -ENOPROTOOPT;
     if (error == -ENOPROTOOPT && (level == IPPROTO_IP || level == IPPROTO_IPV6) &&
         has_level(socket, level))
-        error = multicast_set(socket, level, option, told, bytes);
+        error = multicast_set(socket, level, option, user_at, bytes);
     if (error != -ENOPROTOOPT)
         return error;
     if (level == IPPROTO_IP && option == IP_OPTIONS && bytes == 0 && has_level(socket, level))
@@ -425,99 +425,99 @@ int64_t linux_setsockopt(int number, int level, int option, uint64_t told, uint3
 
 /* --- Telling ---------------------------------------------------------------------------------- */
 
-static int64_t tell(const void *told, uint32_t told_bytes, void *value, uint32_t *bytes)
+static int64_t report(const void *reported, uint32_t reported_bytes, void *value, uint32_t *bytes)
 {
-    *bytes = *bytes < told_bytes ? *bytes : told_bytes;
-    memcpy(value, told, *bytes);
+    *bytes = *bytes < reported_bytes ? *bytes : reported_bytes;
+    memcpy(value, reported, *bytes);
     return 0;
 }
 
-static int64_t tell_patience(uint64_t ns, void *value, uint32_t *bytes)
+static int64_t report_timeout(uint64_t ns, void *value, uint32_t *bytes)
 {
     int64_t time[2] = {(int64_t)(ns / 1000000000u), (int64_t)(ns % 1000000000u / 1000)};
-    return tell(time, sizeof time, value, bytes);
+    return report(time, sizeof time, value, bytes);
 }
 
-static int64_t tell_device(unsigned link, void *value, uint32_t *bytes)
+static int64_t report_device(unsigned link, void *value, uint32_t *bytes)
 {
     if (link == 0)
-        return tell("", 0, value, bytes);
+        return report("", 0, value, bytes);
     const struct interface interface = interface_of(NETNS_FIRST, link);
     return *bytes < sizeof interface.name
                ? -EINVAL
-               : tell(interface.name, (uint32_t)strlen(interface.name) + 1, value, bytes);
+               : report(interface.name, (uint32_t)strlen(interface.name) + 1, value, bytes);
 }
 
-static int64_t tell_peer(struct credentials peer, void *value, uint32_t *bytes)
+static int64_t report_peer(struct ucred peer, void *value, uint32_t *bytes)
 {
-    peer.process = pid_of(peer.process);
-    return tell(&peer, sizeof peer, value, bytes);
+    peer.pid = pid_of(peer.pid);
+    return report(&peer, sizeof peer, value, bytes);
 }
 
-static int64_t tell_of_socket(struct socket *socket, int option, void *value, uint32_t *bytes)
+static int64_t report_of_socket(struct socket *socket, int option, void *value, uint32_t *bytes)
 {
     const struct file *file = socket->file;
-    const struct socket_kind *kind = kind_of(socket);
-    int told;
+    const struct socket_operations *kind = kind_of(socket);
+    int reported;
     switch (option) {
     case SO_RCVTIMEO_OLD:
     case SO_RCVTIMEO_NEW:
-        return tell_patience(file->read_patience_ns, value, bytes);
+        return report_timeout(file->read_timeout_ns, value, bytes);
     case SO_SNDTIMEO_OLD:
     case SO_SNDTIMEO_NEW:
-        return tell_patience(file->write_patience_ns, value, bytes);
+        return report_timeout(file->write_timeout_ns, value, bytes);
     case SO_LINGER:
-        return tell(socket->linger, sizeof socket->linger, value, bytes);
+        return report(socket->linger, sizeof socket->linger, value, bytes);
     case SO_PEERCRED:
-        return tell_peer(socket->peer, value, bytes);
+        return report_peer(socket->peer, value, bytes);
     case SO_BINDTODEVICE:
-        return tell_device(ip_device(socket), value, bytes);
+        return report_device(ip_device(socket), value, bytes);
     case SO_PEEK_OFF:
         if (socket->kind != KIND_UNIX)
             return -EOPNOTSUPP;
-        told = socket->has_peek_offset ? (int)socket->peek_offset : -1;
+        reported = socket->has_peek_offset ? (int)socket->peek_offset : -1;
         break;
     case SO_SNDLOWAT:
-        told = 1;
+        reported = 1;
         break;
     case SO_TYPE:
-        told = socket->type;
+        reported = socket->type;
         break;
     case SO_DOMAIN:
-        told = socket->family;
+        reported = socket->family;
         break;
     case SO_PROTOCOL:
-        told = socket->protocol;
+        reported = socket->protocol;
         break;
     case SO_ACCEPTCONN:
-        told = socket->listens;
+        reported = socket->listens;
         break;
     case SO_ERROR:
-        told = kind->take_failure == NULL ? 0 : kind->take_failure(socket);
+        reported = kind->take_failure == NULL ? 0 : kind->take_failure(socket);
         break;
     default:
         return -ENOPROTOOPT;
     }
-    return tell(&told, sizeof told, value, bytes);
+    return report(&reported, sizeof reported, value, bytes);
 }
 
 /* TCP_INFO or TCP_MAXSEG. */
-static int64_t tell_of_connection(const struct socket *socket, int option, void *value,
+static int64_t report_of_connection(const struct socket *socket, int option, void *value,
                                   uint32_t *bytes)
 {
     struct tcp_info info;
     _Static_assert(sizeof info >= OPTION_WORDS_MAX * sizeof(uint32_t), "newer headers have more");
     tcp_describe(socket, &info);
     if (option == TCP_INFO)
-        return tell(&info, OPTION_WORDS_MAX * sizeof(uint32_t), value, bytes);
+        return report(&info, OPTION_WORDS_MAX * sizeof(uint32_t), value, bytes);
     uint32_t segment = info.tcpi_snd_mss;
     if (info.tcpi_state == TCP_CLOSE || info.tcpi_state == TCP_LISTEN)
         segment = (uint32_t)option_value(socket, IPPROTO_TCP, TCP_MAXSEG);
     segment = segment == 0 ? TCP_MSS_DEFAULT : segment;
-    return tell(&segment, sizeof segment, value, bytes);
+    return report(&segment, sizeof segment, value, bytes);
 }
 
-static int64_t tell_any(struct socket *socket, int level, int option, void *value, uint32_t *bytes)
+static int64_t report_any(struct socket *socket, int level, int option, void *value, uint32_t *bytes)
 {
     int place = place_of(socket, level, option);
     int64_t got = is_raw(socket) ? icmp_get(socket, level, option, value) : -ENOPROTOOPT;
@@ -531,16 +531,16 @@ static int64_t tell_any(struct socket *socket, int level, int option, void *valu
     struct endpoint remote;
     if (level == SOL_SOCKET && option == SO_INCOMING_CPU && socket->kind == KIND_TCP &&
         ip_remote(socket, &remote))
-        return tell(&(int32_t){0}, sizeof(int32_t), value, bytes);
+        return report(&(int32_t){0}, sizeof(int32_t), value, bytes);
     if (socket->family == AF_INET && !has_level(socket, level))
         return -EOPNOTSUPP;
     if (level == IPPROTO_TCP && (option == TCP_INFO || option == TCP_MAXSEG) &&
         socket->kind == KIND_TCP)
-        return tell_of_connection(socket, option, value, bytes);
+        return report_of_connection(socket, option, value, bytes);
     if (option == (level == IPPROTO_IP ? IP_MTU : IPV6_MTU) &&
         (level == IPPROTO_IP || level == IPPROTO_IPV6) && has_level(socket, level)) {
-        const int32_t told = (int32_t)ip_packet_bytes_max(socket);
-        return told < 0 ? told : tell(&told, sizeof told, value, bytes);
+        const int32_t reported = (int32_t)ip_packet_bytes_max(socket);
+        return reported < 0 ? reported : report(&reported, sizeof reported, value, bytes);
     }
     if (place >= 0 && level == IPPROTO_IP && *bytes > 0 && *bytes < 4 &&
         option != IP_MULTICAST_IF && socket->values[place] < 256) {
@@ -549,13 +549,13 @@ static int64_t tell_any(struct socket *socket, int level, int option, void *valu
         return 0;
     }
     if (place >= 0)
-        return tell(&socket->values[place], sizeof socket->values[place], value, bytes);
+        return report(&socket->values[place], sizeof socket->values[place], value, bytes);
     if (level == IPPROTO_TCP && option == TCP_CONGESTION && socket->kind == KIND_TCP)
-        return tell(congestion[socket->congestion == CONGESTION_CUBIC], sizeof congestion[0], value,
+        return report(congestion[socket->congestion == CONGESTION_CUBIC], sizeof congestion[0], value,
                     bytes);
     if (level == IPPROTO_IP && option == IP_OPTIONS && has_level(socket, level))
-        return tell("", 0, value, bytes);
-    return level == SOL_SOCKET ? tell_of_socket(socket, option, value, bytes)
+        return report("", 0, value, bytes);
+    return level == SOL_SOCKET ? report_of_socket(socket, option, value, bytes)
                                : unknown(socket, level);
 }
 
@@ -565,7 +565,7 @@ static int64_t give_peer_groups(const struct socket *socket, uint64_t to, uint32
 {
     const struct peer_groups *groups = socket->peer_groups;
     const uint32_t bytes = groups == NULL ? 0 : groups->count * (uint32_t)sizeof *groups->ids;
-    if (socket->peer.user == UINT32_MAX)
+    if (socket->peer.uid == UINT32_MAX)
         return -ENODATA;
     if (!program_give(room_at, &bytes, sizeof bytes))
         return -EFAULT;
@@ -574,11 +574,11 @@ static int64_t give_peer_groups(const struct socket *socket, uint64_t to, uint32
     return bytes == 0 || program_give(to, groups->ids, bytes) ? 0 : -EFAULT;
 }
 
-int64_t linux_getsockopt(int number, int level, int option, uint64_t told, uint64_t room_at)
+int64_t linux_getsockopt(int fd, int level, int option, uint64_t user_at, uint64_t room_at)
 {
     int64_t error;
     uint32_t bytes, value[OPTION_WORDS_MAX];
-    struct socket *socket = socket_of_number(number, &error);
+    struct socket *socket = socket_of_fd(fd, &error);
     if (error != 0)
         return error;
     if (!program_take(&bytes, room_at, sizeof bytes))
@@ -586,12 +586,12 @@ int64_t linux_getsockopt(int number, int level, int option, uint64_t told, uint6
     if ((int32_t)bytes < 0)
         return -EINVAL;
     if (level == SOL_SOCKET && option == SO_GET_FILTER)
-        return filter_give(socket, told, bytes, room_at);
+        return filter_give(socket, user_at, bytes, room_at);
     if (level == SOL_SOCKET && option == SO_PEERGROUPS)
-        return give_peer_groups(socket, told, bytes, room_at);
-    error = tell_any(socket, level, option, value, &bytes);
+        return give_peer_groups(socket, user_at, bytes, room_at);
+    error = report_any(socket, level, option, value, &bytes);
     if (error != 0)
         return error;
-    bool given = program_give(told, value, bytes) && program_give(room_at, &bytes, sizeof bytes);
+    bool given = program_give(user_at, value, bytes) && program_give(room_at, &bytes, sizeof bytes);
     return given ? 0 : -EFAULT;
 }

@@ -112,7 +112,7 @@ static int64_t disconnect(struct socket *socket)
     ip_opened(socket, socket->file);
     (void)stream_set_option(stream, STREAM_AS_LINUX, 1);
     (void)stream_set_option(stream, STREAM_ORDINARY, is_ordinary(socket));
-    (void)stream_set_screener(stream, socket->filter != NULL ? socket : NULL);
+    (void)stream_set_filter(stream, socket->filter != NULL ? socket : NULL);
     apply_options(socket, stream, true);
     if (phase != STREAM_CLOSED && phase != STREAM_LISTENS)
         stream_set_failure(stream, NETWORK_RESET);
@@ -125,7 +125,7 @@ static int64_t disconnect(struct socket *socket)
 }
 
 /* A failed connect has taken the stream's port and options with it. */
-static int64_t renew_if_failed(struct socket *socket)
+static int64_t reopen_if_failed(struct socket *socket)
 {
     const struct ip_socket *ip = ip_of(socket);
     return stream_has_failed(ip->stream) && !ip->connecting ? disconnect(socket) : 0;
@@ -133,14 +133,14 @@ static int64_t renew_if_failed(struct socket *socket)
 
 static int64_t tcp_bind_socket(struct socket *socket, const struct address *address)
 {
-    int64_t error = renew_if_failed(socket);
+    int64_t error = reopen_if_failed(socket);
     return error != 0 ? error : ip_bind(socket, address);
 }
 
 static int64_t tcp_listen(struct socket *socket, int backlog)
 {
     unsigned waiting = defaults_limit_backlog(backlog);
-    int64_t error = renew_if_failed(socket);
+    int64_t error = reopen_if_failed(socket);
     if (error == 0)
         error = ip_take_port(socket);
     if (error != 0)
@@ -174,7 +174,7 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
         return -EISCONN;
     if (syscall_hooks.is_admin_port(remote.port) &&
         netns_of_target(socket->netns, &remote) == NETNS_FIRST &&
-        (socket->netns != NETNS_FIRST || !identity_can(identity_current(), CAP_SYS_ADMIN)))
+        (socket->netns != NETNS_FIRST || !credentials_capable(credentials_current(), CAP_SYS_ADMIN)))
         return -EACCES;
     enum network_status status;
     if (ip->connecting) {
@@ -190,7 +190,7 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
         return stream_phase(ip->stream) != STREAM_CLOSED ? -EISCONN
                : error != 0                              ? error
                                                          : -ENETUNREACH;
-    error = renew_if_failed(socket);
+    error = reopen_if_failed(socket);
     if (error != 0)
         return error;
     if (stream_phase(ip->stream) == STREAM_CLOSED &&
@@ -235,7 +235,7 @@ static int64_t tcp_accept(struct socket *socket, struct socket **accepted)
         return -ENOMEM;
     socket_set_netns(*accepted, socket->netns);
     filter_inherit(*accepted, socket);
-    ip_of(*accepted)->tells_left = ip_of(socket)->tells_left;
+    ip_of(*accepted)->reports_inq = ip_of(socket)->reports_inq;
     return 0;
 }
 
@@ -245,11 +245,11 @@ static uint64_t tcp_due_ns(const struct socket *socket)
 }
 
 static int64_t tcp_send(struct socket *socket, const void *data, size_t bytes,
-                        struct letter *letter)
+                        struct ancillary *ancillary)
 {
     struct stream *stream = ip_of(socket)->stream;
     size_t taken;
-    int flags = letter != NULL ? letter->flags : 0;
+    int flags = ancillary != NULL ? ancillary->flags : 0;
     enum network_status status =
         (flags & MSG_OOB) != 0 && bytes > 0 ? stream_write_urgent(stream, data, &taken)
         : (flags & MSG_MORE) != 0           ? stream_write_part(stream, data, bytes, &taken)
@@ -272,11 +272,11 @@ static int64_t throw_away(struct stream *stream, size_t bytes)
     return (int64_t)done;
 }
 
-bool stream_tell_urgent(const void *owner)
+bool stream_report_urgent(const void *owner)
 {
     const struct socket *socket = owner;
     if (socket->file != NULL)
-        listener_tell_urgent(socket->file);
+        listener_report_urgent(socket->file);
     return !socket_reads_urgent_inline(socket);
 }
 
@@ -333,7 +333,7 @@ static int64_t tcp_receive_urgent(struct socket *socket, uint8_t *byte, bool pee
 }
 
 static int64_t tcp_receive(struct socket *socket, void *buffer, size_t bytes, int flags,
-                           struct letter *letter)
+                           struct ancillary *ancillary)
 {
     struct stream *stream = ip_of(socket)->stream;
     const size_t distance = bytes_to_mark(socket), hidden = hidden_bytes(socket);
@@ -355,10 +355,10 @@ static int64_t tcp_receive(struct socket *socket, void *buffer, size_t bytes, in
     if ((status == NETWORK_WAIT && (socket->shut & RCV_SHUTDOWN) != 0) ||
         (status == NETWORK_NOT_CONNECTED && ip_of(socket)->was_refused))
         return 0;
-    if (status == NETWORK_OK && letter != NULL && ip_of(socket)->tells_left) {
+    if (status == NETWORK_OK && ancillary != NULL && ip_of(socket)->reports_inq) {
         const bool has_fin = (stream_ready(stream) & NETWORK_ENDED) != 0; /* it counts as a byte */
         const int32_t left = (int32_t)stream_unread(stream) + has_fin;
-        letter_add_note(letter, IPPROTO_TCP, TCP_INQ, &left, sizeof left);
+        ancillary_add_cmsg(ancillary, IPPROTO_TCP, TCP_INQ, &left, sizeof left);
     }
     return status == NETWORK_OK ? (int64_t)got : error_of(status);
 }
@@ -428,7 +428,7 @@ static int64_t tcp_set(struct socket *socket, int level, int option, int value)
     if (level == SOL_SOCKET && option == SO_SNDBUF)
         set_room(ip_of(socket)->stream, value);
     if (level == IPPROTO_TCP && option == TCP_INQ)
-        ip_of(socket)->tells_left = value != 0;
+        ip_of(socket)->reports_inq = value != 0;
     if (level == IPPROTO_TCP && (option == TCP_SYNCNT || option == TCP_USER_TIMEOUT))
         limit_connect(socket);
     for (unsigned i = 0; i < sizeof known / sizeof *known; i++) {
@@ -459,7 +459,7 @@ static void tcp_close(struct socket *socket)
     free(socket);
 }
 
-const struct socket_kind tcp_kind = {.bind = tcp_bind_socket,
+const struct socket_operations tcp_kind = {.bind = tcp_bind_socket,
                                      .listen = tcp_listen,
                                      .connect = tcp_connect,
                                      .connected = tcp_connected,

@@ -6,12 +6,12 @@
 
 void tcp_describe(const struct socket *socket, struct tcp_info *info)
 {
-    struct stream_figures figures;
-    stream_figures(ip_of(socket)->stream, &figures);
+    struct stream_statistics figures;
+    stream_statistics(ip_of(socket)->stream, &figures);
     memset(info, 0, sizeof *info);
     info->tcpi_state = tcp_kind.phase(socket);
     if (socket->listens) {
-        info->tcpi_unacked = (uint32_t)ip_under_way(socket);
+        info->tcpi_unacked = (uint32_t)ip_in_flight(socket);
         info->tcpi_sacked = figures.backlog - 1; /* one more may wait than listen was told */
         return;
     }

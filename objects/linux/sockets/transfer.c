@@ -14,25 +14,25 @@
 
 /* Returns how much of the pieces went, or an error: of a message all or nothing. */
 static int64_t send_once(struct socket *socket, struct cursor *cursor, int flags,
-                         struct letter *letter)
+                         struct ancillary *ancillary)
 {
-    const struct socket_kind *kind = kind_of(socket);
+    const struct socket_operations *kind = kind_of(socket);
     bool is_stream = socket->type == SOCK_STREAM;
     const void *data;
     size_t bytes = cursor->bytes;
-    letter->flags = flags;
+    ancillary->flags = flags;
     if ((flags & MSG_OOB) != 0 && bytes > 1) { /* the last byte is the urgent one, and goes alone */
-        letter->flags &= ~MSG_OOB;
+        ancillary->flags &= ~MSG_OOB;
         bytes--;
     }
-    if (is_stream && bytes > SEND_PIECE_BYTES)
-        bytes = SEND_PIECE_BYTES;
+    if (is_stream && bytes > SEND_CHUNK_BYTES)
+        bytes = SEND_CHUNK_BYTES;
     if (!is_stream && bytes > kind->message_max(socket))
-        return socket->kind == KIND_UDP ? udp_refuse_length(socket, letter) : -EMSGSIZE;
+        return socket->kind == KIND_UDP ? udp_refuse_length(socket, ancillary) : -EMSGSIZE;
     int64_t error = cursor_read(cursor, bytes, &data);
     if (error != 0)
         return error;
-    int64_t sent = kind->send(socket, data, bytes, letter);
+    int64_t sent = kind->send(socket, data, bytes, ancillary);
     if (sent > 0)
         cursor_pass(cursor, (size_t)sent);
     return sent;
@@ -67,10 +67,10 @@ static int64_t end_with(int64_t done, int64_t error, int flags)
     return done > 0 && (flags & LATER_ONE) != 0 ? done : task_part(done, error);
 }
 
-int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct letter *letter)
+int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct ancillary *ancillary)
 {
     struct file *file = socket->file;
-    uint64_t deadline_ns = file_deadline(file->write_patience_ns);
+    uint64_t deadline_ns = file_deadline(file->write_timeout_ns);
     if (socket->kind == KIND_TCP
             ? (flags & MSG_FASTOPEN) != 0
             : (flags & MSG_OOB) != 0 && (socket->type != SOCK_STREAM || cursor->bytes == 0))
@@ -79,9 +79,9 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
     if (done > 0 && cursor->bytes == 0)
         return done;
     if (done > 0) /* they went with the first bytes */
-        letter_drop_files(letter);
+        ancillary_drop_files(ancillary);
     for (int64_t paused_at = done;;) {
-        if (done - paused_at >= CALL_PIECE_BYTES) {
+        if (done - paused_at >= CALL_CHUNK_BYTES) {
             paused_at = done;
             /* A wait that is over at once lets others run, and keeps the file open meanwhile. */
             if (file_wait(file, socket, abi_clock()) != 0)
@@ -89,7 +89,7 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
         }
         if (done > 0 && has_failed(socket))
             return done;
-        int64_t sent = send_once(socket, cursor, flags, letter);
+        int64_t sent = send_once(socket, cursor, flags, ancillary);
         if (sent >= 0) {
             done += sent;
             note_done(sent);
@@ -97,7 +97,7 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
                 return done;
             continue;
         }
-        if (sent == -EPIPE && done == 0 && !file->quiet && (flags & MSG_NOSIGNAL) == 0)
+        if (sent == -EPIPE && done == 0 && !file->no_sigpipe && (flags & MSG_NOSIGNAL) == 0)
             signal_send(process_current(), NULL, SIGPIPE);
         if (sent == -EAGAIN)
             sent = socket_wait(file, file->awaited_too != NULL ? file->awaited_too : file->awaited,
@@ -109,21 +109,21 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
 
 /* What is there now, as far as it has room. */
 static int64_t receive_once(struct socket *socket, struct cursor *cursor, int flags,
-                            struct letter *letter)
+                            struct ancillary *ancillary)
 {
-    const struct socket_kind *kind = kind_of(socket);
+    const struct socket_operations *kind = kind_of(socket);
     bool throws_away = socket->kind == KIND_TCP && (flags & MSG_TRUNC) != 0;
     size_t bytes = socket->has_peek_offset ? end_of(socket)->unread : kind->unread(socket);
     bytes = bytes < cursor->bytes ? bytes : cursor->bytes;
     void *room;
     int64_t error = cursor_room(cursor, throws_away ? 0 : bytes, &room);
     if (error != 0 && socket->type != SOCK_STREAM) { /* the message is lost, as on Linux */
-        (void)kind->receive(socket, cursor, 0, flags, letter);
-        letter_drop_files(letter);
+        (void)kind->receive(socket, cursor, 0, flags, ancillary);
+        ancillary_drop_files(ancillary);
     }
     if (error != 0)
         return error;
-    int64_t got = kind->receive(socket, room, bytes, flags, letter);
+    int64_t got = kind->receive(socket, room, bytes, flags, ancillary);
     if (got <= 0)
         return got;
     size_t given = (size_t)got < bytes ? (size_t)got : bytes;
@@ -145,7 +145,7 @@ static int64_t bytes_to_wait_for(const struct socket *socket, int flags)
 
 /* It never waits. */
 static int64_t receive_urgent(struct socket *socket, struct cursor *cursor, int flags,
-                              struct letter *letter)
+                              struct ancillary *ancillary)
 {
     uint8_t byte;
     void *room;
@@ -154,7 +154,7 @@ static int64_t receive_urgent(struct socket *socket, struct cursor *cursor, int 
     int64_t got = kind_of(socket)->receive_urgent(socket, &byte, (flags & MSG_PEEK) != 0);
     if (got <= 0)
         return got;
-    letter->flags |= MSG_OOB | (cursor->bytes == 0 ? MSG_TRUNC : 0);
+    ancillary->flags |= MSG_OOB | (cursor->bytes == 0 ? MSG_TRUNC : 0);
     if (cursor->bytes == 0)
         return 0;
     int64_t error = cursor_room(cursor, 1, &room);
@@ -166,16 +166,16 @@ static int64_t receive_urgent(struct socket *socket, struct cursor *cursor, int 
 }
 
 int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
-                       struct letter *letter)
+                       struct ancillary *ancillary)
 {
     struct file *file = socket->file;
-    uint64_t deadline_ns = file_deadline(file->read_patience_ns);
+    uint64_t deadline_ns = file_deadline(file->read_timeout_ns);
     int64_t enough = bytes_to_wait_for(socket, flags);
     if ((flags & MSG_OOB) != 0 && (socket->kind != KIND_UDP || socket->protocol != IPPROTO_UDP))
-        return socket->type == SOCK_STREAM ? receive_urgent(socket, cursor, flags, letter)
+        return socket->type == SOCK_STREAM ? receive_urgent(socket, cursor, flags, ancillary)
                                            : -EOPNOTSUPP;
     if ((flags & MSG_ERRQUEUE) != 0)
-        return socket->kind == KIND_UDP ? udp_receive_error(socket, cursor, letter) : -EAGAIN;
+        return socket->kind == KIND_UDP ? udp_receive_error(socket, cursor, ancillary) : -EAGAIN;
     int64_t done = pass_done(cursor);
     if (done > 0 && cursor->bytes == 0)
         return done;
@@ -195,11 +195,11 @@ int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
             if (task_part(1, error) < 0) /* a live update restarts the call */
                 return error;
         }
-        int64_t got = receive_once(socket, cursor, flags, letter);
+        int64_t got = receive_once(socket, cursor, flags, ancillary);
         if (got > 0) {
             done += got;
             note_done(got);
-            if (peeks || done >= enough || cursor->bytes == 0 || letter->file_count > 0)
+            if (peeks || done >= enough || cursor->bytes == 0 || ancillary->file_count > 0)
                 return done;
             continue;
         }
@@ -212,59 +212,59 @@ int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
     }
 }
 
-void letter_add_note(struct letter *letter, int level, int type, const void *data, uint32_t bytes)
+void ancillary_add_cmsg(struct ancillary *ancillary, int level, int type, const void *data, uint32_t bytes)
 {
     unsigned place = 0;
-    while (place < letter->note_count &&
-           (letter->notes[place].level != level || letter->notes[place].type != type))
+    while (place < ancillary->cmsg_count &&
+           (ancillary->cmsgs[place].level != level || ancillary->cmsgs[place].type != type))
         place++;
-    if (place == NOTES_MAX)
+    if (place == CMSGS_MAX)
         return;
-    letter->notes[place] = (struct note){.level = level, .type = type, .bytes = bytes};
-    memcpy(letter->notes[place].data, data, bytes);
-    if (place == letter->note_count)
-        letter->note_count++;
+    ancillary->cmsgs[place] = (struct cmsg){.level = level, .type = type, .bytes = bytes};
+    memcpy(ancillary->cmsgs[place].data, data, bytes);
+    if (place == ancillary->cmsg_count)
+        ancillary->cmsg_count++;
 }
 
-void letter_drop_files(struct letter *letter)
+void ancillary_drop_files(struct ancillary *ancillary)
 {
-    while (letter->file_count > 0)
-        file_release(letter->files[--letter->file_count]);
+    while (ancillary->file_count > 0)
+        file_release(ancillary->files[--ancillary->file_count]);
 }
 
-int64_t linux_sendto(int number, uint64_t data, size_t bytes, int flags, uint64_t to,
+int64_t linux_sendto(int fd, uint64_t data, size_t bytes, int flags, uint64_t to,
                      uint32_t to_bytes)
 {
     int64_t error;
     struct cursor cursor;
-    struct socket *socket = socket_of_number(number, &error);
-    struct letter letter = {.file_count = 0};
+    struct socket *socket = socket_of_fd(fd, &error);
+    struct ancillary ancillary = {.file_count = 0};
     if (!program_could_have(data, bytes))
         return -EFAULT;
     if (error == 0 && to != 0)
-        error = address_take(&letter.address, to, to_bytes);
+        error = address_take(&ancillary.address, to, to_bytes);
     if (error != 0)
         return error;
     cursor_of_buffer(&cursor, data, bytes);
-    return socket_send(socket, &cursor, flags, &letter);
+    return socket_send(socket, &cursor, flags, &ancillary);
 }
 
-int64_t linux_recvfrom(int number, uint64_t buffer, size_t bytes, int flags, uint64_t from,
+int64_t linux_recvfrom(int fd, uint64_t buffer, size_t bytes, int flags, uint64_t from,
                        uint64_t room_at)
 {
     int64_t error;
     struct cursor cursor;
-    struct socket *socket = socket_of_number(number, &error);
+    struct socket *socket = socket_of_fd(fd, &error);
     if (!program_could_have(buffer, bytes))
         return -EFAULT;
     if (error != 0)
         return error;
-    struct letter letter = {.file_count = 0};
+    struct ancillary ancillary = {.file_count = 0};
     cursor_of_buffer(&cursor, buffer, bytes);
-    int64_t got = socket_receive(socket, &cursor, flags, &letter);
-    letter_drop_files(&letter);
+    int64_t got = socket_receive(socket, &cursor, flags, &ancillary);
+    ancillary_drop_files(&ancillary);
     if (got < 0 || from == 0)
         return got;
-    error = address_tell(&letter.address, from, room_at);
+    error = address_copy_out(&ancillary.address, from, room_at);
     return error != 0 ? error : got;
 }

@@ -26,10 +26,10 @@ static int64_t udp_connect(struct socket *socket, const struct address *address)
     struct endpoint remote;
     struct route route;
     if (address->bytes >= sizeof address->family && address->family == AF_UNSPEC) {
-        mailbox_disconnect(ip->mailbox,
+        dgram_disconnect(ip->dgram_socket,
                            socket->type != SOCK_RAW && (!ip->is_bound || ip->bound.port == 0));
         const struct endpoint local = ip_as_bound(socket, ip->bound);
-        mailbox_set_address(ip->mailbox, &local);
+        dgram_set_address(ip->dgram_socket, &local);
         return 0;
     }
     int64_t error = remote_of(socket, address, &remote);
@@ -38,27 +38,27 @@ static int64_t udp_connect(struct socket *socket, const struct address *address)
     if (error == 0)
         error = ip_take_port(socket);
     if (error == 0 && !routes_is_for_many(&ip->bound))
-        mailbox_set_address(ip->mailbox, &route.source);
-    return error != 0 ? error : error_of(mailbox_connect(ip->mailbox, &remote));
+        dgram_set_address(ip->dgram_socket, &route.source);
+    return error != 0 ? error : error_of(dgram_connect(ip->dgram_socket, &remote));
 }
 
 static int udp_take_failure(struct socket *socket)
 {
-    return (int)-error_of(mailbox_take_failure(ip_of(socket)->mailbox));
+    return (int)-error_of(dgram_take_failure(ip_of(socket)->dgram_socket));
 }
 
 /* --- Receiving -------------------------------------------------------------------------------- */
 
-static void note_if(const struct socket *socket, int level, int option, struct letter *letter,
+static void note_if(const struct socket *socket, int level, int option, struct ancillary *ancillary,
                     int type, const void *data, uint32_t bytes)
 {
     if (option_value(socket, level, option) != 0)
-        letter_add_note(letter, level, type, data, bytes);
+        ancillary_add_cmsg(ancillary, level, type, data, bytes);
 }
 
 /* What the program has asked to be told of each datagram. */
-static void add_notes(const struct socket *socket, const struct datagram_facts *facts,
-                      struct letter *letter)
+static void add_notes(const struct socket *socket, const struct datagram_info *facts,
+                      struct ancillary *ancillary)
 {
     const int32_t service = facts->service, hops = facts->hops;
     bool is_for_many = routes_is_for_many(&facts->to);
@@ -66,19 +66,19 @@ static void add_notes(const struct socket *socket, const struct datagram_facts *
         is_for_many && facts->link == LINK_LOOP ? LINK_LOOP : routes_link_of(&facts->to);
     uint32_t place[3] = {link}, place6[5] = {0, 0, 0, 0, link};
     struct address to;
-    letter_add_stamp(socket, facts->wall_ns, letter);
+    ancillary_add_timestamp(socket, facts->wall_ns, ancillary);
     address_of_endpoint(&facts->to, AF_INET6, &to);
     memcpy(place6, to.data + 8, sizeof facts->to.address6);
-    note_if(socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, letter, IPV6_PKTINFO, place6, sizeof place6);
+    note_if(socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, ancillary, IPV6_PKTINFO, place6, sizeof place6);
     if (facts->to.version == ENDPOINT_IP6) {
-        note_if(socket, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, letter, IPV6_HOPLIMIT, &hops, sizeof hops);
-        note_if(socket, IPPROTO_IPV6, IPV6_2292HOPLIMIT, letter, IPV6_2292HOPLIMIT, &hops,
+        note_if(socket, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, ancillary, IPV6_HOPLIMIT, &hops, sizeof hops);
+        note_if(socket, IPPROTO_IPV6, IPV6_2292HOPLIMIT, ancillary, IPV6_2292HOPLIMIT, &hops,
                 sizeof hops);
-        note_if(socket, IPPROTO_IPV6, IPV6_2292PKTINFO, letter, IPV6_2292PKTINFO, place6,
+        note_if(socket, IPPROTO_IPV6, IPV6_2292PKTINFO, ancillary, IPV6_2292PKTINFO, place6,
                 sizeof place6);
-        note_if(socket, IPPROTO_IPV6, IPV6_RECVTCLASS, letter, IPV6_TCLASS, &service,
+        note_if(socket, IPPROTO_IPV6, IPV6_RECVTCLASS, ancillary, IPV6_TCLASS, &service,
                 sizeof service);
-        note_if(socket, IPPROTO_IPV6, IPV6_ORIGDSTADDR, letter, IPV6_ORIGDSTADDR, to.data,
+        note_if(socket, IPPROTO_IPV6, IPV6_ORIGDSTADDR, ancillary, IPV6_ORIGDSTADDR, to.data,
                 to.bytes);
         return;
     }
@@ -89,29 +89,29 @@ static void add_notes(const struct socket *socket, const struct datagram_facts *
         memcpy(&place[1], own[link - LINK_LOOP].address.address, sizeof place[1]);
     }
     address_of_endpoint(&facts->to, AF_INET, &to);
-    note_if(socket, IPPROTO_IP, IP_PKTINFO, letter, IP_PKTINFO, place, sizeof place);
-    note_if(socket, IPPROTO_IP, IP_RECVTTL, letter, IP_TTL, &hops, sizeof hops);
-    note_if(socket, IPPROTO_IP, IP_RECVTOS, letter, IP_TOS, &facts->service, 1);
-    note_if(socket, IPPROTO_IP, IP_ORIGDSTADDR, letter, IP_ORIGDSTADDR, to.data, to.bytes);
+    note_if(socket, IPPROTO_IP, IP_PKTINFO, ancillary, IP_PKTINFO, place, sizeof place);
+    note_if(socket, IPPROTO_IP, IP_RECVTTL, ancillary, IP_TTL, &hops, sizeof hops);
+    note_if(socket, IPPROTO_IP, IP_RECVTOS, ancillary, IP_TOS, &facts->service, 1);
+    note_if(socket, IPPROTO_IP, IP_ORIGDSTADDR, ancillary, IP_ORIGDSTADDR, to.data, to.bytes);
 }
 
-int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct letter *letter)
+int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct ancillary *ancillary)
 {
-    struct complaint complaint;
+    struct icmp_error icmp_error;
     size_t bytes = cursor->bytes < UINT16_MAX ? cursor->bytes : UINT16_MAX, whole;
     void *room;
     int64_t error = cursor_room(cursor, bytes, &room);
     if (error == 0)
         error = error_of(
-            mailbox_take_complaint(ip_of(socket)->mailbox, &complaint, room, bytes, &whole));
+            dgram_take_icmp_error(ip_of(socket)->dgram_socket, &icmp_error, room, bytes, &whole));
     if (error != 0)
         return error;
-    letter->flags |= MSG_ERRQUEUE | (whole > bytes ? MSG_TRUNC : 0);
+    ancillary->flags |= MSG_ERRQUEUE | (whole > bytes ? MSG_TRUNC : 0);
     bytes = whole < bytes ? whole : bytes;
     cursor_give(cursor, room, bytes);
-    address_of_endpoint(&complaint.to, socket->family, &letter->address);
+    address_of_endpoint(&icmp_error.to, socket->family, &ancillary->address);
 
-    bool is_own = complaint.why == NETWORK_TOO_LONG, six = socket->family == AF_INET6;
+    bool is_own = icmp_error.why == NETWORK_TOO_LONG, six = socket->family == AF_INET6;
     struct route route;
     struct address by;
     struct { /* struct sock_extended_err, and who told */
@@ -119,45 +119,45 @@ int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct l
         uint8_t origin, type, code, padding;
         uint32_t packet_bytes_max, data;
         uint8_t by[28];
-    } told = {.error = (uint32_t)-error_of(complaint.why),
+    } reported = {.error = (uint32_t)-error_of(icmp_error.why),
               .origin = is_own                                 ? SO_EE_ORIGIN_LOCAL
-                        : complaint.by.version == ENDPOINT_IP6 ? SO_EE_ORIGIN_ICMP6
+                        : icmp_error.by.version == ENDPOINT_IP6 ? SO_EE_ORIGIN_ICMP6
                                                                : SO_EE_ORIGIN_ICMP,
-              .type = complaint.type,
-              .code = complaint.code};
-    address_of_endpoint(&complaint.by, socket->family, &by);
+              .type = icmp_error.type,
+              .code = icmp_error.code};
+    address_of_endpoint(&icmp_error.by, socket->family, &by);
     if (!is_own)
-        memcpy(told.by, by.data, by.bytes);
-    else if (routes_find(socket->netns, &complaint.to, &route))
-        told.packet_bytes_max = route.packet_bytes_max;
-    letter_add_note(letter, six ? IPPROTO_IPV6 : IPPROTO_IP, six ? IPV6_RECVERR : IP_RECVERR, &told,
-                    (uint32_t)(sizeof told - sizeof told.by) + by.bytes);
+        memcpy(reported.by, by.data, by.bytes);
+    else if (routes_find(socket->netns, &icmp_error.to, &route))
+        reported.packet_bytes_max = route.packet_bytes_max;
+    ancillary_add_cmsg(ancillary, six ? IPPROTO_IPV6 : IPPROTO_IP, six ? IPV6_RECVERR : IP_RECVERR, &reported,
+                    (uint32_t)(sizeof reported - sizeof reported.by) + by.bytes);
     return (int64_t)bytes;
 }
 
 static int64_t udp_receive(struct socket *socket, void *buffer, size_t bytes, int flags,
-                           struct letter *letter)
+                           struct ancillary *ancillary)
 {
-    struct mailbox *mailbox = ip_of(socket)->mailbox;
+    struct dgram_socket *dgram = ip_of(socket)->dgram_socket;
     struct endpoint from;
-    struct datagram_facts facts;
+    struct datagram_info facts;
     size_t whole;
     int failure = udp_take_failure(socket);
     if (failure != 0)
         return -failure;
-    enum network_status status = mailbox_peek(mailbox, buffer, bytes, &whole, &from, &facts);
+    enum network_status status = dgram_peek(dgram, buffer, bytes, &whole, &from, &facts);
     if (status == NETWORK_WAIT) {
         bool waits = (flags & MSG_DONTWAIT) == 0 && (socket->file->flags & O_NONBLOCK) == 0;
         return (socket->shut & RCV_SHUTDOWN) != 0 && waits ? 0 : -EAGAIN;
     }
     if ((flags & MSG_PEEK) == 0)
-        mailbox_drop(mailbox);
+        dgram_drop(dgram);
     if (option_value(socket, SOL_SOCKET, SO_TIMESTAMP) == 0) /* else it is told with the datagram */
         ip_of(socket)->last_ns = facts.wall_ns;
-    if (letter != NULL) {
-        address_of_endpoint(&from, socket->family, &letter->address);
-        letter->flags |= whole > bytes ? MSG_TRUNC : 0;
-        add_notes(socket, &facts, letter);
+    if (ancillary != NULL) {
+        address_of_endpoint(&from, socket->family, &ancillary->address);
+        ancillary->flags |= whole > bytes ? MSG_TRUNC : 0;
+        add_notes(socket, &facts, ancillary);
     }
     return (int64_t)whole;
 }
@@ -167,15 +167,15 @@ static int64_t udp_receive(struct socket *socket, void *buffer, size_t bytes, in
 static int64_t udp_shutdown(struct socket *socket, int directions)
 {
     struct endpoint remote;
-    bool connected = mailbox_remote(ip_of(socket)->mailbox, &remote);
+    bool connected = dgram_remote(ip_of(socket)->dgram_socket, &remote);
     socket->shut |= (unsigned)directions;
-    task_event(ip_of(socket)->mailbox); /* who reads there ends, connected or not */
+    task_event(ip_of(socket)->dgram_socket); /* who reads there ends, connected or not */
     return connected ? 0 : -ENOTCONN;
 }
 
 static unsigned udp_ready(const struct socket *socket)
 {
-    return events_of(mailbox_ready(ip_of(socket)->mailbox)) | POLLWRBAND |
+    return events_of(dgram_ready(ip_of(socket)->dgram_socket)) | POLLWRBAND |
            ((socket->shut & RCV_SHUTDOWN) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
            (socket->shut == (RCV_SHUTDOWN | SEND_SHUTDOWN) ? POLLHUP : 0);
 }
@@ -185,9 +185,9 @@ static size_t udp_unread(const struct socket *socket)
     size_t whole = 0;
     char none;
     struct endpoint from;
-    struct datagram_facts facts;
+    struct datagram_info facts;
     enum network_status status =
-        mailbox_peek(ip_of(socket)->mailbox, &none, 0, &whole, &from, &facts);
+        dgram_peek(ip_of(socket)->dgram_socket, &none, 0, &whole, &from, &facts);
     return status == NETWORK_OK ? whole : 0;
 }
 
@@ -202,31 +202,31 @@ static size_t udp_message_max(const struct socket *socket)
     return MAILBOX_DATAGRAM_BYTES_MAX;
 }
 
-static unsigned mailbox_flags_of(const struct socket *socket)
+static unsigned dgram_flags_of(const struct socket *socket)
 {
-    return (option_value(socket, SOL_SOCKET, SO_BROADCAST) != 0 ? MAILBOX_BROADCASTS : 0) |
-           (option_value(socket, IPPROTO_IP, IP_MULTICAST_ALL) == 0 ? MAILBOX_OWN_GROUPS4 : 0) |
-           (option_value(socket, IPPROTO_IPV6, IPV6_MULTICAST_ALL) == 0 ? MAILBOX_OWN_GROUPS6 : 0);
+    return (option_value(socket, SOL_SOCKET, SO_BROADCAST) != 0 ? DGRAM_BROADCASTS : 0) |
+           (option_value(socket, IPPROTO_IP, IP_MULTICAST_ALL) == 0 ? DGRAM_OWN_GROUPS4 : 0) |
+           (option_value(socket, IPPROTO_IPV6, IPV6_MULTICAST_ALL) == 0 ? DGRAM_OWN_GROUPS6 : 0);
 }
 
 static int64_t udp_set(struct socket *socket, int level, int option, int value)
 {
-    mailbox_set_flags(ip_of(socket)->mailbox, mailbox_flags_of(socket));
+    dgram_set_flags(ip_of(socket)->dgram_socket, dgram_flags_of(socket));
     if (level == SOL_SOCKET && option == SO_BINDTOIFINDEX)
-        mailbox_set_link(ip_of(socket)->mailbox, (unsigned)value);
+        dgram_set_link(ip_of(socket)->dgram_socket, (unsigned)value);
     if (level == IPPROTO_UDP && option == UDP_CORK && value == 0)
         udp_uncork(socket);
     if (level == SOL_SOCKET && (option == SO_REUSEPORT || option == SO_REUSEADDR))
-        mailbox_share_port(ip_of(socket)->mailbox, option_value(socket, level, SO_REUSEADDR) != 0,
+        dgram_share_port(ip_of(socket)->dgram_socket, option_value(socket, level, SO_REUSEADDR) != 0,
                            option_value(socket, level, SO_REUSEPORT) != 0);
     if (option == (level == IPPROTO_IP ? IP_RECVERR : IPV6_RECVERR))
-        mailbox_listen(
-            ip_of(socket)->mailbox,
-            MAILBOX_HEARS_PEER |
-                (option_value(socket, IPPROTO_IP, IP_RECVERR) != 0 ? MAILBOX_KEEPS_IP4 : 0) |
-                (option_value(socket, IPPROTO_IPV6, IPV6_RECVERR) != 0 ? MAILBOX_KEEPS_IP6 : 0));
+        dgram_set_error_flags(
+            ip_of(socket)->dgram_socket,
+            DGRAM_REPORTS_REFUSAL |
+                (option_value(socket, IPPROTO_IP, IP_RECVERR) != 0 ? DGRAM_KEEPS_IP4 : 0) |
+                (option_value(socket, IPPROTO_IPV6, IPV6_RECVERR) != 0 ? DGRAM_KEEPS_IP6 : 0));
     if (level == SOL_SOCKET && option == SO_RCVBUF)
-        mailbox_set_room(ip_of(socket)->mailbox, (size_t)value);
+        dgram_set_rcvbuf(ip_of(socket)->dgram_socket, (size_t)value);
     return 0;
 }
 
@@ -236,12 +236,12 @@ static void udp_close(struct socket *socket)
     if (annex != NULL)
         free(annex->corked);
     free(annex);
-    mailbox_close(ip_of(socket)->mailbox);
+    dgram_close(ip_of(socket)->dgram_socket);
     socket_end(socket);
     free(socket);
 }
 
-const struct socket_kind udp_kind = {.bind = ip_bind,
+const struct socket_operations udp_kind = {.bind = ip_bind,
                                      .connect = udp_connect,
                                      .send = udp_socket_send,
                                      .receive = udp_receive,

@@ -35,19 +35,19 @@ struct udp_annex *udp_annex(struct socket *socket);
 int64_t udp_route_to(const struct socket *socket, const struct endpoint *remote,
                      const struct endpoint *source, unsigned link, struct route *route);
 int64_t udp_socket_send(struct socket *socket, const void *data, size_t bytes,
-                        struct letter *letter);
+                        struct ancillary *ancillary);
 /* Sends the corked datagram, if there is one. Without room it is lost. */
 void udp_uncork(struct socket *socket);
 
 /* -- multicast.c -- */
 
 /* As setsockopt, for any socket that has that level. -ENOPROTOOPT: the option is none of these. */
-int64_t multicast_set(struct socket *socket, int level, int option, uint64_t told, uint32_t bytes);
+int64_t multicast_set(struct socket *socket, int level, int option, uint64_t user_at, uint32_t bytes);
 
 /* -- icmp.c -- */
 
 /* The options of raw sockets. -ENOPROTOOPT: it is none of these. icmp_get returns the bytes. */
-int64_t icmp_set(struct socket *socket, int level, int option, uint64_t told, uint32_t bytes);
+int64_t icmp_set(struct socket *socket, int level, int option, uint64_t user_at, uint32_t bytes);
 int64_t icmp_get(const struct socket *socket, int level, int option, uint32_t value[8]);
 /* Whether ICMP_FILTER of a raw socket refuses the packet, which has its whole ICMP header. */
 bool icmp_is_blocked(const struct socket *socket, const uint8_t *packet);

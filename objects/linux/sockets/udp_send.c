@@ -46,10 +46,10 @@ int64_t udp_route_to(const struct socket *socket, const struct endpoint *remote,
     return ip_route_to(socket, link == LINK_LOOP ? &loopback : remote, source, route);
 }
 
-static int64_t target_of(const struct socket *socket, const struct letter *letter,
+static int64_t target_of(const struct socket *socket, const struct ancillary *ancillary,
                          struct endpoint *remote)
 {
-    struct address address = letter->address;
+    struct address address = ancillary->address;
     if (address.family == AF_UNSPEC && socket->family == AF_INET)
         address.family = AF_INET;
     if (address.bytes == 0 || address.family == AF_UNSPEC)
@@ -59,21 +59,21 @@ static int64_t target_of(const struct socket *socket, const struct letter *lette
 }
 
 /* *mtu is the longest packet that needs no fragments. */
-static int64_t prepare(struct socket *socket, const struct letter *letter, struct dispatch *how,
+static int64_t prepare(struct socket *socket, const struct ancillary *ancillary, struct dispatch *how,
                        unsigned *mtu)
 {
-    struct endpoint to, source = letter->source;
+    struct endpoint to, source = ancillary->source;
     struct route route;
     int64_t error = ip_take_port(socket);
     if (endpoint_is_any(&source))
-        mailbox_local(ip_of(socket)->mailbox, &source);
+        dgram_local(ip_of(socket)->dgram_socket, &source);
     if (error == 0)
-        error = target_of(socket, letter, &to);
+        error = target_of(socket, ancillary, &to);
     if (error == 0)
-        error = udp_route_to(socket, &to, &source, letter->link, &route);
+        error = udp_route_to(socket, &to, &source, ancillary->link, &route);
     if (error != 0)
         return error;
-    if ((letter->flags & MSG_DONTROUTE) != 0 && !endpoint_is_any(&route.gateway))
+    if ((ancillary->flags & MSG_DONTROUTE) != 0 && !endpoint_is_any(&route.gateway))
         return -ENETUNREACH;
     bool six = to.version == ENDPOINT_IP6, is_group = endpoint_is_group(&to);
     int hops = is_group ? option_for(socket, &to, IP_MULTICAST_TTL, IPV6_MULTICAST_HOPS)
@@ -82,8 +82,8 @@ static int64_t prepare(struct socket *socket, const struct letter *letter, struc
     *how = (struct dispatch){
         .to = to,
         .source = route.source,
-        .service = (uint8_t)(letter->has_service ? letter->service : service),
-        .hops = (uint8_t)(letter->has_hops ? letter->hops : hops),
+        .service = (uint8_t)(ancillary->has_tos ? ancillary->service : service),
+        .hops = (uint8_t)(ancillary->has_hops ? ancillary->hops : hops),
         .link = route.link,
         .loops = !is_group || option_for(socket, &to, IP_MULTICAST_LOOP, IPV6_MULTICAST_LOOP) != 0,
         .omits_checksum = !six && option_value(socket, SOL_SOCKET, SO_NO_CHECK) != 0};
@@ -105,12 +105,12 @@ static void drop_corked(struct udp_annex *annex)
     annex->corked_bytes = 0;
 }
 
-int64_t udp_refuse_length(struct socket *socket, const struct letter *letter)
+int64_t udp_refuse_length(struct socket *socket, const struct ancillary *ancillary)
 {
-    struct complaint complaint = {.why = NETWORK_TOO_LONG};
+    struct icmp_error icmp_error = {.why = NETWORK_TOO_LONG};
     drop_corked(ip_of(socket)->annex);
-    if (target_of(socket, letter, &complaint.to) == 0 && complaint.to.version == ENDPOINT_IP6)
-        mailbox_keep_complaint(ip_of(socket)->mailbox, &complaint, "", 0);
+    if (target_of(socket, ancillary, &icmp_error.to) == 0 && icmp_error.to.version == ENDPOINT_IP6)
+        dgram_keep_icmp_error(ip_of(socket)->dgram_socket, &icmp_error, "", 0);
     return -EMSGSIZE;
 }
 
@@ -130,30 +130,30 @@ static bool may_fragment(const struct socket *socket, const struct endpoint *to)
 /* --- Sending ---------------------------------------------------------------------------------- */
 
 /* This machine says at once that nobody takes it, in ICMP's numbers. */
-static void complain_if_unheard(const struct socket *socket, struct endpoint from,
+static void report_port_unreachable(const struct socket *socket, struct endpoint from,
                                 const struct endpoint *to, const void *data, size_t bytes)
 {
     struct endpoint local;
-    mailbox_local(ip_of(socket)->mailbox, &local);
+    dgram_local(ip_of(socket)->dgram_socket, &local);
     from.port = local.port;
     if (socket->protocol != IPPROTO_UDP || routes_is_for_many(to) ||
-        !mailbox_is_unheard(ip_of(socket)->mailbox, &from, to))
+        !dgram_has_no_receiver(ip_of(socket)->dgram_socket, &from, to))
         return;
     bool six = to->version == ENDPOINT_IP6;
-    struct complaint complaint = {*to, *to, NETWORK_REFUSED, six ? 1 : 3, six ? 4 : 3};
-    complaint.by.port = 0;
-    mailboxes_note_complaint(socket->netns, &from, &complaint, data,
+    struct icmp_error icmp_error = {*to, *to, NETWORK_REFUSED, six ? 1 : 3, six ? 4 : 3};
+    icmp_error.by.port = 0;
+    dgram_note_icmp_error(socket->netns, &from, &icmp_error, data,
                              bytes < QUOTED_BYTES_MAX ? bytes : QUOTED_BYTES_MAX);
 }
 
 static int64_t send_one(const struct socket *socket, const void *data, size_t bytes,
                         const struct dispatch *how)
 {
-    int64_t error = error_of(mailbox_send(ip_of(socket)->mailbox, data, bytes, how));
+    int64_t error = error_of(dgram_send(ip_of(socket)->dgram_socket, data, bytes, how));
     network_deliver();
     if (error == 0 &&
         (how->link == LINK_LOOP || socket->netns != NETNS_FIRST || routes_is_on_bridge(&how->to)))
-        complain_if_unheard(socket, how->source, &how->to, data, bytes);
+        report_port_unreachable(socket, how->source, &how->to, data, bytes);
     return error;
 }
 
@@ -207,12 +207,12 @@ void udp_uncork(struct socket *socket)
     drop_corked(annex);
 }
 
-static int64_t send_letter(struct socket *socket, const void *data, size_t bytes,
-                           const struct letter *letter)
+static int64_t send_with_ancillary(struct socket *socket, const void *data, size_t bytes,
+                           const struct ancillary *ancillary)
 {
     struct udp_annex *annex = ip_of(socket)->annex;
-    bool more = (letter->flags & MSG_MORE) != 0 || option_value(socket, IPPROTO_UDP, UDP_CORK) != 0;
-    size_t segment = letter->has_segment ? letter->segment_bytes
+    bool more = (ancillary->flags & MSG_MORE) != 0 || option_value(socket, IPPROTO_UDP, UDP_CORK) != 0;
+    size_t segment = ancillary->has_segment ? ancillary->segment_bytes
                                          : (size_t)option_value(socket, IPPROTO_UDP, UDP_SEGMENT);
     if (annex != NULL && annex->corked != NULL)
         return send_corked(socket, data, bytes, segment, more);
@@ -220,7 +220,7 @@ static int64_t send_letter(struct socket *socket, const void *data, size_t bytes
         return -EINVAL;
     struct dispatch how;
     unsigned mtu;
-    int64_t error = prepare(socket, letter, &how, &mtu);
+    int64_t error = prepare(socket, ancillary, &how, &mtu);
     if (error != 0)
         return error;
     size_t longest = segment != 0 && segment < bytes ? segment : bytes;
@@ -237,17 +237,17 @@ static int64_t send_letter(struct socket *socket, const void *data, size_t bytes
 }
 
 int64_t udp_socket_send(struct socket *socket, const void *data, size_t bytes,
-                        struct letter *letter)
+                        struct ancillary *ancillary)
 {
-    static const struct letter plain;
-    const struct letter *told = letter != NULL ? letter : &plain;
+    static const struct ancillary plain;
+    const struct ancillary *reported = ancillary != NULL ? ancillary : &plain;
     if ((socket->shut & SEND_SHUTDOWN) != 0)
         return -EPIPE;
-    int64_t error = error_of(mailbox_take_failure(ip_of(socket)->mailbox));
+    int64_t error = error_of(dgram_take_failure(ip_of(socket)->dgram_socket));
     if (error == 0)
         error =
-            bytes > MAILBOX_DATAGRAM_BYTES_MAX ? -EMSGSIZE : send_letter(socket, data, bytes, told);
+            bytes > MAILBOX_DATAGRAM_BYTES_MAX ? -EMSGSIZE : send_with_ancillary(socket, data, bytes, reported);
     if (error == -EMSGSIZE)
-        return udp_refuse_length(socket, told);
+        return udp_refuse_length(socket, reported);
     return error != 0 ? error : (int64_t)bytes;
 }

@@ -50,7 +50,7 @@ static size_t unix_unread(const struct socket *socket)
     return end->first->bytes;
 }
 
-size_t unix_under_way(const struct socket *socket)
+size_t unix_in_flight(const struct socket *socket)
 {
     const struct end *end = end_of(socket);
     return end->peer != NULL && end->peer->peer == end ? end->peer->queued : 0;
@@ -59,7 +59,7 @@ size_t unix_under_way(const struct socket *socket)
 /* --- Connections ------------------------------------------------------------------------------ */
 
 /* False: there is no memory, and nothing has changed. */
-static bool set_credentials(struct socket *socket, struct credentials peer, const uint32_t *ids,
+static bool set_credentials(struct socket *socket, struct ucred peer, const uint32_t *ids,
                             uint32_t count)
 {
     struct peer_groups *groups = NULL;
@@ -78,8 +78,8 @@ static bool set_credentials(struct socket *socket, struct credentials peer, cons
 
 static bool set_own_credentials(struct socket *socket)
 {
-    const struct group_ids groups = identity_groups(identity_current());
-    return set_credentials(socket, credentials_own(), groups.ids, groups.count);
+    const struct group_ids groups = credentials_groups(credentials_current());
+    return set_credentials(socket, ucred_current(), groups.ids, groups.count);
 }
 
 static bool copy_credentials(struct socket *socket, const struct socket *listener)
@@ -262,7 +262,7 @@ static void unix_close(struct socket *socket)
     end_lost_sockets();
 }
 
-const struct socket_kind unix_kind = {.bind = unix_bind,
+const struct socket_operations unix_kind = {.bind = unix_bind,
                                       .listen = unix_listen,
                                       .connect = unix_connect,
                                       .accept = unix_accept,

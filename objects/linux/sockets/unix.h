@@ -7,7 +7,7 @@
 
 #define UNIX_PATH_FIRST 2 /* where an address has its path */
 
-struct node;
+struct inode;
 
 /* What was sent at once, and waits to be taken. An urgent byte is a packet of its own, which stays
  * as the mark when MSG_OOB has taken the byte. */
@@ -16,7 +16,7 @@ struct packet {
     struct address from;
     bool has_sender;
     bool has_stamp; /* the wall clock at which it was sent follows `data`, in 8 bytes */
-    struct credentials sender;
+    struct ucred sender;
     unsigned file_count;
     struct file **files; /* each with a reference */
     size_t bytes, taken;
@@ -35,11 +35,11 @@ struct end {
     size_t queued;                             /* bytes, with what the packets cost */
     size_t unread;                             /* without */
     struct address name, peer_name;            /* the second is unused: the state's form has it */
-    struct node *node;                         /* that has the name; NULL: it is one of its own */
+    struct inode *inode;                         /* that has the name; NULL: it is one of its own */
     struct end *next_named;                    /* of these */
     struct end *waiting, *last_waiting, *next; /* connected, and not accepted yet */
     unsigned waiting_count, backlog;
-    unsigned under_way; /* how often packets have its file, while lost ones are looked for */
+    unsigned in_flight; /* how often packets have its file, while lost ones are looked for */
     unsigned reserved;
     struct end *next_reached;
 };
@@ -50,7 +50,7 @@ struct socket *unix_socket_new(int type);
 bool unix_sockets_pair(struct socket *one, struct socket *other);
 
 /* What its peer has not read yet, with what the packets cost. */
-size_t unix_under_way(const struct socket *socket);
+size_t unix_in_flight(const struct socket *socket);
 
 /* -- within these files -- */
 
@@ -72,9 +72,9 @@ int64_t unix_name(const struct socket *socket, bool peer, struct address *addres
 int64_t find_end(const struct address *address, const struct socket *socket, struct end **found);
 void drop_name(struct end *end);
 
-int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct letter *letter);
+int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct ancillary *ancillary);
 int64_t unix_receive(struct socket *socket, void *buffer, size_t bytes, int flags,
-                     struct letter *letter);
+                     struct ancillary *ancillary);
 int64_t unix_receive_urgent(struct socket *socket, uint8_t *byte, bool peeks);
 bool unix_is_at_mark(const struct socket *socket);
 size_t unix_message_max(const struct socket *socket);

@@ -48,14 +48,14 @@ static struct end **bucket_of(const struct address *address)
     return hash(address);
 }
 
-static int64_t find_path(const struct address *address, bool follow, struct place *place)
+static int64_t find_path(const struct address *address, bool follow, struct path_lookup *lookup)
 {
     struct process *process = process_current();
-    const struct search search = {*process_root(process), *process_folder(process),
+    const struct search search = {*process_root(process), *process_cwd(process),
                                   .follow = follow};
     char path[ADDRESS_BYTES_MAX + 1] = {0};
     memcpy(path, address->data + UNIX_PATH_FIRST, address->bytes - UNIX_PATH_FIRST);
-    return tree_search(&search, path, place);
+    return tree_search(&search, path, lookup);
 }
 
 static int64_t check(const struct address *address)
@@ -84,20 +84,20 @@ static struct end *find_named(const struct address *address, const struct socket
 
 int64_t find_end(const struct address *address, const struct socket *socket, struct end **found)
 {
-    struct place place;
+    struct path_lookup lookup;
     int64_t error = check(address);
     if (error != 0 || address->bytes == UNIX_PATH_FIRST)
         return -EINVAL;
     if (is_own_name(address)) {
         *found = find_named(address, socket);
     } else {
-        error = find_path(address, true, &place);
-        if (error != 0 || place.node == NULL)
+        error = find_path(address, true, &lookup);
+        if (error != 0 || lookup.inode == NULL)
             return error != 0 ? error : -ENOENT;
-        error = identity_may(identity_current(), place.node, MAY_WRITE);
+        error = credentials_permit(credentials_current(), lookup.inode, MAY_WRITE);
         if (error != 0)
             return error;
-        *found = S_ISSOCK(place.node->mode) ? place.node->bound : NULL;
+        *found = S_ISSOCK(lookup.inode->mode) ? lookup.inode->bound : NULL;
     }
     if (*found == NULL)
         return -ECONNREFUSED;
@@ -117,10 +117,10 @@ static void invent_name(struct address *address, const struct socket *socket)
     } while (find_named(address, socket) != NULL);
 }
 
-int64_t unix_bind(struct socket *socket, const struct address *told)
+int64_t unix_bind(struct socket *socket, const struct address *reported)
 {
     struct end *end = end_of(socket);
-    struct address address = *told;
+    struct address address = *reported;
     int64_t error = check(&address);
     if (error != 0 || (end->name.bytes != 0 && is_own_name(&address)))
         return address.bytes == UNIX_PATH_FIRST && error == 0 ? 0 : -EINVAL;
@@ -133,21 +133,21 @@ int64_t unix_bind(struct socket *socket, const struct address *told)
         end->name = address;
         return 0;
     }
-    struct place place;
-    error = find_path(&address, false, &place);
-    if (error != 0 || place.node != NULL)
+    struct path_lookup lookup;
+    error = find_path(&address, false, &lookup);
+    if (error != 0 || lookup.inode != NULL)
         return error != 0 ? error : -EADDRINUSE;
-    error = place_may_change(&place);
+    error = lookup_may_change(&lookup);
     if (error != 0 || end->name.bytes != 0)
         return error != 0 ? error : -EINVAL;
-    const struct node *own = file_node(socket->file); /* the program may have set its rights */
+    const struct inode *own = file_inode(socket->file); /* the program may have set its rights */
     uint32_t mode = own == NULL ? S_IFSOCK | 0777 : own->mode;
-    struct node *node = tree_add(&place, mode & ~*process_umask(process_current()));
-    if (node == NULL)
+    struct inode *inode = tree_add(&lookup, mode & ~*process_umask(process_current()));
+    if (inode == NULL)
         return -ENOMEM;
-    node->bound = end;
-    node->opened++;
-    end->node = node;
+    inode->bound = end;
+    inode->open_count++;
+    end->inode = inode;
     const uint8_t *end_of_path =
         memchr(address.data + UNIX_PATH_FIRST, 0, address.bytes - UNIX_PATH_FIRST);
     address.bytes =
@@ -165,11 +165,11 @@ void unix_autobind(struct socket *socket)
 
 void drop_name(struct end *end)
 {
-    if (end->node != NULL) {
-        end->node->bound = NULL;
-        end->node->opened--;
-        node_release(end->node);
-        end->node = NULL;
+    if (end->inode != NULL) {
+        end->inode->bound = NULL;
+        end->inode->open_count--;
+        inode_release(end->inode);
+        end->inode = NULL;
         return;
     }
     if (end->name.bytes == 0)

@@ -14,7 +14,7 @@
 #include "objects/linux/sockets/unix_sink.h"
 
 static size_t all_queued;
-static unsigned files_under_way, sockets_under_way;
+static unsigned files_in_flight, sockets_in_flight;
 static uint32_t search_steps; /* of the last search for lost sockets, less what closes have paid */
 static uint64_t searched_ns;
 
@@ -54,10 +54,10 @@ static void free_packet(struct packet *packet)
 /* They belong to somebody else from now on. */
 static void forget_files(struct packet *packet)
 {
-    files_under_way -= packet->file_count;
-    sockets_under_way -= count_sockets(packet);
+    files_in_flight -= packet->file_count;
+    sockets_in_flight -= count_sockets(packet);
     packet->file_count = 0;
-    shortage_released(SHORTAGE_FILES_IN_FLIGHT, files_under_way, FILES_UNDER_WAY_MAX);
+    shortage_released(SHORTAGE_FILES_IN_FLIGHT, files_in_flight, FILES_IN_FLIGHT_MAX);
 }
 
 /* The caller tells who waits for room. */
@@ -70,9 +70,9 @@ static void drop_first(struct end *end)
     end->queued -= packet->bytes + PACKET_COSTS;
     end->unread -= packet->bytes - packet->taken;
     all_queued -= packet->bytes + PACKET_COSTS;
-    files_under_way -= packet->file_count;
-    sockets_under_way -= count_sockets(packet);
-    shortage_released(SHORTAGE_FILES_IN_FLIGHT, files_under_way, FILES_UNDER_WAY_MAX);
+    files_in_flight -= packet->file_count;
+    sockets_in_flight -= count_sockets(packet);
+    shortage_released(SHORTAGE_FILES_IN_FLIGHT, files_in_flight, FILES_IN_FLIGHT_MAX);
     shortage_released(SHORTAGE_SOCKET_BUFFERS, all_queued, QUEUED_BYTES_MAX);
     free_packet(packet);
 }
@@ -96,11 +96,11 @@ static uint64_t stamp_of(const struct packet *packet)
 
 /* Takes the letter's files. */
 static struct packet *make_packet(const struct end *end, const struct end *to, const void *data,
-                                  size_t bytes, struct letter *letter)
+                                  size_t bytes, struct ancillary *ancillary)
 {
     struct packet *packet = malloc(sizeof *packet + bytes + sizeof(uint64_t));
     struct file **files = NULL;
-    unsigned count = letter == NULL ? 0 : letter->file_count;
+    unsigned count = ancillary == NULL ? 0 : ancillary->file_count;
     if (packet != NULL && count > 0 && (files = malloc(count * sizeof(struct file *))) == NULL) {
         free(packet);
         packet = NULL;
@@ -109,21 +109,21 @@ static struct packet *make_packet(const struct end *end, const struct end *to, c
         return NULL;
     *packet =
         (struct packet){.from = end->name, .files = files, .file_count = count, .bytes = bytes};
-    if (letter != NULL && letter->has_sender) {
+    if (ancillary != NULL && ancillary->has_sender) {
         packet->has_sender = true;
-        packet->sender = letter->sender;
+        packet->sender = ancillary->sender;
     } else if (option_value(&end->socket, SOL_SOCKET, SO_PASSCRED) != 0 ||
                option_value(&to->socket, SOL_SOCKET, SO_PASSCRED) != 0 ||
                to->socket.file == NULL) { /* somebody may ask */
         packet->has_sender = true;
         /* The real ids: a set-user-ID program may write to a socket that its caller chose. */
         packet->sender =
-            (struct credentials){process_current()->id, identity_current()->users[REAL],
-                                 identity_current()->groups[REAL]};
+            (struct ucred){process_current()->id, credentials_current()->uids[REAL],
+                                 credentials_current()->gids[REAL]};
     }
     if (count > 0) {
-        memcpy(files, letter->files, count * sizeof(struct file *));
-        letter->file_count = 0;
+        memcpy(files, ancillary->files, count * sizeof(struct file *));
+        ancillary->file_count = 0;
     }
     memcpy(packet->data, data, bytes);
     if (to->socket.type != SOCK_STREAM && socket_wants_stamps(&to->socket)) {
@@ -144,8 +144,8 @@ static void add_packet(struct end *to, struct packet *packet)
     to->queued += packet->bytes + PACKET_COSTS;
     to->unread += packet->bytes;
     all_queued += packet->bytes + PACKET_COSTS;
-    files_under_way += packet->file_count;
-    sockets_under_way += count_sockets(packet);
+    files_in_flight += packet->file_count;
+    sockets_in_flight += count_sockets(packet);
     if (all_queued + PACKET_BYTES_MAX > shortage_share(QUEUED_BYTES_MAX))
         shortage_set(SHORTAGE_SOCKET_BUFFERS, true);
     task_event(to);
@@ -154,10 +154,10 @@ static void add_packet(struct end *to, struct packet *packet)
 /* --- Sending ---------------------------------------------------------------------------------- */
 
 /* Whom a datagram goes to. */
-static int64_t find_receiver(struct end *end, const struct letter *letter, struct end **receiver)
+static int64_t find_receiver(struct end *end, const struct ancillary *ancillary, struct end **receiver)
 {
-    if (letter != NULL && letter->address.bytes > 0 && end->socket.type == SOCK_DGRAM) {
-        int64_t error = find_end(&letter->address, &end->socket, receiver);
+    if (ancillary != NULL && ancillary->address.bytes > 0 && end->socket.type == SOCK_DGRAM) {
+        int64_t error = find_end(&ancillary->address, &end->socket, receiver);
         if (error != 0)
             return error;
     } else if (end->peer == NULL) {
@@ -195,11 +195,11 @@ bool has_room(const struct end *to, const struct socket *from)
     return to->queued * 4 <= buffer && room_in(to, from) > 0;
 }
 
-int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct letter *letter)
+int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct ancillary *ancillary)
 {
     struct end *end = end_of(socket), *to;
     bool is_stream = socket->type == SOCK_STREAM;
-    if (is_stream && letter != NULL && letter->address.bytes > 0)
+    if (is_stream && ancillary != NULL && ancillary->address.bytes > 0)
         return end->peer != NULL ? -EISCONN : -EOPNOTSUPP;
     if (!is_stream && bytes > unix_message_max(socket))
         return -EMSGSIZE;
@@ -208,7 +208,7 @@ int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct 
         return -failure;
     if ((socket->shut & SEND_SHUTDOWN) != 0)
         return -EPIPE;
-    int64_t error = find_receiver(end, letter, &to);
+    int64_t error = find_receiver(end, ancillary, &to);
     if (error != 0)
         return error;
     if (to->closed || (to->socket.shut & RCV_SHUTDOWN) != 0)
@@ -217,9 +217,9 @@ int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct 
         return 0;
     if (unix_sink_take(to, data, bytes))
         return (int64_t)bytes;
-    if (letter != NULL && letter->file_count > 0 &&
-        !shortage_admits(SHORTAGE_FILES_IN_FLIGHT, files_under_way + letter->file_count - 1,
-                         FILES_UNDER_WAY_MAX))
+    if (ancillary != NULL && ancillary->file_count > 0 &&
+        !shortage_admits(SHORTAGE_FILES_IN_FLIGHT, files_in_flight + ancillary->file_count - 1,
+                         FILES_IN_FLIGHT_MAX))
         return -ETOOMANYREFS;
     size_t room = room_in(to, socket);
     if (room == 0 || (!is_stream && to->first != NULL && bytes > room)) {
@@ -236,13 +236,13 @@ int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct 
         if (!filter_passes(&to->socket, data, &kept))
             return (int64_t)bytes;
     }
-    struct packet *packet = make_packet(end, to, data, kept, letter);
+    struct packet *packet = make_packet(end, to, data, kept, ancillary);
     if (packet == NULL)
         return -ENOBUFS;
-    if (letter != NULL && (letter->flags & MSG_OOB) != 0) {
+    if (ancillary != NULL && (ancillary->flags & MSG_OOB) != 0) {
         to->socket.urgent = packet;
         if (to->socket.file != NULL)
-            listener_tell_urgent(to->socket.file);
+            listener_report_urgent(to->socket.file);
     }
     add_packet(to, packet);
     return (int64_t)bytes;
@@ -251,19 +251,19 @@ int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct 
 /* --- Receiving -------------------------------------------------------------------------------- */
 
 /* Nobody said who sent it: then it is nobody. */
-static void tell_sender(const struct packet *packet, struct letter *letter)
+static void report_sender(const struct packet *packet, struct ancillary *ancillary)
 {
-    letter->has_sender = true;
-    letter->sender = packet->has_sender ? packet->sender : (struct credentials){0, 65534, 65534};
+    ancillary->has_sender = true;
+    ancillary->sender = packet->has_sender ? packet->sender : (struct ucred){0, 65534, 65534};
 }
 
-static void tell_files(struct packet *packet, bool leave, struct letter *letter)
+static void report_files(struct packet *packet, bool leave, struct ancillary *ancillary)
 {
     for (unsigned i = 0; i < packet->file_count; i++) {
         packet->files[i]->references += leave;
-        letter->files[i] = packet->files[i];
+        ancillary->files[i] = packet->files[i];
     }
-    letter->file_count = packet->file_count;
+    ancillary->file_count = packet->file_count;
     if (!leave)
         forget_files(packet);
 }
@@ -276,10 +276,10 @@ static void close_files(struct packet *packet)
         file_release(packet->files[--count]);
 }
 
-static bool is_same_sender(const struct packet *packet, const struct letter *letter)
+static bool is_same_sender(const struct packet *packet, const struct ancillary *ancillary)
 {
-    const struct credentials nobody = {0, 65534, 65534};
-    return memcmp(packet->has_sender ? &packet->sender : &nobody, &letter->sender, sizeof nobody) ==
+    const struct ucred nobody = {0, 65534, 65534};
+    return memcmp(packet->has_sender ? &packet->sender : &nobody, &ancillary->sender, sizeof nobody) ==
            0;
 }
 
@@ -346,14 +346,14 @@ static void move_peek_offset(struct socket *socket, bool peeks, size_t bytes)
 /* As many packets as there are, up to one with files or an urgent mark, or, if the program wants to
  * know them, up to one of another sender. */
 static int64_t take_stream(struct end *end, uint8_t *buffer, size_t bytes, bool leave,
-                           struct letter *letter)
+                           struct ancillary *ancillary)
 {
     size_t done = 0, skip;
-    bool asks = letter != NULL && option_value(&end->socket, SOL_SOCKET, SO_PASSCRED) != 0;
+    bool asks = ancillary != NULL && option_value(&end->socket, SOL_SOCKET, SO_PASSCRED) != 0;
     for (struct packet *packet = first_to_take(end, leave, &skip), *next;
          packet != NULL && (done < bytes || bytes == 0); packet = next, skip = 0) {
         next = packet->next;
-        if ((asks && letter->has_sender && !is_same_sender(packet, letter)) ||
+        if ((asks && ancillary->has_sender && !is_same_sender(packet, ancillary)) ||
             (done > 0 && is_mark(end, packet)))
             break;
         size_t left = packet->bytes - packet->taken - skip;
@@ -362,12 +362,12 @@ static int64_t take_stream(struct end *end, uint8_t *buffer, size_t bytes, bool 
             memcpy(buffer + done, packet->data + packet->taken + skip, got);
         done += got;
         if (asks)
-            tell_sender(packet, letter);
-        if (letter != NULL && letter->address.bytes == 0)
-            letter->address = packet->from;
+            report_sender(packet, ancillary);
+        if (ancillary != NULL && ancillary->address.bytes == 0)
+            ancillary->address = packet->from;
         bool has_files = packet->file_count > 0;
-        if (has_files && letter != NULL)
-            tell_files(packet, leave, letter);
+        if (has_files && ancillary != NULL)
+            report_files(packet, leave, ancillary);
         if (!leave) {
             packet->taken += got;
             end->unread -= got;
@@ -384,7 +384,7 @@ static int64_t take_stream(struct end *end, uint8_t *buffer, size_t bytes, bool 
 }
 
 static int64_t take_datagram(struct end *end, uint8_t *buffer, size_t bytes, int flags,
-                             struct letter *letter)
+                             struct ancillary *ancillary)
 {
     bool peeks = (flags & MSG_PEEK) != 0;
     size_t skip;
@@ -392,14 +392,14 @@ static int64_t take_datagram(struct end *end, uint8_t *buffer, size_t bytes, int
     size_t whole = packet->bytes - skip, got = whole < bytes ? whole : bytes;
     memcpy(buffer, packet->data + skip, got);
     move_peek_offset(&end->socket, peeks, peeks ? got : whole);
-    if (letter != NULL) {
-        letter->flags |= whole > bytes ? MSG_TRUNC : 0;
-        letter->address = packet->from;
+    if (ancillary != NULL) {
+        ancillary->flags |= whole > bytes ? MSG_TRUNC : 0;
+        ancillary->address = packet->from;
         if (option_value(&end->socket, SOL_SOCKET, SO_PASSCRED) != 0)
-            tell_sender(packet, letter);
+            report_sender(packet, ancillary);
         if (socket_wants_stamps(&end->socket))
-            letter_add_stamp(&end->socket, stamp_of(packet), letter);
-        tell_files(packet, peeks, letter);
+            ancillary_add_timestamp(&end->socket, stamp_of(packet), ancillary);
+        report_files(packet, peeks, ancillary);
     }
     if (!peeks)
         drop_first(end);
@@ -415,7 +415,7 @@ int unix_take_failure(struct socket *socket)
 }
 
 int64_t unix_receive(struct socket *socket, void *buffer, size_t bytes, int flags,
-                     struct letter *letter)
+                     struct ancillary *ancillary)
 {
     struct end *end = end_of(socket);
     if (socket->type != SOCK_DGRAM && end->peer == NULL)
@@ -435,8 +435,8 @@ int64_t unix_receive(struct socket *socket, void *buffer, size_t bytes, int flag
     }
     size_t queued = end->queued;
     int64_t got = socket->type == SOCK_STREAM
-                      ? take_stream(end, buffer, bytes, (flags & MSG_PEEK) != 0, letter)
-                      : take_datagram(end, buffer, bytes, flags, letter);
+                      ? take_stream(end, buffer, bytes, (flags & MSG_PEEK) != 0, ancillary)
+                      : take_datagram(end, buffer, bytes, flags, ancillary);
     if (end->queued != queued)
         task_event(room_of(end));
     return got;
@@ -483,13 +483,13 @@ static void reach_packets(const struct end *end, struct end **reached)
         reach(other, reached);
 }
 
-static void count_ways(void)
+static void count_in_flight(void)
 {
-    search_steps = files_under_way;
+    search_steps = files_in_flight;
     for (const struct socket *any = sockets_next(NULL); any != NULL; any = sockets_next(any))
         search_steps++;
     for (struct end *end = next_end(NULL); end != NULL; end = next_end(end)) {
-        end->under_way = 0;
+        end->in_flight = 0;
         end->is_reached = false;
     }
     for (const struct end *end = next_end(NULL); end != NULL; end = next_end(end)) {
@@ -498,7 +498,7 @@ static void count_ways(void)
             for (unsigned i = 0; i < packet->file_count; i++) {
                 struct end *other = end_of_file(packet->files[i]);
                 if (other != NULL)
-                    other->under_way++;
+                    other->in_flight++;
             }
         }
     }
@@ -507,14 +507,14 @@ static void count_ways(void)
 static void search_lost_sockets(void)
 {
     static bool looks; /* what it ends closes sockets, which ask for it again */
-    if (sockets_under_way == 0 || looks)
+    if (sockets_in_flight == 0 || looks)
         return;
     looks = true;
     searched_ns = abi_clock();
     struct end *reached = NULL;
-    count_ways();
+    count_in_flight();
     for (struct end *end = next_end(NULL); end != NULL; end = next_end(end)) {
-        if (end->socket.file != NULL && end->socket.file->references > end->under_way)
+        if (end->socket.file != NULL && end->socket.file->references > end->in_flight)
             reach(end, &reached);
     }
     while (reached != NULL) {
@@ -548,6 +548,6 @@ void end_lost_sockets(void)
 
 void end_lost_sockets_in_time(void)
 {
-    if (sockets_under_way > 0 && abi_clock() - searched_ns >= LOST_INTERVAL_NS)
+    if (sockets_in_flight > 0 && abi_clock() - searched_ns >= LOST_INTERVAL_NS)
         search_lost_sockets();
 }

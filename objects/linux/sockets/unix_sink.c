@@ -25,20 +25,20 @@ bool unix_sink_bind(const char *path, unix_sink_reader *reader)
         socket_end(socket); /* it is no program's, so it is neither listed nor counted */
         sink->end = end_of(socket);
     }
-    struct node *node = tree_make(path, S_IFSOCK | 0666, NULL, 0);
-    if (node == NULL)
+    struct inode *inode = tree_make(path, S_IFSOCK | 0666, NULL, 0);
+    if (inode == NULL)
         return false;
     const uint32_t bytes = (uint32_t)strlen(path) + 1;
     sink->end->name = (struct address){.bytes = UNIX_PATH_FIRST + bytes, .family = AF_UNIX};
     memcpy(sink->end->name.data + UNIX_PATH_FIRST, path, bytes);
     sink->reader = reader;
-    node->bound = sink->end;
+    inode->bound = sink->end;
     return true;
 }
 
-bool unix_sink_is_at(const struct node *node)
+bool unix_sink_is_at(const struct inode *inode)
 {
-    return node != NULL && node->bound != NULL && node->bound == STATE(unix_sink).end;
+    return inode != NULL && inode->bound != NULL && inode->bound == STATE(unix_sink).end;
 }
 
 bool unix_sink_take(const struct end *to, const void *data, size_t bytes)

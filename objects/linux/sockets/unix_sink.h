@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 struct end;
-struct node;
+struct inode;
 
 /* Must not wait. `data` is borrowed. */
 typedef void unix_sink_reader(const void *data, size_t bytes);
@@ -17,7 +17,7 @@ typedef void unix_sink_reader(const void *data, size_t bytes);
 bool unix_sink_bind(const char *path, unix_sink_reader *reader);
 
 /* Is it bound to `node`, which may be NULL? */
-bool unix_sink_is_at(const struct node *node);
+bool unix_sink_is_at(const struct inode *inode);
 
 /* Deliver a datagram. False: `to` is another socket. */
 bool unix_sink_take(const struct end *to, const void *data, size_t bytes);

@@ -84,7 +84,7 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
     if (!record->again)
         *record = (struct call_record){0};
     record->passed = 0;
-    record->taken_back = false;
+    record->is_unwinding = false;
     record->call = number + 1;
     entry_note_progress();
     if (entry_was_undone() && syscall_hooks.undone(number))
@@ -92,10 +92,10 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
     int64_t result = call == NULL ? answer_missing(number) : answer(call, number, registers);
     if (task->scratch != NULL)
         task_drop_scratch(task);
-    files_let_go(task);
+    files_release_held(task);
     dropping_finish();
     record->call = 0;
-    record->again = record->taken_back &&
+    record->again = record->is_unwinding &&
                     (result == -EINTR || result == -ERESTARTSYS || result == -ERESTARTNOHAND);
     return result;
 }
@@ -147,13 +147,13 @@ void entry_on_call(struct registers *registers)
     const int64_t number = is_admitted(task, registers->rax) ? carry_out(task, registers) : -1;
     const int64_t result = (int64_t)registers->rax;
     take_turns();
-    if (signal_is_due(task) || task->keeps_blocked || task->is_traced || number < 0 ||
+    if (signal_is_due(task) || task->restores_sigmask || task->is_traced || number < 0 ||
         result == -ERESTARTSYS || result == -ERESTARTNOHAND)
         signals_deliver(registers, number);
     task_rest(registers);
 }
 
-void calls_tell(void)
+void calls_report(void)
 {
     char line[160];
     for (unsigned i = 0; i < CALLS; i++) {

@@ -18,7 +18,7 @@ extern const struct call {
 } calls[CALLS];
 
 /* Write to the log how often each call was made, and each that is missing. */
-void calls_tell(void);
+void calls_report(void);
 /* The name of a system call, for any number. */
 const char *calls_name(uint64_t number);
 /* Each call is written to the log. */

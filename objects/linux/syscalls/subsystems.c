@@ -11,18 +11,18 @@
 #include "objects/linux/terminals/terminal.h"
 
 /* Runs for each component of a path. The test of `bound` saves ordinary nodes a call. */
-const struct node_operations *node_operations_of(const struct node *node)
+const struct inode_operations *inode_operations_of(const struct inode *inode)
 {
-    static const struct node_operations stored = {0};
-    if (node->made != 0)
-        return proc_node_operations(node);
-    return node->bound != NULL && cgroupfs_group(node) != NULL ? &cgroupfs_operations : &stored;
+    static const struct inode_operations stored = {0};
+    if (inode->generator != 0)
+        return proc_inode_operations(inode);
+    return inode->bound != NULL && cgroupfs_group(inode) != NULL ? &cgroupfs_operations : &stored;
 }
 
 static void populate_tree(void)
 {
     terminals_init();
-    generated_nodes_init();
+    generated_inodes_init();
 }
 
 const struct subsystems subsystems = {
@@ -32,7 +32,7 @@ const struct subsystems subsystems = {
     .tty_driver = terminal_device,
     .mqueue_volume = ipc_namespace_queues,
     .new_devpts = terminals_new_instance,
-    .new_proc = generated_nodes_new_proc,
+    .new_proc = generated_inodes_new_proc,
     .release_terminal = terminals_end_session,
     .undo_semaphores = semaphores_end,
     .syscall_name = calls_name,

@@ -48,17 +48,17 @@ struct newer_modes {
 
 static int64_t move_modes(struct terminal *terminal, uint32_t request, uint64_t argument)
 {
-    struct newer_modes told = {.modes = terminal->line.modes, .speeds = {38400, 38400}};
+    struct newer_modes reported = {.modes = terminal->line.modes, .speeds = {38400, 38400}};
     uint32_t kind = NUMBER_OF(request);
     if (kind == TCGETS || kind == NUMBER_OF(TCGETS2)) {
-        size_t bytes = kind == NUMBER_OF(TCGETS2) ? sizeof told : sizeof told.modes;
-        return program_give(argument, &told, bytes) ? 0 : -EFAULT;
+        size_t bytes = kind == NUMBER_OF(TCGETS2) ? sizeof reported : sizeof reported.modes;
+        return program_give(argument, &reported, bytes) ? 0 : -EFAULT;
     }
-    if (!program_take(&told.modes, argument, sizeof told.modes))
+    if (!program_take(&reported.modes, argument, sizeof reported.modes))
         return -EFAULT;
     if (kind == TCSETSF || kind == NUMBER_OF(TCSETSF2))
         line_flush(&terminal->line);
-    line_set_modes(&terminal->line, &told.modes);
+    line_set_modes(&terminal->line, &reported.modes);
     task_event(terminal->keys);
     return 0;
 }
@@ -125,20 +125,20 @@ static int64_t control(const struct file *file, uint64_t request, uint64_t argum
     case TIOCSCTTY:
         return jobs_acquire(file, argument == 1);
     case TIOCGPGRP:
-        return control_tell(argument, pid_of(terminal->group));
+        return ioctl_put_int(argument, pid_of(terminal->group));
     case TIOCSPGRP:
         return program_take(&value, argument, sizeof value)
                    ? jobs_set_foreground(terminal, pid_to_id(value))
                    : -EFAULT;
     case TIOCGSID:
-        return terminal->session == 0 ? -ENOTTY : control_tell(argument, pid_of(terminal->session));
+        return terminal->session == 0 ? -ENOTTY : ioctl_put_int(argument, pid_of(terminal->session));
     case NUMBER_OF(TIOCGDEV):
-        return terminal->node == NULL
+        return terminal->inode == NULL
                    ? -EIO
-                   : control_tell(argument, (int32_t)terminal->node->device_number);
+                   : ioctl_put_int(argument, (int32_t)terminal->inode->rdev);
     case TIOCGETD: /* N_TTY */
     case TIOCOUTQ: /* what is written is at the other end at once */
-        return control_tell(argument, 0);
+        return ioctl_put_int(argument, 0);
     case TIOCSETD:
         return !program_take(&value, argument, sizeof value) ? -EFAULT
                : value == N_TTY                              ? 0
@@ -173,7 +173,7 @@ static int64_t control_flow(struct terminal *terminal, uint64_t action, bool by_
 static int64_t insert_key(struct terminal *terminal, uint64_t argument)
 {
     char key;
-    if (!identity_can(identity_current(), CAP_SYS_ADMIN))
+    if (!credentials_capable(credentials_current(), CAP_SYS_ADMIN))
         return -EIO;
     if (!program_take(&key, argument, 1))
         return -EFAULT;
@@ -208,7 +208,7 @@ int64_t terminal_program_ioctl(struct file *file, uint64_t request, uint64_t arg
     case TIOCGSID:
         return terminal == jobs_own_terminal() ? control(file, request, argument) : -ENOTTY;
     case TIOCVHANGUP:
-        if (!identity_can(identity_current(), CAP_SYS_ADMIN))
+        if (!credentials_capable(credentials_current(), CAP_SYS_ADMIN))
             return -EPERM;
         jobs_revoke(terminal);
         return 0;
@@ -217,11 +217,11 @@ int64_t terminal_program_ioctl(struct file *file, uint64_t request, uint64_t arg
         terminal->is_exclusive = (uint32_t)request == TIOCEXCL;
         return 0;
     case TIOCGEXCL:
-        return control_tell(argument, terminal->is_exclusive);
+        return ioctl_put_int(argument, terminal->is_exclusive);
     case TIOCSTI:
         return insert_key(terminal, argument);
     case FIONREAD:
-        return control_tell(argument, (int32_t)terminal->line.ready_bytes);
+        return ioctl_put_int(argument, (int32_t)terminal->line.ready_bytes);
     case TCFLSH:
         return flush(terminal, argument, false);
     case TCXONC:
@@ -247,15 +247,15 @@ int64_t terminal_user_ioctl(struct file *file, uint64_t request, uint64_t argume
     struct terminal *terminal = file->state;
     switch ((uint32_t)request) {
     case TIOCGPTN:
-        return control_tell(argument, terminal->number);
+        return ioctl_put_int(argument, terminal->number);
     case TIOCSPTLCK:
         return take_switch(&terminal->is_locked, argument);
     case TIOCGPTLCK:
-        return control_tell(argument, terminal->is_locked);
+        return ioctl_put_int(argument, terminal->is_locked);
     case TIOCPKT:
         return take_switch(&terminal->packets, argument);
     case TIOCGPKT:
-        return control_tell(argument, terminal->packets);
+        return ioctl_put_int(argument, terminal->packets);
     case TIOCSIG:
         if (argument != SIGINT && argument != SIGQUIT && argument != SIGTSTP)
             return -EINVAL;
@@ -264,7 +264,7 @@ int64_t terminal_user_ioctl(struct file *file, uint64_t request, uint64_t argume
     case TIOCGPTPEER:
         return terminal_open_peer(file, (uint32_t)argument);
     case FIONREAD:
-        return control_tell(argument, (int32_t)pipe_bytes(terminal->screen));
+        return ioctl_put_int(argument, (int32_t)pipe_bytes(terminal->screen));
     case TCFLSH:
         return flush(terminal, argument, true);
     case TCXONC:

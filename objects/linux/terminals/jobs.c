@@ -11,7 +11,7 @@
 struct terminal *jobs_own_terminal(void)
 {
     const struct process *process = process_current();
-    return process->has_left_terminal ? NULL : terminal_controlling(process->session);
+    return process->has_left_terminal ? NULL : terminal_controlling(process->sid);
 }
 
 void jobs_signal_foreground(const struct terminal *terminal, int number)
@@ -23,14 +23,14 @@ void jobs_signal_foreground(const struct terminal *terminal, int number)
 int64_t jobs_check(const struct terminal *terminal, int signal)
 {
     const struct process *process = process_current();
-    if (process == NULL || process->session != terminal->session ||
-        process->group == terminal->group || process->has_left_terminal)
+    if (process == NULL || process->sid != terminal->session ||
+        process->pgid == terminal->group || process->has_left_terminal)
         return 0;
     if ((task_current()->blocked & SIGNAL_BIT(signal)) != 0 || signal_is_ignored(process, signal))
         return signal == SIGTTIN ? -EIO : 0;
-    if (group_is_orphaned(process->group))
+    if (group_is_orphaned(process->pgid))
         return -EIO;
-    group_signal(process->group, process->session, signal);
+    group_signal(process->pgid, process->sid, signal);
     return -ERESTARTSYS;
 }
 
@@ -59,7 +59,7 @@ uint32_t terminal_of_session(int session, int *group)
     if (terminal == NULL || session == 0)
         return 0;
     *group = terminal->group;
-    return terminal->node == NULL ? 0 : terminal->node->device_number;
+    return terminal->inode == NULL ? 0 : terminal->inode->rdev;
 }
 
 void terminals_end_session(int session)
@@ -78,14 +78,14 @@ int64_t jobs_acquire(const struct file *file, bool steals)
 {
     struct terminal *terminal = file->state;
     const struct process *process = process_current();
-    bool is_admin = identity_can(identity_current(), CAP_SYS_ADMIN);
+    bool is_admin = credentials_capable(credentials_current(), CAP_SYS_ADMIN);
     bool reads = (file->flags & O_ACCMODE) == O_RDONLY || (file->flags & O_ACCMODE) == O_RDWR;
     if (terminal->session == process->id)
         return 0;
-    if (process->session != process->id || terminal_controlling(process->session) != NULL ||
+    if (process->sid != process->id || terminal_controlling(process->sid) != NULL ||
         (terminal->session != 0 && !(steals && is_admin)) || (!reads && !is_admin))
         return -EPERM;
-    terminal_set_session(terminal, process->session);
+    terminal_set_session(terminal, process->sid);
     return 0;
 }
 
@@ -94,8 +94,8 @@ int64_t jobs_release(struct terminal *terminal)
     struct process *process = process_current();
     if (terminal != jobs_own_terminal())
         return -ENOTTY;
-    if (process->session == process->id)
-        terminals_end_session(process->session);
+    if (process->sid == process->id)
+        terminals_end_session(process->sid);
     else
         process->has_left_terminal = true;
     return 0;
@@ -105,16 +105,16 @@ int64_t jobs_set_foreground(struct terminal *terminal, int group)
 {
     const struct process *self = process_current(), *found = NULL;
     const int64_t error = jobs_check(terminal, SIGTTOU);
-    if (error != 0 || terminal->session != self->session || self->has_left_terminal)
+    if (error != 0 || terminal->session != self->sid || self->has_left_terminal)
         return error == -ERESTARTSYS ? error : -ENOTTY;
     if (group < 0)
         return -EINVAL;
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process))
-        found = process->group == group ? process : found;
+        found = process->pgid == group ? process : found;
     if (found == NULL)
         return -ESRCH;
-    if (found->session != self->session)
+    if (found->sid != self->sid)
         return -EPERM;
     terminal->group = group;
     return 0;
@@ -125,7 +125,7 @@ void jobs_hang_up(const struct terminal *terminal)
     struct process *leader = process_of(terminal->session);
     jobs_signal_foreground(terminal, SIGHUP);
     jobs_signal_foreground(terminal, SIGCONT);
-    if (leader != NULL && leader->group != terminal->group) {
+    if (leader != NULL && leader->pgid != terminal->group) {
         signal_send(leader, NULL, SIGHUP);
         signal_send(leader, NULL, SIGCONT);
     }
@@ -145,7 +145,7 @@ void jobs_revoke(struct terminal *terminal)
 int64_t linux_vhangup(void)
 {
     struct terminal *terminal = jobs_own_terminal();
-    if (!identity_can(identity_current(), CAP_SYS_TTY_CONFIG))
+    if (!credentials_capable(credentials_current(), CAP_SYS_TTY_CONFIG))
         return -EPERM;
     if (terminal != NULL)
         jobs_revoke(terminal);

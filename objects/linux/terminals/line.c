@@ -123,8 +123,8 @@ int64_t line_write(struct line *line, const char *text, size_t bytes)
     bool changes = (line->modes.c_oflag & OPOST) != 0;
     if (line->is_stopped && bytes > 0)
         return -EAGAIN;
-    if (changes && bytes > TERMINAL_PIECE_BYTES)
-        bytes = TERMINAL_PIECE_BYTES;
+    if (changes && bytes > TERMINAL_CHUNK_BYTES)
+        bytes = TERMINAL_CHUNK_BYTES;
     const char tab = (line->modes.c_oflag & TABDLY) == XTABS ? '\t' : '\n'; /* if it is expanded */
     size_t plain = changes ? 0 : bytes, done = 0;
     while (plain < bytes && text[plain] != '\n' && text[plain] != '\r' && text[plain] != tab)

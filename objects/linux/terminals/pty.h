@@ -19,7 +19,7 @@ struct terminal {
     bool is_locked, is_exclusive; /* TIOCSPTLCK, TIOCEXCL */
     uint16_t
         hangups; /* by vhangup(2). A file has in its `position` how many there were before it */
-    struct node *node;
+    struct inode *inode;
 };
 
 /* -- terminal.c -- */

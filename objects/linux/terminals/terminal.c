@@ -28,7 +28,7 @@
 static struct terminal *terminals;
 
 static int64_t program_open(struct file *file);
-static const struct file_kind program_kind;
+static const struct file_operations program_kind;
 
 struct terminal *terminal_controlling(int session)
 {
@@ -163,12 +163,12 @@ static void program_close(struct file *file)
 }
 
 KEPT(120)
-static const struct file_kind program_kind = {.mode = S_IFCHR | 0620,
+static const struct file_operations program_kind = {.mode = S_IFCHR | 0620,
                                               .read = programs_read,
                                               .write = programs_write,
-                                              .ready = program_ready,
+                                              .poll = program_ready,
                                               .due_ns = program_due_ns,
-                                              .control = terminal_program_ioctl,
+                                              .ioctl = terminal_program_ioctl,
                                               .close = program_close,
                                               .open = program_open};
 
@@ -184,10 +184,10 @@ static void attach(struct file *file, struct terminal *terminal)
 /* By its name in /dev/pts. */
 static int64_t program_open(struct file *file)
 {
-    struct terminal *terminal = file->node->bound;
+    struct terminal *terminal = file->inode->bound;
     if (terminal == NULL || terminal->is_locked)
         return -EIO;
-    if (terminal->is_exclusive && !identity_can(identity_current(), CAP_SYS_ADMIN))
+    if (terminal->is_exclusive && !credentials_capable(credentials_current(), CAP_SYS_ADMIN))
         return -EBUSY;
     attach(file, terminal);
     if ((file->flags & O_NOCTTY) == 0)
@@ -207,15 +207,15 @@ static int64_t own_open(struct file *file)
 }
 
 KEPT(121)
-static const struct file_kind own_kind = {.mode = S_IFCHR | 0666, .open = own_open};
+static const struct file_operations own_kind = {.mode = S_IFCHR | 0666, .open = own_open};
 
 struct file *terminal_file(struct terminal *terminal)
 {
     struct file *file = file_new(&program_kind, O_RDWR, terminal);
     if (file == NULL)
         return NULL;
-    file->node = terminal->node;
-    file->node->opened++;
+    file->inode = terminal->inode;
+    file->inode->open_count++;
     attach(file, terminal);
     return file;
 }
@@ -228,7 +228,7 @@ static int free_number(const struct volume *devpts)
     bool used[TERMINALS_MAX] = {false};
     int number = 0;
     for (const struct terminal *terminal = terminals; terminal != NULL; terminal = terminal->next) {
-        if (!terminal->user_gone && terminal->node->volume == devpts &&
+        if (!terminal->user_gone && terminal->inode->volume == devpts &&
             terminal->number < TERMINALS_MAX)
             used[terminal->number] = true;
     }
@@ -237,21 +237,21 @@ static int free_number(const struct volume *devpts)
     return number;
 }
 
-static bool add_node(struct terminal *terminal, struct node *folder)
+static bool add_inode(struct terminal *terminal, struct inode *dir)
 {
     char name[16];
     uint32_t number = (uint32_t)terminal->number;
     (void)snprintf(name, sizeof name, "%u", number);
-    folder_remove(folder, name); /* an archive may have brought one */
-    struct node *node = folder_add(folder, name, S_IFCHR | 0620);
-    if (node == NULL)
+    directory_remove(dir, name); /* an archive may have brought one */
+    struct inode *inode = directory_add(dir, name, S_IFCHR | 0620);
+    if (inode == NULL)
         return false;
-    node->group = TTY_GROUP;
-    node->device = &program_kind;
-    node->device_number = 0x8800u | (number & 255) | (number & ~255u) << 12;
-    node->bound = terminal;
-    node->opened++;
-    terminal->node = node;
+    inode->gid = TTY_GROUP;
+    inode->device = &program_kind;
+    inode->rdev = 0x8800u | (number & 255) | (number & ~255u) << 12;
+    inode->bound = terminal;
+    inode->open_count++;
+    terminal->inode = inode;
     return true;
 }
 
@@ -271,7 +271,7 @@ static struct terminal *new_terminal_in(struct volume *devpts)
     terminal->keys = pipe_new();
     terminal->screen = pipe_new();
     terminal->number = free_number(devpts);
-    if (terminal->keys == NULL || terminal->screen == NULL || !add_node(terminal, devpts->root)) {
+    if (terminal->keys == NULL || terminal->screen == NULL || !add_inode(terminal, devpts->root)) {
         free_terminal(terminal);
         return NULL;
     }
@@ -335,13 +335,13 @@ void terminal_leave(struct terminal *terminal)
     terminal->user_gone = true;
     jobs_hang_up(terminal);
     terminal->session = terminal->group = 0;
-    struct node *node = terminal->node;
-    struct volume *devpts = volume_of(node);
-    terminal->node = NULL;
-    node->bound = NULL;
-    folder_remove(node->parent, name);
-    node->opened--;
-    node_release(node);
+    struct inode *inode = terminal->inode;
+    struct volume *devpts = volume_of(inode);
+    terminal->inode = NULL;
+    inode->bound = NULL;
+    directory_remove(inode->parent, name);
+    inode->open_count--;
+    inode_release(inode);
     if (is_own_instance(devpts) && --devpts->mounts == 0)
         volume_clear(devpts);
     task_event(terminal->keys);
@@ -371,7 +371,7 @@ static int64_t user_read(struct file *file, void *buffer, size_t bytes)
 static int64_t user_write(struct file *file, const void *data, size_t bytes)
 {
     struct terminal *terminal = file->state;
-    bytes = bytes < TERMINAL_PIECE_BYTES ? bytes : TERMINAL_PIECE_BYTES;
+    bytes = bytes < TERMINAL_CHUNK_BYTES ? bytes : TERMINAL_CHUNK_BYTES;
     int64_t taken = pipe_put(terminal->keys, data, bytes);
     line_work(&terminal->line);
     return taken;
@@ -390,27 +390,27 @@ static void user_close(struct file *file)
 }
 
 /* What is mounted on `pts` beside a ptmx; without such a name, the ptmx itself. */
-static struct spot pts_of(const struct file *ptmx)
+static struct path pts_of(const struct file *ptmx)
 {
-    const struct entry *name = ptmx->node->names;
-    const struct entry *beside = name == NULL ? NULL : folder_entry(name->folder, "pts");
-    return beside == NULL ? (struct spot){ptmx->mount, ptmx->node}
-                          : spot_top((struct spot){ptmx->mount, beside->node});
+    const struct dentry *name = ptmx->inode->aliases;
+    const struct dentry *beside = name == NULL ? NULL : directory_lookup(name->dir, "pts");
+    return beside == NULL ? (struct path){ptmx->mount, ptmx->inode}
+                          : path_follow_mounts((struct path){ptmx->mount, beside->inode});
 }
 
 /* The devpts that a ptmx is in, or that is mounted on `pts` beside it; otherwise the world's. */
 static struct volume *devpts_of(const struct file *ptmx)
 {
-    const struct node *node = pts_of(ptmx).node;
-    return is_own_instance(volume_of(node)) ? node->volume : volume_of_type(VOLUME_TERMINALS);
+    const struct inode *inode = pts_of(ptmx).inode;
+    return is_own_instance(volume_of(inode)) ? inode->volume : volume_of_type(VOLUME_TERMINALS);
 }
 
 int64_t terminal_open_peer(const struct file *ptmx, uint32_t flags)
 {
     const struct terminal *terminal = ptmx->state;
     struct mount *mount = pts_of(ptmx).mount;
-    const bool shows_it = mount != NULL && mount->root == volume_of(terminal->node)->root;
-    return spot_open((struct spot){shows_it ? mount : NULL, terminal->node}, flags);
+    const bool shows_it = mount != NULL && mount->root == volume_of(terminal->inode)->root;
+    return path_open((struct path){shows_it ? mount : NULL, terminal->inode}, flags);
 }
 
 static int64_t user_open(struct file *file)
@@ -425,30 +425,30 @@ static int64_t user_open(struct file *file)
 }
 
 KEPT(122)
-static const struct file_kind user_kind = {.mode = S_IFCHR | 0666,
+static const struct file_operations user_kind = {.mode = S_IFCHR | 0666,
                                            .read = user_read,
                                            .write = user_write,
-                                           .ready = user_ready,
-                                           .control = terminal_user_ioctl,
+                                           .poll = user_ready,
+                                           .ioctl = terminal_user_ioctl,
                                            .close = user_close,
                                            .open = user_open};
 
-const struct file_kind *terminal_device(uint32_t number)
+const struct file_operations *terminal_device(uint32_t number)
 {
     return number == 0x500 ? &own_kind : number == PTMX_DEVICE ? &user_kind : NULL;
 }
 
-struct node *terminals_new_instance(void)
+struct inode *terminals_new_instance(void)
 {
     struct volume *devpts = volume_new_of_type(VOLUME_TERMINALS);
     if (devpts == NULL)
         return NULL;
-    struct node *ptmx = folder_add(devpts->root, "ptmx", user_kind.mode);
+    struct inode *ptmx = directory_add(devpts->root, "ptmx", user_kind.mode);
     if (ptmx == NULL) {
         volume_clear(devpts);
         return NULL;
     }
-    ptmx->device_number = PTMX_DEVICE;
+    ptmx->rdev = PTMX_DEVICE;
     ptmx->device = &user_kind;
     return devpts->root;
 }
@@ -457,11 +457,11 @@ void terminals_init(void)
 {
     static const char *const paths[] = {"/dev/tty", "/dev/ptmx", "/dev/pts/ptmx"};
     for (unsigned i = 0; i < sizeof paths / sizeof *paths; i++) {
-        struct node *node = tree_make(paths[i], S_IFCHR | 0666, NULL, 0);
-        if (node == NULL)
+        struct inode *inode = tree_make(paths[i], S_IFCHR | 0666, NULL, 0);
+        if (inode == NULL)
             continue;
-        node->device_number = i == 0 ? 0x500 : PTMX_DEVICE;
-        node->device = terminal_device(node->device_number);
+        inode->rdev = i == 0 ? 0x500 : PTMX_DEVICE;
+        inode->device = terminal_device(inode->rdev);
     }
 }
 

@@ -40,11 +40,11 @@ uint32_t terminal_of_session(int session, int *group);
 int64_t linux_vhangup(void);
 
 /* /dev/tty or /dev/ptmx, by its number. NULL: it is neither. */
-const struct file_kind *terminal_device(uint32_t number);
+const struct file_operations *terminal_device(uint32_t number);
 /* Into the tree. */
 void terminals_init(void);
 /* The root of a new devpts, which the caller mounts. NULL: there is no memory. */
-struct node *terminals_new_instance(void);
+struct inode *terminals_new_instance(void);
 
 struct table_use table_use_terminals(void);
 

@@ -109,7 +109,7 @@ int64_t clock_check_for_timer(int clock)
     if (clock >= CLOCK_MONOTONIC_RAW && clock <= CLOCK_MONOTONIC_COARSE)
         return -EOPNOTSUPP;
     if (clock == CLOCK_REALTIME_ALARM || clock == CLOCK_BOOTTIME_ALARM)
-        return identity_can(identity_current(), CAP_WAKE_ALARM) ? 0 : -EPERM;
+        return credentials_capable(credentials_current(), CAP_WAKE_ALARM) ? 0 : -EPERM;
     return clock_exists(clock) ? 0 : -EINVAL;
 }
 
@@ -125,34 +125,34 @@ static int64_t tell_time(uint64_t at, uint64_t ns)
 }
 
 /* Programs call these four as functions, too (memory/vdso.S). */
-int64_t linux_clock_gettime(int clock, uint64_t told)
+int64_t linux_clock_gettime(int clock, uint64_t user_at)
 {
     int64_t ns = clock_ns(clock);
-    return ns < 0 ? -EINVAL : tell_time(told, (uint64_t)ns);
+    return ns < 0 ? -EINVAL : tell_time(user_at, (uint64_t)ns);
 }
 
-int64_t linux_clock_getres(int clock, uint64_t told)
+int64_t linux_clock_getres(int clock, uint64_t user_at)
 {
     if (!clock_exists(clock))
         return -EINVAL;
-    return told == 0 ? 0 : tell_time(told, 1);
+    return user_at == 0 ? 0 : tell_time(user_at, 1);
 }
 
-int64_t linux_gettimeofday(uint64_t told, uint64_t zone)
+int64_t linux_gettimeofday(uint64_t user_at, uint64_t zone)
 {
     uint64_t ns = (uint64_t)clock_ns(CLOCK_REALTIME);
     const int64_t time[2] = {(int64_t)(ns / NS_PER_S), (int64_t)(ns % NS_PER_S / 1000)};
     const uint32_t none[2] = {0};
-    if ((told != 0 && !program_give(told, time, sizeof time)) ||
+    if ((user_at != 0 && !program_give(user_at, time, sizeof time)) ||
         (zone != 0 && !program_give(zone, none, sizeof none)))
         return -EFAULT;
     return 0;
 }
 
-int64_t linux_time(uint64_t told)
+int64_t linux_time(uint64_t user_at)
 {
     int64_t s = clock_ns(CLOCK_REALTIME) / (int64_t)NS_PER_S;
-    return told != 0 && !program_give(told, &s, sizeof s) ? -EFAULT : s;
+    return user_at != 0 && !program_give(user_at, &s, sizeof s) ? -EFAULT : s;
 }
 
 /* The wall clock is the nodes'. Linux checks the arguments before the permission. */
@@ -195,7 +195,7 @@ int64_t linux_clock_adjtime(int clock, uint64_t at)
     if (modes != 0 && modes != ADJ_OFFSET_SS_READ)
         return -EPERM;
     const struct linux_time now = linux_time_of((uint64_t)clock_ns(CLOCK_REALTIME));
-    const struct steering told = {.modes = modes,
+    const struct steering reported = {.modes = modes,
                                   .error_max_us = 16000000,
                                   .error_us = 16000000,
                                   .status = STA_UNSYNC,
@@ -205,7 +205,7 @@ int64_t linux_clock_adjtime(int clock, uint64_t at)
                                   .s = now.s,
                                   .us = now.ns / 1000,
                                   .tick_us = NS_A_TICK / 1000};
-    return program_give(at, &told, sizeof told) ? TIME_ERROR : -EFAULT;
+    return program_give(at, &reported, sizeof reported) ? TIME_ERROR : -EFAULT;
 }
 
 int64_t linux_adjtimex(uint64_t at)
@@ -216,7 +216,7 @@ int64_t linux_adjtimex(uint64_t at)
 /* `left` 0: the program does not want to know. */
 static int64_t interrupt_sleep(uint64_t left_ns, uint64_t left)
 {
-    if (left != 0 && !task_current()->record.taken_back && tell_time(left, left_ns) != 0)
+    if (left != 0 && !task_current()->record.is_unwinding && tell_time(left, left_ns) != 0)
         return -EFAULT;
     return -ERESTARTNOHAND;
 }

@@ -123,12 +123,12 @@ static void set_alarm(struct process *process, int which, const struct alarm_set
         due_set(&alarm->due, DUE_ALARM, alarm->next_ns);
 }
 
-int64_t linux_getitimer(int which, uint64_t told)
+int64_t linux_getitimer(int which, uint64_t user_at)
 {
     if (which < 0 || which >= ALARMS)
         return -EINVAL;
     const struct alarm_setting setting = setting_of(process_current(), which);
-    return program_give(told, &setting, sizeof setting) ? 0 : -EFAULT;
+    return program_give(user_at, &setting, sizeof setting) ? 0 : -EFAULT;
 }
 
 static bool is_valid(int64_t s, int64_t us)
@@ -172,7 +172,7 @@ static void send_for_cpu(int number)
 /* Who computes longer than it may gets a signal each second, and ends at last. */
 static void look_at_limit(struct process *process)
 {
-    uint64_t s = process_cpu_ns(process) / NS_PER_S, *limits = process->limits[RLIMIT_CPU];
+    uint64_t s = process_cpu_ns(process) / NS_PER_S, *limits = process->rlimits[RLIMIT_CPU];
     if (s >= limits[1]) {
         signal_send(process, NULL, SIGKILL);
     } else if (s >= limits[0]) {
@@ -251,8 +251,8 @@ static void send(struct signal_timer *timer, uint64_t now_ns)
     struct process *process = process_of(timer->process);
     uint64_t interval_ns = timer->interval_ns;
     uint64_t missed = interval_ns == 0 ? 0 : (now_ns - timer->next_ns) / interval_ns;
-    uint64_t told = missed + timer->lost;
-    timer->missed = told < INT32_MAX ? (int)told : INT32_MAX;
+    uint64_t reported = missed + timer->lost;
+    timer->missed = reported < INT32_MAX ? (int)reported : INT32_MAX;
     set_timer(timer, interval_ns == 0 ? 0 : timer->next_ns + (missed + 1) * interval_ns);
     const struct signal_info info = {
         .number = timer->signal,
@@ -265,7 +265,7 @@ static void send(struct signal_timer *timer, uint64_t now_ns)
             task = NULL;
         const struct signals *pending = task != NULL ? &task->pending : &process->pending;
         unsigned queued = pending->queued;
-        timer->lost = signal_send_info(process, task, &info) == 0 ? 0 : told + 1;
+        timer->lost = signal_send_info(process, task, &info) == 0 ? 0 : reported + 1;
         is_new = pending->queued > queued;
     }
     if (timer->number == NUMBER_OF_SLEEP)
@@ -313,7 +313,7 @@ void timers_note_computing(struct process *process)
         alarm->next_ns = next_expiry(alarm, now_ns);
         send_for_cpu(alarm_signals[i]);
     }
-    if (process->limits[RLIMIT_CPU][0] != UINT64_MAX && !process->ended)
+    if (process->rlimits[RLIMIT_CPU][0] != UINT64_MAX && !process->ended)
         look_at_limit(process);
     if (computing_count > 0 && !process->has_no_cpu_timers)
         look_at_cpu_timers(process);
@@ -323,7 +323,7 @@ bool timers_count_computing(const struct process *process)
 {
     return process->alarms[ITIMER_VIRTUAL].next_ns != 0 ||
            process->alarms[ITIMER_PROF].next_ns != 0 ||
-           process->limits[RLIMIT_CPU][0] != UINT64_MAX ||
+           process->rlimits[RLIMIT_CPU][0] != UINT64_MAX ||
            (computing_count > 0 && !process->has_no_cpu_timers);
 }
 
@@ -423,7 +423,7 @@ int64_t linux_timer_create(int clock, uint64_t event_at, uint64_t number_at)
     return 0;
 }
 
-static struct linux_timer_setting told_of(const struct signal_timer *timer)
+static struct linux_timer_setting reported_of(const struct signal_timer *timer)
 {
     uint64_t now_ns = counted_ns(timer), next_ns = timer->next_ns;
     if (next_ns != 0 && next_ns <= now_ns && timer->interval_ns != 0)
@@ -433,13 +433,13 @@ static struct linux_timer_setting told_of(const struct signal_timer *timer)
                                             linux_time_of(next_ns > now_ns ? next_ns - now_ns : 0)};
 }
 
-int64_t linux_timer_gettime(int number, uint64_t told)
+int64_t linux_timer_gettime(int number, uint64_t user_at)
 {
     const struct signal_timer *timer = timer_of(number);
     if (timer == NULL)
         return -EINVAL;
-    const struct linux_timer_setting setting = told_of(timer);
-    return program_give(told, &setting, sizeof setting) ? 0 : -EFAULT;
+    const struct linux_timer_setting setting = reported_of(timer);
+    return program_give(user_at, &setting, sizeof setting) ? 0 : -EFAULT;
 }
 
 int64_t linux_timer_settime(int number, int flags, uint64_t new, uint64_t old)
@@ -452,7 +452,7 @@ int64_t linux_timer_settime(int number, int flags, uint64_t new, uint64_t old)
         return -EFAULT;
     if (timer == NULL || !time_is_valid(&wanted.value) || !time_is_valid(&wanted.interval))
         return -EINVAL;
-    const struct linux_timer_setting before = told_of(timer);
+    const struct linux_timer_setting before = reported_of(timer);
     bool absolute = (flags & TIMER_ABSTIME) != 0;
     timer->missed = 0;
     uint64_t value_ns = ns_of(&wanted.value);

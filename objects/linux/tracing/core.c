@@ -76,11 +76,11 @@ static void expand(char specifier, int signal, char value[VALUE_BYTES])
                                 (uint32_t)process->id,
                                 (uint32_t)pid_of(task->id),
                                 (uint32_t)task->id,
-                                task->identity.users[REAL],
-                                task->identity.groups[REAL],
+                                task->cred.uids[REAL],
+                                task->cred.gids[REAL],
                                 (uint32_t)signal,
                                 1,
-                                node_now_ns() / 1000000000,
+                                inode_now_ns() / 1000000000,
                                 process_limit(process, RLIMIT_CORE)};
     const char *found = strchr(numeric, specifier), *slash = strrchr(process->program, '/');
     if (found != NULL)
@@ -120,27 +120,27 @@ static bool make_path(int signal, char path[PATH_BYTES_MAX])
 /* --- The file --------------------------------------------------------------------------------- */
 
 /* Always a new file, so that a link that somebody has planted leads nowhere. */
-static bool create(struct process *process, int signal, struct spot *file)
+static bool create(struct process *process, int signal, struct path *file)
 {
-    const struct search search = {.root = *process_root(process), .from = *process_folder(process)};
+    const struct search search = {.root = *process_root(process), .from = *process_cwd(process)};
     char path[PATH_BYTES_MAX];
-    struct place place;
-    if (!make_path(signal, path) || tree_search(&search, path, &place) != 0 ||
-        place.folder == NULL || place.slash || place_may_change(&place) != 0)
+    struct path_lookup lookup;
+    if (!make_path(signal, path) || tree_search(&search, path, &lookup) != 0 ||
+        lookup.dir == NULL || lookup.slash || lookup_may_change(&lookup) != 0)
         return false;
-    if (place.node != NULL) {
-        if (!(S_ISREG(place.node->mode) || S_ISLNK(place.node->mode)) ||
-            place_may_remove(&place) != 0 || place_is_covered(&place))
+    if (lookup.inode != NULL) {
+        if (!(S_ISREG(lookup.inode->mode) || S_ISLNK(lookup.inode->mode)) ||
+            lookup_may_remove(&lookup) != 0 || lookup_is_mount_point(&lookup))
             return false;
-        inotify_notify_name(place.folder, place.name, place.node, IN_DELETE, 0);
-        tree_unlink(&place);
-        place.node = NULL;
+        inotify_notify_name(lookup.dir, lookup.name, lookup.inode, IN_DELETE, 0);
+        tree_unlink(&lookup);
+        lookup.inode = NULL;
     }
-    struct node *node = tree_add(&place, folder_mode_for_new(place.folder, S_IFREG | 0600));
-    if (node == NULL)
+    struct inode *inode = tree_add(&lookup, directory_mode_for_new(lookup.dir, S_IFREG | 0600));
+    if (inode == NULL)
         return false;
-    inotify_notify_name(place.folder, place.name, node, IN_CREATE, 0);
-    spot_set(file, (struct spot){place.folder_mount, node});
+    inotify_notify_name(lookup.dir, lookup.name, inode, IN_CREATE, 0);
+    path_set(file, (struct path){lookup.dir_mount, inode});
     return true;
 }
 
@@ -150,16 +150,16 @@ bool core_is_wanted(const struct process *process, int signal)
         process_limit(process, RLIMIT_CORE) < PAGE_BYTES)
         return false;
     for (const struct task *task = process->first; task != NULL; task = task->next) {
-        if (task->identity.hides)
+        if (task->cred.not_dumpable)
             return false;
     }
-    return !process->identity.hides;
+    return !process->cred.not_dumpable;
 }
 
 void core_end_process(const struct signal_info *info)
 {
     struct process *process = process_current();
-    struct spot file = {0};
+    struct path file = {0};
     if (process->ending)
         return;
     process_end(process, info->number);
@@ -168,10 +168,10 @@ void core_end_process(const struct signal_info *info)
     if (*core_pattern() == '|' || !create(process, info->number, &file))
         return;
     process->dumps_core = true;
-    if (elf_core_write(file.node, info))
+    if (elf_core_write(file.inode, info))
         process->status |= STATUS_CORE_DUMPED;
     process->dumps_core = false;
     task_event(&process->dumps_core);
-    inotify_notify(file.node, IN_CLOSE_WRITE);
-    spot_set(&file, (struct spot){0});
+    inotify_notify(file.inode, IN_CLOSE_WRITE);
+    path_set(&file, (struct path){0});
 }

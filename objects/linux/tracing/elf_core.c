@@ -35,7 +35,7 @@ static_assert(sizeof(struct prstatus) == 336 && sizeof(struct prpsinfo) == 136,
 
 struct dump {
     const struct process *process;
-    struct node *file;
+    struct inode *file;
     uint64_t end;  /* of what is laid out */
     uint64_t room; /* left of RLIMIT_CORE; holes do not count */
     unsigned steps;
@@ -45,7 +45,7 @@ struct dump {
 static void write_at(struct dump *dump, uint64_t at, const void *data, size_t bytes)
 {
     if (bytes > dump->room || at + bytes > process_limit(dump->process, RLIMIT_FSIZE) ||
-        node_write(dump->file, at, data, bytes) != bytes)
+        inode_write(dump->file, at, data, bytes) != bytes)
         dump->is_cut = true;
     else
         dump->room -= bytes;
@@ -94,7 +94,7 @@ static void add_thread(struct dump *dump, const struct task *task, int signal)
                               .pending = task->pending.bits,
                               .blocked = task->blocked,
                               .ids = {pid_of(task->id), pid_of(process->parent),
-                                      pid_of(process->group), pid_of(process->session)},
+                                      pid_of(process->pgid), pid_of(process->sid)},
                               .times = {cpu_us / 1000000, cpu_us % 1000000},
                               .has_fpu = 1};
     (void)regset_get(task, NT_PRSTATUS, status.registers);
@@ -115,10 +115,10 @@ static void add_process(struct dump *dump)
     const struct process *process = dump->process;
     uint64_t auxv[128];
     struct prpsinfo info = {.state = {0, 'R'},
-                            .user = process->identity.users[REAL],
-                            .group = process->identity.groups[REAL],
+                            .user = process->cred.uids[REAL],
+                            .group = process->cred.gids[REAL],
                             .ids = {pid_of(process->id), pid_of(process->parent),
-                                    pid_of(process->group), pid_of(process->session)}};
+                                    pid_of(process->pgid), pid_of(process->sid)}};
     memcpy(info.name, process->first->name, sizeof info.name);
     int64_t bytes =
         read_range(process, process->arguments, info.arguments, sizeof info.arguments - 1);
@@ -127,12 +127,12 @@ static void add_process(struct dump *dump)
             info.arguments[i] = ' ';
     }
     add_note(dump, NT_PRPSINFO, &info, sizeof info);
-    add_note(dump, NT_AUXV, auxv, read_range(process, process->facts, auxv, sizeof auxv));
+    add_note(dump, NT_AUXV, auxv, read_range(process, process->auxv, auxv, sizeof auxv));
 }
 
 static bool has_named_file(const struct region *region)
 {
-    return region->node != NULL && region->node->names != NULL;
+    return region->inode != NULL && region->inode->aliases != NULL;
 }
 
 /* NT_FILE: a count and the page size, three words for each mapping, then their paths. */
@@ -150,7 +150,7 @@ static void add_files(struct dump *dump, uint64_t count)
         if (!has_named_file(region))
             continue;
         const uint64_t entry[3] = {region->first, region->end, region->offset / PAGE_BYTES};
-        const size_t bytes = node_path(region->node, path, sizeof path);
+        const size_t bytes = inode_path(region->inode, path, sizeof path);
         write_at(dump, entry_at, entry, sizeof entry);
         write_at(dump, path_at, path, bytes);
         entry_at += sizeof entry;
@@ -181,7 +181,7 @@ static void add_notes(struct dump *dump, const struct signal_info *info, uint64_
 static bool begins_with_elf_header(const struct region *region)
 {
     char magic[SELFMAG];
-    return region->offset == 0 && node_read(region->node, 0, magic, SELFMAG) == SELFMAG &&
+    return region->offset == 0 && inode_read(region->inode, 0, magic, SELFMAG) == SELFMAG &&
            memcmp(magic, ELFMAG, SELFMAG) == 0;
 }
 
@@ -192,9 +192,9 @@ static bool was_written(struct dump *dump, uint64_t at, uint64_t end)
     for (uint64_t frame; step(dump) && (frame = space_next_frame(space, &at, end)) != 0;
          at += PAGE_BYTES) {
         const struct region *region = space_region(space, at);
-        if (region->node == NULL ||
+        if (region->inode == NULL ||
             frame !=
-                node_page(region->node, (region->offset + at - region->first) / PAGE_BYTES, false))
+                inode_page(region->inode, (region->offset + at - region->first) / PAGE_BYTES, false))
             return true;
     }
     return false;
@@ -210,10 +210,10 @@ static uint64_t wanted_bytes(struct dump *dump, const struct region *region)
         return 0;
     if (region->shared)
         return (filter & (is_named ? CORE_FILE_SHARED : CORE_ANONYMOUS_SHARED)) != 0 ? whole : 0;
-    if (region->node != NULL && (filter & CORE_FILE_PRIVATE) != 0)
+    if (region->inode != NULL && (filter & CORE_FILE_PRIVATE) != 0)
         return whole;
     const bool has_header =
-        region->node != NULL && (filter & CORE_ELF_HEADERS) != 0 && begins_with_elf_header(region);
+        region->inode != NULL && (filter & CORE_ELF_HEADERS) != 0 && begins_with_elf_header(region);
     if ((filter & CORE_ANONYMOUS_PRIVATE) != 0 && was_written(dump, region->first, region->end))
         return whole;
     return has_header ? PAGE_BYTES : 0;
@@ -224,11 +224,11 @@ static uint64_t find_frame(const struct space *space, uint64_t *at, uint64_t end
 {
     const struct region *region = space_region(space, *at);
     uint64_t frame = 0, page = *at;
-    if (region != NULL && region->first <= page && region->node != NULL) {
+    if (region != NULL && region->first <= page && region->inode != NULL) {
         const uint64_t offset = region->offset + page - region->first;
-        if (offset < region->node->bytes) {
+        if (offset < region->inode->size) {
             frame = space_next_frame(space, &page, page + PAGE_BYTES);
-            return frame != 0 ? frame : node_page(region->node, offset / PAGE_BYTES, false);
+            return frame != 0 ? frame : inode_page(region->inode, offset / PAGE_BYTES, false);
         }
     }
     frame = space_next_frame(space, at, end);
@@ -239,9 +239,9 @@ static uint64_t find_frame(const struct space *space, uint64_t *at, uint64_t end
 static void add_segment(struct dump *dump, const struct region *region, uint64_t header_at)
 {
     Elf64_Phdr header = {.p_type = PT_LOAD,
-                         .p_flags = ((region->rights & PROT_READ) != 0 ? PF_R : 0) |
-                                    ((region->rights & PROT_WRITE) != 0 ? PF_W : 0) |
-                                    ((region->rights & PROT_EXEC) != 0 ? PF_X : 0),
+                         .p_flags = ((region->prot & PROT_READ) != 0 ? PF_R : 0) |
+                                    ((region->prot & PROT_WRITE) != 0 ? PF_W : 0) |
+                                    ((region->prot & PROT_EXEC) != 0 ? PF_X : 0),
                          .p_offset = dump->end,
                          .p_vaddr = region->first,
                          .p_memsz = region->end - region->first,
@@ -257,7 +257,7 @@ static void add_segment(struct dump *dump, const struct region *region, uint64_t
     dump->end += header.p_filesz;
 }
 
-bool elf_core_write(struct node *file, const struct signal_info *info)
+bool elf_core_write(struct inode *file, const struct signal_info *info)
 {
     const struct process *process = process_current();
     struct dump dump = {process, file, .room = process_limit(process, RLIMIT_CORE)};
@@ -293,6 +293,6 @@ bool elf_core_write(struct node *file, const struct signal_info *info)
         add_segment(&dump, region, sizeof header + i * sizeof notes);
     }
     if (step(&dump) && dump.end <= process_limit(process, RLIMIT_FSIZE))
-        (void)node_resize(file, dump.end);
+        (void)inode_resize(file, dump.end);
     return !process->ends_at_once;
 }

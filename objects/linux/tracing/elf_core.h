@@ -5,11 +5,11 @@
 
 #include <stdbool.h>
 
-struct node;
+struct inode;
 struct signal_info;
 
 /* Writes the current process into the empty `file`, as far as RLIMIT_CORE, RLIMIT_FSIZE and the room
  * allow. Others run meanwhile. False: SIGKILL came. */
-bool elf_core_write(struct node *file, const struct signal_info *info);
+bool elf_core_write(struct inode *file, const struct signal_info *info);
 
 #endif

@@ -29,7 +29,7 @@ static int64_t give(uint64_t to, const void *from, size_t bytes)
 /* The privilege is that of who asks, now: a tracer that gains some later lends none of it. */
 static bool is_privileged(void)
 {
-    return identity_can(identity_current(), CAP_SYS_PTRACE);
+    return credentials_capable(credentials_current(), CAP_SYS_PTRACE);
 }
 
 static int64_t trace_me(void)
@@ -42,8 +42,8 @@ static int64_t trace_me(void)
         return 0;
     if (tracer == NULL || tracer->process != parent)
         tracer = parent->first;
-    if (!identity_can(&tracer->identity, CAP_SYS_PTRACE) &&
-        (task->identity.permitted & ~tracer->identity.permitted) != 0)
+    if (!credentials_capable(&tracer->cred, CAP_SYS_PTRACE) &&
+        (task->cred.permitted & ~tracer->cred.permitted) != 0)
         return -EPERM;
     return tracee_attach(task, tracer, is_privileged()) == NULL ? -ENOMEM : 0;
 }
@@ -78,7 +78,7 @@ static bool copy_word(const struct tracee *tracee, uint64_t at, uint64_t *word, 
 {
     const struct task *task = tracee->task;
     /* After an execve(2) that failed late, only the process has the new program's flag. */
-    const bool hides = task->identity.hides || task->process->identity.hides;
+    const bool hides = task->cred.not_dumpable || task->process->cred.not_dumpable;
     return (!hides || tracee->is_privileged || is_privileged()) &&
            process_copy_by_force(task->process, at, word, sizeof *word, writes) == sizeof *word;
 }
@@ -100,7 +100,7 @@ static int64_t move_user_word(struct task *task, uint64_t offset, uint64_t data,
 }
 
 /* `buffer` is cut to the size of the set. */
-static int64_t move_registers(struct task *task, uint32_t set, struct piece *buffer, bool writes)
+static int64_t move_registers(struct task *task, uint32_t set, struct user_iovec *buffer, bool writes)
 {
     uint64_t words[REGSET_WORDS_MAX];
     const int64_t bytes = regset_get(task, set, words);
@@ -109,13 +109,13 @@ static int64_t move_registers(struct task *task, uint32_t set, struct piece *buf
     if (buffer->bytes > (uint64_t)bytes)
         buffer->bytes = (uint64_t)bytes;
     if (!writes)
-        return give(buffer->at, words, buffer->bytes);
-    return program_take(words, buffer->at, buffer->bytes) ? regset_set(task, set, words) : -EFAULT;
+        return give(buffer->base, words, buffer->bytes);
+    return program_take(words, buffer->base, buffer->bytes) ? regset_set(task, set, words) : -EFAULT;
 }
 
 static int64_t move_regset(struct task *task, uint32_t set, uint64_t at, bool writes)
 {
-    struct piece buffer;
+    struct user_iovec buffer;
     if (!program_take(&buffer, at, sizeof buffer))
         return -EFAULT;
     if (buffer.bytes % sizeof(uint64_t) != 0)
@@ -180,7 +180,7 @@ static int64_t peek_siginfo(const struct task *task, uint64_t at, uint64_t to)
 
 static int64_t move_mask(struct task *task, uint64_t bytes, uint64_t at, bool writes)
 {
-    uint64_t mask = task->keeps_blocked ? task->kept_blocked : task->blocked;
+    uint64_t mask = task->restores_sigmask ? task->saved_sigmask : task->blocked;
     if (bytes != sizeof mask)
         return -EINVAL;
     if (!writes)
@@ -188,7 +188,7 @@ static int64_t move_mask(struct task *task, uint64_t bytes, uint64_t at, bool wr
     if (!program_take(&mask, at, sizeof mask))
         return -EFAULT;
     task->blocked = mask & ~SIGNALS_ALWAYS;
-    task->keeps_blocked = false;
+    task->restores_sigmask = false;
     signals_find_taker(task->process, task->blocked);
     return 0;
 }
@@ -198,7 +198,7 @@ static int64_t move_mask(struct task *task, uint64_t bytes, uint64_t at, bool wr
 static int64_t inspect(struct tracee *tracee, uint64_t request, uint64_t at, uint64_t data)
 {
     struct task *task = tracee->task;
-    struct piece whole = {data, UINT64_MAX};
+    struct user_iovec whole = {data, UINT64_MAX};
     uint64_t word = data;
     switch (request) {
     case PTRACE_PEEKTEXT:

@@ -222,7 +222,7 @@ static int64_t install(struct task *task, struct seccomp_filter *filter, uint32_
     task->seccomp_mode = SECCOMP_MODE_FILTER;
     for (struct task *other = task->process->first; syncs && other != NULL; other = other->next) {
         seccomp_inherit(other);
-        other->identity.gains_nothing |= task->identity.gains_nothing;
+        other->cred.no_new_privs |= task->cred.no_new_privs;
     }
     return 0;
 }
@@ -236,7 +236,7 @@ static int64_t add_filter(struct task *task, uint32_t flags, uint64_t at)
         return -EFAULT;
     if (wanted.len == 0 || wanted.len > BPF_MAXINSNS)
         return -EINVAL;
-    if (!task->identity.gains_nothing && !identity_can(&task->identity, CAP_SYS_ADMIN))
+    if (!task->cred.no_new_privs && !credentials_capable(&task->cred, CAP_SYS_ADMIN))
         return -EACCES;
     if (wanted.filter == NULL)
         return -EINVAL;

@@ -46,7 +46,7 @@ static void begin_stop(struct tracee *tracee, enum tracee_stop stop, int code)
     tracee->info = (struct signal_info){
         .number = code & 127,
         .code = code,
-        .words = {(uint32_t)pid_of(task->id) | (uint64_t)task->identity.users[REAL] << 32}};
+        .words = {(uint32_t)pid_of(task->id) | (uint64_t)task->cred.uids[REAL] << 32}};
     task->due_stops &= (uint8_t)~DUE_INTERRUPT;
     tracee_report(tracee, code << 8 | 127);
 }
@@ -245,7 +245,7 @@ static bool take_injected_signal(const struct tracee *tracee, struct signal_info
     if (tracee->signal != info->number) {
         *info = (struct signal_info){.number = tracee->signal, .code = SI_USER};
         if (tracer != NULL)
-            info->words[0] = (uint32_t)pid_of(tracer->id) | (uint64_t)tracer->identity.users[REAL]
+            info->words[0] = (uint32_t)pid_of(tracer->id) | (uint64_t)tracer->cred.uids[REAL]
                                                                 << 32;
     }
     if ((tracee->task->blocked & SIGNAL_BIT(info->number)) == 0)

@@ -212,8 +212,8 @@ void tracee_report(struct tracee *tracee, int status)
     const struct signal_action *action = &tracer->actions[SIGCHLD];
     tracee->status = status;
     tracee->has_report = true;
-    tracee->group = process->group;
-    tracee->user = process->identity.users[REAL];
+    tracee->group = process->pgid;
+    tracee->user = process->cred.uids[REAL];
     struct signal_info info = tracee_wait_info(tracee);
     if (tracee->task != NULL)
         info.words[1] &= 127;

@@ -24,20 +24,20 @@ static ip_addr_t address_at(const uint8_t *bytes)
 }
 
 /* As pieces.h has it. lwIP relies on pieces that have some bytes, and on their sum. */
-static bool admit_piece(const struct heads *heads)
+static bool admit_fragment(const struct heads *heads)
 {
     const uint8_t *piece = heads->content;
-    if (heads->told_bytes <= IP6_FRAG_HLEN)
+    if (heads->declared_bytes <= IP6_FRAG_HLEN)
         return false;
     size_t start = heads_read16(piece + 2) & IP6_FRAG_OFFSET_MASK;
     bool is_echo = start > 0 || piece[IP6_FRAG_HLEN] == ICMP6_TYPE_EREQ ||
                    piece[IP6_FRAG_HLEN] == ICMP6_TYPE_EREP;
     return (piece[0] == IP6_NEXTH_UDP || (piece[0] == IP6_NEXTH_ICMP6 && is_echo)) &&
-           SIZEOF_ETH_HDR + IP6_HLEN + start + heads->told_bytes <= UINT16_MAX;
+           SIZEOF_ETH_HDR + IP6_HLEN + start + heads->declared_bytes <= UINT16_MAX;
 }
 
 /* lwIP believes any size (RFC 8201, 4). */
-static bool tells_a_size(const struct heads *heads)
+static bool reports_a_size(const struct heads *heads)
 {
     unsigned bytes = heads_read16(heads->content + 6);
     return heads_read16(heads->content + 4) == 0 && bytes >= IP6_MIN_MTU_LENGTH &&
@@ -46,7 +46,7 @@ static bool tells_a_size(const struct heads *heads)
 
 static bool admit_message(const struct heads *heads)
 {
-    if (heads->told_bytes < sizeof(struct icmp6_hdr))
+    if (heads->declared_bytes < sizeof(struct icmp6_hdr))
         return false;
     switch (heads->content[0]) {
     case ICMP6_TYPE_RA:
@@ -54,7 +54,7 @@ static bool admit_message(const struct heads *heads)
     case ICMP6_TYPE_NA:
         return *(heads->source - HOPS_BEFORE_SOURCE) == ON_THE_LINK;
     case ICMP6_TYPE_PTB:
-        return tells_a_size(heads);
+        return reports_a_size(heads);
     case ICMP6_TYPE_DUR:
     case ICMP6_TYPE_TE:
     case ICMP6_TYPE_EREQ:
@@ -68,14 +68,14 @@ static bool admit_message(const struct heads *heads)
 bool ipv6_admit(struct netif *interface, const struct heads *heads)
 {
     ip_addr_t source = address_at(heads->source), target = address_at(heads->target);
-    if (heads->told_bytes > heads->bytes || ip_addr_isloopback(&source) ||
+    if (heads->declared_bytes > heads->bytes || ip_addr_isloopback(&source) ||
         ipv6_is_own(interface, &source))
         return false;
     bool is_own = ipv6_is_own(interface, &target);
     if (heads->protocol == IP6_NEXTH_TCP || heads->protocol == IP6_NEXTH_UDP)
         return is_own || (heads->protocol == IP6_NEXTH_UDP && ip_addr_ismulticast(&target));
     bool admitted = heads->protocol == IP6_NEXTH_FRAGMENT
-                        ? is_own && admit_piece(heads)
+                        ? is_own && admit_fragment(heads)
                         : heads->protocol == IP6_NEXTH_ICMP6 && admit_message(heads);
     if (admitted)
         link_note_news(interface);

@@ -166,7 +166,7 @@ bool bridge_take_packet(struct pbuf *packet, const struct heads *heads)
         const struct udp_hdr *udp = packet->payload;
         source.port = lwip_ntohs(udp->src);
         udp_nat_note_direct(netns, lwip_ntohs(udp->dest), &source);
-        mailboxes_deliver(netns, packet, head);
+        dgram_deliver(netns, packet, head);
         return true;
     }
     if (!heads->six)

@@ -20,7 +20,7 @@ struct udp_nat_peer {
 struct udp_nat {
     struct udp_nat *next;
     struct udp_pcb *outer;
-    const struct mailbox *owner; /* NULL: it is published */
+    const struct dgram_socket *owner; /* NULL: it is published */
     uint64_t peers_added;
     uint16_t port; /* in the namespace */
     uint8_t netns;
@@ -103,7 +103,7 @@ static void udp_nat_receive(void *argument, struct udp_pcb *outer, struct pbuf *
     memcpy(&head.dest, to.address, sizeof head.dest);
     (void)pbuf_add_header_force(data, UDP_HLEN);
     ((struct udp_hdr *)data->payload)->dest = lwip_htons(nat->port);
-    mailboxes_deliver(nat->netns, data, (const uint8_t *)&head);
+    dgram_deliver(nat->netns, data, (const uint8_t *)&head);
 }
 GATE(019, udp_nat_receive);
 
@@ -131,45 +131,45 @@ unsigned udp_nat_find_sender(struct endpoint *source)
 
 /* --- Out of the namespace --------------------------------------------------------------------- */
 
-bool udp_nat_applies(const struct mailbox *mailbox, const struct endpoint *target)
+bool udp_nat_applies(const struct dgram_socket *dgram, const struct endpoint *target)
 {
-    const unsigned netns = mailbox_netns(mailbox);
+    const unsigned netns = dgram_netns(dgram);
     struct udp_nat *nat;
-    return netns != NETNS_FIRST && mailbox->type == MAILBOX_UDP &&
+    return netns != NETNS_FIRST && dgram->type == DGRAM_UDP &&
            target->version == ENDPOINT_IP4 &&
            (netns_of_target(netns, target) == NETNS_OUTSIDE ||
-            find_flow(netns, mailbox->port->local_port, target, &nat) != NULL);
+            find_flow(netns, dgram->port->local_port, target, &nat) != NULL);
 }
 
 /* The port for a new peer on the outside. NULL: none is left; ordinary users leave an eighth. */
-static struct udp_nat *outlet_of(const struct mailbox *mailbox)
+static struct udp_nat *outlet_of(const struct dgram_socket *dgram)
 {
-    const unsigned netns = mailbox_netns(mailbox);
-    const u16_t port = mailbox->port->local_port;
+    const unsigned netns = dgram_netns(dgram);
+    const u16_t port = dgram->port->local_port;
     struct udp_nat *nat = STATE(udp_nats);
     for (; nat != NULL; nat = nat->next) {
         if (nat->netns == netns && nat->port == port && ip_addr_isany_val(nat->outer->local_ip) &&
-            (nat->owner == NULL || nat->owner == mailbox))
+            (nat->owner == NULL || nat->owner == dgram))
             return nat;
     }
-    if ((ip_get_option(mailbox->port, SOF_ORDINARY) &&
+    if ((ip_get_option(dgram->port, SOF_ORDINARY) &&
          network_mailboxes_used() >= NETWORK_MAILBOXES_MAX / 8 * 7) ||
         udp_nat_open(IP4_ADDR_ANY, 0, netns, port, &nat) != NETWORK_OK)
         return NULL;
-    nat->owner = mailbox;
+    nat->owner = dgram;
     return nat;
 }
 
-enum network_status udp_nat_translate(const struct mailbox *mailbox, struct dispatch *how)
+enum network_status udp_nat_translate(const struct dgram_socket *dgram, struct dispatch *how)
 {
-    const unsigned netns = mailbox_netns(mailbox);
+    const unsigned netns = dgram_netns(dgram);
     struct udp_nat *nat = NULL;
-    const struct udp_nat_peer *known = find_flow(netns, mailbox->port->local_port, &how->to, &nat);
+    const struct udp_nat_peer *known = find_flow(netns, dgram->port->local_port, &how->to, &nat);
     struct udp_nat_peer peer = {.port = how->to.port};
     if (known != NULL) {
         peer = *known;
     } else {
-        nat = outlet_of(mailbox);
+        nat = outlet_of(dgram);
         if (nat == NULL)
             return NETWORK_FULL;
         memcpy(&peer.address, how->to.address, sizeof peer.address);
@@ -187,7 +187,7 @@ enum network_status udp_nat_translate(const struct mailbox *mailbox, struct disp
 enum network_status udp_nat_open(const ip_addr_t *address, uint16_t world_port, unsigned netns,
                                  uint16_t port, struct udp_nat **made)
 {
-    struct udp_pcb *outer = mailbox_new_port();
+    struct udp_pcb *outer = dgram_new_port();
     if (outer == NULL)
         return NETWORK_FULL;
     const bool is_taken = world_port != 0 && ports_udp_is_taken(outer, address, world_port);
@@ -217,10 +217,10 @@ void udp_nat_close(struct udp_nat *nat)
     mem_free(nat);
 }
 
-void udp_nat_forget(const struct mailbox *mailbox)
+void udp_nat_forget(const struct dgram_socket *dgram)
 {
-    struct udp_nat *nat = mailbox_netns(mailbox) == NETNS_FIRST ? NULL : STATE(udp_nats);
-    while (nat != NULL && nat->owner != mailbox)
+    struct udp_nat *nat = dgram_netns(dgram) == NETNS_FIRST ? NULL : STATE(udp_nats);
+    while (nat != NULL && nat->owner != dgram)
         nat = nat->next;
     if (nat != NULL)
         udp_nat_close(nat);

@@ -10,7 +10,7 @@
 
 struct dispatch;
 struct ip_addr;
-struct mailbox;
+struct dgram_socket;
 struct udp_nat;
 
 /* Maps `world_port` (0: a free one) at `address` to `port`. The caller owns *made. IN_USE, FULL. */
@@ -22,14 +22,14 @@ void udp_nat_close(struct udp_nat *nat);
 void udp_nat_note_direct(unsigned netns, uint16_t port, const struct endpoint *source);
 
 /* Whether the socket's datagrams to `target` are translated. */
-bool udp_nat_applies(const struct mailbox *mailbox, const struct endpoint *target);
+bool udp_nat_applies(const struct dgram_socket *dgram, const struct endpoint *target);
 /* If so, rewrites the source and destination in `how`. FULL. */
-enum network_status udp_nat_translate(const struct mailbox *mailbox, struct dispatch *how);
+enum network_status udp_nat_translate(const struct dgram_socket *dgram, struct dispatch *how);
 
 /* For an ICMP error: translates *source back, and returns the sender's namespace. */
 unsigned udp_nat_find_sender(struct endpoint *source);
 
 /* Call when the socket closes or releases its port. */
-void udp_nat_forget(const struct mailbox *mailbox);
+void udp_nat_forget(const struct dgram_socket *dgram);
 
 #endif

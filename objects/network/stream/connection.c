@@ -191,7 +191,7 @@ static err_t on_sent(void *argument, struct tcp_pcb *connection, u16_t bytes)
 void stream_watch_progress(struct stream *stream)
 {
     if (stream->user_timeout_ms == 0 || stream->state != STREAM_OPEN ||
-        stream_under_way(stream) == 0 || stream->connection->poll != NULL)
+        stream_in_flight(stream) == 0 || stream->connection->poll != NULL)
         return;
     stream->ticks = 0;
     tcp_poll(stream->connection, gate_on_tick, 1);
@@ -335,7 +335,7 @@ enum network_status stream_connect_from(struct stream *stream, const struct endp
     return NETWORK_OK;
 }
 
-void stream_note_complaint(struct tcp_pcb *connection, enum network_status why)
+void stream_note_icmp_error(struct tcp_pcb *connection, enum network_status why)
 {
     struct stream *stream = stream_of(connection);
     if (stream == NULL || !stream->as_linux)
@@ -380,7 +380,7 @@ enum network_status stream_shutdown(struct stream *stream, bool reading, bool wr
 
 void stream_close(struct stream *stream)
 {
-    (void)stream_set_screener(stream, NULL);
+    (void)stream_set_filter(stream, NULL);
     stream_set_owner(stream, NULL);
     network_event(stream);
     struct tcp_pcb *connection = stream->connection;

@@ -73,7 +73,7 @@ size_t stream_unread(const struct stream *stream)
     return stream->reading_ended ? 0 : chain_bytes(stream->unread);
 }
 
-size_t stream_under_way(const struct stream *stream)
+size_t stream_in_flight(const struct stream *stream)
 {
     size_t waiting = 0;
     for (const struct stream *peer = stream->first; peer != NULL; peer = peer->next)

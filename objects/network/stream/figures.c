@@ -34,7 +34,7 @@ void stream_count_written(struct stream *stream, size_t bytes)
     if (annex == NULL || bytes == 0)
         return;
     annex->written_ns = network_recent_ns();
-    if (stream_under_way(stream) == bytes && stream->connection->unacked != NULL)
+    if (stream_in_flight(stream) == bytes && stream->connection->unacked != NULL)
         annex->timed_ns = annex->written_ns;
 }
 
@@ -60,7 +60,7 @@ void stream_count_acknowledged(struct stream *stream, size_t bytes)
     annex->timed_ns = 0;
 }
 
-static void add_connection(const struct tcp_pcb *connection, struct stream_figures *figures)
+static void add_connection(const struct tcp_pcb *connection, struct stream_statistics *figures)
 {
     for (const struct tcp_seg *sent = connection->unacked; sent != NULL; sent = sent->next)
         figures->unacknowledged++;
@@ -79,10 +79,10 @@ static void add_connection(const struct tcp_pcb *connection, struct stream_figur
     figures->bytes_in_flight = connection->snd_nxt - connection->lastack;
 }
 
-void stream_figures(const struct stream *stream, struct stream_figures *figures)
+void stream_statistics(const struct stream *stream, struct stream_statistics *figures)
 {
     const struct stream_annex *annex = stream_annex(stream);
-    *figures = (struct stream_figures){0};
+    *figures = (struct stream_statistics){0};
     if (stream->state == STREAM_LISTENING)
         figures->backlog = ((const struct tcp_pcb_listen *)stream->connection)->backlog;
     else if (stream->connection != NULL)

@@ -73,7 +73,7 @@ struct stream_extras {
 
 /* Follows struct stream in the same allocation, unless an earlier release created the stream. */
 struct stream_annex {
-    const void *screener;
+    const void *filter_owner;
     uint64_t bytes_received, bytes_acknowledged;
     uint64_t received_ns, written_ns, acknowledged_ns; /* the last time */
     uint64_t timed_ns;                                 /* start of the RTT sample; 0: none */

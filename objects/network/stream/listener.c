@@ -257,16 +257,16 @@ void stream_end_listening(struct stream *listener)
 
 enum network_status stream_unlisten(struct stream *stream)
 {
-    struct tcp_pcb *anew = network_new_connection(), *listener = stream->connection;
-    if (anew == NULL)
+    struct tcp_pcb *again = network_new_connection(), *listener = stream->connection;
+    if (again == NULL)
         return NETWORK_FULL;
     ip_addr_t address = listener->local_ip;
     u16_t port = listener->local_port;
     u8_t options = listener->so_options;
     stream_end_listening(stream);
-    stream->connection = anew;
+    stream->connection = again;
     stream->state = STREAM_NEW;
-    anew->so_options = options;
+    again->so_options = options;
     stream_set_netns(stream, stream_netns(stream));
     stream_take_calls(stream);
     (void)bind_connection(stream, &address, port);

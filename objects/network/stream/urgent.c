@@ -42,7 +42,7 @@ void stream_inspect_segment(struct tcp_pcb *connection, const struct tcp_hdr *he
         return;
     /* As on Linux, an earlier urgent byte becomes an ordinary one, unless it is next to be read. */
     size_t distance;
-    if (stream->owner != NULL && stream_tell_urgent(stream->owner) &&
+    if (stream->owner != NULL && stream_report_urgent(stream->owner) &&
         stream_urgency(stream, &distance) >= URGENT_ARRIVED && distance == 0) {
         stream->unread = pbuf_free_header(stream->unread, 1);
         connection->rcv_wnd++;

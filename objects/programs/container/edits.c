@@ -149,7 +149,7 @@ static const char *replace(const struct edit *edit)
                 container_checksum(CONTAINER_CHECKSUM_START, edit->path, strlen(edit->path)));
     set_attributes(AT_FDCWD, edit->content, &edit->wanted);
     if (S_ISREG(edit->found.mode)) {
-        path_make_folders("previous");
+        path_make_directories("previous");
         tree_remove(previous);
         must(linkat(edit->parent, edit->name, AT_FDCWD, previous, 0), "create %s", previous);
     }

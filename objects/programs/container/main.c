@@ -49,7 +49,7 @@ int main(int count, char **words)
     (void)prctl(PR_SET_NAME, "container");
     must(prctl(PR_SET_DUMPABLE, 0), "hide the runtime's files");
     umask(022);
-    path_make_folders(CONTAINER_STORE);
+    path_make_directories(CONTAINER_STORE);
     must(chdir(CONTAINER_STORE), "enter " CONTAINER_STORE);
     if (strcmp(verb, "run") == 0 && has_argument)
         return supervisor_run(words[2]);

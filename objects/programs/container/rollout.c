@@ -212,7 +212,7 @@ int rollout_run(const struct specs *specs, int64_t timeout_s)
 {
     const struct rollout rollout = {specs, pool_take(specs->count * sizeof(struct member))};
     const int64_t began_ms = monotonic_ms();
-    int64_t told_ms = began_ms;
+    int64_t reported_ms = began_ms;
     bool has_failed = false;
     begin(&rollout);
     for (size_t mark = pool_mark();; pool_back_to(mark)) {
@@ -225,10 +225,10 @@ int rollout_run(const struct specs *specs, int64_t timeout_s)
                 list_join(&pending, ", "));
             return is_late ? CONTAINER_TIMED_OUT : CONTAINER_FAILED;
         }
-        if (monotonic_ms() - told_ms >= ROLLOUT_PROGRESS_MS) {
-            told_ms = monotonic_ms();
+        if (monotonic_ms() - reported_ms >= ROLLOUT_PROGRESS_MS) {
+            reported_ms = monotonic_ms();
             say("  waiting for %s (%lld s)", list_join(&pending, ", "),
-                (long long)(told_ms - began_ms) / 1000);
+                (long long)(reported_ms - began_ms) / 1000);
         }
     }
 }

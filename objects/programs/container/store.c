@@ -12,7 +12,7 @@
 static void take_all(const char *directory)
 {
     const struct list names = directory_names(text_of("incoming/%s", directory));
-    path_make_folders(directory);
+    path_make_directories(directory);
     for (size_t i = 0; i < names.count; i++) {
         const char *path = text_of("%s/%s", directory, names.items[i]);
         if (!file_exists(path))
@@ -26,7 +26,7 @@ void store_take_incoming(void)
     const struct list keys = directory_names("incoming/copied");
     if (file_exists("incoming/projects"))
         file_move("incoming/projects", "projects");
-    path_make_folders("copied");
+    path_make_directories("copied");
     for (size_t i = 0; i < keys.count; i++) {
         if (!file_exists(text_of("incoming/edits/%s", keys.items[i])))
             file_move(text_of("incoming/copied/%s", keys.items[i]),
@@ -77,14 +77,14 @@ static void explain_mount(const struct spec *old, const struct spec *spec, size_
 void store_build(const struct spec *old, const struct spec *spec)
 {
     const struct list sources = spec_list(spec, "mount.source");
-    path_make_folders(next_root(spec));
+    path_make_directories(next_root(spec));
     fill(spec, next_root(spec), "/");
     const int root = directory_open(next_root(spec));
     for (size_t i = 0; i < sources.count; i++) {
         const char *source = sources.items[i];
         explain_mount(old, spec, i);
         if (*source != 0 && !file_exists(source))
-            path_make_folders(source);
+            path_make_directories(source);
         if (text_is_one_of("fill", spec_field(spec, "mount.flags", i)) &&
             directory_is_empty(source))
             fill(spec, source, tree_resolve(root, spec_field(spec, "mount.target", i), S_IFDIR));
@@ -100,8 +100,8 @@ void store_switch(const struct spec *spec)
         tree_remove(root);
         return;
     }
-    path_make_folders("incoming/replaced");
-    path_make_folders(spec_path(spec, ""));
+    path_make_directories("incoming/replaced");
+    path_make_directories(spec_path(spec, ""));
     if (file_exists(root))
         file_move(root, text_of("incoming/replaced/%s", spec->name));
     tree_remove(spec_path(spec, "state"));

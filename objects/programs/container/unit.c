@@ -67,7 +67,7 @@ void unit_write(const struct spec *spec)
         list_add(&lines, text_of("MemoryMax=%s\nTasksMax=%s\nOOMPolicy=continue\n",
                                  spec_text(spec, "memory_bytes_max", "infinity"),
                                  spec_text(spec, "pids_max", "infinity")));
-    path_make_folders(WANTS);
+    path_make_directories(WANTS);
     file_replace(path_of(spec->name), list_join(&lines, ""));
 }
 

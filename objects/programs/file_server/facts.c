@@ -13,28 +13,28 @@ enum { FIELD_NAME, FIELD_ID = 2, FIELD_HOME = 5, NAME_SHOWN = 32 };
 
 /* --- Attributes ------------------------------------------------------------------------------- */
 
-uint64_t facts_take_long(struct wire_reader *reader)
+uint64_t attrs_take_long(struct wire_reader *reader)
 {
     uint64_t high = wire_take_number(reader);
     return high << 32 | wire_take_number(reader);
 }
 
-void facts_put_long(struct wire_writer *writer, uint64_t number)
+void attrs_put_long(struct wire_writer *writer, uint64_t number)
 {
     wire_put_number(writer, (uint32_t)(number >> 32));
     wire_put_number(writer, (uint32_t)number);
 }
 
-struct wanted facts_take(struct wire_reader *reader)
+struct wanted attrs_take(struct wire_reader *reader)
 {
     struct wanted wanted = {.has = wire_take_number(reader)};
     if ((wanted.has & HAS_SIZE) != 0)
-        wanted.bytes = facts_take_long(reader);
+        wanted.bytes = attrs_take_long(reader);
     if ((wanted.has & HAS_OWNER) != 0) {
         wanted.user = wire_take_number(reader);
         wanted.group = wire_take_number(reader);
     }
-    if ((wanted.has & HAS_RIGHTS) != 0)
+    if ((wanted.has & HAS_PERMISSIONS) != 0)
         wanted.rights = wire_take_number(reader) & 07777;
     for (unsigned i = 0; i < 2 && (wanted.has & HAS_TIMES) != 0; i++)
         wanted.times[i][0] = wire_take_number(reader);
@@ -44,10 +44,10 @@ struct wanted facts_take(struct wire_reader *reader)
     return wanted;
 }
 
-void facts_put(struct wire_writer *writer, const struct stat *facts)
+void attrs_put(struct wire_writer *writer, const struct stat *facts)
 {
-    wire_put_number(writer, HAS_SIZE | HAS_OWNER | HAS_RIGHTS | HAS_TIMES);
-    facts_put_long(writer, (uint64_t)facts->st_size);
+    wire_put_number(writer, HAS_SIZE | HAS_OWNER | HAS_PERMISSIONS | HAS_TIMES);
+    attrs_put_long(writer, (uint64_t)facts->st_size);
     wire_put_number(writer, facts->st_uid);
     wire_put_number(writer, facts->st_gid);
     wire_put_number(writer, facts->st_mode);
@@ -95,7 +95,7 @@ static struct wire_text look_up(const char *line, unsigned known, struct wire_te
     return field_of(line, 0);
 }
 
-struct wire_text facts_name_of(uint32_t id, bool is_group)
+struct wire_text attrs_name_of(uint32_t id, bool is_group)
 {
     char number[16];
     int bytes = snprintf(number, sizeof number, "%u", (unsigned)id);
@@ -103,7 +103,7 @@ struct wire_text facts_name_of(uint32_t id, bool is_group)
                    (struct wire_text){(const uint8_t *)number, (size_t)bytes}, FIELD_NAME);
 }
 
-struct wire_text facts_home_of(struct wire_text name)
+struct wire_text attrs_home_of(struct wire_text name)
 {
     return look_up(table_of(false), FIELD_NAME, name, FIELD_HOME);
 }
@@ -112,7 +112,7 @@ struct wire_text facts_home_of(struct wire_text name)
 
 static void write_name(char text[NAME_SHOWN + 1], uint32_t id, bool is_group)
 {
-    struct wire_text name = facts_name_of(id, is_group);
+    struct wire_text name = attrs_name_of(id, is_group);
     if (name.bytes == 0)
         (void)snprintf(text, NAME_SHOWN + 1, "%u", (unsigned)id);
     else
@@ -157,9 +157,9 @@ static void write_time(char *text, size_t bytes, uint32_t changed_s)
         (void)snprintf(text, bytes, "%s %2u %5u", months[month], day + 1, year);
 }
 
-void facts_put_line(struct wire_writer *writer, const struct stat *facts, const char *name)
+void attrs_put_line(struct wire_writer *writer, const struct stat *facts, const char *name)
 {
-    char line[FACTS_LINE_BYTES_MORE + NAME_MAX], mode[11], changed[24];
+    char line[ATTRS_LINE_BYTES_MORE + NAME_MAX], mode[11], changed[24];
     char user[NAME_SHOWN + 1], group[NAME_SHOWN + 1];
     write_mode(mode, facts->st_mode);
     write_name(user, facts->st_uid, false);

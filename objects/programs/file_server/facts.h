@@ -5,7 +5,7 @@
 #include "objects/programs/file_server/system.h"
 #include "objects/ssh/wire.h"
 
-enum { HAS_SIZE = 1, HAS_OWNER = 2, HAS_RIGHTS = 4, HAS_TIMES = 8 };
+enum { HAS_SIZE = 1, HAS_OWNER = 2, HAS_PERMISSIONS = 4, HAS_TIMES = 8 };
 
 /* The attributes that a client sets. */
 struct wanted {
@@ -15,18 +15,18 @@ struct wanted {
     int64_t times[2][2]; /* atime and mtime, for utimensat(2) */
 };
 
-uint64_t facts_take_long(struct wire_reader *reader);
-void facts_put_long(struct wire_writer *writer, uint64_t number);
+uint64_t attrs_take_long(struct wire_reader *reader);
+void attrs_put_long(struct wire_writer *writer, uint64_t number);
 
-struct wanted facts_take(struct wire_reader *reader);
-void facts_put(struct wire_writer *writer, const struct stat *facts);
+struct wanted attrs_take(struct wire_reader *reader);
+void attrs_put(struct wire_writer *writer, const struct stat *facts);
 /* At most FACTS_LINE_BYTES_MORE besides the name. */
-enum { FACTS_LINE_BYTES_MORE = 160 };
-void facts_put_line(struct wire_writer *writer, const struct stat *facts, const char *name);
+enum { ATTRS_LINE_BYTES_MORE = 160 };
+void attrs_put_line(struct wire_writer *writer, const struct stat *facts, const char *name);
 
 /* Returns a user's or group's name, empty if unknown. It stays valid. */
-struct wire_text facts_name_of(uint32_t id, bool is_group);
+struct wire_text attrs_name_of(uint32_t id, bool is_group);
 /* Returns a user's home directory, on the same terms. */
-struct wire_text facts_home_of(struct wire_text name);
+struct wire_text attrs_home_of(struct wire_text name);
 
 #endif

@@ -24,7 +24,7 @@
 #include "objects/programs/file_server/system.h"
 #include "objects/world/login/limits.h"
 
-enum { LINE_BYTES_MAX = 64, USUAL_RIGHTS = 0644 };
+enum { LINE_BYTES_MAX = 64, DEFAULT_PERMISSIONS = 0644 };
 /* Of the buffer and of the output pipe. Both are replicated once for each TCP window. */
 enum { COPY_BYTES = 16384 };
 
@@ -62,7 +62,7 @@ static void take_request(struct file_request *request)
     const char *at = request->verb + verb_bytes;
     request->path_bytes = UINT64_MAX;
     request->bytes = UINT64_MAX;
-    request->rights = USUAL_RIGHTS;
+    request->rights = DEFAULT_PERMISSIONS;
     take_number(&at, &request->path_bytes);
     take_number(&at, &request->bytes);
     take_number(&at, &request->rights);
@@ -108,7 +108,7 @@ static void answer(int64_t error)
     client_say(line, (size_t)bytes);
 }
 
-static void tell(const struct stat *facts, const char *name)
+static void report(const struct stat *facts, const char *name)
 {
     char line[LINE_BYTES_MAX];
     const char *kind = S_ISDIR(facts->st_mode)   ? "folder"
@@ -124,7 +124,7 @@ static void tell(const struct stat *facts, const char *name)
 /* --- Storing ---------------------------------------------------------------------------------- */
 
 /* Each that has a slash behind it. */
-static int64_t make_folders(char *path)
+static int64_t make_directories(char *path)
 {
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = 0;
@@ -136,10 +136,10 @@ static int64_t make_folders(char *path)
     return 0;
 }
 
-static int64_t make_folder(struct file_request *request)
+static int64_t make_directory(struct file_request *request)
 {
     struct stat facts = {0};
-    int64_t error = make_folders(request->path);
+    int64_t error = make_directories(request->path);
     if (error == 0)
         error = CALL(mkdir, request->path, 0777);
     bool is_there = CALL(stat, request->path, &facts) == 0 && S_ISDIR(facts.st_mode);
@@ -150,7 +150,7 @@ static int64_t make_folder(struct file_request *request)
 static int64_t begin_file(struct file_request *request, char place[PATH_MAX])
 {
     struct stat before = {0};
-    int64_t error = make_folders(request->path);
+    int64_t error = make_directories(request->path);
     if (error == 0)
         error = system_resolve(request->path, place);
     if (error != 0)
@@ -158,9 +158,9 @@ static int64_t begin_file(struct file_request *request, char place[PATH_MAX])
     bool is_there = CALL(stat, place, &before) == 0;
     if (is_there && !S_ISREG(before.st_mode))
         return S_ISDIR(before.st_mode) ? -EISDIR : -EEXIST;
-    char folder[PATH_MAX];
-    (void)snprintf(folder, sizeof folder, "%.*s/", (int)(strrchr(place, '/') - place), place);
-    int64_t file = CALL(open, folder, O_TMPFILE | O_WRONLY, request->rights & 0777);
+    char directory[PATH_MAX];
+    (void)snprintf(directory, sizeof directory, "%.*s/", (int)(strrchr(place, '/') - place), place);
+    int64_t file = CALL(open, directory, O_TMPFILE | O_WRONLY, request->rights & 0777);
     if (file < 0 || !is_there)
         return file;
     error = CALL(fchown, file, before.st_uid, before.st_gid);
@@ -214,30 +214,30 @@ static int64_t look(struct file_request *request)
     struct stat facts = {0};
     int64_t error = CALL(stat, request->path, &facts);
     if (error == 0)
-        tell(&facts, "");
+        report(&facts, "");
     return error;
 }
 
-static void list_name(void *unused, int64_t folder, const char *name)
+static void list_name(void *unused, int64_t directory, const char *name)
 {
     struct stat facts = {0}, behind = {0};
     (void)unused;
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
-        CALL(newfstatat, folder, name, &facts, AT_SYMLINK_NOFOLLOW) != 0)
+        CALL(newfstatat, directory, name, &facts, AT_SYMLINK_NOFOLLOW) != 0)
         return;
-    bool leads_to_file = S_ISLNK(facts.st_mode) && CALL(newfstatat, folder, name, &behind) == 0 &&
+    bool leads_to_file = S_ISLNK(facts.st_mode) && CALL(newfstatat, directory, name, &behind) == 0 &&
                          S_ISREG(behind.st_mode);
-    tell(leads_to_file ? &behind : &facts, name);
+    report(leads_to_file ? &behind : &facts, name);
 }
 
 static int64_t list(struct file_request *request)
 {
-    int64_t folder = CALL(open, request->path, O_RDONLY | O_DIRECTORY), count;
-    if (folder < 0)
-        return folder;
-    while ((count = system_list(folder, list_name, NULL)) > 0) {
+    int64_t directory = CALL(open, request->path, O_RDONLY | O_DIRECTORY), count;
+    if (directory < 0)
+        return directory;
+    while ((count = system_list(directory, list_name, NULL)) > 0) {
     }
-    (void)CALL(close, folder);
+    (void)CALL(close, directory);
     return count;
 }
 
@@ -256,7 +256,7 @@ static int64_t send_file(int64_t file)
         facts.st_size = got;
     else if (facts.st_size < got)
         return -EFBIG;
-    tell(&facts, "");
+    report(&facts, "");
     client_say(content, (size_t)got);
     for (int64_t left = facts.st_size - got; left > 0; left -= got) {
         got = system_read(file, content, (size_t)(left < COPY_BYTES ? left : COPY_BYTES));
@@ -287,7 +287,7 @@ _Noreturn void files_serve(void)
         const char *verb;
         int64_t (*serve)(struct file_request *request);
     } verbs[] = {
-        {"put", put}, {"get", get}, {"look", look}, {"list", list}, {"folder", make_folder}};
+        {"put", put}, {"get", get}, {"look", look}, {"list", list}, {"folder", make_directory}};
     static struct file_request request;
     (void)CALL(fcntl, 1, F_SETPIPE_SZ, COPY_BYTES); /* a larger pipe is only slower */
     client_say("files 1\n", 8);

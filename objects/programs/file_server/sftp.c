@@ -17,7 +17,7 @@ enum { PIPE_BYTES = 16384 }; /* of the output, which is replicated once for each
 #define AT_END (INT64_MAX - 1)
 #define DATA_BYTES_MAX (LOGIN_PACKET_BYTES_MAX - 1024u)
 
-static_assert(2 * FOLDER_PIECE_BYTES + FOLDER_NAMES_MAX * (FACTS_LINE_BYTES_MORE + 48) <
+static_assert(2 * DIRECTORY_PIECE_BYTES + DIRECTORY_NAMES_MAX * (ATTRS_LINE_BYTES_MORE + 48) <
                   DATA_BYTES_MAX,
               "a piece of a folder fits into an answer");
 
@@ -100,12 +100,12 @@ static int64_t answer_name(int64_t error, const char *name)
     return ANSWERED;
 }
 
-static int64_t answer_facts(int64_t error, const struct stat *facts)
+static int64_t answer_attrs(int64_t error, const struct stat *facts)
 {
     if (error != 0)
         return error;
     begin_answer(SFTP_ATTRIBUTES);
-    facts_put(&out, facts);
+    attrs_put(&out, facts);
     return ANSWERED;
 }
 
@@ -116,11 +116,11 @@ static int64_t open_file(void)
     char path[PATH_MAX + 1];
     (void)take_path(path);
     uint32_t how = wire_take_number(&in);
-    struct wanted wanted = facts_take(&in);
+    struct wanted wanted = attrs_take(&in);
     int flags = (how & OPEN_WRITE) == 0 ? O_RDONLY : (how & OPEN_READ) != 0 ? O_RDWR : O_WRONLY;
     flags |= ((how & OPEN_APPEND) != 0 ? O_APPEND : 0) | ((how & OPEN_CREATE) != 0 ? O_CREAT : 0) |
              ((how & OPEN_EMPTY) != 0 ? O_TRUNC : 0) | ((how & OPEN_NEW) != 0 ? O_EXCL : 0);
-    uint32_t rights = (wanted.has & HAS_RIGHTS) != 0 ? wanted.rights : 0666;
+    uint32_t rights = (wanted.has & HAS_PERMISSIONS) != 0 ? wanted.rights : 0666;
     return in.bad ? -EBADMSG : answer_handle(CALL(open, path, flags | O_NOCTTY, rights));
 }
 
@@ -139,7 +139,7 @@ static int64_t go_to(int64_t file, uint64_t offset)
 static int64_t read_file(void)
 {
     int64_t file = take_handle();
-    uint64_t offset = facts_take_long(&in);
+    uint64_t offset = attrs_take_long(&in);
     uint32_t bytes = wire_take_number(&in);
     begin_answer(SFTP_DATA);
     int64_t got = go_to(file, offset);
@@ -155,7 +155,7 @@ static int64_t read_file(void)
 static int64_t write_file(void)
 {
     int64_t file = take_handle();
-    uint64_t offset = facts_take_long(&in);
+    uint64_t offset = attrs_take_long(&in);
     struct wire_text data = wire_take_text(&in);
     int64_t error = go_to(file, offset);
     return error != 0 ? error : system_write(file, data.at, data.bytes);
@@ -170,9 +170,9 @@ static int64_t sync_file(void)
 static int64_t copy_data(void)
 {
     int64_t from = take_handle();
-    uint64_t from_offset = facts_take_long(&in), bytes = facts_take_long(&in);
+    uint64_t from_offset = attrs_take_long(&in), bytes = attrs_take_long(&in);
     int64_t to = take_handle();
-    uint64_t to_offset = facts_take_long(&in);
+    uint64_t to_offset = attrs_take_long(&in);
     int64_t error = from == to ? -EINVAL : go_to(from, from_offset);
     if (error == 0)
         error = go_to(to, to_offset);
@@ -193,35 +193,35 @@ static int64_t look(void)
 {
     char path[PATH_MAX + 1];
     struct stat facts = {0};
-    return answer_facts(CALL(stat, take_path(path), &facts), &facts);
+    return answer_attrs(CALL(stat, take_path(path), &facts), &facts);
 }
 
 static int64_t look_at_link(void)
 {
     char path[PATH_MAX + 1];
     struct stat facts = {0};
-    return answer_facts(CALL(lstat, take_path(path), &facts), &facts);
+    return answer_attrs(CALL(lstat, take_path(path), &facts), &facts);
 }
 
 static int64_t look_at_handle(void)
 {
     struct stat facts = {0};
-    return answer_facts(CALL(fstat, take_handle(), &facts), &facts);
+    return answer_attrs(CALL(fstat, take_handle(), &facts), &facts);
 }
 
 /* The owner before the rights: another one takes some of them away. */
 static int64_t set_at(const char *path, int flags)
 {
-    struct wanted wanted = facts_take(&in);
+    struct wanted wanted = attrs_take(&in);
     struct stat facts = {0};
     int64_t error = in.bad ? -EBADMSG : CALL(newfstatat, AT_FDCWD, path, &facts, flags);
-    if (error == 0 && S_ISLNK(facts.st_mode) && (wanted.has & (HAS_SIZE | HAS_RIGHTS)) != 0)
+    if (error == 0 && S_ISLNK(facts.st_mode) && (wanted.has & (HAS_SIZE | HAS_PERMISSIONS)) != 0)
         error = -ENOSYS;
     if (error == 0 && (wanted.has & HAS_SIZE) != 0)
         error = CALL(truncate, path, wanted.bytes);
     if (error == 0 && (wanted.has & HAS_OWNER) != 0)
         error = CALL(fchownat, AT_FDCWD, path, wanted.user, wanted.group, flags);
-    if (error == 0 && (wanted.has & HAS_RIGHTS) != 0)
+    if (error == 0 && (wanted.has & HAS_PERMISSIONS) != 0)
         error = CALL(chmod, path, wanted.rights);
     if (error == 0 && (wanted.has & HAS_TIMES) != 0)
         error = CALL(utimensat, AT_FDCWD, path, wanted.times, flags);
@@ -243,13 +243,13 @@ static int64_t set_link(void)
 static int64_t set_handle(void)
 {
     int64_t file = take_handle();
-    struct wanted wanted = facts_take(&in);
+    struct wanted wanted = attrs_take(&in);
     int64_t error = in.bad ? -EBADMSG : file < 0 ? -EBADF : 0;
     if (error == 0 && (wanted.has & HAS_SIZE) != 0)
         error = CALL(ftruncate, file, wanted.bytes);
     if (error == 0 && (wanted.has & HAS_OWNER) != 0)
         error = CALL(fchown, file, wanted.user, wanted.group);
-    if (error == 0 && (wanted.has & HAS_RIGHTS) != 0)
+    if (error == 0 && (wanted.has & HAS_PERMISSIONS) != 0)
         error = CALL(fchmod, file, wanted.rights);
     if (error == 0 && (wanted.has & HAS_TIMES) != 0)
         error = CALL(utimensat, file, 0, wanted.times);
@@ -260,13 +260,13 @@ static int64_t answer_room(int64_t error, const struct statfs *room)
 {
     if (error != 0)
         return error;
-    const int64_t told[] = {room->f_bsize,     room->f_frsize, room->f_blocks,
+    const int64_t reported[] = {room->f_bsize,     room->f_frsize, room->f_blocks,
                             room->f_bfree,     room->f_bavail, room->f_files,
                             room->f_ffree,     room->f_ffree,  0,
                             room->f_flags & 3, room->f_namelen};
     begin_answer(SFTP_EXTENDED_REPLY);
-    for (size_t i = 0; i < sizeof told / sizeof told[0]; i++)
-        facts_put_long(&out, (uint64_t)told[i]);
+    for (size_t i = 0; i < sizeof reported / sizeof reported[0]; i++)
+        attrs_put_long(&out, (uint64_t)reported[i]);
     return ANSWERED;
 }
 
@@ -285,49 +285,49 @@ static int64_t look_at_room_of_handle(void)
 
 /* --- Directories and names -------------------------------------------------------------------- */
 
-static int64_t open_folder(void)
+static int64_t open_directory(void)
 {
     char path[PATH_MAX + 1];
     return answer_handle(CALL(open, take_path(path), O_RDONLY | O_DIRECTORY));
 }
 
-static void put_entry(void *count, int64_t folder, const char *name)
+static void put_entry(void *count, int64_t directory, const char *name)
 {
     struct stat facts = {0};
-    if (CALL(newfstatat, folder, name, &facts, AT_SYMLINK_NOFOLLOW) != 0)
+    if (CALL(newfstatat, directory, name, &facts, AT_SYMLINK_NOFOLLOW) != 0)
         return;
     wire_put_word(&out, name);
-    facts_put_line(&out, &facts, name);
-    facts_put(&out, &facts);
+    attrs_put_line(&out, &facts, name);
+    attrs_put(&out, &facts);
     ++*(uint32_t *)count;
 }
 
-static int64_t read_folder(void)
+static int64_t read_directory(void)
 {
-    int64_t folder = take_handle();
+    int64_t directory = take_handle();
     uint32_t count = 0;
     begin_answer(SFTP_NAME);
-    uint8_t *told = out.at;
+    uint8_t *reported = out.at;
     wire_put_number(&out, 0);
     while (count == 0) {
-        int64_t names = system_list(folder, put_entry, &count);
+        int64_t names = system_list(directory, put_entry, &count);
         if (names <= 0)
             return names < 0 ? names : AT_END;
     }
-    wire_store(told, count);
+    wire_store(reported, count);
     return ANSWERED;
 }
 
-static int64_t make_folder(void)
+static int64_t make_directory(void)
 {
     char path[PATH_MAX + 1];
     (void)take_path(path);
-    struct wanted wanted = facts_take(&in);
-    uint32_t rights = (wanted.has & HAS_RIGHTS) != 0 ? wanted.rights : 0777;
+    struct wanted wanted = attrs_take(&in);
+    uint32_t rights = (wanted.has & HAS_PERMISSIONS) != 0 ? wanted.rights : 0777;
     return in.bad ? -EBADMSG : CALL(mkdir, path, rights);
 }
 
-static int64_t remove_folder(void)
+static int64_t remove_directory(void)
 {
     char path[PATH_MAX + 1];
     return CALL(rmdir, take_path(path));
@@ -393,13 +393,13 @@ static int64_t expand(void)
         return answer_name(system_resolve(*path == 0 ? "." : path, resolved), resolved);
     struct wire_text name = {(const uint8_t *)path + 1, strcspn(path + 1, "/")};
     struct wire_text home =
-        name.bytes == 0 ? (struct wire_text){(const uint8_t *)".", 1} : facts_home_of(name);
+        name.bytes == 0 ? (struct wire_text){(const uint8_t *)".", 1} : attrs_home_of(name);
     (void)snprintf(expanded, sizeof expanded, "%.*s%s", (int)home.bytes, (const char *)home.at,
                    path + 1 + name.bytes);
     return answer_name(home.bytes == 0 ? -ENOENT : system_resolve(expanded, resolved), resolved);
 }
 
-static int64_t tell_names(void)
+static int64_t report_names(void)
 {
     begin_answer(SFTP_EXTENDED_REPLY);
     for (int are_groups = 0; are_groups < 2; are_groups++) {
@@ -408,7 +408,7 @@ static int64_t tell_names(void)
         uint8_t *length = out.at;
         wire_put_number(&out, 0);
         for (size_t i = 0; i < text.bytes / 4; i++) {
-            struct wire_text name = facts_name_of(wire_take_number(&ids), are_groups);
+            struct wire_text name = attrs_name_of(wire_take_number(&ids), are_groups);
             wire_put_text(&out, name.at, name.bytes);
         }
         if (out.full)
@@ -419,13 +419,13 @@ static int64_t tell_names(void)
 }
 
 /* Of a packet, a read, a write; of open files there is no bound of ours. */
-static int64_t tell_limits(void)
+static int64_t report_limits(void)
 {
     begin_answer(SFTP_EXTENDED_REPLY);
-    facts_put_long(&out, LOGIN_PACKET_BYTES_MAX);
-    facts_put_long(&out, SFTP_DATA_BYTES_MAX);
-    facts_put_long(&out, SFTP_DATA_BYTES_MAX);
-    facts_put_long(&out, 0);
+    attrs_put_long(&out, LOGIN_PACKET_BYTES_MAX);
+    attrs_put_long(&out, SFTP_DATA_BYTES_MAX);
+    attrs_put_long(&out, SFTP_DATA_BYTES_MAX);
+    attrs_put_long(&out, 0);
     return ANSWERED;
 }
 
@@ -434,9 +434,9 @@ static int64_t tell_limits(void)
 static int64_t (*const requests[])(void) = {
     [SFTP_OPEN] = open_file,       [SFTP_CLOSE] = close_file,    [SFTP_READ] = read_file,
     [SFTP_WRITE] = write_file,     [SFTP_LSTAT] = look_at_link,  [SFTP_FSTAT] = look_at_handle,
-    [SFTP_SETSTAT] = set,          [SFTP_FSETSTAT] = set_handle, [SFTP_OPENDIR] = open_folder,
-    [SFTP_READDIR] = read_folder,  [SFTP_REMOVE] = remove_file,  [SFTP_MKDIR] = make_folder,
-    [SFTP_RMDIR] = remove_folder,  [SFTP_REALPATH] = resolve,    [SFTP_STAT] = look,
+    [SFTP_SETSTAT] = set,          [SFTP_FSETSTAT] = set_handle, [SFTP_OPENDIR] = open_directory,
+    [SFTP_READDIR] = read_directory,  [SFTP_REMOVE] = remove_file,  [SFTP_MKDIR] = make_directory,
+    [SFTP_RMDIR] = remove_directory,  [SFTP_REALPATH] = resolve,    [SFTP_STAT] = look,
     [SFTP_RENAME] = rename_to_new, [SFTP_READLINK] = read_link,  [SFTP_SYMLINK] = make_link};
 
 static const struct {
@@ -448,15 +448,15 @@ static const struct {
                   {"hardlink@openssh.com", "1", make_name},
                   {"fsync@openssh.com", "1", sync_file},
                   {"lsetstat@openssh.com", "1", set_link},
-                  {"limits@openssh.com", "1", tell_limits},
+                  {"limits@openssh.com", "1", report_limits},
                   {"expand-path@openssh.com", "1", expand},
                   {"copy-data", "1", copy_data},
-                  {"users-groups-by-id@openssh.com", "1", tell_names}};
+                  {"users-groups-by-id@openssh.com", "1", report_names}};
 
 #define EXTENSIONS (sizeof extensions / sizeof extensions[0])
 
 /* It has the version in place of a request's number. */
-static int64_t tell_version(void)
+static int64_t report_version(void)
 {
     request_id = 3;
     begin_answer(SFTP_VERSION);
@@ -470,7 +470,7 @@ static int64_t tell_version(void)
 static int64_t serve(uint8_t type)
 {
     if (type == SFTP_INIT)
-        return tell_version();
+        return report_version();
     if (type < sizeof requests / sizeof requests[0] && requests[type] != NULL)
         return requests[type]();
     if (type != SFTP_EXTENDED)

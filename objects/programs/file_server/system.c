@@ -6,7 +6,7 @@
 /* For short messages. Longer ones bypass them, because a buffer is replicated in each epoch. */
 #define BUFFER_BYTES 4096u
 
-struct folder_entry {
+struct directory_entry {
     uint64_t number, next;
     uint16_t bytes;
     uint8_t kind;
@@ -92,7 +92,7 @@ static int64_t resolve_whole(const char *path, char resolved[PATH_MAX])
 
 int64_t system_resolve(const char *path, char resolved[PATH_MAX])
 {
-    char folder[PATH_MAX];
+    char directory[PATH_MAX];
     int64_t error = resolve_whole(path, resolved);
     if (error != -ENOENT)
         return error;
@@ -102,8 +102,8 @@ int64_t system_resolve(const char *path, char resolved[PATH_MAX])
     size_t name = end;
     while (name > 0 && path[name - 1] != '/')
         name--;
-    (void)snprintf(folder, sizeof folder, "%.*s.", (int)name, path);
-    error = resolve_whole(folder, resolved);
+    (void)snprintf(directory, sizeof directory, "%.*s.", (int)name, path);
+    error = resolve_whole(directory, resolved);
     if (error != 0)
         return error;
     size_t at = strcmp(resolved, "/") == 0 ? 0 : strlen(resolved);
@@ -111,14 +111,14 @@ int64_t system_resolve(const char *path, char resolved[PATH_MAX])
     return at + (size_t)more < PATH_MAX ? 0 : -ENAMETOOLONG;
 }
 
-int64_t system_list(int64_t folder, void (*visit)(void *context, int64_t folder, const char *name),
+int64_t system_list(int64_t directory, void (*visit)(void *context, int64_t directory, const char *name),
                     void *context)
 {
-    uint64_t piece[FOLDER_PIECE_BYTES / sizeof(uint64_t)] = {0}; /* `visit` may list, too */
-    int64_t bytes = CALL(getdents64, folder, piece, sizeof piece), count = 0;
+    uint64_t piece[DIRECTORY_PIECE_BYTES / sizeof(uint64_t)] = {0}; /* `visit` may list, too */
+    int64_t bytes = CALL(getdents64, directory, piece, sizeof piece), count = 0;
     for (int64_t at = 0; at < bytes; count++) {
-        const struct folder_entry *entry = (const void *)((const char *)piece + at);
-        visit(context, folder, entry->name);
+        const struct directory_entry *entry = (const void *)((const char *)piece + at);
+        visit(context, directory, entry->name);
         at += entry->bytes;
     }
     return bytes < 0 ? bytes : count;

@@ -42,8 +42,8 @@ int64_t system_resolve(const char *path, char resolved[PATH_MAX]);
 
 /* Calls `visit` for the next entries of an open directory, including `.` and `..`. Returns their
  * count: at most FOLDER_NAMES_MAX, from FOLDER_PIECE_BYTES in total; 0 at the end. */
-enum { FOLDER_PIECE_BYTES = 8192, FOLDER_NAMES_MAX = FOLDER_PIECE_BYTES / 24 };
-int64_t system_list(int64_t folder, void (*visit)(void *context, int64_t folder, const char *name),
+enum { DIRECTORY_PIECE_BYTES = 8192, DIRECTORY_NAMES_MAX = DIRECTORY_PIECE_BYTES / 24 };
+int64_t system_list(int64_t directory, void (*visit)(void *context, int64_t directory, const char *name),
                     void *context);
 
 /* Read or write exactly `bytes`, and exit if the client has disconnected. Output is buffered until

@@ -24,7 +24,7 @@ static void make_parent(const char *path)
 {
     const char *parent = text_of("%.*s", (int)(path_name(path) - path - 1), path);
     if (access(parent, F_OK) != 0)
-        path_make_folders(parent);
+        path_make_directories(parent);
 }
 
 void boot_files_write(const char *path, const char *text)

@@ -59,7 +59,7 @@ const char *dynamic_id_take(const char *name, uint32_t *id)
 {
     const uint32_t count = DYNAMIC_ID_MAX - DYNAMIC_ID_MIN + 1, first = hash_of(name) % count;
     const char *fault = dynamic_id_find(name, id);
-    path_make_folders(IDS);
+    path_make_directories(IDS);
     for (uint32_t i = 0; i < count && fault == NULL && *id == 0; i++) {
         uint32_t number = DYNAMIC_ID_MIN + (first + i) % count;
         const char *path = text_of(IDS "/%u", number);

@@ -14,9 +14,9 @@ static struct {
 } all[FAMILY_MAX];
 
 /* Any process can take a supervisor's name. */
-static bool is_keeper(const char *directory, const char *facts)
+static bool is_supervisor(const char *directory, const char *facts)
 {
-    if (strstr(facts, " (" SERVICES_KEEPER ") ") == NULL)
+    if (strstr(facts, " (" SERVICES_SUPERVISOR ") ") == NULL)
         return false;
     const char *status = text_of_file(text_of("%s/status", directory));
     return status == NULL || strstr(status, "\nUid:\t0\t") != NULL;
@@ -31,18 +31,18 @@ static size_t read_all(void)
         const char *end = text == NULL ? NULL : strrchr(text, ')');
         char state;
         if (end != NULL && sscanf(end, ") %c %d", &state, &all[count].parent) == 2 &&
-            state != 'Z' && !is_keeper(paths.items[i], text))
+            state != 'Z' && !is_supervisor(paths.items[i], text))
             all[count++].id = (pid_t)strtol(text, NULL, 10);
     }
     pool_back_to(mark);
     return count;
 }
 
-const pid_t *family_of(pid_t keeper, size_t *count)
+const pid_t *family_of(pid_t supervisor, size_t *count)
 {
     static pid_t found[FAMILY_MAX + 1];
     size_t known = read_all(), filled = 1;
-    found[0] = keeper;
+    found[0] = supervisor;
     for (size_t at = 0; at < filled; at++) {
         for (size_t i = 0; i < known && filled <= FAMILY_MAX; i++) {
             if (all[i].parent == found[at])
@@ -53,19 +53,19 @@ const pid_t *family_of(pid_t keeper, size_t *count)
     return found + 1;
 }
 
-bool family_has(pid_t keeper, pid_t process)
+bool family_has(pid_t supervisor, pid_t process)
 {
     size_t count;
-    const pid_t *family = family_of(keeper, &count);
+    const pid_t *family = family_of(supervisor, &count);
     while (count > 0 && family[count - 1] != process)
         count--;
     return count > 0;
 }
 
-size_t family_signal(pid_t keeper, int number)
+size_t family_signal(pid_t supervisor, int number)
 {
     size_t count;
-    const pid_t *family = family_of(keeper, &count);
+    const pid_t *family = family_of(supervisor, &count);
     for (size_t i = 0; i < count && number != 0; i++)
         (void)kill(family[i], number);
     return count;

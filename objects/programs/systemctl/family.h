@@ -8,9 +8,9 @@
 #include <sys/types.h>
 
 /* Lists the live ones, parents first. Valid until the next call. */
-const pid_t *family_of(pid_t keeper, size_t *count);
-bool family_has(pid_t keeper, pid_t process);
+const pid_t *family_of(pid_t supervisor, size_t *count);
+bool family_has(pid_t supervisor, pid_t process);
 /* Signals all, and returns their count; signal 0 only counts. */
-size_t family_signal(pid_t keeper, int number);
+size_t family_signal(pid_t supervisor, int number);
 
 #endif

@@ -28,7 +28,7 @@ void handover_give(void)
     pid_t process = fork();
     if (process == 0) {
         launch_leave_caller(STDERR_FILENO + 1);
-        execl(SERVICES_PROGRAM, SERVICES_KEEPER, SERVICES_HANDOVER_OPTION, (char *)NULL);
+        execl(SERVICES_PROGRAM, SERVICES_SUPERVISOR, SERVICES_HANDOVER_OPTION, (char *)NULL);
         _exit(LAUNCH_FAILED);
     }
     if (process > 0)
@@ -51,8 +51,8 @@ const char *handover_take(struct record *record)
     struct list names = record_names();
     for (size_t i = 0; i < names.count; i++) {
         *record = record_read(names.items[i]);
-        if (record->keeper != 0 && record->keeper == getppid())
-            return leave_output() && record_take_over(names.items[i], record->keeper)
+        if (record->supervisor != 0 && record->supervisor == getppid())
+            return leave_output() && record_take_over(names.items[i], record->supervisor)
                        ? names.items[i]
                        : NULL;
     }

@@ -85,7 +85,7 @@ static int run_systemd(void)
 static int await_services(void)
 {
     (void)alarm(BOOT_AWAIT_S);
-    return systemd_runs() ? systemd_await() : tell_system(true);
+    return systemd_runs() ? systemd_await() : report_system(true);
 }
 
 /* --- Shutting down ---------------------------------------------------------------------------- */
@@ -106,7 +106,7 @@ static void stop_in_order(struct list *names, size_t index)
 {
     const char *name = names->items[index];
     names->items[index] = NULL;
-    if (name == NULL || record_read(name).keeper == 0)
+    if (name == NULL || record_read(name).supervisor == 0)
         return;
     for (size_t i = 0; i < names->count; i++) {
         if (names->items[i] != NULL && starts_after(names->items[i], name))

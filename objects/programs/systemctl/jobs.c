@@ -35,7 +35,7 @@ static int refuse(const struct unit *unit)
     if (unit->load == UNIT_MASKED)
         return complain("%s is masked; to undo that: systemctl unmask %s", unit->name, unit->name);
     if (unit->load == UNIT_BAD) {
-        path_make_folders(SERVICES_LOGS);
+        path_make_directories(SERVICES_LOGS);
         log_note(unit->name, text_of("is refused: %s", unit->fault));
         return complain("%s is refused: %s", unit->name, unit->fault);
     }
@@ -197,7 +197,7 @@ static struct list that_name(const char *name, const char *key)
 {
     struct list names = record_names(), found = {0};
     for (size_t i = 0; i < names.count; i++) {
-        if (record_read(names.items[i]).keeper == 0)
+        if (record_read(names.items[i]).supervisor == 0)
             continue;
         struct unit unit = unit_read(names.items[i]);
         struct list named = resolved(unit_words(&unit, key));
@@ -227,9 +227,9 @@ int job_stop(const char *name)
 {
     struct list stopped = {0};
     struct unit unit = unit_read(name);
-    if (unit.load == UNIT_NOT_FOUND && record_read(name).keeper == 0)
+    if (unit.load == UNIT_NOT_FOUND && record_read(name).supervisor == 0)
         return refuse(&unit);
-    const bool ran = record_read(unit.name).keeper != 0;
+    const bool ran = record_read(unit.name).supervisor != 0;
     stop_with_parts(unit.name, &stopped);
     /* A supervisor cannot distinguish a stop from a restart. */
     for (size_t i = ran ? 0 : 1; i < stopped.count; i++) {
@@ -306,7 +306,7 @@ int job_reload(const char *name)
 int job_signal(const char *name, int number)
 {
     struct record record = record_read(unit_read(name).name);
-    return record.keeper != 0 && family_signal(record.keeper, number) > 0
+    return record.supervisor != 0 && family_signal(record.supervisor, number) > 0
                ? 0
                : complain("%s has no process", name);
 }
@@ -334,7 +334,7 @@ int job_generate(void)
 {
     struct list generators = list_of_paths("/lib/systemd/system-generators/*");
     (void)nftw(UNIT_GENERATED, remove_file, 8, FTW_DEPTH | FTW_PHYS);
-    path_make_folders(UNIT_GENERATED);
+    path_make_directories(UNIT_GENERATED);
     for (size_t i = 0; i < generators.count; i++) {
         if (!is_for_machines(path_name(generators.items[i])))
             run_program(generators.items[i], UNIT_GENERATED);

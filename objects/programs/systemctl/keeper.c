@@ -37,7 +37,7 @@ static struct {
     bool ready;       /* the service has said so */
     bool child_ended; /* since somebody looked */
     bool asked_to_stop;
-} keeper;
+} supervisor;
 
 /* --- Waiting ------------------------------------------------------------------------------------ */
 
@@ -50,23 +50,23 @@ static uint64_t now_ms(void)
 
 static bool is_type(const char *types)
 {
-    return text_is_one_of(unit_type(&keeper.unit), types);
+    return text_is_one_of(unit_type(&supervisor.unit), types);
 }
 
 static bool is_off(const char *key)
 {
-    return words_say_no(unit_value(&keeper.unit, key, ""));
+    return words_say_no(unit_value(&supervisor.unit, key, ""));
 }
 
 /* Each step of a start or a stop has the whole timeout. */
 static uint64_t begin_step(void)
 {
-    const bool stops = keeper.record.phase == PHASE_STOPS;
-    const char *both = unit_value(&keeper.unit, "TimeoutSec", "");
+    const bool stops = supervisor.record.phase == PHASE_STOPS;
+    const char *both = unit_value(&supervisor.unit, "TimeoutSec", "");
     uint64_t ms =
-        words_ms(unit_value(&keeper.unit, stops ? "TimeoutStopSec" : "TimeoutStartSec", both),
+        words_ms(unit_value(&supervisor.unit, stops ? "TimeoutStopSec" : "TimeoutStartSec", both),
                  !stops && is_type("oneshot") ? NEVER : TIMEOUT_MS);
-    keeper.extended_ms = 0;
+    supervisor.extended_ms = 0;
     return ms == 0 || ms == NEVER ? NEVER : now_ms() + ms;
 }
 
@@ -75,30 +75,30 @@ static void take_output(void)
 {
     static char piece[LOG_PIECE_BYTES];
     ssize_t got;
-    for (int i = 0; i < 4 && (got = read(keeper.output[0], piece, sizeof piece)) > 0; i++)
-        log_add(keeper.name, piece, (size_t)got);
+    for (int i = 0; i < 4 && (got = read(supervisor.output[0], piece, sizeof piece)) > 0; i++)
+        log_add(supervisor.name, piece, (size_t)got);
 }
 
 static void note(const char *sentence)
 {
     take_output();
-    log_note(keeper.name, sentence);
+    log_note(supervisor.name, sentence);
 }
 
 static void take_signals(void)
 {
     struct signalfd_siginfo signal;
     int status;
-    while (read(keeper.signals, &signal, sizeof signal) > 0)
-        keeper.asked_to_stop = keeper.asked_to_stop || signal.ssi_signo == SIGTERM;
-    for (pid_t ended; (ended = waitpid(-1, &status, WNOHANG)) > 0; keeper.child_ended = true) {
-        if (ended == keeper.command) {
-            keeper.command = 0;
-            keeper.command_status = status;
-        } else if (ended == keeper.record.main) {
-            keeper.record.main = 0;
-            keeper.record.main_status = status;
-            keeper.main_ended = true;
+    while (read(supervisor.signals, &signal, sizeof signal) > 0)
+        supervisor.asked_to_stop = supervisor.asked_to_stop || signal.ssi_signo == SIGTERM;
+    for (pid_t ended; (ended = waitpid(-1, &status, WNOHANG)) > 0; supervisor.child_ended = true) {
+        if (ended == supervisor.command) {
+            supervisor.command = 0;
+            supervisor.command_status = status;
+        } else if (ended == supervisor.record.main) {
+            supervisor.record.main = 0;
+            supervisor.record.main_status = status;
+            supervisor.main_ended = true;
         }
     }
 }
@@ -106,14 +106,14 @@ static void take_signals(void)
 static bool may_notify(const struct notice *notice)
 {
     struct stat output; /* belongs to the service's user */
-    const char *access = notify_access(&keeper.unit);
+    const char *access = notify_access(&supervisor.unit);
     if (access == NULL || notice->sender <= 0)
         return false;
     if (strcmp(access, "all") != 0)
-        return notice->sender == keeper.record.main ||
-               (notice->sender == keeper.command && strcmp(access, "exec") == 0);
+        return notice->sender == supervisor.record.main ||
+               (notice->sender == supervisor.command && strcmp(access, "exec") == 0);
     /* A helper may have ended before its message is read. */
-    return (fstat(keeper.output[1], &output) == 0 && notice->user == output.st_uid) ||
+    return (fstat(supervisor.output[1], &output) == 0 && notice->user == output.st_uid) ||
            family_has(getpid(), notice->sender);
 }
 
@@ -121,25 +121,25 @@ static void take_notices(void)
 {
     struct notice notice;
     const size_t mark = pool_mark();
-    for (int i = 0; i < NOTICES_AT_ONCE && notify_receive(keeper.notices, &notice);
+    for (int i = 0; i < NOTICES_AT_ONCE && notify_receive(supervisor.notices, &notice);
          i++, pool_back_to(mark)) {
         if (!may_notify(&notice))
             continue;
-        keeper.ready = keeper.ready || notice.is_ready;
+        supervisor.ready = supervisor.ready || notice.is_ready;
         if (notice.extend_ms != 0)
-            keeper.extended_ms = now_ms() + notice.extend_ms;
+            supervisor.extended_ms = now_ms() + notice.extend_ms;
         if (notice.main > 0 && family_has(getpid(), notice.main))
-            keeper.record.main = notice.main;
+            supervisor.record.main = notice.main;
     }
 }
 
 /* Until something has happened. False: the deadline has come. */
 static bool await(uint64_t deadline_ms)
 {
-    struct pollfd waits[] = {{.fd = keeper.output[0], .events = POLLIN},
-                             {.fd = keeper.notices, .events = POLLIN},
-                             {.fd = keeper.signals, .events = POLLIN},
-                             {.fd = keeper.executed, .events = POLLIN}};
+    struct pollfd waits[] = {{.fd = supervisor.output[0], .events = POLLIN},
+                             {.fd = supervisor.notices, .events = POLLIN},
+                             {.fd = supervisor.signals, .events = POLLIN},
+                             {.fd = supervisor.executed, .events = POLLIN}};
     uint64_t now = now_ms();
     if (now >= deadline_ms)
         return false;
@@ -157,7 +157,7 @@ static bool await(uint64_t deadline_ms)
 /* Likewise, for a deadline of begin_step, which the service may extend. */
 static bool await_step(uint64_t deadline_ms)
 {
-    return await(keeper.extended_ms > deadline_ms ? keeper.extended_ms : deadline_ms);
+    return await(supervisor.extended_ms > deadline_ms ? supervisor.extended_ms : deadline_ms);
 }
 
 /* --- Commands ----------------------------------------------------------------------------------- */
@@ -169,7 +169,7 @@ static enum end judge(const char *what, int status, bool is_main)
     int number = WTERMSIG(status);
     note(WIFEXITED(status) ? text_of("%s ended with code %d", what, WEXITSTATUS(status))
                            : text_of("%s was ended by signal %d", what, number));
-    if (is_main && exit_status_is_listed(&keeper.unit, "SuccessExitStatus", status))
+    if (is_main && exit_status_is_listed(&supervisor.unit, "SuccessExitStatus", status))
         return END_WELL;
     if (WIFEXITED(status))
         return END_CODE;
@@ -180,51 +180,51 @@ static enum end judge(const char *what, int status, bool is_main)
 /* `failure`: as in struct launch. */
 static pid_t launch(const char *key, const char *line, int failure)
 {
-    struct launch wish = {.unit = &keeper.unit,
+    struct launch wish = {.unit = &supervisor.unit,
                           .key = key,
                           .line = line,
-                          .main = keeper.record.main,
-                          .output = keeper.output[1],
+                          .main = supervisor.record.main,
+                          .output = supervisor.output[1],
                           .report = note,
                           .failure = failure};
-    if (strcmp(keeper.name, SERVICES_MAIN) != 0)
-        list_add(&wish.variables, text_of("INVOCATION_ID=%016llx%016llx", keeper.invocation[0],
-                                          keeper.invocation[1]));
-    if (keeper.record.phase == PHASE_STOPS) {
-        list_add(&wish.variables, text_of("SERVICE_RESULT=%s", record_result(&keeper.record)));
-        if (keeper.main_ended)
-            exit_status_add_variables(keeper.record.main_status, &wish.variables);
+    if (strcmp(supervisor.name, SERVICES_MAIN) != 0)
+        list_add(&wish.variables, text_of("INVOCATION_ID=%016llx%016llx", supervisor.invocation[0],
+                                          supervisor.invocation[1]));
+    if (supervisor.record.phase == PHASE_STOPS) {
+        list_add(&wish.variables, text_of("SERVICE_RESULT=%s", record_result(&supervisor.record)));
+        if (supervisor.main_ended)
+            exit_status_add_variables(supervisor.record.main_status, &wish.variables);
     }
     return launch_command(&wish);
 }
 
 static enum end timed_out(const char *what)
 {
-    if (!keeper.asked_to_stop || keeper.record.phase == PHASE_STOPS)
+    if (!supervisor.asked_to_stop || supervisor.record.phase == PHASE_STOPS)
         note(text_of("%s took too long", what));
     return END_TIMEOUT;
 }
 
 static enum end run_command(const char *key, const char *line)
 {
-    const bool stops = keeper.record.phase == PHASE_STOPS;
+    const bool stops = supervisor.record.phase == PHASE_STOPS;
     const bool is_main = strcmp(key, "ExecStart") == 0 && is_type("oneshot");
     const bool is_condition = strcmp(key, "ExecCondition") == 0;
     const uint64_t deadline_ms = begin_step();
-    keeper.command = launch(key, line, 0);
-    if (keeper.command == 0)
+    supervisor.command = launch(key, line, 0);
+    if (supervisor.command == 0)
         return END_CODE;
-    while (keeper.command != 0 && (stops || !keeper.asked_to_stop) && await_step(deadline_ms)) {
+    while (supervisor.command != 0 && (stops || !supervisor.asked_to_stop) && await_step(deadline_ms)) {
     }
-    if (keeper.command != 0) {
+    if (supervisor.command != 0) {
         if (stops) /* otherwise the stop that follows ends it, by KillSignal= */
-            (void)kill(keeper.command, SIGKILL);
+            (void)kill(supervisor.command, SIGKILL);
         return timed_out(key);
     }
-    const int status = keeper.command_status;
+    const int status = supervisor.command_status;
     if (is_main) {
-        keeper.record.main_status = status;
-        keeper.main_ended = true;
+        supervisor.record.main_status = status;
+        supervisor.main_ended = true;
     }
     enum end end = launch_may_fail(line)
                        ? END_WELL
@@ -237,7 +237,7 @@ static enum end run_command(const char *key, const char *line)
 /* All commands of `key`, one after the other, up to one that fails. */
 static enum end run_commands(const char *key)
 {
-    struct list lines = unit_commands(&keeper.unit, key);
+    struct list lines = unit_commands(&supervisor.unit, key);
     enum end end = END_WELL;
     for (size_t i = 0, mark = pool_mark(); i < lines.count && end == END_WELL; i++) {
         end = run_command(key, lines.items[i]);
@@ -250,7 +250,7 @@ static enum end run_commands(const char *key)
 
 static const char *pid_file(void)
 {
-    const char *path = unit_value(&keeper.unit, "PIDFile", NULL);
+    const char *path = unit_value(&supervisor.unit, "PIDFile", NULL);
     return path == NULL || *path == '/' ? path : text_of("/run/%s", path);
 }
 
@@ -270,15 +270,15 @@ static enum end find_daemon(uint64_t deadline_ms)
     if (pid_file() == NULL) {
         size_t count;
         const pid_t *family = family_of(getpid(), &count);
-        keeper.record.main = count == 1 && !is_off("GuessMainPID") ? family[0] : 0;
+        supervisor.record.main = count == 1 && !is_off("GuessMainPID") ? family[0] : 0;
         return END_WELL;
     }
-    while ((keeper.record.main = named_process()) == 0) {
+    while ((supervisor.record.main = named_process()) == 0) {
         if (family_signal(getpid(), 0) == 0) {
             note("has left no process that its PIDFile= names");
             return END_CODE;
         }
-        if (keeper.asked_to_stop || now_ms() >= deadline_ms)
+        if (supervisor.asked_to_stop || now_ms() >= deadline_ms)
             return timed_out("writing its PIDFile=");
         (void)await(now_ms() + PID_FILE_MS);
     }
@@ -293,17 +293,17 @@ static enum end start_executed(const char *line, uint64_t deadline_ms)
     ssize_t got;
     if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
         return END_CODE;
-    const pid_t process = keeper.record.main = launch("ExecStart", line, ends[1]);
+    const pid_t process = supervisor.record.main = launch("ExecStart", line, ends[1]);
     close(ends[1]);
-    keeper.executed = ends[0];
-    while ((got = read(ends[0], &failed, 1)) < 0 && !keeper.asked_to_stop &&
+    supervisor.executed = ends[0];
+    while ((got = read(ends[0], &failed, 1)) < 0 && !supervisor.asked_to_stop &&
            await_step(deadline_ms)) {
     }
-    keeper.executed = -1;
+    supervisor.executed = -1;
     close(ends[0]);
     if (got < 0)
         return timed_out("executing its program");
-    while (got > 0 && keeper.record.main != 0 && await(deadline_ms)) {
+    while (got > 0 && supervisor.record.main != 0 && await(deadline_ms)) {
     }
     return process != 0 && (got == 0 || launch_may_fail(line)) ? END_WELL : END_CODE;
 }
@@ -314,37 +314,37 @@ static enum end start_main(void)
         enum end end = run_commands("ExecStart");
         return end == END_WELL && is_type("forking") ? find_daemon(begin_step()) : end;
     }
-    const char *line = unit_commands(&keeper.unit, "ExecStart").items[0];
+    const char *line = unit_commands(&supervisor.unit, "ExecStart").items[0];
     const uint64_t deadline_ms = begin_step();
     if (is_type("exec"))
         return start_executed(line, deadline_ms);
-    keeper.ready = !is_type("notify notify-reload");
-    keeper.record.main = launch("ExecStart", line, 0);
-    if (keeper.record.main == 0)
+    supervisor.ready = !is_type("notify notify-reload");
+    supervisor.record.main = launch("ExecStart", line, 0);
+    if (supervisor.record.main == 0)
         return END_CODE;
-    while (!keeper.ready && keeper.record.main != 0) {
-        if (keeper.asked_to_stop || !await_step(deadline_ms))
+    while (!supervisor.ready && supervisor.record.main != 0) {
+        if (supervisor.asked_to_stop || !await_step(deadline_ms))
             return timed_out("getting ready");
     }
-    if (keeper.ready)
+    if (supervisor.ready)
         return END_WELL;
     note("ended before it was ready");
-    enum end end = judge("its program", keeper.record.main_status, true);
+    enum end end = judge("its program", supervisor.record.main_status, true);
     return end == END_SIGNAL || end == END_CODE ? end : END_PROTOCOL;
 }
 
 static enum end start(void)
 {
-    keeper.record.failed = keeper.main_ended = false;
-    keeper.record.end = END_WELL;
-    keeper.record.main_status = 0;
-    (void)!getrandom(keeper.invocation, sizeof keeper.invocation, 0);
-    record_write(keeper.name, &keeper.record, PHASE_STARTS);
+    supervisor.record.failed = supervisor.main_ended = false;
+    supervisor.record.end = END_WELL;
+    supervisor.record.main_status = 0;
+    (void)!getrandom(supervisor.invocation, sizeof supervisor.invocation, 0);
+    record_write(supervisor.name, &supervisor.record, PHASE_STARTS);
     note("starts");
-    if (!launch_prepare(&keeper.unit, keeper.output[1], note))
+    if (!launch_prepare(&supervisor.unit, supervisor.output[1], note))
         return END_CODE;
-    if (notify_access(&keeper.unit) != NULL && keeper.notices < 0 &&
-        (keeper.notices = notify_open(keeper.name)) < 0)
+    if (notify_access(&supervisor.unit) != NULL && supervisor.notices < 0 &&
+        (supervisor.notices = notify_open(supervisor.name)) < 0)
         note("cannot be heard when it is ready");
     enum end end = run_commands("ExecCondition");
     end = end == END_WELL ? run_commands("ExecStartPre") : end;
@@ -357,39 +357,39 @@ static enum end start(void)
 /* Of a daemon another process may take over, and of some none is the main one. */
 static bool lives(void)
 {
-    if (keeper.record.main != 0 && kill(keeper.record.main, 0) == 0)
+    if (supervisor.record.main != 0 && kill(supervisor.record.main, 0) == 0)
         return true;
-    keeper.record.main = 0;
+    supervisor.record.main = 0;
     if (!is_type("forking"))
         return false;
     if (pid_file() == NULL)
-        return keeper.record.main_status == 0 && family_signal(getpid(), 0) > 0;
-    keeper.record.main = named_process();
-    return keeper.record.main != 0;
+        return supervisor.record.main_status == 0 && family_signal(getpid(), 0) > 0;
+    supervisor.record.main = named_process();
+    return supervisor.record.main != 0;
 }
 
 static enum end run(void)
 {
     size_t mark = pool_mark();
-    pid_t told = -1;
-    while (!keeper.asked_to_stop && lives()) {
-        if (told != keeper.record.main)
-            record_write(keeper.name, &keeper.record, PHASE_RUNS);
-        told = keeper.record.main;
-        keeper.child_ended = false;
-        while (!keeper.child_ended && !keeper.asked_to_stop && told == keeper.record.main)
+    pid_t reported = -1;
+    while (!supervisor.asked_to_stop && lives()) {
+        if (reported != supervisor.record.main)
+            record_write(supervisor.name, &supervisor.record, PHASE_RUNS);
+        reported = supervisor.record.main;
+        supervisor.child_ended = false;
+        while (!supervisor.child_ended && !supervisor.asked_to_stop && reported == supervisor.record.main)
             (void)await(NEVER);
         pool_back_to(mark);
     }
-    if (keeper.asked_to_stop)
+    if (supervisor.asked_to_stop)
         return END_WELL;
     enum end end =
-        is_type("oneshot") ? END_WELL : judge("its program", keeper.record.main_status, true);
-    if (!is_type("forking") && launch_may_fail(unit_value(&keeper.unit, "ExecStart", "")))
+        is_type("oneshot") ? END_WELL : judge("its program", supervisor.record.main_status, true);
+    if (!is_type("forking") && launch_may_fail(unit_value(&supervisor.unit, "ExecStart", "")))
         end = END_WELL;
-    if (end == END_WELL && unit_says_yes(&keeper.unit, "RemainAfterExit")) {
-        record_write(keeper.name, &keeper.record, PHASE_EXITED);
-        while (!keeper.asked_to_stop)
+    if (end == END_WELL && unit_says_yes(&supervisor.unit, "RemainAfterExit")) {
+        record_write(supervisor.name, &supervisor.record, PHASE_EXITED);
+        while (!supervisor.asked_to_stop)
             (void)await(NEVER);
     }
     return end;
@@ -399,29 +399,29 @@ static size_t signal_processes(bool all, int number)
 {
     if (all)
         return family_signal(getpid(), number);
-    size_t count = keeper.command != 0 && kill(keeper.command, number) == 0;
-    return count + (keeper.record.main != 0 && kill(keeper.record.main, number) == 0);
+    size_t count = supervisor.command != 0 && kill(supervisor.command, number) == 0;
+    return count + (supervisor.record.main != 0 && kill(supervisor.record.main, number) == 0);
 }
 
 /* systemd.kill(5) */
 static void end_processes(void)
 {
-    const char *mode = unit_value(&keeper.unit, "KillMode", "control-group");
-    int number = words_signal(unit_value(&keeper.unit, "KillSignal", "TERM"));
+    const char *mode = unit_value(&supervisor.unit, "KillMode", "control-group");
+    int number = words_signal(unit_value(&supervisor.unit, "KillSignal", "TERM"));
     bool all = !text_is_one_of(mode, "mixed process");
     uint64_t deadline_ms = begin_step();
     if (strcmp(mode, "none") == 0)
         return;
     (void)signal_processes(all, number == 0 ? SIGTERM : number);
     (void)signal_processes(all, SIGCONT);
-    if (unit_says_yes(&keeper.unit, "SendSIGHUP"))
+    if (unit_says_yes(&supervisor.unit, "SendSIGHUP"))
         (void)signal_processes(all, SIGHUP);
     while (signal_processes(all, 0) > 0 && await_step(deadline_ms)) {
     }
     if (is_off("SendSIGKILL"))
         return;
     all = strcmp(mode, "process") != 0;
-    number = words_signal(unit_value(&keeper.unit, "FinalKillSignal", ""));
+    number = words_signal(unit_value(&supervisor.unit, "FinalKillSignal", ""));
     deadline_ms = number == 0 ? now_ms() + TIMEOUT_MS : begin_step();
     while (signal_processes(all, number == 0 ? SIGKILL : number) > 0 && await(deadline_ms)) {
     }
@@ -429,28 +429,28 @@ static void end_processes(void)
 
 static void stop(bool has_started)
 {
-    const enum end end = keeper.record.end = keeper.asked_to_stop ? END_WELL : keeper.record.end;
-    keeper.record.failed = !has_started && !keeper.asked_to_stop && end != END_SKIPPED;
-    record_write(keeper.name, &keeper.record, PHASE_STOPS);
+    const enum end end = supervisor.record.end = supervisor.asked_to_stop ? END_WELL : supervisor.record.end;
+    supervisor.record.failed = !has_started && !supervisor.asked_to_stop && end != END_SKIPPED;
+    record_write(supervisor.name, &supervisor.record, PHASE_STOPS);
     if (has_started)
         (void)run_commands("ExecStop");
     end_processes();
     take_signals(); /* the main process may not be reaped yet */
-    keeper.record.main = 0;
+    supervisor.record.main = 0;
     (void)run_commands("ExecStopPost");
-    if (unit_values(&keeper.unit, "ExecStopPost").count > 0)
+    if (unit_values(&supervisor.unit, "ExecStopPost").count > 0)
         end_processes();
     const char *path = pid_file();
     if (path != NULL)
         (void)unlink(path);
-    directories_remove(&keeper.unit, true);
-    keeper.record.failed =
-        !keeper.asked_to_stop && end != END_WELL && end != END_ASKED_SIGNAL && end != END_SKIPPED;
+    directories_remove(&supervisor.unit, true);
+    supervisor.record.failed =
+        !supervisor.asked_to_stop && end != END_WELL && end != END_ASKED_SIGNAL && end != END_SKIPPED;
 }
 
 static bool main_ended_as(const char *key)
 {
-    return keeper.main_ended && exit_status_is_listed(&keeper.unit, key, keeper.record.main_status);
+    return supervisor.main_ended && exit_status_is_listed(&supervisor.unit, key, supervisor.record.main_status);
 }
 
 /* Without Restart= systemd leaves it alone. Here nobody restarts the machine, so a server that has
@@ -463,35 +463,35 @@ static bool starts_again(bool has_ever_started, unsigned quick_failures)
                                            [END_SIGNAL] = "always on-failure on-abnormal on-abort",
                                            [END_TIMEOUT] = "always on-failure on-abnormal",
                                            [END_PROTOCOL] = "always on-failure on-abnormal"};
-    const char *policy = unit_value(&keeper.unit, "Restart", NULL);
-    if (keeper.asked_to_stop || keeper.record.end == END_SKIPPED ||
+    const char *policy = unit_value(&supervisor.unit, "Restart", NULL);
+    if (supervisor.asked_to_stop || supervisor.record.end == END_SKIPPED ||
         main_ended_as("RestartPreventExitStatus"))
         return false;
     if (main_ended_as("RestartForceExitStatus"))
         return true;
     if (policy != NULL)
-        return text_is_one_of(policy, policies[keeper.record.end]);
+        return text_is_one_of(policy, policies[supervisor.record.end]);
     if (!has_ever_started || is_type("oneshot") || quick_failures >= QUICK_FAILURES_MAX)
         return false;
-    return keeper.record.end != END_WELL || !is_type("simple exec idle");
+    return supervisor.record.end != END_WELL || !is_type("simple exec idle");
 }
 
 static void pause_before_start(unsigned quick_ends)
 {
-    uint64_t ms = words_ms(unit_value(&keeper.unit, "RestartSec", ""), RESTART_MS);
+    uint64_t ms = words_ms(unit_value(&supervisor.unit, "RestartSec", ""), RESTART_MS);
     for (unsigned i = QUICK_ENDS_FREE; i < quick_ends && ms < RESTART_MS_MAX; i++)
         ms = 2 * ms + 1 < RESTART_MS_MAX ? 2 * ms + 1 : RESTART_MS_MAX;
     uint64_t deadline_ms = ms == NEVER ? NEVER : now_ms() + ms;
     note(text_of("has ended, and starts again in %llu ms", (unsigned long long)ms));
-    record_write(keeper.name, &keeper.record, PHASE_PAUSES);
-    while (!keeper.asked_to_stop && await(deadline_ms)) {
+    record_write(supervisor.name, &supervisor.record, PHASE_PAUSES);
+    while (!supervisor.asked_to_stop && await(deadline_ms)) {
     }
-    keeper.record.restarts += !keeper.asked_to_stop;
+    supervisor.record.restarts += !supervisor.asked_to_stop;
 }
 
 static void hand_over(void)
 {
-    record_write(keeper.name, &keeper.record, PHASE_STARTS);
+    record_write(supervisor.name, &supervisor.record, PHASE_STARTS);
     handover_give();
     note("stays with the older systemctl: the upgraded one did not take over");
 }
@@ -499,37 +499,37 @@ static void hand_over(void)
 static void keep(bool has_ever_started)
 {
     unsigned quick_ends = 0, quick_failures = 0;
-    for (size_t mark = pool_mark(); !keeper.asked_to_stop; pool_back_to(mark)) {
+    for (size_t mark = pool_mark(); !supervisor.asked_to_stop; pool_back_to(mark)) {
         uint64_t began_ms = now_ms();
-        keeper.unit = unit_read(keeper.name);
-        if (keeper.unit.load == UNIT_BAD) {
-            note(keeper.unit.fault);
-            keeper.record.failed = true;
+        supervisor.unit = unit_read(supervisor.name);
+        if (supervisor.unit.load == UNIT_BAD) {
+            note(supervisor.unit.fault);
+            supervisor.record.failed = true;
         }
-        if (keeper.unit.load != UNIT_LOADED)
+        if (supervisor.unit.load != UNIT_LOADED)
             break;
-        keeper.record.end = start();
-        bool has_started = keeper.record.end == END_WELL;
+        supervisor.record.end = start();
+        bool has_started = supervisor.record.end == END_WELL;
         has_ever_started = has_ever_started || has_started;
-        keeper.record.end = has_started ? run() : keeper.record.end;
+        supervisor.record.end = has_started ? run() : supervisor.record.end;
         bool is_quick = now_ms() - began_ms < STEADY_MS;
         stop(has_started);
         quick_ends = is_quick ? quick_ends + 1 : 0;
         quick_failures =
-            is_quick && (keeper.record.end == END_CODE || keeper.record.end == END_PROTOCOL)
+            is_quick && (supervisor.record.end == END_CODE || supervisor.record.end == END_PROTOCOL)
                 ? quick_failures + 1
                 : 0;
         if (!starts_again(has_ever_started, quick_failures)) {
-            directories_remove(&keeper.unit, keeper.asked_to_stop); /* see job_stop */
+            directories_remove(&supervisor.unit, supervisor.asked_to_stop); /* see job_stop */
             break;
         }
         pause_before_start(quick_ends);
-        if (!keeper.asked_to_stop && handover_is_due(keeper.name))
+        if (!supervisor.asked_to_stop && handover_is_due(supervisor.name))
             hand_over();
     }
-    keeper.record.failed = keeper.record.failed && !keeper.asked_to_stop;
-    note(keeper.asked_to_stop ? "was stopped" : keeper.record.failed ? "has failed" : "has ended");
-    record_write(keeper.name, &keeper.record, PHASE_DEAD);
+    supervisor.record.failed = supervisor.record.failed && !supervisor.asked_to_stop;
+    note(supervisor.asked_to_stop ? "was stopped" : supervisor.record.failed ? "has failed" : "has ended");
+    record_write(supervisor.name, &supervisor.record, PHASE_DEAD);
 }
 
 /* --- The process -------------------------------------------------------------------------------- */
@@ -538,35 +538,35 @@ static void keep(bool has_ever_started)
 static const char *claim(bool takes_over)
 {
     if (takes_over)
-        return handover_take(&keeper.record);
+        return handover_take(&supervisor.record);
     const char *name = getenv("UNIT");
     name = name == NULL ? NULL : unit_name(name);
     return name != NULL && record_claim(name) ? name : NULL;
 }
 
-int keeper_main(bool takes_over)
+int supervisor_main(bool takes_over)
 {
     sigset_t signals;
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGCHLD);
     (void)sigprocmask(SIG_BLOCK, &signals, NULL);
-    (void)prctl(PR_SET_NAME, SERVICES_KEEPER);
+    (void)prctl(PR_SET_NAME, SERVICES_SUPERVISOR);
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
     umask(022);
-    keeper.name = chdir("/") == 0 ? claim(takes_over) : NULL;
-    if (keeper.name == NULL)
+    supervisor.name = chdir("/") == 0 ? claim(takes_over) : NULL;
+    if (supervisor.name == NULL)
         return 1;
-    handover_clear(keeper.name);
-    keeper.notices = keeper.executed = -1;
-    keeper.signals = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
-    record_write(keeper.name, &keeper.record, PHASE_STARTS);
+    handover_clear(supervisor.name);
+    supervisor.notices = supervisor.executed = -1;
+    supervisor.signals = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
+    record_write(supervisor.name, &supervisor.record, PHASE_STARTS);
     if (takes_over)
-        log_note(keeper.name, "passes to the upgraded systemctl");
+        log_note(supervisor.name, "passes to the upgraded systemctl");
     else
-        close(KEEPER_CLAIMED);
-    if (keeper.signals < 0 || pipe2(keeper.output, O_CLOEXEC) != 0 ||
-        fcntl(keeper.output[0], F_SETFL, O_NONBLOCK) != 0)
+        close(SUPERVISOR_CLAIMED);
+    if (supervisor.signals < 0 || pipe2(supervisor.output, O_CLOEXEC) != 0 ||
+        fcntl(supervisor.output[0], F_SETFL, O_NONBLOCK) != 0)
         return 1;
     keep(takes_over);
     return 0;

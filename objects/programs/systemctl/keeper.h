@@ -15,7 +15,7 @@
 
 #include <stdbool.h>
 
-enum { KEEPER_CLAIMED = 3 }; /* the descriptor that is closed once the service has a supervisor */
+enum { SUPERVISOR_CLAIMED = 3 }; /* the descriptor that is closed once the service has a supervisor */
 
 /* Starts a supervisor as a daemon. Afterwards record_await_start waits for the service's start.
  * False: there are too many processes. */
@@ -26,6 +26,6 @@ void keeper_end(const char *name);
 
 /* The main function when invoked as SERVICES_KEEPER. `takes_over`: it replaces its parent
  * (handover.h). Returns the exit code. */
-int keeper_main(bool takes_over);
+int supervisor_main(bool takes_over);
 
 #endif

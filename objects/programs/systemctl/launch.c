@@ -192,11 +192,11 @@ static _Noreturn void run(const struct launch *launch, const struct user *user,
         give_up("apply", "CapabilityBoundingSet=");
     if (!is_exempt && !launch_stays_root(line) && !user_become(unit, user))
         give_up("become the user", text_of("%u", user->id));
-    const char *folder = unit_value(unit, "WorkingDirectory", "/");
-    bool may_miss = *folder == '-';
-    if (chdir(strcmp(folder + may_miss, "~") == 0 ? user->home : folder + may_miss) != 0 &&
+    const char *directory = unit_value(unit, "WorkingDirectory", "/");
+    bool may_miss = *directory == '-';
+    if (chdir(strcmp(directory + may_miss, "~") == 0 ? user->home : directory + may_miss) != 0 &&
         !may_miss)
-        give_up("work in", folder);
+        give_up("work in", directory);
     if (!is_exempt && (user->is_dynamic || unit_says_yes(unit, "NoNewPrivileges")) &&
         prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
         give_up("apply", "NoNewPrivileges=");

@@ -41,7 +41,7 @@ static bool is_link(const char *path)
 
 static int make_link(const char *to, const char *path)
 {
-    path_make_folders(text_of("%.*s", (int)(path_name(path) - path), path));
+    path_make_directories(text_of("%.*s", (int)(path_name(path) - path), path));
     if (is_link(path))
         (void)unlink(path);
     return symlink(to, path) == 0 ? 0 : complain("cannot make %s: %s", path, strerror(errno));

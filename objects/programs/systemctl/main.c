@@ -91,27 +91,27 @@ static int reset_failed(const char *name)
 
 static int show(const char *name)
 {
-    return tell_properties(name, &asked.properties, asked.bare);
+    return report_properties(name, &asked.properties, asked.bare);
 }
 
 static int print_log(const char *name)
 {
-    return tell_log(name, asked.has_lines ? asked.lines : SIZE_MAX);
+    return report_log(name, asked.has_lines ? asked.lines : SIZE_MAX);
 }
 
 static int print_status(const char *name)
 {
-    return tell_status(name, asked.has_lines ? asked.lines : STATUS_LINES);
+    return report_status(name, asked.has_lines ? asked.lines : STATUS_LINES);
 }
 
 static int list_units(void)
 {
-    return tell_units(&asked.selection);
+    return report_units(&asked.selection);
 }
 
 static int list_files(void)
 {
-    return tell_unit_files(&asked.selection);
+    return report_unit_files(&asked.selection);
 }
 
 static int list_timers(void)
@@ -120,9 +120,9 @@ static int list_timers(void)
     return 0;
 }
 
-static int tell_whole(void)
+static int report_whole(void)
 {
-    return tell_system(asked.waits);
+    return report_system(asked.waits);
 }
 
 static int reset_all(void)
@@ -163,16 +163,16 @@ static const struct verb {
     {"daemon-reload daemon-reexec", CHANGES, NULL, job_generate},
     {"boot", CHANGES, job_boot, NULL},
     {"status", 0, print_status, list_units},
-    {"is-active", TESTS, tell_is_active, NULL},
-    {"is-failed", TESTS, tell_is_failed, NULL},
-    {"is-enabled", TESTS, tell_is_enabled, NULL},
-    {"cat", 0, tell_files, NULL},
+    {"is-active", TESTS, report_is_active, NULL},
+    {"is-failed", TESTS, report_is_failed, NULL},
+    {"is-enabled", TESTS, report_is_enabled, NULL},
+    {"cat", 0, report_files, NULL},
     {"show", 0, show, NULL},
     {"log", 0, print_log, NULL},
     {"list-units", LISTS, NULL, list_units},
     {"list-unit-files", LISTS, NULL, list_files},
     {"list-timers", LISTS, NULL, list_timers},
-    {"is-system-running", TESTS, NULL, tell_whole},
+    {"is-system-running", TESTS, NULL, report_whole},
 };
 
 /* --- What was typed ----------------------------------------------------------------------------- */
@@ -292,7 +292,7 @@ static bool is_in_memory(const char *name)
 {
     const struct unit unit = unit_read(name);
     const struct record record = record_read(name);
-    return record.keeper != 0 || record.failed || strcmp(links_state(&unit), "enabled") == 0;
+    return record.supervisor != 0 || record.failed || strcmp(links_state(&unit), "enabled") == 0;
 }
 
 /* Each pattern becomes the services that match it, of those that were started. */
@@ -315,7 +315,7 @@ static struct list expand_patterns(const struct list *typed, bool with_forgotten
 
 static int obey_for_each(const struct verb *verb)
 {
-    const bool takes_patterns = (verb->traits & LINKS) == 0 && verb->each != tell_is_enabled;
+    const bool takes_patterns = (verb->traits & LINKS) == 0 && verb->each != report_is_enabled;
     const struct list names =
         takes_patterns ? expand_patterns(&asked.units, verb->each == print_log) : asked.units;
     int result = 0;
@@ -334,7 +334,7 @@ static int obey_for_each(const struct verb *verb)
     if ((verb->traits & TESTS) == 0)
         return result;
     if (names.count == 0)
-        return verb->each == tell_is_active ? TELL_NOT_ACTIVE : 1;
+        return verb->each == report_is_active ? REPORT_NOT_ACTIVE : 1;
     return any_succeeded ? 0 : result;
 }
 
@@ -343,7 +343,7 @@ static int obey(const struct verb *verb, const char *typed)
     const bool changes = (verb->traits & CHANGES) != 0;
     if (changes && geteuid() != 0)
         return complain("only root may %s", typed);
-    if (asked.waits && verb->alone != tell_whole)
+    if (asked.waits && verb->alone != report_whole)
         return complain("--wait works only with is-system-running here");
     if (asked.quiet && (verb->traits & TESTS) != 0)
         (void)!freopen("/dev/null", "w", stdout);
@@ -360,8 +360,8 @@ static int obey(const struct verb *verb, const char *typed)
 int main(int count, char **words)
 {
     const char *called = count > 0 ? path_name(words[0]) : "";
-    if (strcmp(called, SERVICES_KEEPER) == 0)
-        return keeper_main(count > 1 && strcmp(words[1], SERVICES_HANDOVER_OPTION) == 0);
+    if (strcmp(called, SERVICES_SUPERVISOR) == 0)
+        return supervisor_main(count > 1 && strcmp(words[1], SERVICES_HANDOVER_OPTION) == 0);
     init_dispatch(count, words);
     asked.signal = words_signal("TERM");
     opterr = 0;

@@ -191,7 +191,7 @@ const char *path_name(const char *path)
     return slash == NULL ? path : slash + 1;
 }
 
-void path_make_folders(const char *path)
+void path_make_directories(const char *path)
 {
     char *part = text_of("%s/", path);
     for (char *slash = part; (slash = strchr(slash + 1, '/')) != NULL; *slash = '/') {

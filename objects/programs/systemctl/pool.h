@@ -42,7 +42,7 @@ const char *list_add_entries(struct list *names, const char *directory, const ch
 /* The part after the last slash. */
 const char *path_name(const char *path);
 /* As `mkdir -p`. */
-void path_make_folders(const char *path);
+void path_make_directories(const char *path);
 
 /* Prints a line to standard error. Returns 1, the exit code of a failure. */
 __attribute__((format(printf, 1, 2))) int complain(const char *format, ...);

@@ -10,7 +10,7 @@
 
 #include "objects/world/services/places.h"
 
-enum { LOCK_KEEPER, LOCK_START, LOCK_HANDOVER }; /* bytes of the file */
+enum { LOCK_SUPERVISOR, LOCK_START, LOCK_HANDOVER }; /* bytes of the file */
 
 static int own_locks = -1;
 
@@ -29,17 +29,17 @@ static int lock(int file, int how, short kind, off_t which)
 }
 
 /* A successor holds LOCK_HANDOVER from before its predecessor ends until it has LOCK_KEEPER. */
-static pid_t find_keeper(int locks)
+static pid_t find_supervisor(int locks)
 {
-    pid_t keeper = lock(locks, F_GETLK, F_RDLCK, LOCK_KEEPER);
-    keeper = keeper != 0 ? keeper : lock(locks, F_GETLK, F_RDLCK, LOCK_HANDOVER);
-    return keeper != 0 ? keeper : lock(locks, F_GETLK, F_RDLCK, LOCK_KEEPER);
+    pid_t supervisor = lock(locks, F_GETLK, F_RDLCK, LOCK_SUPERVISOR);
+    supervisor = supervisor != 0 ? supervisor : lock(locks, F_GETLK, F_RDLCK, LOCK_HANDOVER);
+    return supervisor != 0 ? supervisor : lock(locks, F_GETLK, F_RDLCK, LOCK_SUPERVISOR);
 }
 
-static bool is_keeper(pid_t process)
+static bool is_supervisor(pid_t process)
 {
     const char *name = text_of_file(text_of("/proc/%d/comm", process));
-    return name != NULL && strncmp(name, SERVICES_KEEPER, strlen(SERVICES_KEEPER)) == 0;
+    return name != NULL && strncmp(name, SERVICES_SUPERVISOR, strlen(SERVICES_SUPERVISOR)) == 0;
 }
 
 bool record_is_boot_target(const char *name)
@@ -69,21 +69,21 @@ struct record record_read(const char *name)
     /* Check the supervisor first: if it has exited, its last write is then visible. */
     int locks = open(record_path(name, SERVICES_LOCK), O_RDONLY | O_CLOEXEC);
     const bool is_refused = locks < 0 && errno == EACCES;
-    pid_t keeper = locks < 0 ? 0 : find_keeper(locks), writer = 0;
+    pid_t supervisor = locks < 0 ? 0 : find_supervisor(locks), writer = 0;
     if (locks >= 0)
         close(locks);
     const char *text = text_of_file(record_path(name, "state"));
     if (text != NULL)
         (void)sscanf(text, "%u %u %d %u %ld %d %ld %u %d", &phase, &failed, &record.main,
                      &record.restarts, &since, &writer, &active_since, &end, &record.main_status);
-    else if (keeper > 0) /* it has just begun */
+    else if (supervisor > 0) /* it has just begun */
         phase = PHASE_STARTS;
-    if (is_refused && phase != PHASE_DEAD && is_keeper(writer))
-        keeper = writer;
-    record.keeper = keeper > 0 ? keeper : 0;
-    record.phase = keeper > 0 && phase <= PHASE_PAUSES ? (enum phase)phase : PHASE_DEAD;
+    if (is_refused && phase != PHASE_DEAD && is_supervisor(writer))
+        supervisor = writer;
+    record.supervisor = supervisor > 0 ? supervisor : 0;
+    record.phase = supervisor > 0 && phase <= PHASE_PAUSES ? (enum phase)phase : PHASE_DEAD;
     record.failed = failed != 0 || record.phase != phase;
-    record.main = keeper > 0 ? record.main : 0;
+    record.main = supervisor > 0 ? record.main : 0;
     record.since = since;
     record.active_since = active_since == 0 && record_is_active(&record) ? since : active_since;
     record.end = end <= END_SKIPPED ? (enum end)end : END_CODE;
@@ -143,25 +143,25 @@ void record_await_start(const char *name)
 
 void record_forget(const char *name)
 {
-    if (record_read(name).keeper == 0)
+    if (record_read(name).supervisor == 0)
         (void)unlink(record_path(name, "state"));
 }
 
 bool record_claim(const char *name)
 {
-    path_make_folders(SERVICES_STATE);
-    path_make_folders(SERVICES_LOGS);
+    path_make_directories(SERVICES_STATE);
+    path_make_directories(SERVICES_LOGS);
     own_locks = open(record_path(name, SERVICES_LOCK), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     return own_locks >= 0 && fchmod(own_locks, 0600) == 0 && /* earlier releases made it 0644 */
-           lock(own_locks, F_SETLK, F_WRLCK, LOCK_KEEPER) == 0 &&
+           lock(own_locks, F_SETLK, F_WRLCK, LOCK_SUPERVISOR) == 0 &&
            lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START) == 0;
 }
 
-bool record_take_over(const char *name, pid_t keeper)
+bool record_take_over(const char *name, pid_t supervisor)
 {
     own_locks = open(record_path(name, SERVICES_LOCK), O_RDWR | O_CLOEXEC);
     return own_locks >= 0 && lock(own_locks, F_SETLKW, F_WRLCK, LOCK_HANDOVER) == 0 &&
-           kill(keeper, SIGKILL) == 0 && lock(own_locks, F_SETLKW, F_WRLCK, LOCK_KEEPER) == 0 &&
+           kill(supervisor, SIGKILL) == 0 && lock(own_locks, F_SETLKW, F_WRLCK, LOCK_SUPERVISOR) == 0 &&
            lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START) == 0 &&
            lock(own_locks, F_SETLK, F_UNLCK, LOCK_HANDOVER) == 0;
 }

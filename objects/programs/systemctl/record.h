@@ -32,7 +32,7 @@ struct record {
     enum phase phase;
     bool failed;  /* the last start or run failed */
     pid_t main;   /* 0: none is known */
-    pid_t keeper; /* 0: there is none */
+    pid_t supervisor; /* 0: there is none */
     unsigned restarts;
     time_t since;
     time_t active_since; /* when it last became active; 0: never */
@@ -64,7 +64,7 @@ void record_set_target(const char *name, bool is_active);
 /* Takes the supervisor's lock and the start lock. False: there is another supervisor. */
 bool record_claim(const char *name);
 /* Kills `keeper` and takes its locks. Readers always see one of the two supervisors. */
-bool record_take_over(const char *name, pid_t keeper);
+bool record_take_over(const char *name, pid_t supervisor);
 void record_write(const char *name, struct record *record, enum phase phase);
 
 /* --- The log: the last SERVICES_LOG_BYTES to twice as many --- */

@@ -31,7 +31,7 @@ static void mount_file_systems(void)
     while (umount2("/run", MNT_DETACH) == 0) {
     }
     boot_files_clear("/run");
-    path_make_folders("/run");
+    path_make_directories("/run");
     if (mount("tmpfs", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755") != 0)
         (void)complain("cannot mount /run: %s", strerror(errno));
     /* By a read-only /sys systemd knows that there is no udev. */
@@ -67,7 +67,7 @@ void systemd_prepare(void)
     boot_files_link(UNIT_GENERATOR, SERVICES_PROGRAM);
     boot_files_link("/run/systemd/system-environment-generators/" GENERATOR_OF_VARIABLES,
                     SERVICES_PROGRAM);
-    path_make_folders(SERVICES_STATE);
+    path_make_directories(SERVICES_STATE);
 }
 
 int systemd_execute(void)
@@ -130,7 +130,7 @@ int systemd_print_log(const char *name)
                       "this world has no service %s; all are listed by: systemctl "
                       "list-unit-files\n",
                       name);
-        return TELL_NO_SUCH_SERVICE;
+        return REPORT_NO_SUCH_SERVICE;
     }
     (void)fprintf(stderr, "the journal has no messages of %s\n", name);
     return 0;

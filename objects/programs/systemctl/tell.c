@@ -37,20 +37,20 @@ static const char *joined(struct list words)
     return list_join(&words, " ");
 }
 
-static void print_processes(pid_t keeper)
+static void print_processes(pid_t supervisor)
 {
     size_t count;
-    const pid_t *family = family_of(keeper, &count);
+    const pid_t *family = family_of(supervisor, &count);
     for (size_t i = 0; i < count; i++) {
         const char *name = text_of_file(text_of("/proc/%d/comm", family[i]));
         printf("%11s %d %s", i == 0 ? "Processes:" : "", family[i], name == NULL ? "\n" : name);
     }
 }
 
-static bool has_process_of_root(pid_t keeper)
+static bool has_process_of_root(pid_t supervisor)
 {
     size_t count, mark = pool_mark();
-    const pid_t *family = family_of(keeper, &count);
+    const pid_t *family = family_of(supervisor, &count);
     bool has = false;
     for (size_t i = 0; i < count && !has; i++, pool_back_to(mark)) {
         const char *status = text_of_file(text_of("/proc/%d/status", family[i]));
@@ -62,11 +62,11 @@ static bool has_process_of_root(pid_t keeper)
 /* Of a service that an older `systemctl` started: a sentence if it is root against its unit. */
 static const char *wrongly_root(const struct unit *unit, const struct record *record)
 {
-    if (record->keeper == 0 || !handover_is_due(unit->name))
+    if (record->supervisor == 0 || !handover_is_due(unit->name))
         return NULL;
     bool is_asked =
         user_is_asked_for(unit) && !launch_stays_root(unit_value(unit, "ExecStart", ""));
-    if ((!is_asked && unit->load != UNIT_BAD) || !has_process_of_root(record->keeper))
+    if ((!is_asked && unit->load != UNIT_BAD) || !has_process_of_root(record->supervisor))
         return NULL;
     return text_of("%s runs as root, as it was started before the upgrade, but %s: systemctl "
                    "restart %s",
@@ -83,18 +83,18 @@ static void print_warnings(const struct unit *unit, const struct record *record)
         printf("      Error: %s\n", unit->fault);
     if (root != NULL)
         printf("    Warning: %s\n", root);
-    else if (record->keeper != 0 && handover_is_due(unit->name))
+    else if (record->supervisor != 0 && handover_is_due(unit->name))
         printf("     Notice: started before the upgrade, whose fixes apply from its next start\n");
     const struct list warnings = unit_warnings(unit);
     for (size_t i = 0; i < warnings.count; i++)
         printf("    Warning: %s\n", warnings.items[i]);
 }
 
-int tell_status(const char *name, size_t lines)
+int report_status(const char *name, size_t lines)
 {
     struct unit unit = unit_read(name);
     struct record record = record_read(unit.name);
-    if (unit.load == UNIT_NOT_FOUND && record.keeper == 0) {
+    if (unit.load == UNIT_NOT_FOUND && record.supervisor == 0) {
         (void)complain("there is no unit %s", name);
         return NOT_KNOWN;
     }
@@ -107,22 +107,22 @@ int tell_status(const char *name, size_t lines)
         printf("   Main PID: %d\n", record.main);
     if (record.restarts != 0)
         printf("   Restarts: %u\n", record.restarts);
-    if (record.keeper != 0)
-        print_processes(record.keeper);
+    if (record.supervisor != 0)
+        print_processes(record.supervisor);
     printf("\n");
     (void)log_print(unit.name, lines, STDOUT_FILENO);
-    return record_is_active(&record) ? 0 : TELL_NOT_ACTIVE;
+    return record_is_active(&record) ? 0 : REPORT_NOT_ACTIVE;
 }
 
-int tell_is_active(const char *name)
+int report_is_active(const char *name)
 {
     struct unit unit = unit_read(name);
     struct record record = record_read(unit.name);
     puts(record_state(&record));
-    return record_is_active(&record) ? 0 : TELL_NOT_ACTIVE;
+    return record_is_active(&record) ? 0 : REPORT_NOT_ACTIVE;
 }
 
-int tell_is_failed(const char *name)
+int report_is_failed(const char *name)
 {
     struct unit unit = unit_read(name);
     struct record record = record_read(unit.name);
@@ -130,14 +130,14 @@ int tell_is_failed(const char *name)
     return strcmp(record_state(&record), "failed") == 0 ? 0 : 1;
 }
 
-int tell_is_enabled(const char *name)
+int report_is_enabled(const char *name)
 {
     struct unit unit = unit_read(name);
     puts(links_state(&unit));
     return text_is_one_of(links_state(&unit), "enabled static") ? 0 : 1;
 }
 
-int tell_files(const char *name)
+int report_files(const char *name)
 {
     struct unit unit = unit_read(name);
     for (size_t i = 0; i < unit.files.count; i++) {
@@ -149,7 +149,7 @@ int tell_files(const char *name)
     return unit.files.count > 0 ? 0 : complain("%s has no file", name);
 }
 
-int tell_properties(const char *name, const struct list *wanted, bool bare)
+int report_properties(const char *name, const struct list *wanted, bool bare)
 {
     struct unit unit = unit_read(name);
     struct record record = record_read(unit.name);
@@ -201,7 +201,7 @@ int tell_properties(const char *name, const struct list *wanted, bool bare)
     return result;
 }
 
-int tell_log(const char *name, size_t lines)
+int report_log(const char *name, size_t lines)
 {
     struct unit unit = unit_read(name);
     if (log_print(unit.name, lines, STDOUT_FILENO))
@@ -218,7 +218,7 @@ int tell_log(const char *name, size_t lines)
         (void)fprintf(stderr, " %.*s", (int)(strlen(names.items[i]) - strlen(".service")),
                       names.items[i]);
     (void)fputc('\n', stderr);
-    return TELL_NO_SUCH_SERVICE;
+    return REPORT_NO_SUCH_SERVICE;
 }
 
 static bool selects_name(const struct selection *selection, const char *name)
@@ -240,7 +240,7 @@ static bool selects_state(const struct selection *selection, const struct unit *
            list_has(states, record_substate(record));
 }
 
-int tell_units(const struct selection *selection)
+int report_units(const struct selection *selection)
 {
     struct list names = record_names(), files = unit_names();
     const size_t started = names.count;
@@ -265,7 +265,7 @@ int tell_units(const struct selection *selection)
     return 0;
 }
 
-int tell_unit_files(const struct selection *selection)
+int report_unit_files(const struct selection *selection)
 {
     struct list names = unit_names();
     bool has_listed = false;
@@ -282,7 +282,7 @@ int tell_unit_files(const struct selection *selection)
     return has_listed || selection->patterns.count == 0 ? 0 : 1;
 }
 
-int tell_system(bool waits)
+int report_system(bool waits)
 {
     char events[4096];
     int changes = waits ? inotify_init1(IN_CLOEXEC) : -1;

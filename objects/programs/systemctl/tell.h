@@ -5,9 +5,9 @@
 
 #include "objects/programs/systemctl/pool.h"
 
-enum { TELL_NOT_ACTIVE = 3 };
+enum { REPORT_NOT_ACTIVE = 3 };
 /* The exit code of `eidolon log --service` for an unknown service. */
-enum { TELL_NO_SUCH_SERVICE = 6 };
+enum { REPORT_NO_SUCH_SERVICE = 6 };
 
 /* A filter for unit listings. An empty member selects all. */
 struct selection {
@@ -16,21 +16,21 @@ struct selection {
 };
 
 /* Prints the status, and the last `lines` of the log. */
-int tell_status(const char *name, size_t lines);
-int tell_is_active(const char *name);
-int tell_is_failed(const char *name);
-int tell_is_enabled(const char *name);
-int tell_files(const char *name);
+int report_status(const char *name, size_t lines);
+int report_is_active(const char *name);
+int report_is_failed(const char *name);
+int report_is_enabled(const char *name);
+int report_files(const char *name);
 /* Prints the `wanted` properties, or all if that is empty. `bare`: values only. Fails on an unknown
  * property. */
-int tell_properties(const char *name, const struct list *wanted, bool bare);
+int report_properties(const char *name, const struct list *wanted, bool bare);
 /* Prints the last `lines`; SIZE_MAX: all. */
-int tell_log(const char *name, size_t lines);
+int report_log(const char *name, size_t lines);
 
-int tell_units(const struct selection *selection);
+int report_units(const struct selection *selection);
 /* Fails if there are patterns, and none matches. */
-int tell_unit_files(const struct selection *selection);
+int report_unit_files(const struct selection *selection);
 /* `is-system-running`. `waits`: until the boot's services have started. */
-int tell_system(bool waits);
+int report_system(bool waits);
 
 #endif

@@ -18,10 +18,10 @@
 #define SCRIPTS "/etc/init.d/"
 
 /* The first that has a name counts. */
-static const char *const folders[] = {SERVICES_UNITS,        SERVICES_RUNTIME_UNITS,
+static const char *const search_path[] = {SERVICES_UNITS,        SERVICES_RUNTIME_UNITS,
                                       UNIT_GENERATED,        "/usr/local/lib/systemd/system",
                                       "/lib/systemd/system", "/usr/lib/systemd/system"};
-#define FOLDERS (sizeof folders / sizeof *folders)
+#define DIRECTORIES (sizeof search_path / sizeof *search_path)
 
 /* --- Names ------------------------------------------------------------------------------------ */
 
@@ -79,8 +79,8 @@ static int compare_texts(const void *one, const void *other)
 static struct list names_like(const char *pattern)
 {
     struct list names = {0};
-    for (size_t i = 0; i < FOLDERS; i++) {
-        struct list paths = list_of_paths(text_of("%s/%s", folders[i], pattern));
+    for (size_t i = 0; i < DIRECTORIES; i++) {
+        struct list paths = list_of_paths(text_of("%s/%s", search_path[i], pattern));
         for (size_t at = 0; at < paths.count; at++) {
             if (!list_has(&names, path_name(paths.items[at])))
                 list_add(&names, path_name(paths.items[at]));
@@ -107,8 +107,8 @@ struct list unit_names(void)
 static const char *find_file(const char *name)
 {
     struct stat facts;
-    for (size_t i = 0; i < FOLDERS; i++) {
-        const char *path = text_of("%s/%s", folders[i], name);
+    for (size_t i = 0; i < DIRECTORIES; i++) {
+        const char *path = text_of("%s/%s", search_path[i], name);
         if (lstat(path, &facts) == 0 || (errno != ENOENT && errno != ENOTDIR))
             return path;
     }
@@ -135,8 +135,8 @@ static const char *name_drop_in_directories(const struct unit *unit, struct list
     list_add(names, text_of("%s.d", unit->name));
     if (*instance_of(unit->name) != 0)
         list_add(names, text_of("%s.d", with_instance(unit->name, "")));
-    for (size_t i = 0; i < FOLDERS && fault == NULL; i++)
-        fault = list_add_entries(&present, folders[i], text_of("%s.d", type));
+    for (size_t i = 0; i < DIRECTORIES && fault == NULL; i++)
+        fault = list_add_entries(&present, search_path[i], text_of("%s.d", type));
     for (size_t i = 0; i < present.count; i++) {
         size_t mark = pool_mark();
         bool counts =
@@ -165,9 +165,9 @@ static const char *read_drop_ins(struct unit *unit)
     const char *fault = name_drop_in_directories(unit, &directories);
     const size_t own = directories.count - 1;
     list_add(&names, SERVICES_HANDOVER); /* it is for older programs */
-    for (size_t i = 0; i < FOLDERS * (own + 1) && fault == NULL; i++) {
-        bool is_own = i < FOLDERS * own;
-        const char *directory = text_of("%s/%s", folders[is_own ? i / own : i % FOLDERS],
+    for (size_t i = 0; i < DIRECTORIES * (own + 1) && fault == NULL; i++) {
+        bool is_own = i < DIRECTORIES * own;
+        const char *directory = text_of("%s/%s", search_path[is_own ? i / own : i % DIRECTORIES],
                                         directories.items[is_own ? i % own : own]);
         size_t known = names.count;
         fault = list_add_entries(&names, directory, ".conf");

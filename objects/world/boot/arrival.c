@@ -75,7 +75,7 @@ static void take_own_system(const char *cold_point)
 {
     for (; *cold_point >= '0' && *cold_point <= '9'; cold_point++)
         arrival.cold_point = arrival.cold_point * 10 + (uint64_t)(*cold_point - '0');
-    arrival.has_main = own_node(SETTING_MAIN, false) != NULL;
+    arrival.has_main = own_inode(SETTING_MAIN, false) != NULL;
     names_continue();
     boot_count_cold_reboot();
 }
@@ -92,7 +92,7 @@ static void settle(void)
                        (int)strspn(ports, "0123456789 "), ports);
     free(ports);
     free(cold);
-    own_remove(SETTINGS_FOLDER);
+    own_remove(SETTINGS_DIRECTORY);
     arrival.began_from_ns = abi_info()->history_from_ns;
     arrival.stage = SETTLED;
     boot_begin();
@@ -109,7 +109,7 @@ static void keep_room(void)
 }
 
 /* From the scheduler. All functions that are under way will look for the new guard in their frames. */
-__attribute__((no_stack_protector, noinline)) static void draw_guard(void)
+__attribute__((no_stack_protector, noinline)) static void generate_guard(void)
 {
     uintptr_t guard = 0, low = (uintptr_t)__builtin_frame_address(0);
     uintptr_t high = abi_info()->stack_base + abi_info()->stack_bytes;
@@ -138,7 +138,7 @@ static void leave_others(void)
     tar_reader_free(reader);
     frames_release(arrival.later, SETTINGS_LATER_BYTES / PAGE_BYTES);
     arrival.later = 0;
-    draw_guard();
+    generate_guard();
     network_draw_ports();
 }
 
@@ -146,25 +146,25 @@ static void leave_others(void)
 
 void arrival_take_settings(void)
 {
-    if (own_node(SETTINGS_FOLDER, false) == NULL || arrival.stage == MARKED)
+    if (own_inode(SETTINGS_DIRECTORY, false) == NULL || arrival.stage == MARKED)
         return;
     if (arrival.stage != NO_SETTINGS) {
         take_name();
-        own_remove(SETTINGS_FOLDER);
+        own_remove(SETTINGS_DIRECTORY);
         return;
     }
     arrival.history = abi_info()->history;
     arrival.resumed = abi_info()->resumed;
-    if (own_node(SETTING_MARKED, false) != NULL)
+    if (own_inode(SETTING_MARKED, false) != NULL)
         arrival.stage = MARKED;
     else
         settle();
 }
 
 /* Its files have their bytes now. */
-static void leave_cradle(void (*prestart)(void), void (*resume)(void))
+static void leave_bootstrap(void (*prestart)(void), void (*resume)(void))
 {
-    if (arrival.later == 0 && own_node(SETTING_LATER, false) != NULL) {
+    if (arrival.later == 0 && own_inode(SETTING_LATER, false) != NULL) {
         keep_room();
         prestart();
         return;
@@ -186,7 +186,7 @@ void arrival_poll(void (*prestart)(void), void (*resume)(void))
         if (arrival.stage != MARKED)
             names_follow_place();
         else if (lives_again)
-            leave_cradle(prestart, resume);
+            leave_bootstrap(prestart, resume);
     }
 }
 
@@ -207,7 +207,7 @@ bool arrival_has_main(void)
 
 bool arrival_upgrade(void)
 {
-    if (arrival.stage >= TO_BOOT && own_node(SYSTEMD_SOCKET, false) == NULL)
+    if (arrival.stage >= TO_BOOT && own_inode(SYSTEMD_SOCKET, false) == NULL)
         syslog_listen();
     return arrival.stage < TO_BOOT || program_upgrade();
 }

@@ -76,11 +76,11 @@ static void halt(const char *sentence)
 /* Only from a thread. Returns the process, or 0 with the reason in the log. */
 static int run_init(const char *word)
 {
-    char wish[80], reason[400] = "services cannot start or stop: the world's memory is full";
-    int status, bytes = snprintf(wish, sizeof wish, "a" SERVICES_INIT "%ca%s%cd/", 0, word, 0);
+    char launch_request[80], reason[400] = "services cannot start or stop: the world's memory is full";
+    int status, bytes = snprintf(launch_request, sizeof launch_request, "a" SERVICES_INIT "%ca%s%cd/", 0, word, 0);
     struct file *const files[3] = {file_new(&file_terminal, O_RDWR, NULL)};
     struct process *process = files[0] == NULL ? NULL
-                                               : run_start(wish, (size_t)bytes + 1, files, reason,
+                                               : run_start(launch_request, (size_t)bytes + 1, files, reason,
                                                            sizeof reason, &status);
     if (process != NULL) {
         process->watched = false;
@@ -95,12 +95,12 @@ static int run_init(const char *word)
 
 static enum boot_mode choose_mode(void)
 {
-    const struct node *target = own_node(SERVICES_UNITS "/multi-user.target", true);
-    if (arrival_has_main() && own_node(SERVICES_UNITS "/" SERVICES_MAIN, false) != NULL)
+    const struct inode *target = own_inode(SERVICES_UNITS "/multi-user.target", true);
+    if (arrival_has_main() && own_inode(SERVICES_UNITS "/" SERVICES_MAIN, false) != NULL)
         return BOOT_IMAGE;
-    if ((target != NULL && S_ISCHR(target->mode)) || own_node(SERVICES_NO_SYSTEMD, false) != NULL)
+    if ((target != NULL && S_ISCHR(target->mode)) || own_inode(SERVICES_NO_SYSTEMD, false) != NULL)
         return BOOT_BUILTIN;
-    return own_node(SYSTEMD_PROGRAM, true) != NULL || own_node("/usr" SYSTEMD_PROGRAM, true) != NULL
+    return own_inode(SYSTEMD_PROGRAM, true) != NULL || own_inode("/usr" SYSTEMD_PROGRAM, true) != NULL
                ? BOOT_SYSTEMD
                : BOOT_BUILTIN;
 }
@@ -138,7 +138,7 @@ static void start_init(void)
 static bool is_prepared(void)
 {
     return STATE(boot).is_prepared &&
-           (STATE(boot).mode != BOOT_SYSTEMD || own_node(SYSTEMD_SOCKET, false) != NULL);
+           (STATE(boot).mode != BOOT_SYSTEMD || own_inode(SYSTEMD_SOCKET, false) != NULL);
 }
 
 /* --- Shutting down ---------------------------------------------------------------------------- */
@@ -213,7 +213,7 @@ static void finish_shutdown(void)
     }
     console_log("the system reboots");
     STATE(boot).reboots++;
-    init_renew_boot_id();
+    init_new_boot_id();
     if (arrival_has_settled())
         boot_begin();
     else
@@ -284,7 +284,7 @@ bool boot_holds_programs(void)
 
 int64_t boot_answer(uint64_t request)
 {
-    if (!identity_can(identity_current(), CAP_SYS_BOOT))
+    if (!credentials_capable(credentials_current(), CAP_SYS_BOOT))
         return -EPERM;
     switch (request) {
     case SERVICES_REBOOT:
@@ -303,7 +303,7 @@ int64_t boot_answer(uint64_t request)
     }
 }
 
-void boot_tell(struct text *text)
+void boot_report(struct text *text)
 {
     const enum boot_stage stage = STATE(boot).stage;
     const bool has_systemd = STATE(boot).mode == BOOT_SYSTEMD;
@@ -314,5 +314,5 @@ void boot_tell(struct text *text)
                                                                        : "stopping";
     text_add(text, "b %u %s %s\n", (unsigned)STATE(boot).reboots + 1, state, manager);
     if (stage == BOOT_UP)
-        failures_tell(text, has_systemd);
+        failures_report(text, has_systemd);
 }

@@ -42,6 +42,6 @@ int64_t boot_answer(uint64_t request);
 
 /* Add the line `b BOOTS STATE MANAGER`, and those of failures.h. STATE is `booting`, `up`,
  * `stopping` or `halted`; MANAGER is `systemd`, `builtin` or `none`. */
-void boot_tell(struct text *text);
+void boot_report(struct text *text);
 
 #endif

@@ -13,8 +13,8 @@ extern const uint8_t file_server_image[], file_server_image_end[];
 bool file_server_provide(void)
 {
     size_t bytes = (size_t)(file_server_image_end - file_server_image);
-    const struct node *node = own_node(FILE_SERVER_PATH, true);
-    return (own_has_content(node, file_server_image, bytes) && node->mode == MODE) ||
+    const struct inode *inode = own_inode(FILE_SERVER_PATH, true);
+    return (own_has_content(inode, file_server_image, bytes) && inode->mode == MODE) ||
            tree_make(FILE_SERVER_PATH, MODE, file_server_image, bytes) != NULL;
 }
 

@@ -43,26 +43,26 @@ const char authorized_how[] =
     "--config` names\r\nthe key of the cluster's owner; further ones stand in " WORLD_KEYS
     ", those of a user\r\nin ~" USER_KEYS ", one a line.\r\n";
 
-static const struct node *node_at(const char *path)
+static const struct inode *inode_at(const char *path)
 {
-    struct place place;
-    return tree_find(tree_root(), *path == 0 ? "/" : path, true, &place) == 0 ? place.node : NULL;
+    struct path_lookup lookup;
+    return tree_find(tree_root(), *path == 0 ? "/" : path, true, &lookup) == 0 ? lookup.inode : NULL;
 }
 
 /* The file and the folders above where it really is, up to `top` or the root. */
-static bool is_guarded(const struct node *node, uint32_t user, const char *top)
+static bool is_guarded(const struct inode *inode, uint32_t user, const char *top)
 {
     char path[PATH_BYTES_MAX];
-    const struct node *last = node_at(top);
-    if (node_path(node, path, sizeof path) == 0)
+    const struct inode *last = inode_at(top);
+    if (inode_path(inode, path, sizeof path) == 0)
         return false;
-    while (node != NULL && (node->user == 0 || node->user == user) &&
-           (node->mode & (S_IWGRP | S_IWOTH)) == 0) {
+    while (inode != NULL && (inode->uid == 0 || inode->uid == user) &&
+           (inode->mode & (S_IWGRP | S_IWOTH)) == 0) {
         char *slash = strrchr(path, '/');
-        if (node == last || slash == NULL)
+        if (inode == last || slash == NULL)
             return true;
         *slash = 0;
-        node = node_at(path);
+        inode = inode_at(path);
     }
     return false;
 }
@@ -83,7 +83,7 @@ static bool has_key(struct key_search *search, const char *path, uint32_t user, 
                                           grant == NULL ? NULL : &said, &why);
         if (bytes != search->key_bytes || memcmp(search->found, search->key, bytes) != 0)
             continue;
-        if (status == STATUS_OK && is_guarded(file.node, user, top)) {
+        if (status == STATUS_OK && is_guarded(file.inode, user, top)) {
             if (grant != NULL)
                 *grant = said;
             why_not[0] = 0;
@@ -145,15 +145,15 @@ bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes
         opens = opens || (is_users && is_user);
         free(search);
     }
-    grant->user_shell = is_user ? &way_user_shell : NULL;
+    grant->user_shell = is_user ? &channel_user_shell : NULL;
     return opens && (!is_user || is_open(&user));
 }
 
 const char *authorized_why_not(const uint8_t *key_blob, size_t key_bytes)
 {
-    static char told[AUTHORIZED_SENTENCE_BYTES_MAX];
+    static char reported[AUTHORIZED_SENTENCE_BYTES_MAX];
     (void)key_blob, (void)key_bytes;
-    memcpy(told, why_not, sizeof told);
+    memcpy(reported, why_not, sizeof reported);
     why_not[0] = 0; /* another client may ask next, whose key was not looked for */
-    return told[0] == 0 ? NULL : told;
+    return reported[0] == 0 ? NULL : reported;
 }

@@ -99,55 +99,55 @@ static void forget_all(struct ssh *ssh)
     }
 }
 
-const struct ssh_listening way_listeners = {
+const struct ssh_listening channel_listeners = {
     .listen = open_forward, .cancel = cancel_forward, .forget = forget_all};
 
 /* --- Agents ----------------------------------------------------------------------------------- */
 
-static struct node *make_node(const char *path, uint32_t mode, const struct user *user)
+static struct inode *make_inode(const char *path, uint32_t mode, const struct user *user)
 {
-    struct place place;
-    if (tree_find(tree_root(), path, false, &place) != 0 || place.node != NULL ||
-        place_may_change(&place) != 0)
+    struct path_lookup lookup;
+    if (tree_find(tree_root(), path, false, &lookup) != 0 || lookup.inode != NULL ||
+        lookup_may_change(&lookup) != 0)
         return NULL;
-    struct node *node = tree_add(&place, mode);
-    if (node != NULL) {
-        node->user = user->id;
-        node->group = user->group;
+    struct inode *inode = tree_add(&lookup, mode);
+    if (inode != NULL) {
+        inode->uid = user->id;
+        inode->gid = user->group;
     }
-    return node;
+    return inode;
 }
 
-static bool find_node(const char *path, struct place *place)
+static bool find_inode(const char *path, struct path_lookup *lookup)
 {
-    return tree_find(tree_root(), path, false, place) == 0 && place->node != NULL &&
-           !place_is_covered(place);
+    return tree_find(tree_root(), path, false, lookup) == 0 && lookup->inode != NULL &&
+           !lookup_is_mount_point(lookup);
 }
 
 /* The user may have put anything else at the path. */
-static bool find_socket(const struct ssh_listener *agent, struct place *place)
+static bool find_socket(const struct ssh_listener *agent, struct path_lookup *lookup)
 {
-    return find_node(agent->path, place) && S_ISSOCK(place->node->mode) &&
-           place->node->bound == agent->sockets[0];
+    return find_inode(agent->path, lookup) && S_ISSOCK(lookup->inode->mode) &&
+           lookup->inode->bound == agent->sockets[0];
 }
 
 static void remove_agent_files(struct ssh_listener *agent)
 {
-    struct place place;
-    if (find_socket(agent, &place))
-        tree_unlink(&place);
+    struct path_lookup lookup;
+    if (find_socket(agent, &lookup))
+        tree_unlink(&lookup);
     agent->path[strlen(agent->path) - strlen(AGENT_NAME)] = 0;
-    if (find_node(agent->path, &place) && S_ISDIR(place.node->mode) && place.node->first == NULL)
-        tree_unlink(&place);
+    if (find_inode(agent->path, &lookup) && S_ISDIR(lookup.inode->mode) && lookup.inode->first == NULL)
+        tree_unlink(&lookup);
 }
 
 const char *ssh_listeners_agent(struct ssh *ssh, const struct user *user)
 {
-    struct place place;
+    struct path_lookup lookup;
     for (struct ssh_listener *at = STATE(ssh_listeners); at != NULL; at = at->next) {
         if (at->ssh != ssh || at->path[0] == 0)
             continue;
-        if (find_socket(at, &place))
+        if (find_socket(at, &lookup))
             return at->path;
         end_listener(at);
     }
@@ -156,11 +156,11 @@ const char *ssh_listeners_agent(struct ssh *ssh, const struct user *user)
     abi_entropy(random, sizeof random);
     (void)snprintf(directory, sizeof directory, "/tmp/ssh-%08x%08x", random[0], random[1]);
     struct ssh_listener *agent = new_listener(ssh);
-    if (agent == NULL || make_node(directory, S_IFDIR | 0700, user) == NULL)
+    if (agent == NULL || make_inode(directory, S_IFDIR | 0700, user) == NULL)
         return NULL;
     (void)snprintf(agent->path, sizeof agent->path, "%s" AGENT_NAME, directory);
-    struct node *node = make_node(agent->path, S_IFSOCK | 0600, user);
-    agent->sockets[0] = node == NULL ? NULL : own_socket_listen_unix(node, agent->path);
+    struct inode *inode = make_inode(agent->path, S_IFSOCK | 0600, user);
+    agent->sockets[0] = inode == NULL ? NULL : own_socket_listen_unix(inode, agent->path);
     if (agent->sockets[0] == NULL)
         return NULL;
     agent->ssh = ssh;

@@ -42,8 +42,8 @@ void ssh_terminal_set_modes(struct terminal *terminal, const struct ssh_channel 
 {
     struct termios modes;
     size_t bytes;
-    const uint8_t *told = ssh_channel_modes(channel, &bytes);
-    struct wire_reader reader = wire_reader(told, bytes);
+    const uint8_t *reported = ssh_channel_modes(channel, &bytes);
+    struct wire_reader reader = wire_reader(reported, bytes);
     terminal_get_modes(terminal, &modes);
     for (;;) {
         unsigned mode = wire_take_byte(&reader);

@@ -20,7 +20,7 @@
 #include "objects/world/services/own_text.h"
 
 #define INTERNAL "internal-"
-#define WISH_BYTES_MORE 640u /* besides commands and variables: a user, addresses, paths, a size */
+#define REQUEST_BYTES_MORE 640u /* besides commands and variables: a user, addresses, paths, a size */
 
 enum asked { ASKED_SHELL, ASKED_COMMAND, ASKED_FILES };
 
@@ -64,7 +64,7 @@ static bool ended(void *channel, int status)
 static void arrived(struct ssh_channel *channel)
 {
     struct run *run = login_of(channel)->run;
-    char input[WAY_PIECE_BYTES];
+    char input[PORT_PIECE_BYTES];
     size_t bytes;
     while ((bytes = ssh_channel_peek(channel, 0, input, sizeof input)) > 0) {
         size_t taken = run_room(run) == 0 ? 0 : run_type(run, input, bytes);
@@ -86,23 +86,23 @@ static void ask(void *channel, size_t bytes_max)
 }
 
 KEPT(155)
-static const struct run_way way = {.as_sshd = true, .output = output, .ended = ended, .ask = ask};
+static const struct run_handler handler = {.as_sshd = true, .output = output, .ended = ended, .ask = ask};
 
 /* --- What it shall be ------------------------------------------------------------------------- */
 
 struct wishing {
-    char *wish;
+    char *launch_request;
     size_t bytes;
 };
 
 /* A text of the wish, in two parts. It has room. */
 static void add_part(struct wishing *wishing, const char *head, const char *text, size_t bytes)
 {
-    memcpy(wishing->wish + wishing->bytes, head, strlen(head));
+    memcpy(wishing->launch_request + wishing->bytes, head, strlen(head));
     wishing->bytes += strlen(head);
-    memcpy(wishing->wish + wishing->bytes, text, bytes);
+    memcpy(wishing->launch_request + wishing->bytes, text, bytes);
     wishing->bytes += bytes;
-    wishing->wish[wishing->bytes++] = 0;
+    wishing->launch_request[wishing->bytes++] = 0;
 }
 
 static void add(struct wishing *wishing, const char *head, const char *text)
@@ -118,7 +118,7 @@ static void add_surroundings(struct wishing *wishing, const struct ssh_channel *
     const char *variables = ssh_channel_variables(channel, &bytes);
     for (const char *at = variables; at < variables + bytes; at += strlen(at) + 1)
         add(wishing, "e", at);
-    connection_tell_ends(connection_of_state(ssh_channel_owner(channel)), text);
+    connection_report_ends(connection_of_state(ssh_channel_owner(channel)), text);
     add(wishing, "eSSH_CONNECTION=", text);
     char *here = strchr(strchr(text, ' ') + 1, ' '), *port = strrchr(text, ' ');
     memmove(here, port, strlen(port) + 1);
@@ -147,7 +147,7 @@ static void add_agent(struct wishing *wishing, struct ssh_channel *channel, cons
 static bool add_file_server(struct wishing *wishing, const struct user *user, bool wants_shell,
                             const char *line, size_t bytes)
 {
-    if (user->id != 0 || (wants_shell && own_node(user->shell, true) != NULL)) {
+    if (user->id != 0 || (wants_shell && own_inode(user->shell, true) != NULL)) {
         add_part(wishing, "c" FILE_SERVER_PATH " ", line, bytes);
     } else {
         add(wishing, "a", FILE_SERVER_PATH);
@@ -159,9 +159,9 @@ static bool add_file_server(struct wishing *wishing, const struct user *user, bo
 
 static bool system_has_scp(const struct user *user)
 {
-    return own_node(user->shell, true) != NULL &&
-           (own_node("/usr/bin/scp", true) != NULL || own_node("/bin/scp", true) != NULL ||
-            own_node("/usr/local/bin/scp", true) != NULL);
+    return own_inode(user->shell, true) != NULL &&
+           (own_inode("/usr/bin/scp", true) != NULL || own_inode("/bin/scp", true) != NULL ||
+            own_inode("/usr/local/bin/scp", true) != NULL);
 }
 
 /* False: there is no memory. */
@@ -193,13 +193,13 @@ static bool speaks_python(const struct ssh_channel *channel)
 }
 
 /* From malloc; NULL: there is no memory. */
-static struct wishing write_wish(struct ssh_channel *channel, const struct user *user,
+static struct wishing write_request(struct ssh_channel *channel, const struct user *user,
                                  enum asked asked, const char *command, size_t bytes)
 {
     const struct ssh_grant *grant = ssh_channel_grant(channel);
-    size_t most = bytes + SSH_COMMAND_BYTES_MAX + 2 * (size_t)SSH_VARIABLES_BYTES + WISH_BYTES_MORE;
-    struct wishing wishing = {.wish = malloc(most)};
-    if (wishing.wish == NULL)
+    size_t most = bytes + SSH_COMMAND_BYTES_MAX + 2 * (size_t)SSH_VARIABLES_BYTES + REQUEST_BYTES_MORE;
+    struct wishing wishing = {.launch_request = malloc(most)};
+    if (wishing.launch_request == NULL)
         return wishing;
     add(&wishing, "u", user->name);
     add_surroundings(&wishing, channel);
@@ -209,8 +209,8 @@ static struct wishing write_wish(struct ssh_channel *channel, const struct user 
     if (grant->has_command && asked == ASKED_COMMAND)
         add_part(&wishing, "eSSH_ORIGINAL_COMMAND=", command, bytes);
     if (!add_program(&wishing, grant, user, asked, command, bytes)) {
-        free(wishing.wish);
-        wishing.wish = NULL;
+        free(wishing.launch_request);
+        wishing.launch_request = NULL;
     }
     return wishing;
 }
@@ -243,9 +243,9 @@ static void begin(struct ssh_channel *channel, enum asked asked, const char *com
         ssh_channel_refuse(channel, refusal);
         return;
     }
-    struct wishing wishing = write_wish(channel, &user, asked, command, bytes);
+    struct wishing wishing = write_request(channel, &user, asked, command, bytes);
     login->run =
-        wishing.wish == NULL ? NULL : run_begin(&way, channel, wishing.wish, wishing.bytes);
+        wishing.launch_request == NULL ? NULL : run_begin(&handler, channel, wishing.launch_request, wishing.bytes);
     if (login->run == NULL) {
         ssh_channel_refuse(channel, RUN_NO_PLACE);
         return;
@@ -266,7 +266,7 @@ static void begin_shell(struct ssh_channel *channel, const char *text, size_t by
 static void begin_command(struct ssh_channel *channel, const char *text, size_t bytes)
 {
     if (speaks_python(channel) && !file_server_is_scp(text, bytes))
-        ssh_channel_hand_over(channel, &way_source, text, bytes);
+        ssh_channel_hand_over(channel, &channel_source, text, bytes);
     else
         begin(channel, ASKED_COMMAND, text, bytes);
 }
@@ -313,8 +313,8 @@ static void gone(struct ssh_channel *channel)
     }
 
 KEPT(150)
-const struct ssh_service way_user_shell = SERVICE(begin_shell);
+const struct ssh_service channel_user_shell = SERVICE(begin_shell);
 KEPT(151)
-const struct ssh_service way_command = SERVICE(begin_command);
+const struct ssh_service channel_exec = SERVICE(begin_command);
 KEPT(152)
-const struct ssh_service way_files = SERVICE(begin_files);
+const struct ssh_service channel_sftp = SERVICE(begin_files);

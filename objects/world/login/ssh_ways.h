@@ -8,6 +8,6 @@
 
 #include "objects/ssh/ssh.h"
 
-extern const struct ssh_service way_user_shell;
+extern const struct ssh_service channel_user_shell;
 
 #endif

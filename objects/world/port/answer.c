@@ -7,9 +7,9 @@
 #include "objects/session/port.h"
 #include "objects/world/port/limits.h"
 
-void way_refusal(struct connection *connection, const char *sentence)
+void service_refuse(struct connection *connection, const char *sentence)
 {
-    char frame[WAY_HEAD_BYTES_MAX + PORT_SENTENCE_BYTES_MAX];
+    char frame[PORT_HEAD_BYTES_MAX + PORT_SENTENCE_BYTES_MAX];
     size_t bytes = strlen(sentence);
     bytes = bytes < PORT_SENTENCE_BYTES_MAX ? bytes : PORT_SENTENCE_BYTES_MAX - 1;
     int all = snprintf(frame, sizeof frame, "r %u\n%.*s", (unsigned)bytes, (int)bytes, sentence);

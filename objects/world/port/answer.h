@@ -5,6 +5,6 @@
 struct connection;
 
 /* `r BYTES`, and a sentence of so many bytes why not; at most PORT_SENTENCE_BYTES_MAX. */
-void way_refusal(struct connection *connection, const char *sentence);
+void service_refuse(struct connection *connection, const char *sentence);
 
 #endif

@@ -49,7 +49,7 @@ struct request {
 
 static void say_line(struct connection *connection, const char *form, uint64_t number)
 {
-    char line[WAY_HEAD_BYTES_MAX];
+    char line[PORT_HEAD_BYTES_MAX];
     int bytes = snprintf(line, sizeof line, form, (unsigned long long)number);
     (void)connection_write_whole(connection, line, (size_t)bytes);
 }
@@ -57,12 +57,12 @@ static void say_line(struct connection *connection, const char *form, uint64_t n
 /* What has come of a system that is not whole; the world's own folders stay. */
 static void remove_system(void)
 {
-    const struct entry *entry = tree_root()->first;
-    while (entry != NULL) {
-        const struct entry *next = entry->next;
-        if (entry->node->mounts == NULL)
-            folder_remove(tree_root(), entry->name);
-        entry = next;
+    const struct dentry *dentry = tree_root()->first;
+    while (dentry != NULL) {
+        const struct dentry *next = dentry->next;
+        if (dentry->inode->mounts == NULL)
+            directory_remove(tree_root(), dentry->name);
+        dentry = next;
     }
     rootfs_state = ROOTFS_ABSENT;
 }
@@ -79,22 +79,22 @@ static void drop_reader(struct request *request)
 
 static void finish(struct connection *connection, struct request *request)
 {
-    char told[PORT_SENTENCE_BYTES_MAX];
+    char reported[PORT_SENTENCE_BYTES_MAX];
     bool whole = tar_reader_end(request->reader);
     uint64_t made = tar_reader_made(request->reader);
-    tar_reader_tell(request->reader, told, sizeof told);
+    tar_reader_report(request->reader, reported, sizeof reported);
     if (!whole || made == 0) {
         drop_reader(request);
-        connection_refuse(connection, whole ? "the archive is empty" : told);
+        connection_refuse(connection, whole ? "the archive is empty" : reported);
         return;
     }
     tar_reader_free(request->reader);
     request->reader = NULL;
     if (request->is_system) {
-        if (own_node(SETTING_COLD, false) == NULL) /* it would replace links such as /tmp */
+        if (own_inode(SETTING_COLD, false) == NULL) /* it would replace links such as /tmp */
             devices_init();
         rootfs_state = ROOTFS_PRESENT;
-        console_log(told);
+        console_log(reported);
     }
     arrival_take_settings();
     python_look_for_interpreter();
@@ -106,7 +106,7 @@ static void finish(struct connection *connection, struct request *request)
 static void arrived(struct connection *connection)
 {
     struct request *request = connection_state(connection);
-    static char piece[WAY_ARCHIVE_PIECE_BYTES];
+    static char piece[PORT_ARCHIVE_PIECE_BYTES];
     bool good = true;
     while (request->reader != NULL && good && request->left > 0) {
         size_t most = request->left < sizeof piece ? (size_t)request->left : sizeof piece;
@@ -187,14 +187,14 @@ static void begin(struct connection *connection, uint64_t bytes, bool is_system)
     if (is_system)
         rootfs_state = ROOTFS_UPLOADING;
     connection_keep(connection, true);
-    connection_expect(connection, WAY_PATIENCE_MS);
+    connection_expect(connection, PORT_TIMEOUT_MS);
 }
 
-static void tell_memory_and_boot(struct connection *connection)
+static void report_memory_and_boot(struct connection *connection)
 {
     struct text text = {0};
-    budget_tell(&text);
-    boot_tell(&text);
+    budget_report(&text);
+    boot_report(&text);
     if (!text.failed)
         (void)connection_write_whole(connection, text.at, text.bytes);
     text_free(&text);
@@ -226,7 +226,7 @@ static void begin_system(struct connection *connection, struct words words)
         (void)connection_write_whole(connection, "\n", 1);
     }
     if (bytes == 0) {
-        tell_memory_and_boot(connection);
+        report_memory_and_boot(connection);
         say_line(connection, "s 1\ng %llu\n", screen_starts_at_boot());
         say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
         if (arrival_cold_point() != 0)
@@ -271,7 +271,7 @@ const struct port_service port_system = {.word = "system",
                                          .arrived = arrived,
                                          .writable = writable,
                                          .expired = expired,
-                                         .say = way_refusal,
+                                         .say = service_refuse,
                                          .gone = gone};
 
 KEPT(032)
@@ -282,7 +282,7 @@ const struct port_service port_more_files = {.word = "files",
                                              .arrived = arrived,
                                              .writable = writable,
                                              .expired = expired,
-                                             .say = way_refusal,
+                                             .say = service_refuse,
                                              .gone = gone};
 
 KEPT(033)

@@ -17,9 +17,9 @@
 #include "objects/world/run/sessions.h"
 
 struct new_session {
-    char *wish; /* NULL: it is answered */
+    char *launch_request; /* NULL: it is answered */
     size_t bytes, taken;
-    bool anew;
+    bool again;
     char name[SESSION_NAME_BYTES_MAX + 1];
 };
 
@@ -28,8 +28,8 @@ static bool parse(struct words words, struct word *name, struct new_session *req
     struct word bytes;
     if (!words_take(&words, name))
         return false;
-    request->anew = word_skip(name, "/sessions/anew/");
-    return (request->anew || word_skip(name, "/sessions/begin/")) && words_take(&words, &bytes) &&
+    request->again = word_skip(name, "/sessions/anew/");
+    return (request->again || word_skip(name, "/sessions/begin/")) && words_take(&words, &bytes) &&
            word_number(bytes, &request->bytes) && words_end(&words);
 }
 
@@ -46,17 +46,17 @@ static void begin(struct connection *connection, struct words words)
     struct word name = {"", 0};
     (void)parse(words, &name, request);
     (void)connection_write_whole(connection, "sessions 1\n", 11);
-    if (request->bytes > 0 && request->bytes <= WAY_WISH_BYTES_MAX)
-        request->wish = malloc(request->bytes);
+    if (request->bytes > 0 && request->bytes <= PORT_REQUEST_BYTES_MAX)
+        request->launch_request = malloc(request->bytes);
     if (!system_is_there()) {
         connection_refuse(connection, SYSTEM_MISSING);
     } else if (!session_name_is_valid(name.text, name.bytes)) {
         connection_refuse(connection, session_name_rule);
-    } else if (request->wish == NULL) {
+    } else if (request->launch_request == NULL) {
         connection_refuse(connection, "its arguments and environment are too long");
     } else {
         memcpy(request->name, name.text, name.bytes);
-        connection_expect(connection, WAY_PATIENCE_MS);
+        connection_expect(connection, PORT_TIMEOUT_MS);
     }
 }
 
@@ -64,23 +64,23 @@ static bool gives_way(struct session *session, const struct new_session *request
 {
     bool speaks_python = session_language(session) == session_language(NULL);
     return speaks_python ? session_is_unused(session)
-                         : request->anew && sessions_program_is_over(session);
+                         : request->again && sessions_program_is_over(session);
 }
 
 static void answer(struct connection *connection, struct new_session *request)
 {
     size_t name_bytes = strlen(request->name);
     struct session *session = session_find(request->name, name_bytes);
-    char *wish = request->wish;
+    char *launch_request = request->launch_request;
     const char *refusal = NULL;
-    request->wish = NULL;
+    request->launch_request = NULL;
     if (session != NULL && gives_way(session, request) &&
         !session_press_to_end(session_thread(session)->number))
         session = NULL;
     if (session == NULL)
-        refusal = sessions_begin_program(request->name, name_bytes, wish, request->bytes);
+        refusal = sessions_begin_program(request->name, name_bytes, launch_request, request->bytes);
     else
-        free(wish);
+        free(launch_request);
     if (refusal != NULL)
         connection_refuse(connection, refusal);
     else if (!answer_output(connection, session == NULL ? "begun" : "found", 5) ||
@@ -91,9 +91,9 @@ static void answer(struct connection *connection, struct new_session *request)
 static void arrived(struct connection *connection)
 {
     struct new_session *request = connection_state(connection);
-    if (request->wish == NULL)
+    if (request->launch_request == NULL)
         return;
-    size_t bytes = connection_peek(connection, 0, request->wish + request->taken,
+    size_t bytes = connection_peek(connection, 0, request->launch_request + request->taken,
                                    request->bytes - request->taken);
     connection_take(connection, bytes);
     request->taken += bytes;
@@ -115,7 +115,7 @@ static void expired(struct connection *connection)
 
 static void gone(struct connection *connection)
 {
-    free(((struct new_session *)connection_state(connection))->wish);
+    free(((struct new_session *)connection_state(connection))->launch_request);
 }
 
 extern const struct port_service port_new_session;

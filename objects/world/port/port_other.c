@@ -46,7 +46,7 @@ static void greet(struct connection *connection, struct words words)
     (void)connection_write_whole(connection, line,
                                  (size_t)snprintf(line, sizeof line, "%s\r\n", sentence));
     connection_send(connection);
-    connection_expect(connection, WAY_GREETING_MS);
+    connection_expect(connection, PORT_GREETING_MS);
 }
 
 static void look(struct connection *connection)
@@ -86,7 +86,7 @@ const struct port_service port_no_exec = {.word = "exec",
 static void begin_calls(struct connection *connection, struct words words)
 {
     (void)words;
-    calls_tell();
+    calls_report();
     connection_close(connection);
 }
 

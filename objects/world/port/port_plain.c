@@ -45,7 +45,7 @@ static bool ended(void *connection, int status)
 /* What came stays with the connection until the program wants it. */
 static void ask(void *connection, size_t bytes_max)
 {
-    char input[WAY_PIECE_BYTES];
+    char input[PORT_PIECE_BYTES];
     size_t bytes, taken = 0;
     (void)bytes_max; /* no signal can wait behind this input, so it may fill the pipe */
     while ((bytes = connection_peek(connection, 0, input, sizeof input)) > 0) {
@@ -62,15 +62,15 @@ static void ask(void *connection, size_t bytes_max)
 }
 
 KEPT(029)
-static const struct run_way run_way_plain = {
+static const struct run_handler run_handler_plain = {
     .merged = true, .output = output, .ended = ended, .ask = ask};
 
 /* --- The first line --------------------------------------------------------------------------- */
 
 /* As run.h has it. Returns its bytes, at most three for each of the line's and two more. */
-static size_t write_wish(const char *line, const char *end, char *wish)
+static size_t write_request(const char *line, const char *end, char *launch_request)
 {
-    char *to = wish;
+    char *to = launch_request;
     bool in_front = true;
     while (line < end) {
         if (*line == ' ') {
@@ -90,14 +90,14 @@ static size_t write_wish(const char *line, const char *end, char *wish)
         *to++ = 0;
         line += bytes + (stop != NULL);
     }
-    return (size_t)(to - wish);
+    return (size_t)(to - launch_request);
 }
 
-static void begin_run(struct connection *connection, char *wish, size_t bytes)
+static void begin_run(struct connection *connection, char *launch_request, size_t bytes)
 {
     struct request *request = connection_state(connection);
-    if (wish != NULL)
-        request->run = run_begin(&run_way_plain, connection, wish, bytes);
+    if (launch_request != NULL)
+        request->run = run_begin(&run_handler_plain, connection, launch_request, bytes);
     if (request->run == NULL)
         connection_refuse(connection, RUN_NO_PLACE);
     else
@@ -111,8 +111,8 @@ static bool matches(struct words words)
 
 static void begin(struct connection *connection, struct words words)
 {
-    char *wish = malloc((size_t)(words.end - words.at) * 3 + 2);
-    begin_run(connection, wish, wish == NULL ? 0 : write_wish(words.at, words.end, wish));
+    char *launch_request = malloc((size_t)(words.end - words.at) * 3 + 2);
+    begin_run(connection, launch_request, launch_request == NULL ? 0 : write_request(words.at, words.end, launch_request));
 }
 
 static bool matches_files(struct words words)
@@ -130,10 +130,10 @@ static void begin_files(struct connection *connection, struct words words)
         connection_refuse(connection, SYSTEM_MISSING);
         return;
     }
-    char *wish = file_server_provide() ? malloc(sizeof server) : NULL;
-    if (wish != NULL)
-        memcpy(wish, server, sizeof server);
-    begin_run(connection, wish, sizeof server);
+    char *launch_request = file_server_provide() ? malloc(sizeof server) : NULL;
+    if (launch_request != NULL)
+        memcpy(launch_request, server, sizeof server);
+    begin_run(connection, launch_request, sizeof server);
 }
 
 static void arrived(struct connection *connection)
@@ -164,6 +164,6 @@ const struct port_service port_system_files = {.word = "exec",
                                                .begin = begin_files,
                                                .arrived = arrived,
                                                .writable = arrived,
-                                               .say = way_refusal,
+                                               .say = service_refuse,
                                                .gone = gone,
                                                .sends_bulk = true};

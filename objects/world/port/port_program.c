@@ -30,8 +30,8 @@
 #define SIGNALS_END 65
 
 struct request {
-    char *wish; /* until it is whole */
-    size_t wish_bytes, taken;
+    char *launch_request; /* until it is whole */
+    size_t request_bytes, taken;
     struct run *run; /* NULL: over, or it has not begun */
     bool asked;
     size_t input_bytes; /* that come next */
@@ -41,8 +41,8 @@ struct request {
 
 static bool say_frame(struct connection *connection, char kind, const char *text, size_t bytes)
 {
-    char frame[WAY_HEAD_BYTES_MAX + WAY_PIECE_BYTES]; /* in one piece, whole or not at all */
-    size_t head = (size_t)snprintf(frame, WAY_HEAD_BYTES_MAX, "%c %u\n", kind, (unsigned)bytes);
+    char frame[PORT_HEAD_BYTES_MAX + PORT_PIECE_BYTES]; /* in one piece, whole or not at all */
+    size_t head = (size_t)snprintf(frame, PORT_HEAD_BYTES_MAX, "%c %u\n", kind, (unsigned)bytes);
     memcpy(frame + head, text, bytes);
     if (!connection_write_whole(connection, frame, head + bytes))
         return false;
@@ -52,7 +52,7 @@ static bool say_frame(struct connection *connection, char kind, const char *text
 
 static bool say_number(struct connection *connection, char kind, unsigned number)
 {
-    char line[WAY_HEAD_BYTES_MAX];
+    char line[PORT_HEAD_BYTES_MAX];
     int bytes = snprintf(line, sizeof line, "%c %u\n", kind, number);
     if (!connection_write_whole(connection, line, (size_t)bytes))
         return false;
@@ -84,7 +84,7 @@ static bool ended(void *connection, int status)
 }
 
 KEPT(027)
-static const struct run_way run_way_framed = {.output = output, .ended = ended, .ask = ask};
+static const struct run_handler run_handler_framed = {.output = output, .ended = ended, .ask = ask};
 
 static void say(struct connection *connection, const char *sentence)
 {
@@ -93,26 +93,26 @@ static void say(struct connection *connection, const char *sentence)
 
 /* --- What it says ----------------------------------------------------------------------------- */
 
-static void take_wish(struct connection *connection, struct request *request)
+static void take_request(struct connection *connection, struct request *request)
 {
-    size_t bytes = connection_peek(connection, 0, request->wish + request->taken,
-                                   request->wish_bytes - request->taken);
+    size_t bytes = connection_peek(connection, 0, request->launch_request + request->taken,
+                                   request->request_bytes - request->taken);
     connection_take(connection, bytes);
     request->taken += bytes;
-    if (request->taken < request->wish_bytes)
+    if (request->taken < request->request_bytes)
         return;
-    char *wish = request->wish;
-    request->wish = NULL;
+    char *launch_request = request->launch_request;
+    request->launch_request = NULL;
     connection_expect(connection, 0);
     connection_keep(connection, true);
-    request->run = run_begin(&run_way_framed, connection, wish, request->wish_bytes);
+    request->run = run_begin(&run_handler_framed, connection, launch_request, request->request_bytes);
     if (request->run == NULL)
         connection_refuse(connection, RUN_NO_PLACE);
 }
 
 static void take_input(struct connection *connection, struct request *request)
 {
-    char input[WAY_PIECE_BYTES];
+    char input[PORT_PIECE_BYTES];
     size_t bytes, taken = 1;
     while (request->input_bytes > 0 && taken > 0) {
         size_t most = request->input_bytes < sizeof input ? request->input_bytes : sizeof input;
@@ -141,7 +141,7 @@ static bool take_line(struct request *request, struct words words)
         run_signal(request->run, (int)number);
         return true;
     }
-    if (!word_is(kind, "i") || !request->asked || number > WAY_INPUT_BYTES)
+    if (!word_is(kind, "i") || !request->asked || number > PORT_INPUT_BYTES)
         return false;
     request->asked = false;
     request->input_bytes = number;
@@ -152,7 +152,7 @@ static bool take_line(struct request *request, struct words words)
 
 static void take_frames(struct connection *connection, struct request *request)
 {
-    char line[WAY_HEAD_BYTES_MAX];
+    char line[PORT_HEAD_BYTES_MAX];
     for (;;) {
         take_input(connection, request);
         size_t bytes =
@@ -172,8 +172,8 @@ static void take_frames(struct connection *connection, struct request *request)
 static void arrived(struct connection *connection)
 {
     struct request *request = connection_state(connection);
-    if (request->wish != NULL)
-        take_wish(connection, request);
+    if (request->launch_request != NULL)
+        take_request(connection, request);
     if (request->run != NULL)
         take_frames(connection, request);
     if (connection_peer_closed(connection))
@@ -193,7 +193,7 @@ static void expired(struct connection *connection)
 static void gone(struct connection *connection)
 {
     struct request *request = connection_state(connection);
-    free(request->wish);
+    free(request->launch_request);
     if (request->run != NULL)
         run_leave(request->run);
 }
@@ -212,16 +212,16 @@ static void begin(struct connection *connection, struct words words)
     struct request *request = connection_state(connection);
     struct word bytes;
     (void)words_take(&words, &bytes);
-    (void)word_number(bytes, &request->wish_bytes);
-    if (request->wish_bytes > 0 && request->wish_bytes <= WAY_WISH_BYTES_MAX)
-        request->wish = malloc(request->wish_bytes);
+    (void)word_number(bytes, &request->request_bytes);
+    if (request->request_bytes > 0 && request->request_bytes <= PORT_REQUEST_BYTES_MAX)
+        request->launch_request = malloc(request->request_bytes);
     (void)say_number(connection, 'p', 1);
     if (!system_is_there())
         connection_refuse(connection, SYSTEM_MISSING);
-    else if (request->wish == NULL)
+    else if (request->launch_request == NULL)
         connection_refuse(connection, "its arguments and environment are too long");
     else
-        connection_expect(connection, WAY_PATIENCE_MS);
+        connection_expect(connection, PORT_TIMEOUT_MS);
 }
 
 extern const struct port_service port_program;

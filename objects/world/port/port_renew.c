@@ -14,18 +14,18 @@
 
 static struct connection *client; /* who is told; NULL: nobody asks */
 
-void renewals_tell(void)
+void live_update_reply(void)
 {
-    enum renewal_result result = renewal_result();
-    if (client == NULL || result == RENEWAL_NONE)
+    enum live_update_result result = live_update_result();
+    if (client == NULL || result == LIVE_UPDATE_NONE)
         return;
-    if (result == RENEWAL_REFUSED)
-        way_refusal(client, renewal_reason());
+    if (result == LIVE_UPDATE_REFUSED)
+        service_refuse(client, live_update_reason());
     else if (!arrival_upgrade())
-        way_refusal(client, "that holds only for /usr/lib/eidolon/systemctl, which has no room, "
+        service_refuse(client, "that holds only for /usr/lib/eidolon/systemctl, which has no room, "
                             "or a directory or a mount in its way; fix that and upgrade again");
     else
-        (void)connection_write_whole(client, result == RENEWAL_SAME ? "x 1\n" : "x 0\n", 4);
+        (void)connection_write_whole(client, result == LIVE_UPDATE_SAME ? "x 1\n" : "x 0\n", 4);
     connection_close(client);
     client = NULL;
 }
@@ -50,7 +50,7 @@ static void begin(struct connection *connection, struct words words)
         return;
     }
     client = connection;
-    renewal_ask();
+    live_update_ask();
 }
 
 static void nothing(struct connection *connection)
@@ -63,13 +63,13 @@ static void gone(struct connection *connection)
     client = client == connection ? NULL : client;
 }
 
-extern const struct port_service port_renew;
+extern const struct port_service port_live_update;
 
 KEPT(030)
-const struct port_service port_renew = {.word = "renew",
+const struct port_service port_live_update = {.word = "renew",
                                         .matches = matches,
                                         .begin = begin,
-                                        .say = way_refusal,
+                                        .say = service_refuse,
                                         .arrived = nothing,
                                         .writable = nothing,
                                         .gone = gone};

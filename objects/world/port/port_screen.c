@@ -48,7 +48,7 @@ static bool opened(void *connection, const char *user)
     if (request->wants_link) {
         desktop_look_for_page();
         if (!desktop_listens()) {
-            way_refusal(connection, "the desktop's page is missing in the world, or a program has "
+            service_refuse(connection, "the desktop's page is missing in the world, or a program has "
                                     "its port 7080; --vnc needs neither");
             return false;
         }
@@ -161,7 +161,7 @@ static void say(struct connection *connection, const char *sentence)
 {
     const struct screen_request *request = connection_state(connection);
     if (!request->is_viewer) /* RFB has no message for it */
-        way_refusal(connection, sentence);
+        service_refuse(connection, sentence);
 }
 
 static void gone(struct connection *connection)

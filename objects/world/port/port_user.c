@@ -38,7 +38,7 @@ const struct port_service port_user = {.word = "user",
                                        .for_programs = true,
                                        .matches = matches,
                                        .begin = begin,
-                                       .say = way_refusal,
+                                       .say = service_refuse,
                                        .arrived = nothing,
                                        .writable = nothing,
                                        .gone = nothing};

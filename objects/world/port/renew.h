@@ -3,6 +3,6 @@
 #define OBJECTS_WORLD_PORT_RENEW_H
 
 /* In each round of the scheduler: cheap. */
-void renewals_tell(void);
+void live_update_reply(void);
 
 #endif

@@ -137,7 +137,7 @@ static int64_t answer_seated(const struct asked *asked)
     }
 }
 
-static int64_t tell_of_session(enum python_fact fact)
+static int64_t report_of_session(enum python_fact fact)
 {
     struct session *session = seats_session();
     unsigned columns, rows;
@@ -162,7 +162,7 @@ static int64_t tell_of_session(enum python_fact fact)
     }
 }
 
-static int64_t tell(uint64_t fact)
+static int64_t report(uint64_t fact)
 {
     switch (fact) {
     case PYTHON_FACT_RESUMED:
@@ -179,15 +179,15 @@ static int64_t tell(uint64_t fact)
         return plants_count();
     default:
         if (fact <= PYTHON_FACT_READS_CLIENT)
-            return tell_of_session((enum python_fact)fact);
-        return fact <= PYTHON_FACT_SHARE ? (int64_t)seats_tell_memory((enum python_fact)fact)
+            return report_of_session((enum python_fact)fact);
+        return fact <= PYTHON_FACT_SHARE ? (int64_t)seats_report_memory((enum python_fact)fact)
                                          : -EINVAL;
     }
 }
 
 /* --- The cluster ------------------------------------------------------------------------------ */
 
-static int64_t tell_status(const struct asked *asked)
+static int64_t report_status(const struct asked *asked)
 {
     struct abi_status status = {0};
     if (abi_call(ABI_CALL_STATUS, (uintptr_t)&status, sizeof status, 0) != 0)
@@ -195,7 +195,7 @@ static int64_t tell_status(const struct asked *asked)
     return give(asked, &status, sizeof status);
 }
 
-static int64_t tell_moment(const struct asked *asked)
+static int64_t report_restore_point(const struct asked *asked)
 {
     struct abi_moment moment = {0};
     int64_t result = abi_call(ABI_CALL_MOMENT, (uintptr_t)&moment, sizeof moment, asked->number);
@@ -237,9 +237,9 @@ static int64_t answer_about_cluster(const struct asked *asked)
 {
     switch (asked->request) {
     case PYTHON_STATUS:
-        return tell_status(asked);
+        return report_status(asked);
     case PYTHON_MOMENT:
-        return tell_moment(asked);
+        return report_restore_point(asked);
     case PYTHON_COMMITTED:
         return asked->number == 0 ? -EINVAL : abi_call(ABI_CALL_COMMIT, asked->number, 0, 0) != 0;
     case PYTHON_COMMIT:
@@ -286,7 +286,7 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
     bool is_stream = request >= PYTHON_WRITE && request <= PYTHON_READ;
     if (request >= PYTHON_REQUESTS_COUNT || !python_is_there())
         return -EINVAL;
-    if (!process_current()->is_builtin && identity_current()->users[EFFECTIVE] != 0 &&
+    if (!process_current()->is_builtin && credentials_current()->uids[EFFECTIVE] != 0 &&
         !(is_stream && streams_are_open()))
         return -EPERM;
     switch (asked.request) {
@@ -312,7 +312,7 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
     case PYTHON_NAME:
         return answer_seated(&asked);
     case PYTHON_FACT:
-        return tell(number);
+        return report(number);
     case PYTHON_SESSIONS:
     case PYTHON_THREADS:
         return list(&asked);

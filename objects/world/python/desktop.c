@@ -47,7 +47,7 @@ static struct desktop *desktop(void)
 
 void desktop_look_for_page(void)
 {
-    if (web == NULL && python_is_there() && own_node(DESKTOP_PAGE "index", true) != NULL) {
+    if (web == NULL && python_is_there() && own_inode(DESKTOP_PAGE "index", true) != NULL) {
         struct desktop *new = calloc(1, sizeof *new);
         web = new == NULL ? NULL : &new->web;
     }
@@ -108,9 +108,9 @@ static int64_t give_link(uint64_t to, uint64_t bytes)
     return program_give(to, key, ACCESS_KEY_BYTES) ? (int64_t)ACCESS_KEY_BYTES : -EFAULT;
 }
 
-static int64_t wait_for_browsers(const struct python_browsers *wish)
+static int64_t wait_for_browsers(const struct python_browsers *launch_request)
 {
-    struct file *changes = file_of(wish->changes);
+    struct file *changes = file_of(launch_request->changes);
     desktop()->changes = changes;
     int64_t error = changes == NULL ? task_wait(browsers_event(), ABI_NEVER)
                                     : file_wait(changes, browsers_event(), ABI_NEVER);
@@ -120,24 +120,24 @@ static int64_t wait_for_browsers(const struct python_browsers *wish)
 
 static int64_t receive(uint64_t buffer, uint64_t bytes)
 {
-    struct python_browsers told;
+    struct python_browsers reported;
     struct browser_event event;
-    if (bytes < sizeof told + WEB_MESSAGE_BYTES_MAX)
+    if (bytes < sizeof reported + WEB_MESSAGE_BYTES_MAX)
         return -EINVAL;
-    if (!program_take(&told, buffer, sizeof told))
+    if (!program_take(&reported, buffer, sizeof reported))
         return -EFAULT;
     desktop()->observer = thread_current()->number;
-    desktop()->heeds_all = told.heeds_all != 0;
-    uint64_t pause_ns = told.pause_ms < 0 ? ABI_NEVER : (uint32_t)told.pause_ms * NS_PER_MS;
+    desktop()->heeds_all = reported.heeds_all != 0;
+    uint64_t pause_ns = reported.pause_ms < 0 ? ABI_NEVER : (uint32_t)reported.pause_ms * NS_PER_MS;
     while (!browsers_next(pause_ns, &event)) {
-        int64_t error = wait_for_browsers(&told);
+        int64_t error = wait_for_browsers(&reported);
         if (error != 0)
             return error;
     }
-    told.kind = event.kind;
-    told.number = event.number;
-    bool is_given = program_give(buffer, &told, sizeof told) &&
-                    program_give(buffer + sizeof told, event.text, event.bytes);
+    reported.kind = event.kind;
+    reported.number = event.number;
+    bool is_given = program_give(buffer, &reported, sizeof reported) &&
+                    program_give(buffer + sizeof reported, event.text, event.bytes);
     return is_given ? (int64_t)event.bytes : -EFAULT;
 }
 
@@ -215,7 +215,7 @@ static void take_refusal(void *client, const char *reason)
 
 /* Nothing is called any more once its client has gone, which is at once. */
 KEPT(175)
-static const struct exec_way nobody = {.named = take_name, .refused = take_refusal};
+static const struct exec_handler nobody = {.named = take_name, .refused = take_refusal};
 
 static void begin_program(struct beginning *beginning, bool is_own, struct word name,
                           struct word source)
@@ -242,17 +242,17 @@ static void begin_program(struct beginning *beginning, bool is_own, struct word 
 }
 
 /* Returns why not; NULL: it has begun. */
-static const char *begin_wish(struct word name, struct word wish)
+static const char *begin_request(struct word name, struct word launch_request)
 {
     if (!session_name_is_valid(name.text, name.bytes))
         return session_name_rule;
     if (session_find(name.text, name.bytes) != NULL)
         return "there is a session of that name";
-    char *taken = malloc(wish.bytes + 1);
+    char *taken = malloc(launch_request.bytes + 1);
     if (taken == NULL)
         return "the world's memory is full";
-    memcpy(taken, wish.text, wish.bytes + 1);
-    return sessions_begin_program(name.text, name.bytes, taken, wish.bytes + 1);
+    memcpy(taken, launch_request.text, launch_request.bytes + 1);
+    return sessions_begin_program(name.text, name.bytes, taken, launch_request.bytes + 1);
 }
 
 /* Zeros behind the text are room for the answer. */
@@ -274,7 +274,7 @@ static int64_t begin(uint64_t how, uint64_t buffer, uint64_t bytes)
     struct word text = {asked + name.bytes + 1, used - name.bytes - 1};
     if (how == PYTHON_BEGIN_WISH) {
         take_name(&beginning, asked);
-        beginning.refusal = begin_wish(name, text);
+        beginning.refusal = begin_request(name, text);
     } else {
         begin_program(&beginning, how == PYTHON_BEGIN_OWN, name, text);
     }

@@ -101,14 +101,14 @@ static void fail(struct job *job, const char *sentence)
 /* Only from a thread. */
 struct process *jobs_start_interpreter(char *reason)
 {
-    static const char wish[] = "a" PYTHON_PROGRAM "\0a" PYTHON_SERVES "\0eHOME=/\0d/";
+    static const char launch_request[] = "a" PYTHON_PROGRAM "\0a" PYTHON_SERVES "\0eHOME=/\0d/";
     int status;
     struct file *const files[3] = {streams_file(STREAM_OUTPUT), NULL, streams_file(STREAM_ERRORS)};
     struct process *process = NULL;
     (void)snprintf(reason, PYTHON_SENTENCE_BYTES,
                    "Python cannot start: the world's memory is full\n");
     if (files[0] != NULL && files[2] != NULL)
-        process = run_start(wish, sizeof wish, files, reason, PYTHON_SENTENCE_BYTES, &status);
+        process = run_start(launch_request, sizeof launch_request, files, reason, PYTHON_SENTENCE_BYTES, &status);
     else if (files[0] != NULL || files[2] != NULL)
         file_release(files[0] != NULL ? files[0] : files[2]);
     if (process != NULL)
@@ -515,7 +515,7 @@ static void forget(struct session *session)
         python->forgotten[session_number(session)] = session_thread(session)->number;
         task_event(python);
     }
-    spot_set(&own->folder, (struct spot){0});
+    path_set(&own->cwd, (struct path){0});
     *own = (struct python_session){.has_names = false};
 }
 
@@ -552,7 +552,7 @@ const struct language language_python = {.converse = converse,
 
 void python_look_for_interpreter(void)
 {
-    if (python != NULL || own_node(PYTHON_PROGRAM, true) == NULL)
+    if (python != NULL || own_inode(PYTHON_PROGRAM, true) == NULL)
         return;
     budget_add_session_stacks();
     python = calloc(1, sizeof *python);
@@ -577,7 +577,7 @@ void python_begin_history(void)
     plants_begin_history();
     loss_begin_history();
     if (abi_info()->history == ABI_HISTORY_STILL) {
-        seats_stand_still();
+        seats_pause();
         withhold_jobs();
     }
     task_event(python);
@@ -590,9 +590,9 @@ bool python_is_there(void)
 
 bool python_has_rival(void)
 {
-    const struct node *first = own_node("/usr/local/bin/python3", true);
-    const struct node *found = first != NULL ? first : own_node("/usr/bin/python3", true);
-    return found != NULL && found != own_node(PYTHON_PROGRAM, true) &&
-           found != own_node("/usr/local/bin/python" PYTHON_VERSION, true) &&
-           found != own_node("/usr/bin/python" PYTHON_VERSION, true);
+    const struct inode *first = own_inode("/usr/local/bin/python3", true);
+    const struct inode *found = first != NULL ? first : own_inode("/usr/bin/python3", true);
+    return found != NULL && found != own_inode(PYTHON_PROGRAM, true) &&
+           found != own_inode("/usr/local/bin/python" PYTHON_VERSION, true) &&
+           found != own_inode("/usr/bin/python" PYTHON_VERSION, true);
 }

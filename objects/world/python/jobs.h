@@ -12,7 +12,7 @@ struct process;
 struct session;
 
 struct python_session {
-    struct spot folder; /* of its threads in the interpreter; zeros until the first one comes */
+    struct path cwd; /* of its threads in the interpreter; zeros until the first one comes */
     uint64_t stall_ns;  /* until when viewers that take nothing are waited for; 0: none is */
     uint64_t charge;    /* bytes by which its threads have let the interpreter grow */
     bool has_names;

@@ -19,7 +19,7 @@
 #define PYTHON_REVIVAL_STACK_BYTES (1ull << 20) /* the first thread runs Python on it */
 #define PYTHON_REVIVAL_LOOK_MS 250u
 /* A call that is cut short may leave its object half changed, so it gets time to return. */
-#define PYTHON_REVIVAL_PATIENCE_MS 10000u
+#define PYTHON_REVIVAL_TIMEOUT_MS 10000u
 #define PYTHON_REVIVAL_WATCH_MS 60000u /* as long as the command waits for a copy's Python */
 
 #define PYTHON_PLANTS_MAX SESSIONS_MAX /* memory ends before */

@@ -19,7 +19,7 @@ static struct http_text take_word(const char **rest)
     return (struct http_text){start, bytes};
 }
 
-static struct node *find(const char *index, struct http_text wanted, struct asset *asset)
+static struct inode *find(const char *index, struct http_text wanted, struct asset *asset)
 {
     char name[sizeof DESKTOP_PAGE + NAME_BYTES_MAX];
     for (;;) {
@@ -31,41 +31,41 @@ static struct node *find(const char *index, struct http_text wanted, struct asse
             continue;
         (void)snprintf(asset->type, sizeof asset->type, "%.*s", (int)type.bytes, type.at);
         (void)snprintf(name, sizeof name, DESKTOP_PAGE "%.*s", (int)file.bytes, file.at);
-        return own_node(name, true);
+        return own_inode(name, true);
     }
 }
 
 /* By its checksum and its length, with which gzip ends: the same in all worlds of a release. */
-static void make_tag(const struct node *node, struct asset *asset)
+static void make_tag(const struct inode *inode, struct asset *asset)
 {
     uint64_t end = 0;
-    if (node->bytes >= sizeof end)
-        (void)node_read(node, node->bytes - sizeof end, &end, sizeof end);
+    if (inode->size >= sizeof end)
+        (void)inode_read(inode, inode->size - sizeof end, &end, sizeof end);
     (void)snprintf(asset->tag, sizeof asset->tag, "\"%016llx\"", (unsigned long long)end);
 }
 
 bool asset_open(struct http_text path, struct asset *asset)
 {
     char *index = own_text_read(DESKTOP_PAGE "index", NULL);
-    struct node *node = index == NULL ? NULL : find(index, path, asset);
+    struct inode *inode = index == NULL ? NULL : find(index, path, asset);
     free(index);
-    if (node == NULL || !S_ISREG(node->mode))
+    if (inode == NULL || !S_ISREG(inode->mode))
         return false;
-    make_tag(node, asset);
-    node->opened++;
-    asset->content = node;
-    asset->bytes = node->bytes;
+    make_tag(inode, asset);
+    inode->open_count++;
+    asset->content = inode;
+    asset->bytes = inode->size;
     return true;
 }
 
 size_t asset_read(void *content, uint64_t at, void *to, size_t bytes)
 {
-    return node_read(content, at, to, bytes);
+    return inode_read(content, at, to, bytes);
 }
 
 void asset_close(void *content)
 {
-    struct node *node = content;
-    node->opened--;
-    node_release(node);
+    struct inode *inode = content;
+    inode->open_count--;
+    inode_release(inode);
 }

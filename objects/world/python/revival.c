@@ -81,18 +81,18 @@ bool revival_begin(struct process *process)
     process->ending = process->ends_at_once = false;
     process->status = 0;
     if (is_copy())
-        seats_stand_still();
+        seats_pause();
     return true;
 }
 
 /* --- Abandoning a thread ---------------------------------------------------------------------- */
 
-static bool read_whole(const struct node *file, uint64_t at, void *to, size_t bytes)
+static bool read_whole(const struct inode *file, uint64_t at, void *to, size_t bytes)
 {
-    return node_read(file, at, to, bytes) == bytes;
+    return inode_read(file, at, to, bytes) == bytes;
 }
 
-static bool read_section(const struct node *file, unsigned index, Elf64_Shdr *section)
+static bool read_section(const struct inode *file, unsigned index, Elf64_Shdr *section)
 {
     Elf64_Ehdr header;
     return read_whole(file, 0, &header, sizeof header) && header.e_type == ET_EXEC &&
@@ -101,7 +101,7 @@ static bool read_section(const struct node *file, unsigned index, Elf64_Shdr *se
 }
 
 /* False: the executable does not export them all. */
-static bool find_functions(const struct node *file, uint64_t addresses[FUNCTIONS])
+static bool find_functions(const struct inode *file, uint64_t addresses[FUNCTIONS])
 {
     Elf64_Shdr symbols = {0}, names;
     Elf64_Sym symbol;
@@ -116,7 +116,7 @@ static bool find_functions(const struct node *file, uint64_t addresses[FUNCTIONS
          at < symbols.sh_size && read_whole(file, symbols.sh_offset + at, &symbol, sizeof symbol);
          at += sizeof symbol) {
         char name[sizeof *functions] = "";
-        (void)node_read(file, names.sh_offset + symbol.st_name, name, sizeof name);
+        (void)inode_read(file, names.sh_offset + symbol.st_name, name, sizeof name);
         for (unsigned i = 0; i < FUNCTIONS; i++) {
             if (strncmp(name, functions[i], sizeof name) == 0) {
                 addresses[i] = symbol.st_value;
@@ -130,9 +130,9 @@ static bool find_functions(const struct node *file, uint64_t addresses[FUNCTIONS
 static bool install_handler(struct process *process)
 {
     const size_t bytes = (uintptr_t)revival_handler_end - (uintptr_t)revival_handler;
-    const struct region code = {.rights = PROT_READ | PROT_EXEC};
+    const struct region code = {.prot = PROT_READ | PROT_EXEC};
     uint64_t addresses[FUNCTIONS];
-    if (!find_functions(process->image.node, addresses))
+    if (!find_functions(process->exe.inode, addresses))
         return false;
     const int64_t mapped = space_map(process->space, 0, PAGE_BYTES, false, &code);
     const uint64_t at = (uint64_t)mapped;
@@ -151,12 +151,12 @@ static bool install_handler(struct process *process)
 /* Its own stack may have overflowed. */
 static bool abandon(struct task *task)
 {
-    const struct region stack = {.rights = PROT_READ | PROT_WRITE};
+    const struct region stack = {.prot = PROT_READ | PROT_WRITE};
     const int64_t at =
         space_map(task->process->space, 0, PYTHON_REVIVAL_STACK_BYTES, false, &stack);
     if (at < 0)
         return false;
-    task->alternate =
+    task->sigaltstack =
         (struct alternate_stack){.base = (uint64_t)at, .bytes = PYTHON_REVIVAL_STACK_BYTES};
     task->blocked = 0;
     signal_send(task->process, task, PYTHON_SIGNAL_ABANDON);
@@ -196,7 +196,7 @@ static void break_locks(struct process *process)
         const struct region *region =
             task->futex.where == process->space ? space_region(process->space, at) : NULL;
         uint32_t word = 0, unlocked = 0;
-        if (region == NULL || region->first > at || region->node == NULL ||
+        if (region == NULL || region->first > at || region->inode == NULL ||
             process_copy(process, at, &word, sizeof word, false) != sizeof word)
             continue;
         if (word == LOCK_IS_CONTENDED)
@@ -244,7 +244,7 @@ uint64_t revival_poll(uint64_t now_ns)
         return ABI_NEVER;
     }
     if (REVIVAL->has_handler)
-        look(process, is_copy() && since_ms >= PYTHON_REVIVAL_PATIENCE_MS);
+        look(process, is_copy() && since_ms >= PYTHON_REVIVAL_TIMEOUT_MS);
     REVIVAL->due_ns = now_ns + PYTHON_REVIVAL_LOOK_MS * NS_PER_MS;
     return REVIVAL->due_ns;
 }

@@ -47,11 +47,11 @@ struct thread *seats_face(void)
 void seats_take(struct thread *face)
 {
     struct task *task = task_current();
-    struct spot *folder = &python_session_of(face->session)->folder;
-    if (folder->node == NULL)
-        spot_set(folder, task->process->root);
+    struct path *dir = &python_session_of(face->session)->cwd;
+    if (dir->inode == NULL)
+        path_set(dir, task->process->root);
     task->seat = (struct seat){
-        .session = face->session, .face = face, .folder = folder, .face_number = face->number};
+        .session = face->session, .face = face, .cwd = dir, .face_number = face->number};
     task->thread->exec = face->exec;
     task->thread->sent = face->sent;
     task->thread->at_prompt = true;
@@ -69,7 +69,7 @@ void seats_hand_on(struct task *child)
     child->seat = task->seat;
     thread->at_prompt = true;
     if (!child->process->is_builtin) {
-        child->seat.folder = NULL;
+        child->seat.cwd = NULL;
         thread->exec = task->thread->exec;
         thread->sent = task->thread->sent;
         return;
@@ -101,7 +101,7 @@ void seats_clear(const struct session *session)
 /* As at a terminal, what has a group of its own is spared. */
 static bool is_in_front(const struct task *task)
 {
-    const struct process *leader = process_of(task->process->group);
+    const struct process *leader = process_of(task->process->pgid);
     return task == task->process->first && !task->process->is_builtin && leader != NULL &&
            leader->is_builtin;
 }
@@ -136,7 +136,7 @@ void seats_note_close(const struct file *file)
     }
 }
 
-void seats_stand_still(void)
+void seats_pause(void)
 {
     for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
         const struct process *process = task->process;
@@ -185,7 +185,7 @@ void seats_give_back(uint64_t bytes)
         python_session_of(seats_session())->charge -= bytes < charge() ? bytes : charge();
 }
 
-uint64_t seats_tell_memory(enum python_fact fact)
+uint64_t seats_report_memory(enum python_fact fact)
 {
     switch (fact) {
     case PYTHON_FACT_MEMORY:

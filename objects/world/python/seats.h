@@ -36,9 +36,9 @@ void seats_end_processes(const struct session *session);
 
 /* The world is a copy that is only read, and its programs are about to be held where they are. Those
  * of interpreters stop by themselves: one of them has the lock that new ones need. */
-void seats_stand_still(void);
+void seats_pause(void);
 
 /* One of the facts about memory. */
-uint64_t seats_tell_memory(enum python_fact fact);
+uint64_t seats_report_memory(enum python_fact fact);
 
 #endif

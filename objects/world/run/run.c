@@ -18,10 +18,10 @@
 enum { EXITED = 8 }; /* bits, of a status */
 
 struct run {
-    const struct run_way *way;
+    const struct run_handler *handler;
     void *client; /* NULL: it has gone */
-    char *wish;   /* until it has begun */
-    size_t wish_bytes;
+    char *launch_request;   /* until it has begun */
+    size_t request_bytes;
     struct thread *thread;     /* that begins it */
     struct terminal *terminal; /* NULL: it has none */
     struct file *files[3];     /* of the program, until it has begun */
@@ -36,11 +36,11 @@ struct run {
     uint64_t reserved[3];
 };
 
-static struct run runs[WAY_RUNS_MAX];
+static struct run runs[PORT_RUNS_MAX];
 static unsigned runs_used; /* no run stands behind so many */
 static bool runs_are_due;
 
-#define RUNS_END (runs + WAY_RUNS_MAX)
+#define RUNS_END (runs + PORT_RUNS_MAX)
 
 /* --- Ends ------------------------------------------------------------------------------------- */
 
@@ -61,7 +61,7 @@ static void forget(struct run *run)
     }
     if (run->terminal != NULL)
         terminal_leave(run->terminal);
-    free(run->wish);
+    free(run->launch_request);
     *run = (struct run){.used = false};
     while (runs_used > 0 && !runs[runs_used - 1].used)
         runs_used--;
@@ -87,7 +87,7 @@ static void let_go(struct run *run)
 static bool open_files(struct run *run)
 {
     unsigned columns, rows;
-    if (wish_terminal(run->wish, run->wish_bytes, &columns, &rows)) {
+    if (request_terminal(run->launch_request, run->request_bytes, &columns, &rows)) {
         run->terminal = terminal_new();
         if (run->terminal == NULL)
             return false;
@@ -95,7 +95,7 @@ static bool open_files(struct run *run)
         run->files[0] = terminal_file(run->terminal);
         return run->files[0] != NULL;
     }
-    for (unsigned i = 0; i < (run->way->merged ? 2 : 3); i++) {
+    for (unsigned i = 0; i < (run->handler->merged ? 2 : 3); i++) {
         struct file *ends[2];
         if (!pipe_files(ends))
             return false;
@@ -112,7 +112,7 @@ static void put_error(struct run *run, const char *line)
     if (run->terminal != NULL)
         (void)pipe_put(terminal_screen(run->terminal), line, strlen(line));
     else
-        (void)pipe_put(pipe_of(run->ends[run->way->merged ? 1 : 2]), line, strlen(line));
+        (void)pipe_put(pipe_of(run->ends[run->handler->merged ? 1 : 2]), line, strlen(line));
 }
 
 static void fail(struct run *run, const char *reason, int status)
@@ -134,10 +134,10 @@ static void run_thread(void *argument)
         return;
     }
     struct process *process =
-        run_start(run->wish, run->wish_bytes, run->files, reason, sizeof reason, &status);
+        run_start(run->launch_request, run->request_bytes, run->files, reason, sizeof reason, &status);
     memset(run->files, 0, sizeof run->files);
-    free(run->wish);
-    run->wish = NULL;
+    free(run->launch_request);
+    run->launch_request = NULL;
     if (process == NULL) {
         fail(run, reason, status);
         return;
@@ -145,30 +145,30 @@ static void run_thread(void *argument)
     if (reason[0] != 0)
         put_error(run, reason);
     run->process = process->id;
-    run->user = process->identity.users[REAL];
+    run->user = process->cred.uids[REAL];
     if (run->terminal != NULL)
-        terminal_set_session(run->terminal, process->session);
+        terminal_set_session(run->terminal, process->sid);
     if (run->signal != 0)
         run_signal(run, run->signal);
 }
 
 GATE(160, run_thread);
 
-struct run *run_begin(const struct run_way *way, void *client, char *wish, size_t bytes)
+struct run *run_begin(const struct run_handler *handler, void *client, char *launch_request, size_t bytes)
 {
     struct run *run = runs;
     while (run < RUNS_END && run->used)
         run++;
     if (run == RUNS_END) {
-        free(wish);
+        free(launch_request);
         return NULL;
     }
     *run =
-        (struct run){.used = true, .way = way, .client = client, .wish = wish, .wish_bytes = bytes};
+        (struct run){.used = true, .handler = handler, .client = client, .launch_request = launch_request, .request_bytes = bytes};
     if (run >= runs + runs_used)
         runs_used = (unsigned)(run - runs) + 1;
     runs_are_due = true;
-    run->stays = wish_has(wish, bytes, 'k');
+    run->stays = request_has(launch_request, bytes, 'k');
     if (open_files(run))
         return run;
     forget(run);
@@ -220,8 +220,8 @@ static void signal_group(struct run *run, int number, uint64_t sender)
         run->signal = number;
     for (struct process *process = processes_next(NULL); process != NULL && first != NULL;
          process = processes_next(process)) {
-        const uint32_t *users = process->identity.users;
-        if (process->group == first->group &&
+        const uint32_t *users = process->cred.uids;
+        if (process->pgid == first->pgid &&
             (sender == 0 || sender == users[REAL] || sender == users[SAVED]))
             signal_send(process, NULL, number);
     }
@@ -248,11 +248,11 @@ void run_leave(struct run *run)
     run->client = NULL;
     if (run->thread != NULL)
         return; /* that looks */
-    if (run->stays && (run->process != 0 || run->wish != NULL)) {
+    if (run->stays && (run->process != 0 || run->launch_request != NULL)) {
         run_end_input(run);
         return;
     }
-    if (run->terminal != NULL || !run->way->as_sshd) {
+    if (run->terminal != NULL || !run->handler->as_sshd) {
         run_signal(run, SIGHUP);
         run_signal(run, SIGCONT);
     }
@@ -265,25 +265,25 @@ void run_leave(struct run *run)
 /* Hand on what stands in the pipe. True: all of it. */
 static bool hand_on(struct run *run, struct pipe *pipe, bool errors)
 {
-    char piece[WAY_PIECE_BYTES];
+    char piece[PORT_PIECE_BYTES];
     int64_t bytes;
     while ((bytes = pipe_peek(pipe, piece, sizeof piece)) > 0) {
         size_t taken = run->client == NULL
                            ? (size_t)bytes
-                           : run->way->output(run->client, errors, piece, (size_t)bytes);
+                           : run->handler->output(run->client, errors, piece, (size_t)bytes);
         if (taken > 0)
             (void)pipe_take(pipe, piece, taken);
         if (taken < (size_t)bytes)
             return false;
     }
-    return bytes == 0 || run->terminal != NULL || !run->way->as_sshd;
+    return bytes == 0 || run->terminal != NULL || !run->handler->as_sshd;
 }
 
 static void ask_for_input(struct run *run)
 {
-    if (run->terminal != NULL ? terminal_room(run->terminal) >= WAY_INPUT_BYTES
+    if (run->terminal != NULL ? terminal_room(run->terminal) >= PORT_INPUT_BYTES
                               : run->ends[0] != NULL && pipe_is_wanted(pipe_of(run->ends[0])))
-        run->way->ask(run->client, WAY_INPUT_BYTES);
+        run->handler->ask(run->client, PORT_INPUT_BYTES);
 }
 
 static void bring_on(struct run *run)
@@ -298,9 +298,9 @@ static void bring_on(struct run *run)
     for (unsigned i = 1; i < 3; i++)
         all = (run->ends[i] == NULL || hand_on(run, pipe_of(run->ends[i]), i == 2)) && all;
     bool is_through = run->over && all;
-    if (!is_through && run->client != NULL && (!run->over || run->way->as_sshd))
+    if (!is_through && run->client != NULL && (!run->over || run->handler->as_sshd))
         ask_for_input(run);
-    else if (is_through && (run->client == NULL || run->way->ended(run->client, run->status)))
+    else if (is_through && (run->client == NULL || run->handler->ended(run->client, run->status)))
         forget(run);
 }
 
@@ -309,9 +309,9 @@ void runs_poll(bool may_start)
     if (runs_are_due)
         runs_are_due = false;
     for (struct run *run = runs; run < runs + runs_used; run++) {
-        if (!run->used || run->thread != NULL || (run->wish != NULL && !may_start))
+        if (!run->used || run->thread != NULL || (run->launch_request != NULL && !may_start))
             continue;
-        if (run->wish != NULL) /* no thread: many begin at once, and each is quick */
+        if (run->launch_request != NULL) /* no thread: many begin at once, and each is quick */
             run->thread = thread_create(THREAD_EXEC, gate_run_thread, run, NULL);
         else
             bring_on(run);

@@ -20,7 +20,7 @@ struct run;
 struct terminal;
 
 /* How a client is told. Runs point to it: it is KEPT. */
-struct run_way {
+struct run_handler {
     bool merged; /* errors are output */
     /* Without a terminal the pipes are all that joins them: the end comes when nobody can write any
      * more, and a client that goes sends no signal. */
@@ -47,7 +47,7 @@ struct run_way {
  *
  * Begin it. `wish`, from malloc, is taken. What is wrong with it is told as the program's own errors,
  * with the exit status that shells have for it. NULL: there is no place. */
-struct run *run_begin(const struct run_way *way, void *client, char *wish, size_t bytes);
+struct run *run_begin(const struct run_handler *handler, void *client, char *launch_request, size_t bytes);
 #define RUN_NO_PLACE "too many programs run at once, or there is no memory"
 
 /* NULL: it has none. */

@@ -9,15 +9,15 @@ struct file;
 struct process;
 
 /* The size of the terminal that `wish` (run.h) asks for. False: none. */
-bool wish_terminal(const char *wish, size_t bytes, unsigned *columns, unsigned *rows);
+bool request_terminal(const char *launch_request, size_t bytes, unsigned *columns, unsigned *rows);
 
 /* Is there a text with this letter? */
-bool wish_has(const char *wish, size_t bytes, char letter);
+bool request_has(const char *launch_request, size_t bytes, char letter);
 
 /* The program with these open files (NULL: the one before), whose references are taken, also if it
  * cannot be: then NULL, a line in `reason`, and the exit status for it. If it runs, `reason` is empty
  * or a line that warns its user. Only from a thread. */
-struct process *run_start(const char *wish, size_t bytes, struct file *const files[3], char *reason,
+struct process *run_start(const char *launch_request, size_t bytes, struct file *const files[3], char *reason,
                           size_t reason_bytes, int *status);
 
 #endif

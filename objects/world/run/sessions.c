@@ -100,7 +100,7 @@ static bool ended(void *session, int status)
 }
 
 KEPT(153)
-static const struct run_way way = {.merged = true, .output = output, .ended = ended, .ask = ask};
+static const struct run_handler handler = {.merged = true, .output = output, .ended = ended, .ask = ask};
 
 static void resized(struct session *session)
 {
@@ -125,8 +125,8 @@ static const struct process *first_of(int group)
     const struct process *first = NULL;
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if (process->group == group && !process->ended &&
-            (first == NULL || process->born_ns < first->born_ns))
+        if (process->pgid == group && !process->ended &&
+            (first == NULL || process->start_ns < first->start_ns))
             first = process;
     }
     return first;
@@ -152,7 +152,7 @@ static void look(struct session *session)
     /* A login shell, and only that, has a dash before its name. */
     bool is_at_prompt = front->id == run_process(program->run) && bytes > 0 && words[0] == '-';
     thread_set_runs(thread, words, is_at_prompt ? 0 : bytes);
-    thread->since_ns -= abi_clock() - front->born_ns;
+    thread->since_ns -= abi_clock() - front->start_ns;
 }
 
 /* --- The end ---------------------------------------------------------------------------------- */
@@ -161,7 +161,7 @@ static void signal_groups(const struct program *program, int number)
 {
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if (process->group == program->groups[0] || process->group == program->groups[1])
+        if (process->pgid == program->groups[0] || process->pgid == program->groups[1])
             signal_send(process, NULL, number);
     }
 }
@@ -253,20 +253,20 @@ static const struct language language = {.converse = converse,
                                          .look = look,
                                          .stop = stop};
 
-const char *sessions_begin_program(const char *name, size_t name_bytes, char *wish, size_t bytes)
+const char *sessions_begin_program(const char *name, size_t name_bytes, char *launch_request, size_t bytes)
 {
     unsigned columns, rows;
     const char *refusal = "a session's program needs a terminal";
-    struct session *session = wish_terminal(wish, bytes, &columns, &rows)
+    struct session *session = request_terminal(launch_request, bytes, &columns, &rows)
                                   ? session_create_in(&language, name, name_bytes, &refusal)
                                   : NULL;
     if (session == NULL) {
-        free(wish);
+        free(launch_request);
         return refusal;
     }
     struct program *program = program_of(session);
     session_set_size(session, columns, rows);
-    program->run = run_begin(&way, session, wish, bytes);
+    program->run = run_begin(&handler, session, launch_request, bytes);
     program->is_stopped = program->run == NULL; /* it ends when its thread first runs */
     return program->run == NULL ? RUN_NO_PLACE : NULL;
 }

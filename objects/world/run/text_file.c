@@ -8,10 +8,10 @@
 
 struct text_file text_file_open(const char *path)
 {
-    struct place place;
-    bool is_there = tree_find(tree_root(), path, true, &place) == 0 && place.node != NULL &&
-                    S_ISREG(place.node->mode);
-    return (struct text_file){.node = is_there ? place.node : NULL};
+    struct path_lookup lookup;
+    bool is_there = tree_find(tree_root(), path, true, &lookup) == 0 && lookup.inode != NULL &&
+                    S_ISREG(lookup.inode->mode);
+    return (struct text_file){.inode = is_there ? lookup.inode : NULL};
 }
 
 bool text_file_take_line(struct text_file *file, char *line, size_t bytes_max)
@@ -19,12 +19,12 @@ bool text_file_take_line(struct text_file *file, char *line, size_t bytes_max)
     char piece[128];
     size_t bytes = 0;
     const char *end = NULL;
-    if (file->node == NULL || file->at >= file->node->bytes)
+    if (file->inode == NULL || file->at >= file->inode->size)
         return false;
-    while (end == NULL && file->at < file->node->bytes) {
-        if (file->at >= WAY_TEXT_FILE_BYTES_MAX)
+    while (end == NULL && file->at < file->inode->size) {
+        if (file->at >= PORT_TEXT_FILE_BYTES_MAX)
             return false;
-        size_t got = node_read(file->node, file->at, piece, sizeof piece);
+        size_t got = inode_read(file->inode, file->at, piece, sizeof piece);
         end = memchr(piece, '\n', got);
         size_t part = end == NULL ? got : (size_t)(end - piece);
         if (bytes + part < bytes_max)

@@ -8,11 +8,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct node;
+struct inode;
 
 /* Valid until anything else runs. */
 struct text_file {
-    const struct node *node; /* NULL: there is no such file, and it has no lines */
+    const struct inode *inode; /* NULL: there is no such file, and it has no lines */
     uint64_t at;
     unsigned line; /* the number of the last one that was taken */
 };

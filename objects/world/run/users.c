@@ -54,7 +54,7 @@ static bool copy(char *to, size_t bytes_max, const char *text, const char *if_em
 
 bool user_find(const char *name, struct user *user)
 {
-    char line[WAY_USER_LINE_BYTES_MAX], *fields[USER_FIELDS];
+    char line[PORT_USER_LINE_BYTES_MAX], *fields[USER_FIELDS];
     struct text_file file = text_file_open("/etc/passwd");
     while (*name != 0 && text_file_take_line(&file, line, sizeof line)) {
         if (split(line, fields, USER_FIELDS) && strcmp(fields[USER_NAME], name) == 0 &&
@@ -75,7 +75,7 @@ bool user_may_log_in(const struct user *user)
     const char *name = strrchr(user->shell, '/');
     if (name == NULL || strcmp(name, "/nologin") == 0 || strcmp(name, "/false") == 0)
         return false;
-    const struct node *shell = text_file_open(user->shell).node;
+    const struct inode *shell = text_file_open(user->shell).inode;
     return user->id == 0 || (shell != NULL && (shell->mode & 0111) != 0);
 }
 
@@ -101,7 +101,7 @@ static bool read_days(char *entry, int64_t days[SHADOW_NUMBERS])
 
 static const char *judge_entry(char *entry)
 {
-    int64_t days[SHADOW_NUMBERS], today = (int64_t)(node_now_ns() / DAY_NS);
+    int64_t days[SHADOW_NUMBERS], today = (int64_t)(inode_now_ns() / DAY_NS);
     if (!read_days(entry, days))
         return "the account's entry in " SHADOW " is malformed";
     if (days[DAY_EXPIRES] >= 0 && today >= days[DAY_EXPIRES])
@@ -114,13 +114,13 @@ static const char *judge_entry(char *entry)
 
 const char *user_why_closed(const struct user *user)
 {
-    char text[WAY_USER_LINE_BYTES_MAX];
+    char text[PORT_USER_LINE_BYTES_MAX];
     size_t name_bytes = strlen(user->name);
     struct text_file file = text_file_open(SHADOW);
-    if (user->id != 0 && own_node("/etc/nologin", true) != NULL)
+    if (user->id != 0 && own_inode("/etc/nologin", true) != NULL)
         return "only root may log in while /etc/nologin exists";
-    if (file.node == NULL)
-        return own_node(SHADOW, false) == NULL ? NULL : SHADOW " is not a readable file";
+    if (file.inode == NULL)
+        return own_inode(SHADOW, false) == NULL ? NULL : SHADOW " is not a readable file";
     for (uint64_t from = 0; text_file_take_line(&file, text, sizeof text); from = file.at) {
         char *line = text_skip_mark(text), *cr = strchr(line, '\r');
         /* Such a line could hide the user's entry. */
@@ -132,7 +132,7 @@ const char *user_why_closed(const struct user *user)
         if (strncmp(line, user->name, name_bytes) == 0 && line[name_bytes] == ':')
             return judge_entry(line + name_bytes + 1);
     }
-    return file.at < file.node->bytes ? SHADOW " is too long to be read" : NULL;
+    return file.at < file.inode->size ? SHADOW " is too long to be read" : NULL;
 }
 
 static bool is_member(const char *members, const char *name)
@@ -146,17 +146,17 @@ static bool is_member(const char *members, const char *name)
     return false;
 }
 
-void user_become(const struct user *user, struct identity *identity)
+void user_become(const struct user *user, struct credentials *cred)
 {
-    char line[WAY_USER_LINE_BYTES_MAX], *fields[GROUP_FIELDS];
+    char line[PORT_USER_LINE_BYTES_MAX], *fields[GROUP_FIELDS];
     struct text_file file = text_file_open("/etc/group");
     uint32_t group;
-    identity->more[0] = user->group;
-    identity->more_count = 1;
-    while (identity->more_count < GROUPS_MAX && text_file_take_line(&file, line, sizeof line)) {
+    cred->supplementary[0] = user->group;
+    cred->supplementary_count = 1;
+    while (cred->supplementary_count < GROUPS_MAX && text_file_take_line(&file, line, sizeof line)) {
         if (split(line, fields, GROUP_FIELDS) && read_id(fields[GROUP_ID], &group) &&
             group != user->group && is_member(fields[GROUP_MEMBERS], user->name))
-            identity->more[identity->more_count++] = group;
+            cred->supplementary[cred->supplementary_count++] = group;
     }
-    identity_become(identity, user->id, user->group);
+    credentials_become(cred, user->id, user->group);
 }

@@ -10,12 +10,12 @@
 
 #include "objects/world/run/limits.h"
 
-struct identity;
+struct credentials;
 
 struct user {
     uint32_t id, group;
-    char name[WAY_USER_NAME_BYTES_MAX + 1];
-    char home[WAY_USER_PATH_BYTES_MAX + 1], shell[WAY_USER_PATH_BYTES_MAX + 1];
+    char name[PORT_USER_NAME_BYTES_MAX + 1];
+    char home[PORT_USER_PATH_BYTES_MAX + 1], shell[PORT_USER_PATH_BYTES_MAX + 1];
 };
 
 /* False: there is none of that name. */
@@ -32,6 +32,6 @@ bool user_may_log_in(const struct user *user);
 const char *user_why_closed(const struct user *user);
 
 /* Root's identity becomes the user's, with the first GROUPS_MAX groups that name the user. */
-void user_become(const struct user *user, struct identity *identity);
+void user_become(const struct user *user, struct credentials *cred);
 
 #endif

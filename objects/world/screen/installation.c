@@ -11,7 +11,7 @@
 
 bool screen_is_installed(void)
 {
-    return own_node("/usr/lib/systemd/system/eidolon-screen@.service", true) != NULL;
+    return own_inode("/usr/lib/systemd/system/eidolon-screen@.service", true) != NULL;
 }
 
 bool screen_find_default_user(char name[SCREEN_USER_BYTES_MAX + 1])
@@ -34,5 +34,5 @@ bool screen_starts_at_boot(void)
     if (!screen_find_default_user(name))
         return false;
     (void)snprintf(path, sizeof path, ENABLED, name);
-    return own_node(path, true) != NULL;
+    return own_inode(path, true) != NULL;
 }

@@ -93,7 +93,7 @@ static bool start_ended(void *client, int status)
 }
 
 KEPT(184)
-static const struct run_way start_way = {
+static const struct run_handler start_handler = {
     .merged = true, .output = drop_output, .ended = start_ended, .ask = give_no_input};
 
 static bool is_starting(const char *user)
@@ -107,11 +107,11 @@ static bool is_starting(const char *user)
 
 static void start_session(struct screen_relay *relay, const char *verb)
 {
-    char *wish = malloc(TEXT_BYTES);
-    if (wish != NULL) {
+    char *launch_request = malloc(TEXT_BYTES);
+    if (launch_request != NULL) {
         const int bytes =
-            snprintf(wish, TEXT_BYTES, "asystemctl%ca%s%ca" SCREEN_UNIT, 0, verb, 0, relay->user);
-        relay->runs_start = run_begin(&start_way, relay, wish, (size_t)bytes + 1) != NULL;
+            snprintf(launch_request, TEXT_BYTES, "asystemctl%ca%s%ca" SCREEN_UNIT, 0, verb, 0, relay->user);
+        relay->runs_start = run_begin(&start_handler, relay, launch_request, (size_t)bytes + 1) != NULL;
     }
     if (!relay->runs_start)
         close_viewer(relay, RUN_NO_PLACE);
@@ -143,9 +143,9 @@ static void connect_relay(struct screen_relay *relay)
         return;
     }
     (void)snprintf(text, sizeof text, SCREEN_SOCKET, relay->user);
-    const struct node *node = own_node(text, false);
+    const struct inode *inode = own_inode(text, false);
     const int64_t error =
-        node == NULL ? -ENOENT : own_socket_connect_unix(node, user.id, user.group, &relay->socket);
+        inode == NULL ? -ENOENT : own_socket_connect_unix(inode, user.id, user.group, &relay->socket);
     if (error == 0) {
         screens_note_due();
         if (!relay->ops->opened(relay->viewer, relay->user))

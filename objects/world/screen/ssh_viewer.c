@@ -87,7 +87,7 @@ static void begin(struct ssh_channel *channel, const char *host, size_t bytes)
     const char *login = grant->user_shell != NULL ? ssh_channel_login(channel) : "";
     struct word user;
     if (!parse_host((struct word){host, bytes}, login, &user)) {
-        ssh_channel_hand_over(channel, &way_port, host, bytes);
+        ssh_channel_hand_over(channel, &channel_tcpip, host, bytes);
     } else if (ssh_channel_port(channel) != SCREEN_PORT) {
         ssh_channel_refuse(channel, "a screen has only the port 5900");
     } else if (grant->has_command) {
@@ -113,5 +113,5 @@ static void gone(struct ssh_channel *channel)
 }
 
 KEPT(188)
-const struct ssh_service way_screen_or_port = {
+const struct ssh_service channel_screen_or_tcpip = {
     .begin = begin, .arrived = note, .writable = note, .gone = gone};

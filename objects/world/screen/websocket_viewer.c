@@ -119,7 +119,7 @@ static void gone(struct socket *socket)
 }
 
 KEPT(186)
-const struct socket_way way_screen = {.path = "/screen",
+const struct socket_handler handler_screen = {.path = "/screen",
                                       .state_bytes = sizeof(struct websocket_viewer),
                                       .message_bytes_max = UINT32_MAX, /* none is kept whole */
                                       .begin = begin,

@@ -28,7 +28,7 @@ struct crash_suspect {
     uint64_t key;        /* a hash of its name; 0: the entry is free */
     uint64_t written_ns; /* the mtime of its state file */
     uint64_t seen_ns;    /* the scan that saw that file last */
-    uint64_t changed_ns; /* ... and that saw it change */
+    uint64_t mtime_ns; /* ... and that saw it change */
     uint32_t restarts, in_a_row;
     enum crash_activity activity;
     uint32_t reserved;
@@ -45,11 +45,11 @@ STATE_VARIABLE(struct crash_loops, crash_loops);
 
 /* --- State files ------------------------------------------------------------------------------ */
 
-static void read_numbers(const struct node *file, uint32_t numbers[RECORD_NUMBERS])
+static void read_numbers(const struct inode *file, uint32_t numbers[RECORD_NUMBERS])
 {
     char head[RECORD_HEAD_BYTES] = "";
     const char *at = head;
-    (void)node_read(file, 0, head, sizeof head - 1);
+    (void)inode_read(file, 0, head, sizeof head - 1);
     for (unsigned i = 0; i < RECORD_NUMBERS; i++) {
         numbers[i] = 0;
         for (at += strspn(at, " -"); *at >= '0' && *at <= '9'; at++)
@@ -86,7 +86,7 @@ static struct crash_suspect *find(uint64_t key)
     return NULL;
 }
 
-static void update(struct crash_suspect *suspect, const struct node *file, bool is_container)
+static void update(struct crash_suspect *suspect, const struct inode *file, bool is_container)
 {
     uint32_t numbers[RECORD_NUMBERS];
     read_numbers(file, numbers);
@@ -97,8 +97,8 @@ static void update(struct crash_suspect *suspect, const struct node *file, bool 
         suspect->in_a_row += restarts - suspect->restarts;
     suspect->restarts = restarts;
     suspect->activity = is_container ? activity_of_container(numbers) : activity_of_unit(numbers);
-    suspect->written_ns = file->changed_ns;
-    suspect->changed_ns = STATE(crash_loops).scanned_ns;
+    suspect->written_ns = file->mtime_ns;
+    suspect->mtime_ns = STATE(crash_loops).scanned_ns;
 }
 
 /* Between two runs, systemd reports a unit as failed and as inactive for a moment. */
@@ -109,7 +109,7 @@ static bool has_settled(uint64_t since_ns)
 
 static bool is_given_up(const struct crash_suspect *suspect)
 {
-    return suspect->activity == CRASH_FAILED && has_settled(suspect->changed_ns);
+    return suspect->activity == CRASH_FAILED && has_settled(suspect->mtime_ns);
 }
 
 static bool is_cleared(const struct crash_suspect *suspect)
@@ -118,20 +118,20 @@ static bool is_cleared(const struct crash_suspect *suspect)
         return suspect->restarts < CRASH_LOOP_FAILED_RESTARTS;
     return suspect->restarts == 0 || suspect->activity == CRASH_STOPPED ||
            (suspect->activity == CRASH_RUNS &&
-            suspect->seen_ns - suspect->changed_ns >= CRASH_LOOP_STEADY_S * NS_PER_S);
+            suspect->seen_ns - suspect->mtime_ns >= CRASH_LOOP_STEADY_S * NS_PER_S);
 }
 
 /* Only a file that was just written is read: an older one may be paged out, or even lost. */
-static bool is_in_loop(const char *name, const struct node *file, bool is_container)
+static bool is_in_loop(const char *name, const struct inode *file, bool is_container)
 {
     struct crash_loops *all = &STATE(crash_loops);
     const uint64_t key = hash64(is_container, name, strlen(name)) | 1;
     struct crash_suspect *suspect = find(key);
-    if (suspect == NULL && file->changed_ns >= all->scanned_wall_ns)
+    if (suspect == NULL && file->mtime_ns >= all->scanned_wall_ns)
         suspect = find(0);
     if (suspect == NULL || !S_ISREG(file->mode))
         return false;
-    if (suspect->written_ns != file->changed_ns)
+    if (suspect->written_ns != file->mtime_ns)
         update(suspect, file, is_container);
     suspect->key = key;
     suspect->seen_ns = all->scanned_ns;
@@ -161,18 +161,18 @@ static void add_name(char notice[ABI_NOTICE_TEXT_BYTES], const char *name, size_
 
 static void scan_directory(const char *path, bool of_containers, char notice[ABI_NOTICE_TEXT_BYTES])
 {
-    const struct node *directory = own_node(path, true);
-    const struct entry *at =
+    const struct inode *directory = own_inode(path, true);
+    const struct dentry *at =
         directory != NULL && S_ISDIR(directory->mode) ? directory->first : NULL;
     for (unsigned count = 0; at != NULL && count < CRASH_SCAN_FILES_MAX; at = at->next, count++) {
         const char *end = of_containers ? at->name + strlen(at->name) : strrchr(at->name, '.');
-        const struct entry *state = NULL;
-        if (of_containers && S_ISDIR(at->node->mode))
-            state = folder_entry(at->node, "state");
+        const struct dentry *state = NULL;
+        if (of_containers && S_ISDIR(at->inode->mode))
+            state = directory_lookup(at->inode, "state");
         else if (end != NULL &&
                  (strcmp(end, ".state") == 0 || strcmp(end, "." SERVICES_RESTARTS) == 0))
             state = at;
-        if (state != NULL && is_in_loop(at->name, state->node, of_containers))
+        if (state != NULL && is_in_loop(at->name, state->inode, of_containers))
             add_name(notice, at->name, (size_t)(end - at->name));
     }
 }
@@ -188,9 +188,9 @@ static bool forget_missing(void)
             continue;
         if (suspect->activity != CRASH_STOPPED) {
             suspect->activity = CRASH_STOPPED;
-            suspect->changed_ns = all->scanned_ns;
+            suspect->mtime_ns = all->scanned_ns;
         }
-        if (has_settled(suspect->changed_ns))
+        if (has_settled(suspect->mtime_ns))
             *suspect = (struct crash_suspect){0};
         else
             is_complete = false;

@@ -31,17 +31,17 @@ static const char *pack_variables(char *text, unsigned *count)
 char *environment_read(unsigned *count, const char **fault)
 {
     size_t bytes;
-    const struct node *node = own_node(SERVICES_ENVIRONMENT, true);
+    const struct inode *inode = own_inode(SERVICES_ENVIRONMENT, true);
     char *text = own_text_read(SERVICES_ENVIRONMENT, &bytes);
     *count = 0;
     if (text != NULL)
         *fault = text_fault(text, bytes);
-    else if (node == NULL || S_ISCHR(node->mode)) /* a link to /dev/null is an empty file */
+    else if (inode == NULL || S_ISCHR(inode->mode)) /* a link to /dev/null is an empty file */
         *fault = NULL;
-    else if (!S_ISREG(node->mode))
+    else if (!S_ISREG(inode->mode))
         *fault = "it is not a regular file";
     else
-        *fault = node->bytes > OWN_TEXT_BYTES_MAX ? TEXT_TOO_LONG : "the world's memory is full";
+        *fault = inode->size > OWN_TEXT_BYTES_MAX ? TEXT_TOO_LONG : "the world's memory is full";
     if (text != NULL && *fault == NULL)
         *fault = pack_variables(text, count);
     if (*fault == NULL)

@@ -18,10 +18,10 @@ static void add(struct text *text, const char *name, size_t bytes, unsigned *cou
                  bytes < FAILURE_NAME_BYTES_MAX ? (int)bytes : FAILURE_NAME_BYTES_MAX, name);
 }
 
-static void tell_of_systemd(struct text *text)
+static void report_of_systemd(struct text *text)
 {
     unsigned count = 0;
-    if (own_node(SERVICES_FAILED_NEXT, false) != NULL) {
+    if (own_inode(SERVICES_FAILED_NEXT, false) != NULL) {
         text_add(text, "F -\n");
         return;
     }
@@ -36,34 +36,34 @@ static void tell_of_systemd(struct text *text)
 
 /* A record begins with the phase, which is 0 at the end, and with 1 after a failure. A service whose
  * keeper was killed in another phase has failed, too. */
-static bool has_failed(const struct entry *record, size_t name_bytes)
+static bool has_failed(const struct dentry *record, size_t name_bytes)
 {
     char head[4] = "", name[NAME_BYTES_MAX + sizeof SERVICES_LOCK + 1];
-    (void)node_read(record->node, 0, head, sizeof head - 1);
+    (void)inode_read(record->inode, 0, head, sizeof head - 1);
     if (head[0] == '0')
         return head[2] == '1';
     (void)snprintf(name, sizeof name, "%.*s." SERVICES_LOCK, (int)name_bytes, record->name);
-    const struct entry *lock = folder_entry(record->folder, name);
-    return lock == NULL || lock->node->locks == NULL;
+    const struct dentry *lock = directory_lookup(record->dir, name);
+    return lock == NULL || lock->inode->locks == NULL;
 }
 
-static void tell_of_keepers(struct text *text)
+static void report_of_supervisors(struct text *text)
 {
-    const struct node *state = own_node(SERVICES_STATE, true);
+    const struct inode *state = own_inode(SERVICES_STATE, true);
     unsigned count = 0;
-    for (const struct entry *at = state == NULL ? NULL : state->first; at != NULL; at = at->next) {
+    for (const struct dentry *at = state == NULL ? NULL : state->first; at != NULL; at = at->next) {
         const char *dot = strrchr(at->name, '.');
-        if (dot != NULL && strcmp(dot, ".state") == 0 && S_ISREG(at->node->mode) &&
+        if (dot != NULL && strcmp(dot, ".state") == 0 && S_ISREG(at->inode->mode) &&
             strchr(at->name, '\n') == NULL && has_failed(at, (size_t)(dot - at->name)))
             add(text, at->name, (size_t)(dot - at->name), &count);
     }
     text_add(text, "F %u\n", count);
 }
 
-void failures_tell(struct text *text, bool of_systemd)
+void failures_report(struct text *text, bool of_systemd)
 {
     if (of_systemd)
-        tell_of_systemd(text);
+        report_of_systemd(text);
     else
-        tell_of_keepers(text);
+        report_of_supervisors(text);
 }

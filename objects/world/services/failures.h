@@ -8,6 +8,6 @@ struct text;
 
 /* Add `f UNIT` for the first FAILURES_NAMED_MAX, then `F COUNT` for all. `F -`: the list is being
  * renewed, so ask again. No line: it is not known. */
-void failures_tell(struct text *text, bool of_systemd);
+void failures_report(struct text *text, bool of_systemd);
 
 #endif

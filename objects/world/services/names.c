@@ -18,12 +18,12 @@ static struct {
     uint64_t reserved[4];
 } written;
 
-static bool is_new(uint8_t *known, const volatile uint8_t *told, size_t bytes)
+static bool is_new(uint8_t *known, const volatile uint8_t *reported, size_t bytes)
 {
     bool differs = false;
     for (size_t i = 0; i < bytes; i++) {
-        differs |= known[i] != told[i];
-        known[i] = told[i];
+        differs |= known[i] != reported[i];
+        known[i] = reported[i];
     }
     return differs;
 }
@@ -78,7 +78,7 @@ static bool resolver_is_new(void)
 }
 
 /* Random bytes come from the nodes at each call, so stored seeds are of no use but to be repeated. */
-static void draw_id(void)
+static void generate_id(void)
 {
     uint64_t random[2] = {0};
     char id[34];
@@ -86,22 +86,22 @@ static void draw_id(void)
     (void)snprintf(id, sizeof id, "%016llx%016llx\n", (unsigned long long)random[0],
                    (unsigned long long)random[1]);
     own_text_write("/etc/machine-id", id, strlen(id));
-    if (own_node("/var/lib/dbus/machine-id", false) != NULL)
+    if (own_inode("/var/lib/dbus/machine-id", false) != NULL)
         own_link("/var/lib/dbus/machine-id", "/etc/machine-id");
     own_remove("/var/lib/systemd/random-seed");
     own_remove("/var/lib/urandom/random-seed");
 }
 
 /* journalctl looks for the journal by the machine's id, and a running journald keeps the former. */
-static void draw_id_of_clone(void)
+static void generate_id_of_clone(void)
 {
     char former_path[64], path[64], *former = own_text_read("/etc/machine-id", NULL);
-    draw_id();
+    generate_id();
     char *id = own_text_read("/etc/machine-id", NULL);
     if (former != NULL && id != NULL && strlen(former) >= 32) {
         (void)snprintf(former_path, sizeof former_path, "/var/log/journal/%.32s", former);
         (void)snprintf(path, sizeof path, "/var/log/journal/%.32s", id);
-        if (own_node(former_path, true) != NULL && own_node(path, false) == NULL)
+        if (own_inode(former_path, true) != NULL && own_inode(path, false) == NULL)
             own_link(path, former_path);
     }
     free(former);
@@ -142,7 +142,7 @@ void names_begin(void)
     else if (strstr(hosts, "localhost") == NULL)
         put_line("/etc/hosts", local, local, true);
     free(hosts);
-    draw_id();
+    generate_id();
 }
 
 void names_set_host(const char *name)
@@ -170,7 +170,7 @@ void names_offer_zone(const char *name, const char *rules, size_t bytes)
     if (has_chosen_zone())
         return;
     (void)snprintf(path, sizeof path, "/usr/share/zoneinfo/%.128s", name);
-    if (own_node(path, true) == NULL)
+    if (own_inode(path, true) == NULL)
         own_text_write(path, rules, bytes);
     own_link("/etc/localtime", path);
     own_text_write("/etc/timezone", line, (size_t)snprintf(line, sizeof line, "%.128s\n", name));
@@ -187,5 +187,5 @@ void names_follow_place(void)
         put_line("/etc/resolv.conf", before, now, false);
     }
     if (is_new(written.owner_key, abi_info()->ssh_owner_key, sizeof written.owner_key))
-        draw_id_of_clone();
+        generate_id_of_clone();
 }

@@ -9,33 +9,33 @@
 #include "objects/linux/files/tree.h"
 #include "objects/world/services/limits.h"
 
-struct node *own_node(const char *path, bool follow)
+struct inode *own_inode(const char *path, bool follow)
 {
-    struct place place;
-    return tree_find(tree_root(), path, follow, &place) == 0 ? place.node : NULL;
+    struct path_lookup lookup;
+    return tree_find(tree_root(), path, follow, &lookup) == 0 ? lookup.inode : NULL;
 }
 
 char *own_text_read(const char *path, size_t *bytes)
 {
-    const struct node *node = own_node(path, true);
-    bool fits = node != NULL && S_ISREG(node->mode) && node->bytes <= OWN_TEXT_BYTES_MAX;
-    char *text = fits ? malloc(node->bytes + 1) : NULL;
+    const struct inode *inode = own_inode(path, true);
+    bool fits = inode != NULL && S_ISREG(inode->mode) && inode->size <= OWN_TEXT_BYTES_MAX;
+    char *text = fits ? malloc(inode->size + 1) : NULL;
     if (text == NULL)
         return NULL;
-    size_t count = node_read(node, 0, text, node->bytes);
+    size_t count = inode_read(inode, 0, text, inode->size);
     text[count] = 0;
     if (bytes != NULL)
         *bytes = count;
     return text;
 }
 
-bool own_has_content(const struct node *node, const void *content, size_t bytes)
+bool own_has_content(const struct inode *inode, const void *content, size_t bytes)
 {
     char piece[1024];
-    if (node == NULL || !S_ISREG(node->mode) || node->bytes != bytes)
+    if (inode == NULL || !S_ISREG(inode->mode) || inode->size != bytes)
         return false;
     for (size_t at = 0; at < bytes; at += sizeof piece) {
-        size_t got = node_read(node, at, piece, sizeof piece);
+        size_t got = inode_read(inode, at, piece, sizeof piece);
         if (memcmp(piece, (const char *)content + at, got) != 0)
             return false;
     }
@@ -64,8 +64,8 @@ void own_link(const char *path, const char *to)
 
 void own_remove(const char *path)
 {
-    struct place place;
-    if (tree_find(tree_root(), path, false, &place) == 0 && place.node != NULL &&
-        place.folder != NULL)
-        folder_remove(place.folder, place.name);
+    struct path_lookup lookup;
+    if (tree_find(tree_root(), path, false, &lookup) == 0 && lookup.inode != NULL &&
+        lookup.dir != NULL)
+        directory_remove(lookup.dir, lookup.name);
 }

@@ -5,17 +5,17 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct node;
+struct inode;
 
 /* What has this name; of a link what it leads to, if `follow`. NULL: nothing. */
-struct node *own_node(const char *path, bool follow);
+struct inode *own_inode(const char *path, bool follow);
 
 /* With a zero behind it, from malloc. `bytes` may be NULL. NULL: it is no file, it is longer than
  * OWN_TEXT_BYTES_MAX, or there is no memory. */
 char *own_text_read(const char *path, size_t *bytes);
 
 /* Is it a regular file with exactly these bytes? `node` may be NULL. */
-bool own_has_content(const struct node *node, const void *content, size_t bytes);
+bool own_has_content(const struct inode *inode, const void *content, size_t bytes);
 
 /* A file that all may read, or a link, in place of what has that name. What cannot be is told in
  * the log. */

@@ -11,12 +11,12 @@
 #define SERVICES_LOGS "/var/log/services"
 
 #define SERVICES_RUNTIME_UNITS "/run/systemd/system"
-#define SERVICES_KEEPER "service-keeper"             /* the program's name as a service's keeper */
+#define SERVICES_SUPERVISOR "service-keeper"             /* the program's name as a service's keeper */
 #define SERVICES_SIGN "Services of an Eidolon world" /* stands in the program of every release */
 #define SERVICES_LOCK "lock" /* SERVICES_STATE/UNIT.lock is locked while the unit has a keeper */
 
 /* Which number in SERVICES_STATE/UNIT.state, from 0, is the keeper's process id. */
-#define SERVICES_KEEPER_FIELD 5
+#define SERVICES_SUPERVISOR_FIELD 5
 #define SERVICES_LOG_BYTES (256u << 10) /* of NAME.log, which then becomes NAME.log.1 */
 #define SERVICES_OTHERS_LOG "messages"  /* the NAME for syslog messages from outside services */
 

@@ -24,35 +24,35 @@ static const char handover[] =
     "User=\nGroup=\nEnvironment=\nEnvironmentFile=\nWorkingDirectory=\nStandardOutput=\n"
     "StandardError=\nLimitNOFILE=\nNice=\nRuntimeDirectory=\nStateDirectory=\nCacheDirectory=\n"
     "LogsDirectory=\nConfigurationDirectory=\nTimeoutStartSec=infinity\n"
-    "ExecStartPre=+@" SERVICES_PROGRAM " " SERVICES_KEEPER " " SERVICES_HANDOVER_OPTION "\n";
+    "ExecStartPre=+@" SERVICES_PROGRAM " " SERVICES_SUPERVISOR " " SERVICES_HANDOVER_OPTION "\n";
 
 static size_t image_bytes(void)
 {
     return (size_t)(systemctl_image_end - systemctl_image);
 }
 
-static bool find_movable(const char *path, struct place *place)
+static bool find_movable(const char *path, struct path_lookup *lookup)
 {
-    return tree_find(tree_root(), path, false, place) == 0 && place->folder != NULL &&
-           (place->node == NULL || (!S_ISDIR(place->node->mode) && !place_is_covered(place)));
+    return tree_find(tree_root(), path, false, lookup) == 0 && lookup->dir != NULL &&
+           (lookup->inode == NULL || (!S_ISDIR(lookup->inode->mode) && !lookup_is_mount_point(lookup)));
 }
 
 static bool move(const char *from, const char *to)
 {
-    struct place old, new;
-    return find_movable(from, &old) && old.node != NULL && find_movable(to, &new) &&
+    struct path_lookup old, new;
+    return find_movable(from, &old) && old.inode != NULL && find_movable(to, &new) &&
            tree_move(&old, &new) == 0;
 }
 
 /* The `systemctl` of every release has this text. */
-static bool is_of_a_release(const struct node *node)
+static bool is_of_a_release(const struct inode *inode)
 {
     static const char sign[] = SERVICES_SIGN;
     char piece[1024];
-    if (!S_ISREG(node->mode) || node->bytes > OWN_TEXT_BYTES_MAX)
+    if (!S_ISREG(inode->mode) || inode->size > OWN_TEXT_BYTES_MAX)
         return false;
-    for (uint64_t at = 0; at < node->bytes; at += sizeof piece - sizeof sign) {
-        size_t got = node_read(node, at, piece, sizeof piece);
+    for (uint64_t at = 0; at < inode->size; at += sizeof piece - sizeof sign) {
+        size_t got = inode_read(inode, at, piece, sizeof piece);
         for (size_t i = 0; i + sizeof sign <= got; i++) {
             if (piece[i] == sign[0] && memcmp(piece + i, sign, sizeof sign - 1) == 0)
                 return true;
@@ -77,14 +77,14 @@ static bool install(bool saves)
 
 static void offer_link(const char *path)
 {
-    if (own_node(path, false) == NULL)
+    if (own_inode(path, false) == NULL)
         own_link(path, SERVICES_PROGRAM);
 }
 
 static void offer_commands(void)
 {
     offer_link(SERVICES_INIT);
-    if (own_node(SYSTEMD_SOCKET, false) != NULL)
+    if (own_inode(SYSTEMD_SOCKET, false) != NULL)
         return;
     offer_link(SERVICES_COMMANDS "/reboot");
     offer_link(SERVICES_COMMANDS "/poweroff");
@@ -93,18 +93,18 @@ static void offer_commands(void)
 
 static bool is_other_program(const char *path)
 {
-    const struct node *node = own_node(path, true);
-    return node != NULL && node != own_node(SERVICES_PROGRAM, true);
+    const struct inode *inode = own_inode(path, true);
+    return inode != NULL && inode != own_inode(SERVICES_PROGRAM, true);
 }
 
 void program_prepare_boot(bool for_systemd)
 {
-    const struct node *old = own_node(SERVICES_PROGRAM, false);
+    const struct inode *old = own_inode(SERVICES_PROGRAM, false);
     if (!own_has_content(old, systemctl_image, image_bytes()))
         (void)install(old != NULL && !is_of_a_release(old));
     own_remove(SYSTEMD_SOCKET);
     offer_commands();
-    if (own_node("/usr/sbin/invoke-rc.d", true) != NULL)
+    if (own_inode("/usr/sbin/invoke-rc.d", true) != NULL)
         offer_link("/sbin/init"); /* without one it starts and stops nothing for packages */
     if (for_systemd)
         return;
@@ -120,14 +120,14 @@ void program_prepare_boot(bool for_systemd)
 }
 
 /* Returns how many keepers run. */
-static unsigned mark_keepers(void)
+static unsigned mark_supervisors(void)
 {
     char path[sizeof SERVICES_RUNTIME_UNITS + NAME_BYTES_MAX + sizeof ".d/" SERVICES_HANDOVER];
-    const struct node *state = own_node(SERVICES_STATE, true);
+    const struct inode *state = own_inode(SERVICES_STATE, true);
     unsigned count = 0;
-    for (const struct entry *at = state == NULL ? NULL : state->first; at != NULL; at = at->next) {
+    for (const struct dentry *at = state == NULL ? NULL : state->first; at != NULL; at = at->next) {
         const char *dot = strrchr(at->name, '.');
-        if (dot == NULL || strcmp(dot + 1, SERVICES_LOCK) != 0 || at->node->locks == NULL)
+        if (dot == NULL || strcmp(dot + 1, SERVICES_LOCK) != 0 || at->inode->locks == NULL)
             continue;
         (void)snprintf(path, sizeof path, SERVICES_RUNTIME_UNITS "/%.*s.d/" SERVICES_HANDOVER,
                        (int)(dot - at->name), at->name);
@@ -139,7 +139,7 @@ static unsigned mark_keepers(void)
 
 bool program_upgrade(void)
 {
-    const struct node *old = own_node(SERVICES_PROGRAM, false);
+    const struct inode *old = own_inode(SERVICES_PROGRAM, false);
     if (own_has_content(old, systemctl_image, image_bytes()))
         return true;
     bool is_users = old != NULL && !is_of_a_release(old);
@@ -151,7 +151,7 @@ bool program_upgrade(void)
     offer_commands();
     if (is_users)
         console_log(SERVICES_PROGRAM " was not Eidolon's own file; it is kept as " SAVED);
-    console_log(mark_keepers() == 0
+    console_log(mark_supervisors() == 0
                     ? "systemctl is upgraded"
                     : "systemctl is upgraded; running services get its fixes at their next start, "
                       "and `systemctl status` names those that wrongly run as root");

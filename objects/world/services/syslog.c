@@ -22,20 +22,20 @@
 
 /* The keeper of the service whose lock file is `entry`, and the length of that service's name.
  * 0: it is no such file, or the service has no keeper. */
-static int keeper_of(const struct entry *entry, int *name_bytes)
+static int supervisor_of(const struct dentry *dentry, int *name_bytes)
 {
     char name[NAME_BYTES_MAX + 2], text[128] = "", *rest = text;
-    *name_bytes = (int)strlen(entry->name) - (int)strlen(LOCK_ENDING);
-    if (entry->node->locks == NULL || *name_bytes <= 0 ||
-        strcmp(entry->name + *name_bytes, LOCK_ENDING) != 0)
+    *name_bytes = (int)strlen(dentry->name) - (int)strlen(LOCK_ENDING);
+    if (dentry->inode->locks == NULL || *name_bytes <= 0 ||
+        strcmp(dentry->name + *name_bytes, LOCK_ENDING) != 0)
         return 0;
-    (void)snprintf(name, sizeof name, "%.*s.service.state", *name_bytes, entry->name);
-    const struct entry *record = folder_entry(entry->folder, name);
-    if (record == NULL || !S_ISREG(record->node->mode))
+    (void)snprintf(name, sizeof name, "%.*s.service.state", *name_bytes, dentry->name);
+    const struct dentry *record = directory_lookup(dentry->dir, name);
+    if (record == NULL || !S_ISREG(record->inode->mode))
         return 0;
-    (void)node_read(record->node, 0, text, sizeof text - 1);
+    (void)inode_read(record->inode, 0, text, sizeof text - 1);
     long number = 0;
-    for (unsigned field = 0; field <= SERVICES_KEEPER_FIELD; field++)
+    for (unsigned field = 0; field <= SERVICES_SUPERVISOR_FIELD; field++)
         number = strtol(rest, &rest, 10);
     return (int)number;
 }
@@ -50,12 +50,12 @@ static void find_log(char path[LOG_PATH_BYTES])
          process = process_of(process->parent))
         ancestors[count++] = process->parent;
     (void)snprintf(path, LOG_PATH_BYTES, SERVICES_LOGS "/" SERVICES_OTHERS_LOG ".log");
-    const struct node *state = own_node(SERVICES_STATE, true);
-    for (const struct entry *at = state == NULL ? NULL : state->first; at != NULL; at = at->next) {
+    const struct inode *state = own_inode(SERVICES_STATE, true);
+    for (const struct dentry *at = state == NULL ? NULL : state->first; at != NULL; at = at->next) {
         int name_bytes;
-        const int keeper = keeper_of(at, &name_bytes);
-        for (unsigned i = 0; i < count && keeper != 0; i++) {
-            if (ancestors[i] == keeper) {
+        const int supervisor = supervisor_of(at, &name_bytes);
+        for (unsigned i = 0; i < count && supervisor != 0; i++) {
+            if (ancestors[i] == supervisor) {
                 (void)snprintf(path, LOG_PATH_BYTES, SERVICES_LOGS "/%.*s.log", name_bytes,
                                at->name);
                 count = i;
@@ -65,18 +65,18 @@ static void find_log(char path[LOG_PATH_BYTES])
 }
 
 /* With room for `bytes` more: a full one is rotated, as its keeper would. NULL: there is none. */
-static struct node *open_log(const char *path, size_t bytes)
+static struct inode *open_log(const char *path, size_t bytes)
 {
     char older_path[LOG_PATH_BYTES + 2];
-    struct place log, older;
-    if (tree_find(tree_root(), path, false, &log) == 0 && log.node != NULL) {
-        if (!S_ISREG(log.node->mode) || place_is_covered(&log))
+    struct path_lookup log, older;
+    if (tree_find(tree_root(), path, false, &log) == 0 && log.inode != NULL) {
+        if (!S_ISREG(log.inode->mode) || lookup_is_mount_point(&log))
             return NULL;
-        if (log.node->bytes + bytes <= SERVICES_LOG_BYTES)
-            return log.node;
+        if (log.inode->size + bytes <= SERVICES_LOG_BYTES)
+            return log.inode;
         (void)snprintf(older_path, sizeof older_path, "%s.1", path);
-        if (tree_find(tree_root(), older_path, false, &older) != 0 || place_is_covered(&older) ||
-            (older.node != NULL && S_ISDIR(older.node->mode)) || tree_move(&log, &older) != 0)
+        if (tree_find(tree_root(), older_path, false, &older) != 0 || lookup_is_mount_point(&older) ||
+            (older.inode != NULL && S_ISDIR(older.inode->mode)) || tree_move(&log, &older) != 0)
             return NULL;
     }
     return tree_make(path, S_IFREG | 0640, NULL, 0);
@@ -106,22 +106,22 @@ static void syslog_take(const void *message, size_t bytes)
     bytes = make_line(message, bytes, line);
     /* Logs are root's. Nothing below waits or touches the sender's memory. */
     struct task *sender = task_current();
-    const struct identity identity = sender->identity;
-    sender->identity = identity_root;
+    const struct credentials cred = sender->cred;
+    sender->cred = credentials_root;
     find_log(path);
-    struct node *log = open_log(path, bytes);
-    if (log != NULL && node_write(log, log->bytes, line, bytes) > 0) {
-        node_touch(log);
+    struct inode *log = open_log(path, bytes);
+    if (log != NULL && inode_write(log, log->size, line, bytes) > 0) {
+        inode_touch(log);
         inotify_notify(log, IN_MODIFY);
     }
-    sender->identity = identity;
+    sender->cred = cred;
 }
 
 GATE(090, syslog_take);
 
 void syslog_listen(void)
 {
-    const struct node *present = own_node(SOCKET_PATH, true);
+    const struct inode *present = own_inode(SOCKET_PATH, true);
     if ((present == NULL || present->bound == NULL) &&
         !unix_sink_bind(SOCKET_PATH, gate_syslog_take))
         console_log(SOCKET_PATH " cannot be made: no memory, or something is in its way");
@@ -129,6 +129,6 @@ void syslog_listen(void)
 
 void syslog_leave(void)
 {
-    if (unix_sink_is_at(own_node(SOCKET_PATH, false)))
+    if (unix_sink_is_at(own_inode(SOCKET_PATH, false)))
         own_remove(SOCKET_PATH);
 }

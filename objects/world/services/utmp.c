@@ -22,35 +22,35 @@ struct utmp {
 
 static_assert(sizeof(struct utmp) == 384, "as glibc has it on x86-64");
 
-static struct node *file_at(const char *path)
+static struct inode *file_at(const char *path)
 {
-    struct node *node = own_node(path, true);
-    return node != NULL && S_ISREG(node->mode) && node->made == 0 ? node : NULL;
+    struct inode *inode = own_inode(path, true);
+    return inode != NULL && S_ISREG(inode->mode) && inode->generator == 0 ? inode : NULL;
 }
 
-static bool read_record(const struct node *file, uint64_t index, void *record)
+static bool read_record(const struct inode *file, uint64_t index, void *record)
 {
     return file != NULL && index < UTMP_RECORDS_MAX &&
-           node_read(file, index * sizeof(struct utmp), record, sizeof(struct utmp)) ==
+           inode_read(file, index * sizeof(struct utmp), record, sizeof(struct utmp)) ==
                sizeof(struct utmp);
 }
 
-static void write_record(struct node *file, uint64_t index, const struct utmp *record)
+static void write_record(struct inode *file, uint64_t index, const struct utmp *record)
 {
-    (void)node_write(file, index * sizeof *record, record, sizeof *record);
-    node_touch(file);
+    (void)inode_write(file, index * sizeof *record, record, sizeof *record);
+    inode_touch(file);
 }
 
 static void store(uint64_t index, struct utmp record)
 {
-    struct node *present = file_at(SERVICES_UTMP), *past = file_at("/var/log/wtmp");
-    const uint64_t now_us = node_now_ns() / 1000;
+    struct inode *present = file_at(SERVICES_UTMP), *past = file_at("/var/log/wtmp");
+    const uint64_t now_us = inode_now_ns() / 1000;
     record.seconds = (uint32_t)(now_us / 1000000);
     record.microseconds = (uint32_t)(now_us % 1000000);
     if (present != NULL && index < UTMP_RECORDS_MAX)
         write_record(present, index, &record);
-    if (past != NULL && past->bytes < WTMP_BYTES_MAX)
-        write_record(past, past->bytes / sizeof record, &record);
+    if (past != NULL && past->size < WTMP_BYTES_MAX)
+        write_record(past, past->size / sizeof record, &record);
 }
 
 static void copy_word(char *field, size_t room, const char *text)
@@ -59,12 +59,12 @@ static void copy_word(char *field, size_t room, const char *text)
     memcpy(field, text, bytes < room ? bytes : room);
 }
 
-void utmp_log_in(int process, const struct node *terminal, const char *user, const char *host)
+void utmp_log_in(int process, const struct inode *terminal, const char *user, const char *host)
 {
     struct utmp record = {.type = USER_PROCESS, .process = process, .session = process}, other;
-    const struct node *file = file_at(SERVICES_UTMP);
+    const struct inode *file = file_at(SERVICES_UTMP);
     char path[32];
-    const size_t bytes = node_path(terminal, path, sizeof path);
+    const size_t bytes = inode_path(terminal, path, sizeof path);
     uint64_t index = 0;
     if (bytes <= strlen("/dev/"))
         return;
@@ -80,7 +80,7 @@ void utmp_log_in(int process, const struct node *terminal, const char *user, con
 
 void utmp_log_out(int process)
 {
-    const struct node *file = file_at(SERVICES_UTMP);
+    const struct inode *file = file_at(SERVICES_UTMP);
     struct utmp record;
     for (uint64_t index = 0; read_record(file, index, &record); index++) {
         if (record.type != USER_PROCESS || record.process != process)

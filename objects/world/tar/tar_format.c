@@ -25,8 +25,8 @@ struct head {
         char prefix[155]; /* POSIX: what stands before the name */
         struct {
             char accessed[12], state[12], unused[17];
-            struct stretch pieces[4];
-            uint8_t goes_on;
+            struct stretch extents[4];
+            uint8_t continues;
             char whole[12];
         } gnu;
     };
@@ -34,14 +34,14 @@ struct head {
 };
 
 struct map {
-    struct stretch pieces[21];
-    uint8_t goes_on;
+    struct stretch extents[21];
+    uint8_t continues;
     char padding[7];
 };
 
 static_assert(sizeof(struct head) == TAR_BLOCK_BYTES, "a head is a block");
 static_assert(sizeof(struct map) == TAR_BLOCK_BYTES, "so is a part of a map");
-static_assert(offsetof(struct head, gnu.goes_on) == 482, "as GNU's tar has it");
+static_assert(offsetof(struct head, gnu.continues) == 482, "as GNU's tar has it");
 
 /* --- Numbers ---------------------------------------------------------------------------------- */
 
@@ -111,15 +111,15 @@ bool tar_is_empty(const uint8_t *block)
 static bool has_right_sum(const struct head *head)
 {
     const uint8_t *bytes = (const uint8_t *)head;
-    uint64_t told;
+    uint64_t present;
     int64_t sum = 0, signed_sum = 0;
     for (size_t i = 0; i < sizeof *head; i++) {
         bool is_own = i >= offsetof(struct head, sum) && i < offsetof(struct head, kind);
         sum += is_own ? ' ' : bytes[i];
         signed_sum += is_own ? ' ' : (int8_t)bytes[i];
     }
-    return take_number(head->sum, sizeof head->sum, &told) &&
-           ((int64_t)told == sum || (int64_t)told == signed_sum);
+    return take_number(head->sum, sizeof head->sum, &present) &&
+           ((int64_t)present == sum || (int64_t)present == signed_sum);
 }
 
 /* Of a text that has a zero behind it only if there is room. */
@@ -133,7 +133,7 @@ static void take_names(const struct head *head, struct tar_member *member)
 {
     bool is_posix = memcmp(head->magic, "ustar", 6) == 0;
     size_t bytes = is_posix ? text_bytes(head->prefix, sizeof head->prefix) : 0;
-    if ((member->facts.told & TOLD_PATH) == 0) {
+    if ((member->metadata.present & HAS_PATH) == 0) {
         memcpy(member->path, head->prefix, bytes);
         if (bytes > 0)
             member->path[bytes++] = '/';
@@ -141,7 +141,7 @@ static void take_names(const struct head *head, struct tar_member *member)
         memcpy(member->path + bytes, head->name, name);
         member->path[bytes + name] = 0;
     }
-    if ((member->facts.told & TOLD_LINK) == 0) {
+    if ((member->metadata.present & HAS_LINK) == 0) {
         bytes = text_bytes(head->link, sizeof head->link);
         memcpy(member->link, head->link, bytes);
         member->link[bytes] = 0;
@@ -156,7 +156,7 @@ static enum tar_status take_stretches(const struct stretch *stretches, size_t co
         uint64_t at, bytes;
         bool are_numbers = take_number(stretches[i].at, sizeof stretches[i].at, &at) &&
                            take_number(stretches[i].bytes, sizeof stretches[i].bytes, &bytes);
-        status = are_numbers ? tar_add_piece(member, at, bytes) : TAR_NUMBER;
+        status = are_numbers ? tar_add_extent(member, at, bytes) : TAR_NUMBER;
     }
     return status;
 }
@@ -168,11 +168,11 @@ static enum tar_kind kind_of(const struct head *head, const struct tar_member *m
     switch (head->kind) {
     case '0':
     case 0: /* before POSIX a folder was but a name with a slash */
-        return bytes > 0 && member->path[bytes - 1] == '/' ? TAR_FOLDER : TAR_FILE;
+        return bytes > 0 && member->path[bytes - 1] == '/' ? TAR_DIRECTORY : TAR_FILE;
     case '7': /* in one piece on its disk */
         return TAR_FILE;
     case 'D': /* with a list of what was in it */
-        return TAR_FOLDER;
+        return TAR_DIRECTORY;
     case 'X': /* Solaris' */
         return TAR_ITS_RECORDS;
     default:
@@ -183,7 +183,7 @@ static enum tar_kind kind_of(const struct head *head, const struct tar_member *m
 enum tar_status tar_take_head(const uint8_t *block, struct tar_member *member)
 {
     const struct head *head = (const void *)block;
-    struct tar_facts *facts = &member->facts;
+    struct tar_metadata *metadata = &member->metadata;
     uint64_t mode, user, group, changed_s, major = 0, minor = 0;
     if (!has_right_sum(head))
         return TAR_DAMAGED;
@@ -196,16 +196,16 @@ enum tar_status tar_take_head(const uint8_t *block, struct tar_member *member)
     take_names(head, member);
     member->kind = kind_of(head, member);
     member->mode = (uint32_t)mode & 07777;
-    facts->user = (facts->told & TOLD_USER) != 0 ? facts->user : (uint32_t)user;
-    facts->group = (facts->told & TOLD_GROUP) != 0 ? facts->group : (uint32_t)group;
-    if ((facts->told & TOLD_BYTES) != 0 && !tar_kind_tells(member->kind))
-        member->bytes = facts->bytes;
+    metadata->user = (metadata->present & HAS_UID) != 0 ? metadata->user : (uint32_t)user;
+    metadata->group = (metadata->present & HAS_GID) != 0 ? metadata->group : (uint32_t)group;
+    if ((metadata->present & HAS_SIZE) != 0 && !tar_kind_is_extension(member->kind))
+        member->bytes = metadata->bytes;
     if (member->kind == TAR_NAME)
         member->bytes = 0; /* some tools tell the file's length there */
-    if ((facts->told & TOLD_CHANGED) == 0)
-        facts->changed_ns = (changed_s < SECONDS_MAX ? changed_s : SECONDS_MAX) * NS_PER_S;
-    if ((facts->told & TOLD_ACCESSED) == 0)
-        facts->accessed_ns = facts->changed_ns;
+    if ((metadata->present & HAS_MTIME) == 0)
+        metadata->mtime_ns = (changed_s < SECONDS_MAX ? changed_s : SECONDS_MAX) * NS_PER_S;
+    if ((metadata->present & HAS_ATIME) == 0)
+        metadata->atime_ns = metadata->mtime_ns;
     if (member->kind == TAR_LETTERS || member->kind == TAR_BLOCKS) {
         if (!take_number(head->major, sizeof head->major, &major) ||
             !take_number(head->minor, sizeof head->minor, &minor))
@@ -215,39 +215,39 @@ enum tar_status tar_take_head(const uint8_t *block, struct tar_member *member)
     }
     if (member->kind != TAR_SPARSE)
         return TAR_OK;
-    member->has_pieces = true;
-    member->map_goes_on = head->gnu.goes_on != 0;
+    member->is_sparse = true;
+    member->map_continues = head->gnu.continues != 0;
     if (!take_number(head->gnu.whole, sizeof head->gnu.whole, &member->whole))
         return TAR_NUMBER;
-    return take_stretches(head->gnu.pieces, 4, member);
+    return take_stretches(head->gnu.extents, 4, member);
 }
 
 enum tar_status tar_take_map(const uint8_t *block, struct tar_member *member)
 {
     const struct map *map = (const void *)block;
-    member->map_goes_on = map->goes_on != 0;
-    return take_stretches(map->pieces, sizeof map->pieces / sizeof *map->pieces, member);
+    member->map_continues = map->continues != 0;
+    return take_stretches(map->extents, sizeof map->extents / sizeof *map->extents, member);
 }
 
-enum tar_status tar_add_piece(struct tar_member *member, uint64_t at, uint64_t bytes)
+enum tar_status tar_add_extent(struct tar_member *member, uint64_t at, uint64_t bytes)
 {
-    const struct tar_piece *last =
-        member->piece_count == 0 ? NULL : &member->pieces[member->piece_count - 1];
+    const struct tar_extent *last =
+        member->extent_count == 0 ? NULL : &member->extents[member->extent_count - 1];
     if (bytes == 0)
         return TAR_OK;
     if ((last != NULL && at < last->at + last->bytes) || at > INT64_MAX || bytes > INT64_MAX - at)
         return TAR_SIZES;
-    if (member->pieces == NULL || member->piece_count == member->piece_room) {
-        uint32_t room = member->piece_room == 0 ? 16 : 2 * member->piece_room;
-        if (room > TAR_PIECES_MAX)
+    if (member->extents == NULL || member->extent_count == member->extent_capacity) {
+        uint32_t room = member->extent_capacity == 0 ? 16 : 2 * member->extent_capacity;
+        if (room > TAR_EXTENTS_MAX)
             return TAR_TOO_LONG;
-        struct tar_piece *pieces = realloc(member->pieces, room * sizeof *pieces);
-        if (pieces == NULL)
+        struct tar_extent *extents = realloc(member->extents, room * sizeof *extents);
+        if (extents == NULL)
             return TAR_MEMORY;
-        member->pieces = pieces;
-        member->piece_room = room;
+        member->extents = extents;
+        member->extent_capacity = room;
     }
-    member->pieces[member->piece_count++] = (struct tar_piece){at, bytes};
+    member->extents[member->extent_count++] = (struct tar_extent){at, bytes};
     return TAR_OK;
 }
 
@@ -268,7 +268,7 @@ static bool begins_with(const struct record *record, const char *key)
     return record->key_bytes >= strlen(key) && memcmp(record->key, key, strlen(key)) == 0;
 }
 
-static enum tar_status take_text(const struct record *record, unsigned told, char *text,
+static enum tar_status take_text(const struct record *record, unsigned present, char *text,
                                  struct tar_member *member)
 {
     size_t bytes = (size_t)(record->end - record->value);
@@ -276,7 +276,7 @@ static enum tar_status take_text(const struct record *record, unsigned told, cha
         return bytes >= PATH_BYTES_MAX ? TAR_TOO_LONG : TAR_RECORDS;
     memcpy(text, record->value, bytes);
     text[bytes] = 0;
-    member->facts.told |= told;
+    member->metadata.present |= present;
     return TAR_OK;
 }
 
@@ -294,7 +294,7 @@ static enum tar_status take_text_map(const struct record *record, struct tar_mem
         }
         if (next == NULL)
             return TAR_RECORDS;
-        status = tar_add_piece(member, first, bytes);
+        status = tar_add_extent(member, first, bytes);
         at = next;
     }
     return status;
@@ -304,9 +304,9 @@ static enum tar_status take_text_map(const struct record *record, struct tar_mem
 static enum tar_status take_sparse(const struct record *record, struct tar_member *member)
 {
     uint64_t number = 0;
-    member->has_pieces = true;
+    member->is_sparse = true;
     if (is_key(record, "GNU.sparse.name"))
-        return take_text(record, TOLD_PATH, member->path, member);
+        return take_text(record, HAS_PATH, member->path, member);
     if (is_key(record, "GNU.sparse.map"))
         return take_text_map(record, member);
     if (take_decimal(record->value, record->end + 1, '\n', &number) == NULL)
@@ -316,9 +316,9 @@ static enum tar_status take_sparse(const struct record *record, struct tar_membe
     else if (is_key(record, "GNU.sparse.realsize") || is_key(record, "GNU.sparse.size"))
         member->whole = number;
     else if (is_key(record, "GNU.sparse.offset"))
-        member->next_piece = number;
+        member->next_extent = number;
     else if (is_key(record, "GNU.sparse.numbytes"))
-        return tar_add_piece(member, member->next_piece, number);
+        return tar_add_extent(member, member->next_extent, number);
     return TAR_OK;
 }
 
@@ -358,14 +358,14 @@ static bool take_numbers(const struct record *record, uint64_t *numbers, unsigne
     return at == record->end + 1;
 }
 
-static enum tar_status take_times(const struct record *record, struct tar_facts *facts)
+static enum tar_status take_times(const struct record *record, struct tar_metadata *metadata)
 {
     uint64_t numbers[2] = {0};
     if (!take_numbers(record, numbers, 2))
         return TAR_RECORDS;
-    facts->told |= TOLD_CHANGED | TOLD_ACCESSED;
-    facts->changed_ns = numbers[0];
-    facts->accessed_ns = numbers[1];
+    metadata->present |= HAS_MTIME | HAS_ATIME;
+    metadata->mtime_ns = numbers[0];
+    metadata->atime_ns = numbers[1];
     return TAR_OK;
 }
 
@@ -374,21 +374,21 @@ static enum tar_status take_clone(const struct record *record, struct tar_member
     uint64_t numbers[3] = {0};
     if (!take_numbers(record, numbers, 3))
         return TAR_RECORDS;
-    member->next_piece = numbers[1];
-    return tar_add_piece(member, numbers[0], numbers[2]);
+    member->next_extent = numbers[1];
+    return tar_add_extent(member, numbers[0], numbers[2]);
 }
 
-static enum tar_status take_fact(const struct record *record, struct tar_facts *facts)
+static enum tar_status take_fact(const struct record *record, struct tar_metadata *metadata)
 {
     static const struct {
         const char *key;
-        unsigned told;
-    } numbers[] = {{"size", TOLD_BYTES}, {"uid", TOLD_USER}, {"gid", TOLD_GROUP}};
+        unsigned present;
+    } numbers[] = {{"size", HAS_SIZE}, {"uid", HAS_UID}, {"gid", HAS_GID}};
     bool is_time = is_key(record, "mtime"), is_access = is_key(record, "atime");
     if (is_time || is_access) {
-        facts->told |= is_time ? TOLD_CHANGED : TOLD_ACCESSED;
+        metadata->present |= is_time ? HAS_MTIME : HAS_ATIME;
         return take_time(record->value, record->end,
-                         is_time ? &facts->changed_ns : &facts->accessed_ns)
+                         is_time ? &metadata->mtime_ns : &metadata->atime_ns)
                    ? TAR_OK
                    : TAR_RECORDS;
     }
@@ -398,12 +398,12 @@ static enum tar_status take_fact(const struct record *record, struct tar_facts *
             continue;
         if (take_decimal(record->value, record->end + 1, '\n', &number) == NULL)
             return TAR_RECORDS;
-        facts->told |= numbers[i].told;
-        facts->bytes = numbers[i].told == TOLD_BYTES ? number : facts->bytes;
-        facts->user = numbers[i].told == TOLD_USER ? (uint32_t)number : facts->user;
-        facts->group = numbers[i].told == TOLD_GROUP ? (uint32_t)number : facts->group;
+        metadata->present |= numbers[i].present;
+        metadata->bytes = numbers[i].present == HAS_SIZE ? number : metadata->bytes;
+        metadata->user = numbers[i].present == HAS_UID ? (uint32_t)number : metadata->user;
+        metadata->group = numbers[i].present == HAS_GID ? (uint32_t)number : metadata->group;
     }
-    facts->attributes += begins_with(record, "SCHILY.acl.");
+    metadata->attributes += begins_with(record, "SCHILY.acl.");
     return TAR_OK;
 }
 
@@ -431,23 +431,23 @@ enum tar_status tar_take_records(const char *text, size_t bytes, struct tar_memb
         if (at == NULL)
             return TAR_RECORDS;
         if (is_key(&record, "path"))
-            status = (member->facts.told & TOLD_PATH) != 0 && member->has_pieces
+            status = (member->metadata.present & HAS_PATH) != 0 && member->is_sparse
                          ? TAR_OK /* GNU.sparse.name is the real one */
-                         : take_text(&record, TOLD_PATH, member->path, member);
+                         : take_text(&record, HAS_PATH, member->path, member);
         else if (is_key(&record, "linkpath"))
-            status = take_text(&record, TOLD_LINK, member->link, member);
+            status = take_text(&record, HAS_LINK, member->link, member);
         else if (begins_with(&record, ATTRIBUTE_KEY))
             status = take_attribute(&record, strlen(ATTRIBUTE_KEY), member);
         else if (is_key(&record, TAR_KEY_XATTR))
             status = take_own_attribute(&record, member);
         else if (is_key(&record, TAR_KEY_TIMES))
-            status = take_times(&record, &member->facts);
+            status = take_times(&record, &member->metadata);
         else if (is_key(&record, TAR_KEY_CLONE))
             status = take_clone(&record, member);
         else if (begins_with(&record, "GNU.sparse."))
             status = take_sparse(&record, member);
         else
-            status = take_fact(&record, &member->facts);
+            status = take_fact(&record, &member->metadata);
     }
     return status;
 }

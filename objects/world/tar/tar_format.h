@@ -33,7 +33,7 @@ enum tar_kind {
     TAR_LINK = '2',
     TAR_LETTERS = '3', /* a device */
     TAR_BLOCKS = '4',
-    TAR_FOLDER = '5',
+    TAR_DIRECTORY = '5',
     TAR_PIPE = '6',
     TAR_SPARSE = 'S', /* a file with holes, as GNU's tar wrote them before it had records */
     TAR_LONG_NAME = 'L',
@@ -44,49 +44,49 @@ enum tar_kind {
 };
 
 /* It is no file, but tells of the member behind it. */
-static inline bool tar_kind_tells(enum tar_kind kind)
+static inline bool tar_kind_is_extension(enum tar_kind kind)
 {
     return kind == TAR_LONG_NAME || kind == TAR_LONG_LINK || kind == TAR_ITS_RECORDS ||
            kind == TAR_ALL_RECORDS;
 }
 
 /* A stretch of a file with holes that has bytes. */
-struct tar_piece {
+struct tar_extent {
     uint64_t at, bytes;
 };
 
 /* Which of a member's facts records have told; the head does not count for them. */
 enum {
-    TOLD_PATH = 1,
-    TOLD_LINK = 2,
-    TOLD_BYTES = 4,
-    TOLD_USER = 8,
-    TOLD_GROUP = 16,
-    TOLD_CHANGED = 32,
-    TOLD_ACCESSED = 64
+    HAS_PATH = 1,
+    HAS_LINK = 2,
+    HAS_SIZE = 4,
+    HAS_UID = 8,
+    HAS_GID = 16,
+    HAS_MTIME = 32,
+    HAS_ATIME = 64
 };
 
-struct tar_facts {
-    unsigned told;
+struct tar_metadata {
+    unsigned present;
     uint32_t user, group;
     uint64_t bytes;
-    uint64_t changed_ns, accessed_ns;
+    uint64_t mtime_ns, atime_ns;
     uint32_t attributes; /* that were told and have no place here */
 };
 
 /* A clone (include/tar_extensions.h) has its pages as one piece, their source as `next_piece`. */
 struct tar_member {
-    struct tar_facts facts;
+    struct tar_metadata metadata;
     enum tar_kind kind;
     uint32_t mode, device;
     uint64_t bytes;           /* that follow its head */
-    bool has_pieces;          /* it is a file with holes: */
+    bool is_sparse;          /* it is a file with holes: */
     bool map_in_bytes;        /* ... the map stands before its bytes, as text */
-    bool map_goes_on;         /* ... more of the map follows the head, in blocks of its own */
+    bool map_continues;         /* ... more of the map follows the head, in blocks of its own */
     uint64_t whole;           /* ... how long it is with its holes */
-    struct tar_piece *pieces; /* ... from malloc; its owner frees it */
-    uint32_t piece_count, piece_room;
-    uint64_t next_piece;          /* ... where the next one stands, of those told one by one */
+    struct tar_extent *extents; /* ... from malloc; its owner frees it */
+    uint32_t extent_count, extent_capacity;
+    uint64_t next_extent;          /* ... where the next one stands, of those told one by one */
     struct attribute *attributes; /* from malloc, likewise */
     char path[PATH_BYTES_MAX], link[PATH_BYTES_MAX];
 };
@@ -99,6 +99,6 @@ enum tar_status tar_take_map(const uint8_t *block, struct tar_member *member);
 /* Records, of this member or of all that follow. */
 enum tar_status tar_take_records(const char *text, size_t bytes, struct tar_member *member);
 /* SIZES: it does not stand behind the last one, or ends behind the file. TOO_LONG, MEMORY. */
-enum tar_status tar_add_piece(struct tar_member *member, uint64_t at, uint64_t bytes);
+enum tar_status tar_add_extent(struct tar_member *member, uint64_t at, uint64_t bytes);
 
 #endif

@@ -16,7 +16,7 @@
 #include "objects/linux/mounts/volume.h"
 #include "objects/world/tar/limits.h"
 
-enum outcome { MADE, NO_MEMORY, ABOVE_ROOT, NO_PLACE, OWN, FULL_FOLDER, NO_TARGET, UNKNOWN };
+enum outcome { MADE, NO_MEMORY, ABOVE_ROOT, NO_PLACE, OWN, FULL_DIRECTORY, NO_TARGET, UNKNOWN };
 
 void tar_show_path(const char *path, char *text, size_t bytes_max)
 {
@@ -29,12 +29,12 @@ void tar_show_path(const char *path, char *text, size_t bytes_max)
     text[bytes] = 0;
 }
 
-static void tell(const char *path, enum outcome outcome, struct tar_count *count)
+static void report(const char *path, enum outcome outcome, struct tar_count *count)
 {
     static const char *const reasons[] = {[ABOVE_ROOT] = "its name has `..` in it",
                                           [NO_PLACE] = "no path leads there",
                                           [OWN] = "the world itself says what is there",
-                                          [FULL_FOLDER] = "a folder with files has that name",
+                                          [FULL_DIRECTORY] = "a folder with files has that name",
                                           [NO_TARGET] =
                                               "the file is missing of which it is one more name",
                                           [UNKNOWN] = "it is of a kind that no file here is of"};
@@ -51,22 +51,22 @@ static void tell(const char *path, enum outcome outcome, struct tar_count *count
 }
 
 /* From the root on, as the tree has it. False: a part of it is `..`. */
-static bool clean_path(const char *told, char path[PATH_BYTES_MAX + 1])
+static bool clean_path(const char *present, char path[PATH_BYTES_MAX + 1])
 {
     size_t filled = 0;
     for (;;) {
-        told += strspn(told, "/");
-        size_t bytes = strcspn(told, "/");
+        present += strspn(present, "/");
+        size_t bytes = strcspn(present, "/");
         if (bytes == 0)
             break;
-        if (bytes == 2 && memcmp(told, "..", 2) == 0)
+        if (bytes == 2 && memcmp(present, "..", 2) == 0)
             return false;
-        if (bytes != 1 || *told != '.') {
+        if (bytes != 1 || *present != '.') {
             path[filled++] = '/'; /* one more than was told, at most */
-            memcpy(path + filled, told, bytes);
+            memcpy(path + filled, present, bytes);
             filled += bytes;
         }
-        told += bytes;
+        present += bytes;
     }
     path[filled] = 0;
     if (filled == 0)
@@ -74,37 +74,37 @@ static bool clean_path(const char *told, char path[PATH_BYTES_MAX + 1])
     return true;
 }
 
-static void set_facts(struct node *node, struct tar_member *member)
+static void set_metadata(struct inode *inode, struct tar_member *member)
 {
-    node->mode = (node->mode & S_IFMT) | (S_ISLNK(node->mode) ? 0777 : member->mode);
-    node->user = member->facts.user;
-    node->group = member->facts.group;
-    node->state_ns = node_now_ns();
-    node->changed_ns = member->facts.changed_ns;
-    node->accessed_ns = member->facts.accessed_ns;
-    attributes_free(&node->attributes);
-    node->attributes = member->attributes;
+    inode->mode = (inode->mode & S_IFMT) | (S_ISLNK(inode->mode) ? 0777 : member->mode);
+    inode->uid = member->metadata.user;
+    inode->gid = member->metadata.group;
+    inode->ctime_ns = inode_now_ns();
+    inode->mtime_ns = member->metadata.mtime_ns;
+    inode->atime_ns = member->metadata.atime_ns;
+    attributes_free(&inode->xattrs);
+    inode->xattrs = member->attributes;
     member->attributes = NULL;
-    member->facts.attributes += acl_drop_invalid(node);
+    member->metadata.attributes += acl_drop_invalid(inode);
 }
 
 /* A folder that is there stays, and so does a link to one: a system's `/lib` may be such. */
-static bool is_folder_there(struct tar_member *member, const char *path)
+static bool is_directory_there(struct tar_member *member, const char *path)
 {
-    struct place place;
-    if (member->kind != TAR_FOLDER || tree_find(tree_root(), path, true, &place) != 0 ||
-        place.node == NULL || !S_ISDIR(place.node->mode))
+    struct path_lookup lookup;
+    if (member->kind != TAR_DIRECTORY || tree_find(tree_root(), path, true, &lookup) != 0 ||
+        lookup.inode == NULL || !S_ISDIR(lookup.inode->mode))
         return false;
     /* Of a mount point it tells what the mount covers: there /dev/shm is for root alone. */
-    bool is_mounted = place.node->volume != NULL && place.node == place.node->volume->root;
-    if (node_operations_of(place.node)->list == NULL && !is_mounted)
-        set_facts(place.node, member);
+    bool is_mounted = lookup.inode->volume != NULL && lookup.inode == lookup.inode->volume->root;
+    if (inode_operations_of(lookup.inode)->list == NULL && !is_mounted)
+        set_metadata(lookup.inode, member);
     return true;
 }
 
 static uint32_t type_of(enum tar_kind kind)
 {
-    return kind == TAR_FOLDER    ? S_IFDIR
+    return kind == TAR_DIRECTORY    ? S_IFDIR
            : kind == TAR_LINK    ? S_IFLNK
            : kind == TAR_LETTERS ? S_IFCHR
            : kind == TAR_BLOCKS  ? S_IFBLK
@@ -113,145 +113,145 @@ static uint32_t type_of(enum tar_kind kind)
 }
 
 /* A node for the member: with its bytes, the one that it names, or a new one. */
-static enum outcome find_node(struct tar_member *member, struct node *content, struct node **node)
+static enum outcome find_inode(struct tar_member *member, struct inode *content, struct inode **inode)
 {
     char path[PATH_BYTES_MAX + 1];
-    struct place place;
-    *node = content;
+    struct path_lookup lookup;
+    *inode = content;
     if (member->kind == TAR_NAME) {
         bool is_there = clean_path(member->link, path) &&
-                        tree_find(tree_root(), path, false, &place) == 0 && place.node != NULL &&
-                        !S_ISDIR(place.node->mode);
-        *node = is_there ? place.node : NULL;
+                        tree_find(tree_root(), path, false, &lookup) == 0 && lookup.inode != NULL &&
+                        !S_ISDIR(lookup.inode->mode);
+        *inode = is_there ? lookup.inode : NULL;
         return is_there ? MADE : NO_TARGET;
     }
     if (content == NULL && type_of(member->kind) == 0)
         return UNKNOWN;
     if (content == NULL)
-        *node = node_new(type_of(member->kind));
-    if (*node == NULL)
+        *inode = inode_new(type_of(member->kind));
+    if (*inode == NULL)
         return NO_MEMORY;
-    if (member->kind == TAR_LINK && !node_set_text(*node, member->link, strlen(member->link))) {
-        node_release(*node);
+    if (member->kind == TAR_LINK && !inode_set_target(*inode, member->link, strlen(member->link))) {
+        inode_release(*inode);
         return NO_MEMORY;
     }
     if (member->kind == TAR_LETTERS)
-        (*node)->device = device_of(member->device);
-    (*node)->device_number = member->device;
-    set_facts(*node, member);
+        (*inode)->device = device_of(member->device);
+    (*inode)->rdev = member->device;
+    set_metadata(*inode, member);
     return MADE;
 }
 
 /* What the archive made or set before keeps the time that it told. */
-static enum outcome put_name(const struct place *place, struct node *node,
+static enum outcome put_name(const struct path_lookup *lookup, struct inode *inode,
                              const struct tar_count *count)
 {
-    struct node *folder = place->folder;
-    uint64_t changed_ns = folder->changed_ns;
-    bool is_new = folder->state_ns >= count->begun_ns;
-    if (place->node != NULL)
-        tree_unlink(place);
-    int64_t error = tree_link(place, node);
+    struct inode *dir = lookup->dir;
+    uint64_t mtime_ns = dir->mtime_ns;
+    bool is_new = dir->ctime_ns >= count->begun_ns;
+    if (lookup->inode != NULL)
+        tree_unlink(lookup);
+    int64_t error = tree_link(lookup, inode);
     if (is_new)
-        folder->changed_ns = changed_ns;
+        dir->mtime_ns = mtime_ns;
     return error == 0 ? MADE : error == -EMLINK ? NO_PLACE : NO_MEMORY;
 }
 
-static enum outcome put_file(struct tar_member *member, struct node *content, const char *path,
+static enum outcome put_file(struct tar_member *member, struct inode *content, const char *path,
                              const struct tar_count *count)
 {
-    struct place place;
-    int64_t error = tree_make_folders(path);
+    struct path_lookup lookup;
+    int64_t error = tree_make_directories(path);
     if (error == 0)
-        error = tree_find(tree_root(), path, false, &place);
-    struct node *there = error == 0 ? place.node : NULL;
+        error = tree_find(tree_root(), path, false, &lookup);
+    struct inode *there = error == 0 ? lookup.inode : NULL;
     if (error == -EACCES ||
-        (error == 0 && place.folder != NULL && node_operations_of(place.folder)->list != NULL) ||
-        (there != NULL && node_operations_of(there)->kind != NULL))
+        (error == 0 && lookup.dir != NULL && inode_operations_of(lookup.dir)->list != NULL) ||
+        (there != NULL && inode_operations_of(there)->kind != NULL))
         return OWN;
-    if (there != NULL && place.folder != NULL && place_is_covered(&place))
-        return there->entries > 0 ? FULL_FOLDER : OWN;
-    if (error != 0 || place.folder == NULL)
+    if (there != NULL && lookup.dir != NULL && lookup_is_mount_point(&lookup))
+        return there->entries > 0 ? FULL_DIRECTORY : OWN;
+    if (error != 0 || lookup.dir == NULL)
         return error == -ENOSPC ? NO_MEMORY : NO_PLACE;
     bool is_device = member->kind == TAR_LETTERS;
     if (there != NULL && there->device != NULL &&
-        (!is_device || there->device_number == member->device)) {
+        (!is_device || there->rdev == member->device)) {
         if (is_device) /* the world's own devices stay, whatever an archive has in /dev */
-            set_facts(there, member);
+            set_metadata(there, member);
         return MADE;
     }
     if (there != NULL && S_ISDIR(there->mode) &&
-        (there->entries > 0 || node_operations_of(there)->list != NULL))
-        return FULL_FOLDER;
-    struct node *node;
-    enum outcome outcome = find_node(member, content, &node);
-    if (outcome != MADE || node == there)
+        (there->entries > 0 || inode_operations_of(there)->list != NULL))
+        return FULL_DIRECTORY;
+    struct inode *inode;
+    enum outcome outcome = find_inode(member, content, &inode);
+    if (outcome != MADE || inode == there)
         return outcome;
-    if (node->links > 0 && node->volume != place.folder->volume)
+    if (inode->nlink > 0 && inode->volume != lookup.dir->volume)
         return NO_TARGET;
-    node->opened++;
-    outcome = put_name(&place, node, count);
-    node->opened--;
-    node_release(node);
+    inode->open_count++;
+    outcome = put_name(&lookup, inode, count);
+    inode->open_count--;
+    inode_release(inode);
     return outcome;
 }
 
 /* A regular file of the first volume that nobody has open or mapped; otherwise NULL. */
-static struct node *find_idle_file(const char *told)
+static struct inode *find_idle_file(const char *present)
 {
     char path[PATH_BYTES_MAX + 1];
-    struct place place;
-    if (!clean_path(told, path) || tree_find(tree_root(), path, false, &place) != 0)
+    struct path_lookup lookup;
+    if (!clean_path(present, path) || tree_find(tree_root(), path, false, &lookup) != 0)
         return NULL;
-    struct node *node = place.node;
-    return node != NULL && S_ISREG(node->mode) && node->volume == NULL && node->opened == 0 ? node
+    struct inode *inode = lookup.inode;
+    return inode != NULL && S_ISREG(inode->mode) && inode->volume == NULL && inode->open_count == 0 ? inode
                                                                                             : NULL;
 }
 
-static bool has_pages(const struct node *file, uint64_t first, uint64_t count)
+static bool has_pages(const struct inode *file, uint64_t first, uint64_t count)
 {
-    const uint64_t end = PAGE_UP(file->bytes) / PAGE_BYTES;
+    const uint64_t end = PAGE_UP(file->size) / PAGE_BYTES;
     return first <= end && count <= end - first;
 }
 
 static enum outcome put_clone(const struct tar_member *member)
 {
-    struct node *target = find_idle_file(member->path), *source = find_idle_file(member->link);
-    if (target == NULL || source == NULL || member->piece_count != 1)
+    struct inode *target = find_idle_file(member->path), *source = find_idle_file(member->link);
+    if (target == NULL || source == NULL || member->extent_count != 1)
         return NO_TARGET;
-    const uint64_t to = member->pieces->at, count = member->pieces->bytes,
-                   from = member->next_piece;
+    const uint64_t to = member->extents->at, count = member->extents->bytes,
+                   from = member->next_extent;
     if (count > TAR_CLONE_PAGES_MAX || !has_pages(target, to, count) ||
         !has_pages(source, from, count))
         return NO_TARGET;
-    if (from + count > source->bytes / PAGE_BYTES && !node_clear_tail(source))
+    if (from + count > source->size / PAGE_BYTES && !inode_clear_tail(source))
         return NO_MEMORY;
     for (uint64_t i = 0; i < count; i++) {
         if (pages_find(&source->pages, from + i) == 0 || pages_find(&target->pages, to + i) != 0)
             continue;
         if (!pages_clone(&target->pages, to + i, &source->pages, from + i))
             return NO_MEMORY;
-        target->pages.has_stale_tail |= to + i == target->bytes / PAGE_BYTES;
+        target->pages.has_stale_tail |= to + i == target->size / PAGE_BYTES;
     }
     return MADE;
 }
 
-bool tar_put_member(struct tar_member *member, struct node *content, struct tar_count *count)
+bool tar_put_member(struct tar_member *member, struct inode *content, struct tar_count *count)
 {
     char path[PATH_BYTES_MAX + 1];
     if (member->kind == TAR_LABEL)
         return true;
     enum outcome outcome = !clean_path(member->path, path)       ? ABOVE_ROOT
                            : (int)member->kind == TAR_TYPE_CLONE ? put_clone(member)
-                           : is_folder_there(member, path)       ? MADE
+                           : is_directory_there(member, path)       ? MADE
                                                            : put_file(member, content, path, count);
     if (outcome == NO_MEMORY)
         return false;
     if (outcome != MADE) {
-        tell(member->path, outcome, count);
+        report(member->path, outcome, count);
         return true;
     }
     count->made++;
-    count->attributes += member->facts.attributes;
+    count->attributes += member->metadata.attributes;
     return true;
 }

@@ -7,7 +7,7 @@
 
 #include "objects/world/tar/tar_format.h"
 
-struct node;
+struct inode;
 
 struct tar_count {
     uint64_t begun_ns; /* node_now_ns when the archive began */
@@ -17,7 +17,7 @@ struct tar_count {
 
 /* Make what the member says; `content`, of a file, has its bytes. What cannot be there is left out,
  * with a line in the log. The member's attributes may be taken. False: there is no memory. */
-bool tar_put_member(struct tar_member *member, struct node *content, struct tar_count *count);
+bool tar_put_member(struct tar_member *member, struct inode *content, struct tar_count *count);
 
 /* A member's path for people, with what would break a line replaced, and cut where it is too long. */
 void tar_show_path(const char *path, char *text, size_t bytes_max);

@@ -36,15 +36,15 @@ struct tar_reader {
     uint32_t filled;        /* of the block, or of the text */
     uint8_t block[TAR_BLOCK_BYTES];
     char *text;
-    uint32_t piece;      /* of a file with holes: the one that comes, */
-    uint64_t piece_done; /* ... and how much of it has */
+    uint32_t extent;      /* of a file with holes: the one that comes, */
+    uint64_t extent_done; /* ... and how much of it has */
     uint64_t listed;     /* numbers of a list; the first says how many pieces there are */
-    uint64_t pieces, number, number_before;
-    struct node *node; /* the file whose bytes come; NULL: they are of no use */
+    uint64_t extents, number, number_before;
+    struct inode *inode; /* the file whose bytes come; NULL: they are of no use */
     struct tar_member member;
-    struct tar_facts of_all;
+    struct tar_metadata of_all;
     struct tar_count count;
-    bool goes_on; /* behind its end: nobody reads that */
+    bool continues; /* behind its end: nobody reads that */
     uint64_t reserved[8];
 };
 
@@ -52,23 +52,23 @@ struct tar_reader *tar_reader_new(void)
 {
     struct tar_reader *reader = calloc(1, sizeof *reader);
     if (reader != NULL)
-        reader->count.begun_ns = node_now_ns();
+        reader->count.begun_ns = inode_now_ns();
     return reader;
 }
 
 /* What belongs to one member only. */
 static void forget_member(struct tar_reader *reader)
 {
-    if (reader->node != NULL) {
-        reader->node->opened--;
-        node_release(reader->node);
-        reader->node = NULL;
+    if (reader->inode != NULL) {
+        reader->inode->open_count--;
+        inode_release(reader->inode);
+        reader->inode = NULL;
     }
-    free(reader->member.pieces);
+    free(reader->member.extents);
     attributes_free(&reader->member.attributes);
-    reader->member = (struct tar_member){.facts = reader->of_all};
-    reader->piece = 0;
-    reader->piece_done = reader->listed = reader->pieces = reader->number = 0;
+    reader->member = (struct tar_member){.metadata = reader->of_all};
+    reader->extent = 0;
+    reader->extent_done = reader->listed = reader->extents = reader->number = 0;
 }
 
 void tar_reader_free(struct tar_reader *reader)
@@ -96,19 +96,19 @@ static enum tar_status begin_data(struct tar_reader *reader)
 {
     const struct tar_member *member = &reader->member;
     uint64_t bytes = 0, end = 0;
-    for (uint32_t i = 0; i < member->piece_count; i++) {
-        bytes += member->pieces[i].bytes; /* no more than `end`, which is no overflow */
-        end = member->pieces[i].at + member->pieces[i].bytes;
+    for (uint32_t i = 0; i < member->extent_count; i++) {
+        bytes += member->extents[i].bytes; /* no more than `end`, which is no overflow */
+        end = member->extents[i].at + member->extents[i].bytes;
     }
-    if (member->has_pieces && (bytes != reader->left || end > member->whole))
+    if (member->is_sparse && (bytes != reader->left || end > member->whole))
         return TAR_SIZES;
     reader->state = DATA;
     if (member->kind != TAR_FILE && member->kind != TAR_SPARSE)
         return TAR_OK;
-    reader->node = node_new(S_IFREG | member->mode);
-    if (reader->node == NULL)
+    reader->inode = inode_new(S_IFREG | member->mode);
+    if (reader->inode == NULL)
         return TAR_MEMORY;
-    reader->node->opened++;
+    reader->inode->open_count++;
     return TAR_OK;
 }
 
@@ -120,9 +120,9 @@ static enum tar_status begin_member(struct tar_reader *reader)
         return status;
     reader->left = member->bytes;
     reader->padding = (uint32_t)(-reader->left % TAR_BLOCK_BYTES);
-    if (tar_kind_tells(member->kind))
+    if (tar_kind_is_extension(member->kind))
         return begin_text(reader);
-    if (!member->map_in_bytes && !member->map_goes_on)
+    if (!member->map_in_bytes && !member->map_continues)
         return begin_data(reader);
     reader->state = member->map_in_bytes ? LIST : MAP;
     return TAR_OK;
@@ -162,10 +162,10 @@ static enum tar_status end_text(struct tar_reader *reader)
     enum tar_status status = TAR_OK;
     reader->text[reader->filled] = 0;
     if (member->kind == TAR_ALL_RECORDS) {
-        member->facts = reader->of_all;
+        member->metadata = reader->of_all;
         status = tar_take_records(reader->text, reader->filled, member);
-        reader->of_all = member->facts;
-        reader->of_all.told &= ~(unsigned)(TOLD_PATH | TOLD_LINK | TOLD_BYTES);
+        reader->of_all = member->metadata;
+        reader->of_all.present &= ~(unsigned)(HAS_PATH | HAS_LINK | HAS_SIZE);
         reader->of_all.attributes = 0;
         forget_member(reader);
     } else if (member->kind == TAR_ITS_RECORDS) {
@@ -175,7 +175,7 @@ static enum tar_status end_text(struct tar_reader *reader)
     } else {
         bool is_path = member->kind == TAR_LONG_NAME;
         strcpy(is_path ? member->path : member->link, reader->text);
-        member->facts.told |= is_path ? TOLD_PATH : TOLD_LINK;
+        member->metadata.present |= is_path ? HAS_PATH : HAS_LINK;
     }
     free(reader->text);
     reader->text = NULL;
@@ -188,7 +188,7 @@ static enum tar_status end_text(struct tar_reader *reader)
 static enum tar_status take_list(struct tar_reader *reader, char letter)
 {
     enum tar_status status = TAR_OK;
-    bool is_whole = reader->listed > 2 * reader->pieces;
+    bool is_whole = reader->listed > 2 * reader->extents;
     if (reader->left == 0)
         return TAR_SIZES;
     if (is_whole ? letter != 0 : letter != '\n' && (letter < '0' || letter > '9'))
@@ -200,17 +200,17 @@ static enum tar_status take_list(struct tar_reader *reader, char letter)
         reader->number = reader->number * 10 + (uint64_t)(letter - '0');
     } else if (!is_whole) {
         if (reader->listed == 0)
-            reader->pieces = reader->number;
+            reader->extents = reader->number;
         else if (reader->listed % 2 == 0)
-            status = tar_add_piece(&reader->member, reader->number_before, reader->number);
+            status = tar_add_extent(&reader->member, reader->number_before, reader->number);
         reader->number_before = reader->number;
         reader->number = 0;
         reader->listed++;
-        if (reader->pieces > TAR_PIECES_MAX)
+        if (reader->extents > TAR_EXTENTS_MAX)
             return TAR_TOO_LONG;
     }
     uint64_t taken = reader->member.bytes - reader->left;
-    if (status == TAR_OK && reader->listed > 2 * reader->pieces && taken % TAR_BLOCK_BYTES == 0)
+    if (status == TAR_OK && reader->listed > 2 * reader->extents && taken % TAR_BLOCK_BYTES == 0)
         status = begin_data(reader);
     return status;
 }
@@ -227,16 +227,16 @@ static enum tar_status take_bytes(struct tar_reader *reader, const uint8_t *data
     if (reader->state == TEXT) {
         memcpy(reader->text + reader->filled, data, *taken);
         reader->filled += (uint32_t)*taken;
-    } else if (member->has_pieces) {
-        const struct tar_piece *piece = &member->pieces[reader->piece];
-        uint64_t left = piece->bytes - reader->piece_done;
+    } else if (member->is_sparse) {
+        const struct tar_extent *extent = &member->extents[reader->extent];
+        uint64_t left = extent->bytes - reader->extent_done;
         *taken = *taken < left ? *taken : left;
-        at = piece->at + reader->piece_done;
-        reader->piece_done = *taken < left ? reader->piece_done + *taken : 0;
-        reader->piece += *taken == left;
+        at = extent->at + reader->extent_done;
+        reader->extent_done = *taken < left ? reader->extent_done + *taken : 0;
+        reader->extent += *taken == left;
     }
     reader->left -= *taken;
-    if (reader->node == NULL || node_write(reader->node, at, data, *taken) == *taken)
+    if (reader->inode == NULL || inode_write(reader->inode, at, data, *taken) == *taken)
         return TAR_OK;
     return TAR_MEMORY;
 }
@@ -244,9 +244,9 @@ static enum tar_status take_bytes(struct tar_reader *reader, const uint8_t *data
 static enum tar_status end_member(struct tar_reader *reader)
 {
     struct tar_member *member = &reader->member;
-    if (member->has_pieces && reader->node != NULL)
-        (void)node_resize(reader->node, member->whole);
-    bool done = tar_put_member(member, reader->node, &reader->count);
+    if (member->is_sparse && reader->inode != NULL)
+        (void)inode_resize(reader->inode, member->whole);
+    bool done = tar_put_member(member, reader->inode, &reader->count);
     forget_member(reader);
     reader->state = HEAD;
     return done ? TAR_OK : TAR_MEMORY;
@@ -268,7 +268,7 @@ static enum tar_status step(struct tar_reader *reader, const uint8_t *data, size
     case MAP:
         if (fill_block(reader, data, bytes, taken))
             status = tar_take_map(reader->block, &reader->member);
-        return status != TAR_OK || reader->member.map_goes_on ? status : begin_data(reader);
+        return status != TAR_OK || reader->member.map_continues ? status : begin_data(reader);
     case LIST:
         *taken = 1;
         return take_list(reader, (char)*data);
@@ -283,8 +283,8 @@ static enum tar_status step(struct tar_reader *reader, const uint8_t *data, size
         return TAR_OK;
     default:
         *taken = bytes;
-        for (size_t i = 0; i < bytes && !reader->goes_on; i++)
-            reader->goes_on = data[i] != 0;
+        for (size_t i = 0; i < bytes && !reader->continues; i++)
+            reader->continues = data[i] != 0;
         return TAR_OK;
     }
 }
@@ -343,7 +343,7 @@ static const char *packer_of(const uint8_t *block)
     return NULL;
 }
 
-static void tell_wrong(const struct tar_reader *reader, char *text, size_t bytes_max)
+static void report_wrong(const struct tar_reader *reader, char *text, size_t bytes_max)
 {
     static const char *const reasons[] = {
         [TAR_NOT_ONE] = "it does not begin as one: make it with `tar -c`",
@@ -367,11 +367,11 @@ static void tell_wrong(const struct tar_reader *reader, char *text, size_t bytes
                        *path == 0 ? "" : ", at ", path, reasons[reader->status]);
 }
 
-void tar_reader_tell(const struct tar_reader *reader, char *text, size_t bytes_max)
+void tar_reader_report(const struct tar_reader *reader, char *text, size_t bytes_max)
 {
     const struct tar_count *count = &reader->count;
     if (reader->state == WRONG) {
-        tell_wrong(reader, text, bytes_max);
+        report_wrong(reader, text, bytes_max);
         return;
     }
     char left_out[60] = "", attributes[60] = "";
@@ -382,5 +382,5 @@ void tar_reader_tell(const struct tar_reader *reader, char *text, size_t bytes_m
         (void)snprintf(attributes, sizeof attributes, ", without %llu lists of rights",
                        (unsigned long long)count->attributes);
     (void)snprintf(text, bytes_max, "%llu files%s%s%s", (unsigned long long)count->made, left_out,
-                   attributes, reader->goes_on ? ", and nothing of what follows its end" : "");
+                   attributes, reader->continues ? ", and nothing of what follows its end" : "");
 }

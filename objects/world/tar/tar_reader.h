@@ -31,6 +31,6 @@ bool tar_reader_end(struct tar_reader *reader);
 /* How many members have been made. */
 uint64_t tar_reader_made(const struct tar_reader *reader);
 /* One sentence, without a newline: what has been made, or what is wrong and what to do. */
-void tar_reader_tell(const struct tar_reader *reader, char *text, size_t bytes_max);
+void tar_reader_report(const struct tar_reader *reader, char *text, size_t bytes_max);
 
 #endif

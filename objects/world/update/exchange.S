@@ -1,6 +1,6 @@
 /* Where old code gives way to new code, and back (renewal.h).
  *
- * int64_t renewal_exchange(uint64_t buffer): 0: the new code was there and has refused; else an error
+ * int64_t live_update_exchange(uint64_t buffer): 0: the new code was there and has refused; else an error
  * of the kernel. It keeps what the calling convention says is kept. If the new code stays, it never
  * returns. */
 #define CALL_RENEW 17
@@ -15,8 +15,8 @@ exchange:
 
     /* First of all code: the kernel takes what stands behind the older code's end for a program. */
     .section .text.first, "ax"
-    .globl renewal_exchange
-renewal_exchange:
+    .globl live_update_exchange
+live_update_exchange:
     pushq %rbx
     pushq %rbp
     pushq %r12
@@ -34,7 +34,7 @@ exchanged:
     cmpl $GIVES_BACK, %r12d
     je back
     movq STATE_DIGEST_AT(%rbx), %rax /* where state has another form, no variable of ours is there */
-    cmpq renewal_code + STATE_DIGEST_AT, %rax
+    cmpq live_update_code + STATE_DIGEST_AT, %rax
     je knows_state
     movl $STATE_FORMS_KNOWN, %ecx
 1:  subl $1, %ecx
@@ -46,7 +46,7 @@ knows_state:
     andq $-16, %rsp
     xorl %ebp, %ebp
     movq %rbx, %rdi
-    call renewal_take_over
+    call live_update_take_over
     movq %r13, %rsp /* it has refused */
 gives_back:
     movl $GIVES_BACK, %r12d

@@ -28,8 +28,8 @@
 #define NO_MEMORY "there is no memory for it"
 #define CODE_MAGIC 0x58554e494c444945ull /* "EIDLINUX" */
 
-int64_t renewal_exchange(uint64_t buffer);
-void renewal_take_over(uint64_t buffer);
+int64_t live_update_exchange(uint64_t buffer);
+void live_update_take_over(uint64_t buffer);
 
 /* What other code has to know of this one. It stands first of all, at ABI_IMAGE_BASE. */
 struct code_facts {
@@ -39,10 +39,10 @@ struct code_facts {
 };
 
 extern const char STATE_DIGEST, STATE_FORM; /* the build gives them their addresses */
-extern const struct code_facts renewal_code;
+extern const struct code_facts live_update_code;
 
 KEPT(000)
-const struct code_facts renewal_code = {
+const struct code_facts live_update_code = {
     .magic = CODE_MAGIC,
     .state_digest = (uint64_t)&STATE_DIGEST,
     .release = (uint64_t)&STATE_FORM +
@@ -50,7 +50,7 @@ const struct code_facts renewal_code = {
 };
 
 static bool is_asked;
-static enum renewal_result last_result;
+static enum live_update_result last_result;
 static char reason[REASON_BYTES];
 
 extern const uint64_t state_slots_end[]; /* world.ld */
@@ -65,7 +65,7 @@ static unsigned form_of(const struct code_facts *code)
 static bool adopt_state(const struct code_facts *former)
 {
     const struct state_code code = {
-        .form = form_of(&renewal_code),
+        .form = form_of(&live_update_code),
         .slots = state_slots,
         .slot_count = ((uintptr_t)state_slots_end - (uintptr_t)state_slots) / sizeof *state_slots,
         .conversions = state_conversions,
@@ -75,28 +75,28 @@ static bool adopt_state(const struct code_facts *former)
     return state_adopt(&code, form_of(former));
 }
 
-void renewal_init(void)
+void live_update_init(void)
 {
-    if (!adopt_state(&renewal_code))
+    if (!adopt_state(&live_update_code))
         world_stop("the world's memory is too small for its own variables");
 }
 
-void renewal_ask(void)
+void live_update_ask(void)
 {
     is_asked = true;
 }
 
-bool renewal_poll_is_due(void)
+bool live_update_poll_is_due(void)
 {
     return is_asked;
 }
 
-enum renewal_result renewal_result(void)
+enum live_update_result live_update_result(void)
 {
     return last_result;
 }
 
-const char *renewal_reason(void)
+const char *live_update_reason(void)
 {
     return reason;
 }
@@ -144,12 +144,12 @@ static bool read_image(uint8_t *image, uint8_t *scratch)
 
 /* --- The old code ----------------------------------------------------------------------------- */
 
-static void end_with(enum renewal_result result, const char *why)
+static void end_with(enum live_update_result result, const char *why)
 {
     last_result = result;
     if (why != reason)
         (void)snprintf(reason, sizeof reason, "%s", why);
-    if (result == RENEWAL_REFUSED) {
+    if (result == LIVE_UPDATE_REFUSED) {
         char line[REASON_BYTES + 80];
         (void)snprintf(line, sizeof line, "newer code was not taken, the older one goes on: %s",
                        why);
@@ -167,7 +167,7 @@ static const char *try_exchange(uint8_t *image)
         network_leave();
         (void)snprintf(reason, sizeof reason, OTHER_FORM); /* exchange.S */
         paging_stop();
-        int64_t error = renewal_exchange((uint64_t)image);
+        int64_t error = live_update_exchange((uint64_t)image);
         paging_start();
         network_take_over();
         why = error != 0 ? "the kernel could not exchange them" : reason;
@@ -180,11 +180,11 @@ static const char *try_exchange(uint8_t *image)
  * one wrote its refusal into the state, wherever that has its variables. */
 static bool may_know_state(const struct code_facts *other)
 {
-    return other->state_digest == renewal_code.state_digest ||
-           other->release > renewal_code.release;
+    return other->state_digest == live_update_code.state_digest ||
+           other->release > live_update_code.release;
 }
 
-void renewal_poll(void)
+void live_update_poll(void)
 {
     if (!is_asked)
         return;
@@ -192,18 +192,18 @@ void renewal_poll(void)
     uint64_t pages = ABI_CODE_BYTES / PAGE_BYTES + 1, frames = frames_take_near(pages);
     uint8_t *image = (uint8_t *)frames;
     if (frames == 0) {
-        end_with(RENEWAL_REFUSED, NO_MEMORY);
+        end_with(LIVE_UPDATE_REFUSED, NO_MEMORY);
         return;
     }
     if (!read_image(image, image + ABI_CODE_BYTES) ||
         ((const struct code_facts *)image)->magic != CODE_MAGIC)
-        end_with(RENEWAL_REFUSED, "the host's release has no code for a world of Linux programs");
+        end_with(LIVE_UPDATE_REFUSED, "the host's release has no code for a world of Linux programs");
     else if (memcmp(image, (const void *)ABI_IMAGE_BASE, ABI_CODE_BYTES) == 0)
-        end_with(RENEWAL_SAME, "");
+        end_with(LIVE_UPDATE_SAME, "");
     else if (!may_know_state((const struct code_facts *)image))
-        end_with(RENEWAL_REFUSED, OTHER_FORM);
+        end_with(LIVE_UPDATE_REFUSED, OTHER_FORM);
     else
-        end_with(RENEWAL_REFUSED, try_exchange(image));
+        end_with(LIVE_UPDATE_REFUSED, try_exchange(image));
     frames_release(frames, pages);
 }
 
@@ -213,7 +213,7 @@ void renewal_poll(void)
  * and the place of its `state` must stay. */
 static const char *look_at_state(const struct code_facts *old)
 {
-    if (old->release > renewal_code.release)
+    if (old->release > live_update_code.release)
         return "the world's code is of a later release";
     for (const struct thread *thread = threads_next(NULL); thread != NULL;
          thread = threads_next(thread)) {
@@ -247,7 +247,7 @@ static void take_up_threads(void)
 
 /* Called by exchange.S, on the stack that the old code was on; `buffer` has the old code. Returns if it
  * refuses. */
-__attribute__((no_stack_protector)) void renewal_take_over(uint64_t buffer)
+__attribute__((no_stack_protector)) void live_update_take_over(uint64_t buffer)
 {
     const struct code_facts *old = (const struct code_facts *)buffer;
     const char *wrong = look_at_state(old);
@@ -260,13 +260,13 @@ __attribute__((no_stack_protector)) void renewal_take_over(uint64_t buffer)
     threads_take_over(&world_hooks);
     entropy_take_over();
     network_take_over();
-    world_tell_places();
+    world_report_addresses();
     tracees_take_over();
     take_up_threads();
     frames_release(buffer, ABI_CODE_BYTES / PAGE_BYTES + 1);
-    generated_nodes_update();
+    generated_inodes_update();
     console_log("newer code has taken over; all programs go on");
-    end_with(RENEWAL_DONE, "");
+    end_with(LIVE_UPDATE_DONE, "");
     const volatile struct abi_info *info = abi_info();
     __asm__ volatile("movq %0, %%rsp\n\txorl %%ebp, %%ebp\n\tcall threads_run"
                      :

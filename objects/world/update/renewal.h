@@ -17,28 +17,28 @@
 
 struct threads_hooks;
 
-enum renewal_result {
-    RENEWAL_NONE,    /* none was asked for yet */
-    RENEWAL_DONE,    /* the code is newer than the one that was asked */
-    RENEWAL_SAME,    /* the host's release has the same code */
-    RENEWAL_REFUSED, /* `renewal_reason` says why; the older code goes on */
+enum live_update_result {
+    LIVE_UPDATE_NONE,    /* none was asked for yet */
+    LIVE_UPDATE_DONE,    /* the code is newer than the one that was asked */
+    LIVE_UPDATE_SAME,    /* the host's release has the same code */
+    LIVE_UPDATE_REFUSED, /* `renewal_reason` says why; the older code goes on */
 };
 
 /* In a new world, after budget_init: creates the variables of objects/core/state.h. */
-void renewal_init(void);
+void live_update_init(void);
 
 /* From now on the next renewal_poll tries it. Callable from any thread. */
-void renewal_ask(void);
-bool renewal_poll_is_due(void);
+void live_update_ask(void);
+bool live_update_poll_is_due(void);
 /* How the last one ended. */
-enum renewal_result renewal_result(void);
-const char *renewal_reason(void);
+enum live_update_result live_update_result(void);
+const char *live_update_reason(void);
 
 /* From the scheduler only: does what was asked for. Returns unless new code has taken over. */
-void renewal_poll(void);
+void live_update_poll(void);
 
 /* What main.c does at birth, and new code again: tell kernel and library where its functions stand. */
-void world_tell_places(void);
+void world_report_addresses(void);
 extern const struct threads_hooks world_hooks;
 
 #endif

@@ -385,18 +385,18 @@ static void remove_files(void)
     mounts_remove_all();
     cgroupfs_reset();
     for (unsigned type = 0; type < VOLUME_TYPES_ALL; type++) {
-        struct node *root = volume_of_type(type)->root;
+        struct inode *root = volume_of_type(type)->root;
         while (root->first != NULL)
-            folder_remove(root, root->first->name);
-        attributes_free(&root->attributes);
+            directory_remove(root, root->first->name);
+        attributes_free(&root->xattrs);
     }
     /* The files of the first namespaces stay, and root can change them. */
     static const char *const kinds[NAMESPACE_KINDS] = {"mnt", "uts", "ipc", "cgroup", "pid", "net"};
     for (unsigned kind = 0; kind < NAMESPACE_KINDS; kind++)
-        attributes_free(&namespace_node(&(struct process){0}, kinds[kind])->attributes);
-    struct node *name_space = proc_target_name_space(NULL).node;
-    CHECK(node_resize(name_space, 0));
-    attributes_free(&name_space->attributes);
+        attributes_free(&namespace_inode(&(struct process){0}, kinds[kind])->xattrs);
+    struct inode *name_space = proc_target_name_space(NULL).inode;
+    CHECK(inode_resize(name_space, 0));
+    attributes_free(&name_space->xattrs);
 }
 
 static bool all_have_ended(void)
@@ -406,7 +406,7 @@ static bool all_have_ended(void)
 }
 
 /* Only a task can remove objects of System V. This one needs no program. */
-static void remove_keyed(void)
+static void remove_queue_by_perm(void)
 {
     if (!script_has_keyed())
         return;
@@ -423,7 +423,7 @@ static void remove_all(void)
     run_until(all_have_died);
     CHECK(processes_next(NULL) == NULL);
     remove_files();
-    remove_keyed();
+    remove_queue_by_perm();
     while (dropping_is_due())
         (void)dropping_poll(clock_ns);
 }

@@ -20,7 +20,7 @@
 #define OBJECT_BYTES_MAX 512
 #define DEPTH_MAX 4
 #define RING_BYTES 4096 /* at SCRIPT_DATA, for arguments; the large buffer follows */
-#define KEYED_MAX 1024
+#define IPC_IDS_MAX 1024
 #define FAILING_MAX 64
 /* Handlers and restarted calls read no script, and a timer can cause them without end. */
 #define REPEATS_MAX 200
@@ -47,8 +47,8 @@ static bool is_traced;
 static struct {
     uint64_t call;
     int number;
-} keyed[KEYED_MAX];
-static unsigned keyed_count;
+} perm[IPC_IDS_MAX];
+static unsigned ipc_ids_count;
 
 void script_begin(const char *text, size_t bytes)
 {
@@ -67,7 +67,7 @@ size_t script_left(void)
 
 bool script_has_keyed(void)
 {
-    return keyed_count > 0;
+    return ipc_ids_count > 0;
 }
 
 /* --- Reading ---------------------------------------------------------------------------------- */
@@ -303,9 +303,9 @@ static void run_line(struct registers *registers)
 
 static int64_t keep_number(uint64_t call, int64_t number)
 {
-    if (number >= 0 && keyed_count < KEYED_MAX) {
-        keyed[keyed_count].call = call;
-        keyed[keyed_count++].number = (int)number;
+    if (number >= 0 && ipc_ids_count < IPC_IDS_MAX) {
+        perm[ipc_ids_count].call = call;
+        perm[ipc_ids_count++].number = (int)number;
     }
     return number;
 }
@@ -314,15 +314,15 @@ KEEP_NUMBERS_OF(shmget)
 KEEP_NUMBERS_OF(semget)
 KEEP_NUMBERS_OF(msgget)
 
-static void remove_keyed(void)
+static void remove_queue_by_perm(void)
 {
-    for (unsigned i = 0; i < keyed_count; i++) {
-        if (keyed[i].call == __NR_shmget)
-            (void)linux_shmctl(keyed[i].number, IPC_RMID, 0);
-        else if (keyed[i].call == __NR_semget)
-            (void)linux_semctl(keyed[i].number, 0, IPC_RMID, 0);
+    for (unsigned i = 0; i < ipc_ids_count; i++) {
+        if (perm[i].call == __NR_shmget)
+            (void)linux_shmctl(perm[i].number, IPC_RMID, 0);
+        else if (perm[i].call == __NR_semget)
+            (void)linux_semctl(perm[i].number, 0, IPC_RMID, 0);
         else
-            (void)linux_msgctl(keyed[i].number, IPC_RMID, 0);
+            (void)linux_msgctl(perm[i].number, IPC_RMID, 0);
     }
 }
 
@@ -331,7 +331,7 @@ _Noreturn void __wrap_entry_go(struct registers *begins);
 _Noreturn void __wrap_entry_go(struct registers *begins)
 {
     if (begins->rip == SCRIPT_CLEANER && script_left() == 0) {
-        remove_keyed();
+        remove_queue_by_perm();
         task_exit();
     }
     struct {

@@ -17,7 +17,7 @@
 #include "cluster-sim/command/state/log_rotation.h"
 #include "tests/unit/command/file_limit.h"
 
-static char folder[] = "/tmp/eidolon-events-XXXXXX";
+static char directory[] = "/tmp/eidolon-events-XXXXXX";
 
 /* Of cluster.c, which wants the whole command. */
 const char *node_path(char path[64], unsigned node, const char *file);
@@ -30,8 +30,8 @@ const char *node_path(char path[64], unsigned node, const char *file)
 static int set_up(void **state)
 {
     (void)state;
-    (void)snprintf(folder, sizeof folder, "/tmp/eidolon-events-XXXXXX");
-    return mkdtemp(folder) != NULL && chdir(folder) == 0 && mkdir("node1", 0700) == 0 ? 0 : -1;
+    (void)snprintf(directory, sizeof directory, "/tmp/eidolon-events-XXXXXX");
+    return mkdtemp(directory) != NULL && chdir(directory) == 0 && mkdir("node1", 0700) == 0 ? 0 : -1;
 }
 
 static int tear_down(void **state)
@@ -42,7 +42,7 @@ static int tear_down(void **state)
     unlink("node1/events");
     unlink("node1/events.1");
     rmdir("node1");
-    return rmdir(folder);
+    return rmdir(directory);
 }
 
 static void write_log(const char *mode, const char *text)
@@ -143,7 +143,7 @@ static void test_event_list_that_is_full_lets_the_oldest_go(void **state)
 
 static unsigned told;
 
-static void tell(void *context, const struct event *event)
+static void report(void *context, const struct event *event)
 {
     (void)context;
     assert_string_equal(event->kind, "start");
@@ -156,14 +156,14 @@ static void test_event_follow_tells_each_line_once_also_of_a_log_that_begins_ane
     uint64_t from = event_log_end(1);
     told = 0;
     write_log("w", "1.0 info event 1700000000001 start one\n1.0 info event 1700000000002 sta");
-    event_follow(1, &from, tell, NULL);
+    event_follow(1, &from, report, NULL);
     assert_int_equal(told, 1);
     write_log("a", "rt two\n");
-    event_follow(1, &from, tell, NULL);
-    event_follow(1, &from, tell, NULL);
+    event_follow(1, &from, report, NULL);
+    event_follow(1, &from, report, NULL);
     assert_int_equal(told, 2);
     write_log("w", "0.0 info event 1700000000003 start three\n");
-    event_follow(1, &from, tell, NULL);
+    event_follow(1, &from, report, NULL);
     assert_int_equal(told, 3);
 }
 

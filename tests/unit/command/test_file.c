@@ -39,21 +39,21 @@ static int watched_fsync(int descriptor)
 static void test_file_that_was_written_keeps_its_name_over_a_loss_of_power(void **state)
 {
     (void)state;
-    char folder[] = "/tmp/eidolon-file-XXXXXX";
+    char directory[] = "/tmp/eidolon-file-XXXXXX";
     char content[8];
     char path[64];
-    assert_non_null(mkdtemp(folder));
-    assert_int_equal(chdir(folder), 0);
+    assert_non_null(mkdtemp(directory));
+    assert_int_equal(chdir(directory), 0);
     assert_int_equal(file_write("name", "new", 3), 0);
     assert_true(name_kept);
-    snprintf(path, sizeof path, "%s/name", folder);
+    snprintf(path, sizeof path, "%s/name", directory);
     name_kept = false;
     assert_int_equal(file_write(path, "newer", 5), 0);
     assert_true(name_kept);
     assert_int_equal(file_read("name", content, sizeof content, NULL), 0);
     assert_string_equal(content, "newer");
     assert_int_equal(unlink("name"), 0);
-    assert_int_equal(rmdir(folder), 0);
+    assert_int_equal(rmdir(directory), 0);
 }
 
 int main(void)

@@ -12,7 +12,7 @@
 
 #include <sys/mman.h>
 
-static char passphrase[SEALED_PASSPHRASE_BYTES_MAX];
+static char passphrase[ENCRYPTED_PASSPHRASE_BYTES_MAX];
 
 enum outcome outcome_fail(enum outcome outcome, const char *format, ...)
 {
@@ -26,8 +26,8 @@ int file_write_all(int descriptor, const void *data, size_t bytes)
 }
 
 /* A backup is here no more than its passphrase. */
-enum status sealed_reader_open(struct sealed_reader **out, int descriptor,
-                               const struct sealed_header *header, const char *tried)
+enum status encrypted_reader_open(struct encrypted_reader **out, int descriptor,
+                               const struct encrypted_header *header, const char *tried)
 {
     char sealed_with[64] = "";
     (void)out, (void)header;

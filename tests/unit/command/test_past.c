@@ -35,14 +35,14 @@ static int set_up(void **state)
 
 static uint64_t meant(const char *text)
 {
-    const struct past_moment *found = NULL;
+    const struct restore_point *found = NULL;
     assert_int_equal(past_find(&past, text, noon, &found), STATUS_OK);
     return found->number;
 }
 
 static enum status refusal(const char *text)
 {
-    const struct past_moment *found = NULL;
+    const struct restore_point *found = NULL;
     return past_find(&past, text, noon, &found);
 }
 
@@ -52,12 +52,12 @@ static void test_past_answer_is_read_also_with_what_a_later_release_adds(void **
     assert_int_equal(past.count, 4);
     assert_int_equal(past.older, 2);
     assert_true(past.is_new_format);
-    assert_string_equal(past.moments[0].name, "takes");
-    assert_int_equal(past.moments[0].bytes, 4096);
-    assert_int_equal(past.moments[0].disks, 3);
-    assert_int_equal(past.moments[1].disks, 0);
-    assert_string_equal(past_moment_label(&past.moments[2]), "before a rewind");
-    assert_int_equal(past.moments[3].kind, MOMENT_SCHEDULED);
+    assert_string_equal(past.points[0].name, "takes");
+    assert_int_equal(past.points[0].bytes, 4096);
+    assert_int_equal(past.points[0].disks, 3);
+    assert_int_equal(past.points[1].disks, 0);
+    assert_string_equal(restore_point_label(&past.points[2]), "before a rewind");
+    assert_int_equal(past.points[3].kind, MOMENT_SCHEDULED);
 }
 
 static void test_past_answer_that_lies_is_refused(void **state)

@@ -18,7 +18,7 @@
 #include "replicate/world/page_check.h"
 #include "tests/unit/command/file_limit.h"
 
-enum { PAGES = 3, KEYS = BIRTH_WORLDS_KEPT + 1 };
+enum { PAGES = 3, KEYS = FIRST_BOOT_WORLDS_KEPT + 1 };
 
 static char top[64];
 static struct ready_cache cache;

@@ -27,7 +27,7 @@ static int derive_quickly(unsigned char *out, unsigned long long bytes, const ch
 
 #include "tests/unit/support/crypto_set_up.h"
 
-enum { LONG_BYTES = 3 * SEALED_PIECE_BYTES };
+enum { LONG_BYTES = 3 * ENCRYPTED_PIECE_BYTES };
 
 static uint8_t content[LONG_BYTES], found[LONG_BYTES];
 
@@ -46,42 +46,42 @@ int file_write_all(int descriptor, const void *data, size_t bytes)
 /* A file with the first `bytes` bytes of `content`. */
 static int make_file(size_t bytes)
 {
-    struct sealed_writer *writer = NULL;
+    struct encrypted_writer *writer = NULL;
     int file = memfd_create("sealed", 0);
     assert_true(file >= 0);
-    if (sealed_writer_open(&writer, file, "right") != 0 || writer == NULL) {
+    if (encrypted_writer_open(&writer, file, "right") != 0 || writer == NULL) {
         abort();
     }
-    assert_int_equal(sealed_write(writer, content, bytes / 2), 0);
-    assert_int_equal(sealed_write(writer, content + bytes / 2, bytes - bytes / 2), 0);
-    assert_int_equal(sealed_writer_end(writer), 0);
-    sealed_writer_free(writer);
+    assert_int_equal(encrypted_write(writer, content, bytes / 2), 0);
+    assert_int_equal(encrypted_write(writer, content + bytes / 2, bytes - bytes / 2), 0);
+    assert_int_equal(encrypted_writer_end(writer), 0);
+    encrypted_writer_free(writer);
     return file;
 }
 
 /* What the first failure is; OK: the whole content was read, and it is that one. */
 static enum status read_file(int file, const char *passphrase, size_t bytes)
 {
-    struct sealed_reader *reader = NULL;
+    struct encrypted_reader *reader = NULL;
     assert_int_equal(lseek(file, 0, SEEK_SET), 0);
-    struct sealed_header header;
-    enum status status = sealed_read_header(file, &header);
-    status = status == STATUS_OK ? sealed_reader_open(&reader, file, &header, passphrase) : status;
+    struct encrypted_header header;
+    enum status status = encrypted_read_header(file, &header);
+    status = status == STATUS_OK ? encrypted_reader_open(&reader, file, &header, passphrase) : status;
     if (status != STATUS_OK) {
         return status;
     }
-    status = sealed_read(reader, found, bytes);
+    status = encrypted_read(reader, found, bytes);
     if (status == STATUS_OK) {
         assert_memory_equal(found, content, bytes);
-        status = sealed_reader_end(reader);
+        status = encrypted_reader_end(reader);
     }
-    sealed_reader_free(reader);
+    encrypted_reader_free(reader);
     return status;
 }
 
 static void test_sealed_file_gives_back_what_was_written(void **state)
 {
-    static const size_t lengths[] = {0, 1, 1000, SEALED_PIECE_BYTES, LONG_BYTES};
+    static const size_t lengths[] = {0, 1, 1000, ENCRYPTED_PIECE_BYTES, LONG_BYTES};
     (void)state;
     for (unsigned at = 0; at < sizeof lengths / sizeof lengths[0]; at++) {
         int file = make_file(lengths[at]);
@@ -139,11 +139,11 @@ static void test_sealed_file_cut_anywhere_does_not_open(void **state)
 
 static void test_sealed_file_with_pieces_missing_or_swapped_is_corrupt(void **state)
 {
-    enum { SEALED = SEALED_PIECE_BYTES + ADDED_BYTES };
+    enum { SEALED = ENCRYPTED_PIECE_BYTES + ADDED_BYTES };
     static uint8_t first[SEALED], second[SEALED];
     (void)state;
     int file = make_file(LONG_BYTES);
-    off_t place = sizeof(struct sealed_header);
+    off_t place = sizeof(struct encrypted_header);
     assert_int_equal(pread(file, first, SEALED, place), SEALED);
     assert_int_equal(pread(file, second, SEALED, place + SEALED), SEALED);
     assert_int_equal(pwrite(file, second, SEALED, place), SEALED);

@@ -83,9 +83,9 @@ static void test_line_with_enforced_options_says_what_it_opens(void **state)
     struct ssh_grant grant;
     (void)state;
     assert_int_equal(parse_options("Restrict,pty,no-X11-forwarding", &grant), STATUS_OK);
-    assert_true(grant.no_ways && !grant.no_terminal && !grant.has_command);
+    assert_true(grant.no_forwarding && !grant.no_terminal && !grant.has_command);
     assert_int_equal(parse_options("command=\"say \\\"a, b\\\"\",no-pty", &grant), STATUS_OK);
-    assert_true(!grant.no_ways && grant.no_terminal && grant.has_command);
+    assert_true(!grant.no_forwarding && grant.no_terminal && grant.has_command);
     assert_string_equal(grant.command, "say \"a, b\"");
     assert_int_equal(parse_options("command=\"\"", &grant), STATUS_OK);
     assert_true(grant.has_command);

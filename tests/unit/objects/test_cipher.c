@@ -32,7 +32,7 @@ static void check_vector(enum cipher_kind kind, const char *key, const char *sea
     assert_int_equal(from_hex(sealed, expected), bytes);
     memcpy(packet, clear, bytes);
     struct cipher theirs = cipher;
-    cipher_seal(&cipher, 7, packet, bytes);
+    cipher_encrypt(&cipher, 7, packet, bytes);
     assert_memory_equal(packet, expected, bytes);
     assert_int_equal(cipher_peek_length(&theirs, 7, packet), wire_load(clear));
     assert_true(cipher_open(&theirs, 7, packet, bytes));
@@ -59,7 +59,7 @@ static void test_cipher_aes_tags_are_of_the_count_and_the_packet(void **state)
     uint8_t expected[32], packet[24 + CIPHER_TAG_BYTES_MAX];
     (void)from_hex("5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843", expected);
     memcpy(packet, text, sizeof text);
-    cipher_seal(&cipher, wire_load((const uint8_t *)"what"), packet, 24);
+    cipher_encrypt(&cipher, wire_load((const uint8_t *)"what"), packet, 24);
     assert_memory_equal(packet + 24, expected, 32);
 }
 
@@ -71,10 +71,10 @@ static void test_cipher_aes_counter_carries(void **state)
     uint8_t one[64 + CIPHER_TAG_BYTES_MAX] = {0}, other[64 + CIPHER_TAG_BYTES_MAX] = {0};
     memset(whole.counter + 4, 0xff, 12);
     parts = whole;
-    cipher_seal(&whole, 0, one, 64);
+    cipher_encrypt(&whole, 0, one, 64);
     for (size_t at = 0; at < 64; at += 16) {
         uint8_t block[16 + CIPHER_TAG_BYTES_MAX] = {0};
-        cipher_seal(&parts, 0, block, 16);
+        cipher_encrypt(&parts, 0, block, 16);
         memcpy(other + at, block, 16);
     }
     assert_memory_equal(one, other, 64);
@@ -92,7 +92,7 @@ static void test_cipher_altered_packet_is_refused(void **state)
             uint8_t packet[32 + CIPHER_TAG_BYTES_MAX] = {0, 0, 0, 28, 4};
             if (at >= 32 + cipher_tag_bytes(&ours))
                 continue;
-            cipher_seal(&ours, 5, packet, 32);
+            cipher_encrypt(&ours, 5, packet, 32);
             packet[at] ^= 0x10;
             assert_false(cipher_open(&theirs, 5, packet, 32));
         }

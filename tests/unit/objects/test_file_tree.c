@@ -25,8 +25,8 @@ static uint32_t any(uint32_t below)
 static int begin(void **state)
 {
     (void)state;
-    const char *told = getenv("SEED");
-    seed = told == NULL ? 1 : (uint32_t)strtoul(told, NULL, 10);
+    const char *reported = getenv("SEED");
+    seed = reported == NULL ? 1 : (uint32_t)strtoul(reported, NULL, 10);
     small_tree_begin(SMALL_TREE_PAGES);
     return 0;
 }
@@ -77,12 +77,12 @@ static void test_file_without_memory_keeps_what_was_written(void **state)
     static char data[20 * PAGE_BYTES];
     memset(data, 'x', sizeof data);
     small_tree_begin(10);
-    struct node *node = tree_make("/file", 0100644, NULL, 0);
-    size_t done = node_write(node, 100, data, sizeof data);
+    struct inode *inode = tree_make("/file", 0100644, NULL, 0);
+    size_t done = inode_write(inode, 100, data, sizeof data);
     assert_true(done > 0 && done < sizeof data);
-    assert_int_equal(node->bytes, 100 + done);
-    assert_int_equal(node_write(node, node->bytes, data, 1), 0);
-    assert_int_equal(node_read(node, 0, data, sizeof data), 100 + done);
+    assert_int_equal(inode->size, 100 + done);
+    assert_int_equal(inode_write(inode, inode->size, data, 1), 0);
+    assert_int_equal(inode_read(inode, 0, data, sizeof data), 100 + done);
     assert_int_equal(data[99], 0);
     assert_int_equal(data[100], 'x');
 }
@@ -93,22 +93,22 @@ static void test_folder_finds_each_of_many_names(void **state)
     (void)state;
     static bool there[NAMES];
     uint64_t listed = 0;
-    struct node *root = tree_root();
+    struct inode *root = tree_root();
     uint32_t count = 0;
     for (unsigned i = 0; i < 50000; i++) {
         char name[20];
         uint32_t number = any(NAMES);
         (void)snprintf(name, sizeof name, "name%u", number);
-        const struct entry *entry = folder_entry(root, name);
-        assert_int_equal(entry != NULL, there[number]);
-        if (entry == NULL)
-            assert_non_null(folder_add(root, name, 0100644));
+        const struct dentry *dentry = directory_lookup(root, name);
+        assert_int_equal(dentry != NULL, there[number]);
+        if (dentry == NULL)
+            assert_non_null(directory_add(root, name, 0100644));
         else
-            folder_remove(root, name);
+            directory_remove(root, name);
         there[number] = !there[number];
         count += there[number] ? 1 : UINT32_MAX;
         assert_int_equal(root->entries, count);
-        struct entry *next = folder_after(root, listed);
+        struct dentry *next = directory_after(root, listed);
         assert_true(next == NULL || next->number > listed);
         root->listed = next;
         listed = next == NULL ? 0 : next->number;
@@ -119,38 +119,38 @@ static void test_folder_that_is_open_knows_where_it_was(void **state)
 {
     (void)state;
     char path[40];
-    struct node *inner = tree_make("/a/b/c", 0040755, NULL, 0);
-    inner->opened++;
-    folder_remove(tree_root(), "a");
-    assert_null(folder_entry(tree_root(), "a"));
-    assert_int_equal(inner->links, 0);
-    struct place place;
-    assert_int_equal(tree_find(inner, "../../..", true, &place), 0);
-    assert_ptr_equal(place.node, tree_root());
-    assert_int_equal(node_path(inner, path, sizeof path), strlen("/a/b/c (deleted)"));
-    inner->opened--;
-    node_release(inner);
+    struct inode *inner = tree_make("/a/b/c", 0040755, NULL, 0);
+    inner->open_count++;
+    directory_remove(tree_root(), "a");
+    assert_null(directory_lookup(tree_root(), "a"));
+    assert_int_equal(inner->nlink, 0);
+    struct path_lookup lookup;
+    assert_int_equal(tree_find(inner, "../../..", true, &lookup), 0);
+    assert_ptr_equal(lookup.inode, tree_root());
+    assert_int_equal(inode_path(inner, path, sizeof path), strlen("/a/b/c (deleted)"));
+    inner->open_count--;
+    inode_release(inner);
 }
 
 static void test_names_of_one_file_are_all_its_names(void **state)
 {
     (void)state;
     char path[40];
-    struct place place;
-    struct node *node = tree_make("/one", 0100644, "x", 1);
-    assert_int_equal(tree_find(tree_root(), "/two", false, &place), 0);
-    assert_int_equal(tree_link(&place, node), 0);
-    assert_int_equal(node_path(node, path, sizeof path), 4);
+    struct path_lookup lookup;
+    struct inode *inode = tree_make("/one", 0100644, "x", 1);
+    assert_int_equal(tree_find(tree_root(), "/two", false, &lookup), 0);
+    assert_int_equal(tree_link(&lookup, inode), 0);
+    assert_int_equal(inode_path(inode, path, sizeof path), 4);
     assert_string_equal(path, "/two");
-    node->opened++;
-    folder_remove(tree_root(), "two");
-    assert_int_equal(node_path(node, path, sizeof path), 4);
+    inode->open_count++;
+    directory_remove(tree_root(), "two");
+    assert_int_equal(inode_path(inode, path, sizeof path), 4);
     assert_string_equal(path, "/one");
-    folder_remove(tree_root(), "one");
-    assert_int_equal(node_path(node, path, sizeof path), 14);
+    directory_remove(tree_root(), "one");
+    assert_int_equal(inode_path(inode, path, sizeof path), 14);
     assert_string_equal(path, "/one (deleted)");
-    node->opened--;
-    node_release(node);
+    inode->open_count--;
+    inode_release(inode);
     assert_int_equal(small_tree_used(), 0);
 }
 

@@ -38,8 +38,8 @@ enum { HEAP_PAGES = 8192, WINDOW = 1200, SPACES = 3, STEPS = 30000, FILE_PAGES =
 static uint64_t seed;
 static unsigned shortages, pauses;
 static bool is_throttled, are_counts_cold;
-static struct identity identity;
-static struct node file;
+static struct credentials cred;
+static struct inode file;
 static uint64_t file_first; /* of its frames */
 
 /* --- What stands in for the world ------------------------------------------------------------- */
@@ -139,9 +139,9 @@ bool pid_namespace_confines_caller(void)
     return false;
 }
 
-const struct identity *identity_current(void)
+const struct credentials *credentials_current(void)
 {
-    return &identity;
+    return &cred;
 }
 
 bool pause_for_others(void)
@@ -150,15 +150,15 @@ bool pause_for_others(void)
     return true;
 }
 
-bool node_lacks_room(const struct node *node, uint64_t number)
+bool inode_lacks_room(const struct inode *inode, uint64_t number)
 {
-    (void)node, (void)number;
+    (void)inode, (void)number;
     return false;
 }
 
-uint64_t node_page(struct node *node, uint64_t number, bool make)
+uint64_t inode_page(struct inode *inode, uint64_t number, bool make)
 {
-    (void)node, (void)make;
+    (void)inode, (void)make;
     return file_first + number * PAGE_BYTES;
 }
 
@@ -174,9 +174,9 @@ bool pages_is_cloned(const struct pages *pages, uint64_t frame)
     return false;
 }
 
-void node_release(struct node *node)
+void inode_release(struct inode *inode)
 {
-    (void)node;
+    (void)inode;
 }
 
 static uint64_t chance(uint64_t below)
@@ -190,10 +190,10 @@ static uint64_t chance(uint64_t below)
 static int set_up(void **state)
 {
     (void)state;
-    const char *told = getenv("SEED");
-    seed = told != NULL ? strtoull(told, NULL, 10) : 0x9e3779b97f4a7c15ull;
+    const char *reported = getenv("SEED");
+    seed = reported != NULL ? strtoull(reported, NULL, 10) : 0x9e3779b97f4a7c15ull;
     shortages = pauses = 0;
-    identity.users[EFFECTIVE] = 0;
+    cred.uids[EFFECTIVE] = 0;
     void *heap = mmap((void *)ABI_WORLD_BASE, HEAP_PAGES * PAGE_BYTES, PROT_READ | PROT_WRITE,
                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE, -1, 0);
     if (heap != (void *)ABI_WORLD_BASE)
@@ -320,7 +320,7 @@ static void test_frames_for_files_leave_some_for_programs(void **state)
 static void test_frames_in_a_row_are_left_for_root(void **state)
 {
     (void)state;
-    identity.users[EFFECTIVE] = 1000;
+    cred.uids[EFFECTIVE] = 1000;
     uint64_t first = frames_take(1), count = 1;
     while (frames_take(1) != 0)
         count++;
@@ -328,7 +328,7 @@ static void test_frames_in_a_row_are_left_for_root(void **state)
     take_all_for_programs();
     for (uint64_t i = 0; i < 100; i += 2)
         frames_release(first + i * PAGE_BYTES, 1);
-    identity.users[EFFECTIVE] = 0;
+    cred.uids[EFFECTIVE] = 0;
     assert_true(frame_is_reserved(frames_take(ABI_CODE_BYTES / PAGE_BYTES + 1)));
     assert_int_equal(shortages_now(), 1u << SHORTAGE_MEMORY);
     frames_release(first + 100 * PAGE_BYTES, count - 100);
@@ -505,14 +505,14 @@ static void map(struct model *model, uint64_t first, uint64_t count)
     bool is_file = chance(3) == 0, shared = is_file && chance(2) == 0;
     uint64_t file_page = chance(FILE_PAGES);
     count = is_file && count > FILE_PAGES - file_page ? FILE_PAGES - file_page : count;
-    struct region what = {.rights = (unsigned)chance(8),
+    struct region what = {.prot = (unsigned)chance(8),
                           .shared = shared,
-                          .node = is_file ? &file : NULL,
+                          .inode = is_file ? &file : NULL,
                           .offset = is_file ? file_page * PAGE_BYTES : 0};
     assert_int_equal(space_map(model->space, address_of(first), count * PAGE_BYTES, true, &what),
                      address_of(first));
     for (uint64_t i = 0; i < count; i++) {
-        model->pages[first + i] = (struct page){.rights = what.rights,
+        model->pages[first + i] = (struct page){.rights = what.prot,
                                                 .mapped = true,
                                                 .is_file = is_file,
                                                 .shared = shared,
@@ -558,7 +558,7 @@ static void test_large_space_is_copied_moved_and_emptied_in_pieces(void **state)
     (void)state;
     const uint64_t count = 300, bytes = count * TABLE_COVERS, before = frames_free();
     const uint64_t first = ANYWHERE + TABLE_COVERS - PAGE_BYTES, to = first + 2 * bytes;
-    const struct region what = {.rights = PROT_READ | PROT_WRITE};
+    const struct region what = {.prot = PROT_READ | PROT_WRITE};
     struct space *space = space_new();
     assert_int_equal(space_map(space, first, bytes, true, &what), first);
     for (uint64_t i = 0; i < count; i++)
@@ -569,7 +569,7 @@ static void test_large_space_is_copied_moved_and_emptied_in_pieces(void **state)
     assert_int_equal(child->regions.count, 1);
     assert_int_equal(space_map(child, to, bytes, true, &what), to);
     assert_true(space_move(child, first, bytes, to));
-    assert_true(pauses > count / PIECE_TABLES);
+    assert_true(pauses > count / CHUNK_TABLES);
     for (uint64_t i = 0; i < count; i++)
         assert_int_equal((*own_word(child, to + i * TABLE_COVERS))++, i);
     pauses = 0;
@@ -579,8 +579,8 @@ static void test_large_space_is_copied_moved_and_emptied_in_pieces(void **state)
 
     assert_int_equal(*own_word(space, first + TABLE_COVERS), 1);
     pauses = 0;
-    space_forget_in_pieces(space, first, first + bytes);
-    assert_true(pauses >= count / PIECE_TABLES && space_pages(space) == 0);
+    space_forget_in_chunks(space, first, first + bytes);
+    assert_true(pauses >= count / CHUNK_TABLES && space_pages(space) == 0);
     space_release(space);
     assert_int_equal(frames_free(), before);
 }
@@ -590,7 +590,7 @@ static void test_space_does_what_a_plain_list_says(void **state)
     (void)state;
     file_first = frames_take(FILE_PAGES);
     uint64_t before = frames_free();
-    file = (struct node){.opened = 1, .bytes = FILE_PAGES * PAGE_BYTES};
+    file = (struct inode){.open_count = 1, .size = FILE_PAGES * PAGE_BYTES};
     memset(file_values, 0, sizeof file_values);
     memset(models, 0, sizeof models);
     for (unsigned i = 0; i < SPACES; i++)
@@ -625,7 +625,7 @@ static void test_space_does_what_a_plain_list_says(void **state)
             look(&models[i], page);
         space_release(models[i].space);
     }
-    assert_int_equal(file.opened, 1);
+    assert_int_equal(file.open_count, 1);
     assert_int_equal(frames_free(), before);
     assert_int_equal(shortages, 0);
 }
@@ -635,7 +635,7 @@ static void test_space_without_memory_asks_for_an_end(void **state)
     (void)state;
     uint64_t before = frames_free();
     struct space *space = space_new();
-    const struct region what = {.rights = PROT_READ | PROT_WRITE};
+    const struct region what = {.prot = PROT_READ | PROT_WRITE};
     int64_t at = space_map(space, 0, HEAP_PAGES * PAGE_BYTES, false, &what);
     assert_true(at > 0);
     uint64_t held = 0;
@@ -655,7 +655,7 @@ static void test_space_has_a_bound_of_regions(void **state)
 {
     (void)state;
     struct space *space = space_new();
-    const struct region what = {.rights = PROT_READ}, other = {.rights = PROT_WRITE};
+    const struct region what = {.prot = PROT_READ}, other = {.prot = PROT_WRITE};
     uint64_t at = ABI_OWN_END, count = 0;
     while (space_map(space, at, PAGE_BYTES, true, count % 2 == 0 ? &what : &other) > 0) {
         at += PAGE_BYTES;
@@ -672,7 +672,7 @@ static void test_space_gives_tables_back_that_hold_nothing(void **state)
 {
     (void)state;
     struct space *space = space_new();
-    const struct region what = {.rights = PROT_READ | PROT_WRITE};
+    const struct region what = {.prot = PROT_READ | PROT_WRITE};
     uint64_t before = space_frames(space);
     for (uint64_t at = ABI_OWN_END; at < HIGHEST; at += 1ull << 38) {
         assert_true(space_map(space, at, PAGE_BYTES, true, &what) > 0);

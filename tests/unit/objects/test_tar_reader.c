@@ -18,7 +18,7 @@
 
 static uint8_t archive[1u << 20];
 static size_t bytes;
-static char told[300];
+static char present[300];
 
 /* A member's head; its bytes are what stands in `data`, or zeros. */
 static void add(const char *name, char kind, const char *link, const char *data, size_t size)
@@ -64,26 +64,26 @@ void *__wrap_calloc(size_t count, size_t size)
     return fails() ? NULL : __real_calloc(count, size);
 }
 
-static bool take(size_t from, size_t piece)
+static bool take(size_t from, size_t extent)
 {
     struct tar_reader *reader = tar_reader_new();
     if (reader == NULL) {
-        strcpy(told, "no memory for a reader");
+        strcpy(present, "no memory for a reader");
         return false;
     }
-    bool goes_on = true;
-    for (size_t at = from; at < bytes && goes_on; at += piece)
-        goes_on = tar_reader_take(reader, archive + at, bytes - at < piece ? bytes - at : piece);
+    bool continues = true;
+    for (size_t at = from; at < bytes && continues; at += extent)
+        continues = tar_reader_take(reader, archive + at, bytes - at < extent ? bytes - at : extent);
     bool done = tar_reader_end(reader);
-    tar_reader_tell(reader, told, sizeof told);
+    tar_reader_report(reader, present, sizeof present);
     tar_reader_free(reader);
     return done;
 }
 
-static struct node *find(const char *path)
+static struct inode *find(const char *path)
 {
-    struct place place;
-    return tree_find(tree_root(), path, false, &place) == 0 ? place.node : NULL;
+    struct path_lookup lookup;
+    return tree_find(tree_root(), path, false, &lookup) == 0 ? lookup.inode : NULL;
 }
 
 static int begin(void **state)
@@ -105,21 +105,21 @@ static int end(void **state)
 static void test_tar_in_pieces_of_any_size_makes_the_same(void **state)
 {
     (void)state;
-    static const size_t pieces[] = {1, 7, 511, 512, 513, 100000};
+    static const size_t extents[] = {1, 7, 511, 512, 513, 100000};
     char text[6];
     add("folder/", '5', "", NULL, 0);
     add("folder/file", '0', "", "hello", 5);
     add("folder/link", '2', "file", NULL, 0);
     add("folder/name", '1', "folder/file", NULL, 0);
     bytes += 2 * BLOCK_BYTES;
-    for (unsigned i = 0; i < sizeof pieces / sizeof *pieces; i++) {
+    for (unsigned i = 0; i < sizeof extents / sizeof *extents; i++) {
         small_tree_begin(SMALL_TREE_PAGES);
-        assert_true(take(0, pieces[i]));
-        assert_string_equal(told, "4 files");
-        assert_int_equal(node_read(find("/folder/file"), 0, text, sizeof text), 5);
+        assert_true(take(0, extents[i]));
+        assert_string_equal(present, "4 files");
+        assert_int_equal(inode_read(find("/folder/file"), 0, text, sizeof text), 5);
         assert_memory_equal(text, "hello", 5);
         assert_ptr_equal(find("/folder/file"), find("/folder/name"));
-        assert_string_equal(find("/folder/link")->text, "file");
+        assert_string_equal(find("/folder/link")->target, "file");
     }
 }
 
@@ -130,7 +130,7 @@ static void test_tar_cut_off_keeps_whole_members_only(void **state)
     add("second", '0', "", NULL, 1000);
     bytes -= 1;
     assert_false(take(0, 100));
-    assert_non_null(strstr(told, "it ends too early"));
+    assert_non_null(strstr(present, "it ends too early"));
     assert_non_null(find("/first"));
     assert_null(find("/second"));
 }
@@ -140,7 +140,7 @@ static void test_tar_without_an_end_mark_is_cut_off(void **state)
     (void)state;
     add("first", '0', "", NULL, 0);
     assert_false(take(0, 100));
-    assert_non_null(strstr(told, "it ends too early"));
+    assert_non_null(strstr(present, "it ends too early"));
 }
 
 static void test_tar_damaged_head_is_told_with_its_place(void **state)
@@ -150,8 +150,8 @@ static void test_tar_damaged_head_is_told_with_its_place(void **state)
     add("second", '0', "", NULL, 0);
     archive[BLOCK_BYTES] ^= 1;
     assert_false(take(0, 100));
-    assert_non_null(strstr(told, "from byte 512"));
-    assert_non_null(strstr(told, "damaged"));
+    assert_non_null(strstr(present, "from byte 512"));
+    assert_non_null(strstr(present, "damaged"));
 }
 
 static void test_tar_names_with_two_dots_are_left_out(void **state)
@@ -162,7 +162,7 @@ static void test_tar_names_with_two_dots_are_left_out(void **state)
     add("in", '0', "", NULL, 10);
     bytes += BLOCK_BYTES;
     assert_true(take(0, 100));
-    assert_string_equal(told, "1 files, 2 left out (see the log)");
+    assert_string_equal(present, "1 files, 2 left out (see the log)");
     assert_int_equal(small_tree_lines(), 2);
     assert_null(find("/out"));
 }
@@ -186,7 +186,7 @@ static void test_tar_without_memory_for_a_file_leaves_none_of_it(void **state)
     add("large", '0', "", NULL, 100000);
     bytes += BLOCK_BYTES;
     assert_false(take(0, 1000));
-    assert_non_null(strstr(told, "there is no memory left"));
+    assert_non_null(strstr(present, "there is no memory left"));
     assert_non_null(find("/small"));
     assert_null(find("/large"));
     assert_int_equal(small_tree_used(), 1);
@@ -204,11 +204,11 @@ static void test_tar_holes_of_a_file_cost_nothing(void **state)
     strcpy((char *)archive + bytes - BLOCK_BYTES, "end");
     bytes += BLOCK_BYTES;
     assert_true(take(0, 100));
-    struct node *node = find("/holes");
-    assert_non_null(node);
-    assert_int_equal(node->bytes, 1000000000);
-    assert_int_equal(node->pages.count, 1);
-    assert_int_equal(node_read(node, 500000000, text, 3), 3);
+    struct inode *inode = find("/holes");
+    assert_non_null(inode);
+    assert_int_equal(inode->size, 1000000000);
+    assert_int_equal(inode->pages.count, 1);
+    assert_int_equal(inode_read(inode, 500000000, text, 3), 3);
     assert_string_equal(text, "end");
 }
 
@@ -221,12 +221,12 @@ static void test_tar_attributes_come_with_their_file_only(void **state)
     add("second", '0', "", NULL, 0);
     bytes += BLOCK_BYTES;
     assert_true(take(0, 100));
-    const struct attribute *attribute = find("/first")->attributes;
+    const struct attribute *attribute = find("/first")->xattrs;
     assert_non_null(attribute);
     assert_string_equal(attribute->name, "user.one");
     assert_int_equal(attribute->bytes, 4);
     assert_memory_equal(attribute->value, "a\nb=", 4);
-    assert_null(find("/second")->attributes);
+    assert_null(find("/second")->xattrs);
 }
 
 /* For each n the n-th allocation fails: then no file is half there, and nothing is lost. */
@@ -247,10 +247,10 @@ static void test_tar_any_allocation_may_fail(void **state)
         unsigned now = fails_after;
         done = take(0, 100);
         fails_after = 0;
-        const struct node *node = find("/folder/file");
-        assert_true(node == NULL || node->bytes == 5);
-        assert_true(find("/folder/link") == NULL || find("/folder/link")->text != NULL);
-        assert_true(done || strstr(told, "no memory") != NULL);
+        const struct inode *inode = find("/folder/file");
+        assert_true(inode == NULL || inode->size == 5);
+        assert_true(find("/folder/link") == NULL || find("/folder/link")->target != NULL);
+        assert_true(done || strstr(present, "no memory") != NULL);
         small_tree_begin(0);
         assert_int_equal(small_tree_used(), 0);
         tried = now;
@@ -266,7 +266,7 @@ static void test_tar_pieces_behind_the_end_of_a_file_are_refused(void **state)
     add("holes", '0', "", "abc", 3);
     bytes += BLOCK_BYTES;
     assert_false(take(0, 100));
-    assert_non_null(strstr(told, "contradict"));
+    assert_non_null(strstr(present, "contradict"));
 }
 
 static void test_tar_that_is_packed_is_told_so(void **state)
@@ -275,7 +275,7 @@ static void test_tar_that_is_packed_is_told_so(void **state)
     strcpy((char *)archive, "\x1f\x8b\x08");
     bytes = BLOCK_BYTES;
     assert_false(take(0, 100));
-    assert_string_equal(told, "the archive is packed by gzip: unpack it first (gzip -dc)");
+    assert_string_equal(present, "the archive is packed by gzip: unpack it first (gzip -dc)");
 }
 
 int main(void)

@@ -33,7 +33,7 @@ static struct clock_span note(unsigned from, unsigned to, uint64_t at, uint64_t 
     const struct clock_span lead = clock_span_now(&clocks[from].peers[to].lead, sent_ns);
     const struct clock_note told = {.sent_ns = sent_ns, .lead_least = lead.least};
     assert_true(clock_note_valid(&told));
-    return clocks_told(&clocks[to], from, &told, counter[to] + at + delay);
+    return clocks_reported(&clocks[to], from, &told, counter[to] + at + delay);
 }
 
 static int64_t lead_error(unsigned of, unsigned over, uint64_t at)
@@ -64,7 +64,7 @@ static void test_a_counter_that_jumped_is_known_again_after_two_notes(void **sta
     (void)note(2, 1, 10 * MS, 1 * MS);
     struct clock_note jumped = {.sent_ns = counter[2] + 300 * SECOND,
                                 .lead_least = clocks[2].peers[1].lead.least};
-    (void)clocks_told(&clocks[1], 2, &jumped, counter[1] + 20 * MS);
+    (void)clocks_reported(&clocks[1], 2, &jumped, counter[1] + 20 * MS);
     const struct clock_span now = clock_span_now(&clocks[1].peers[2].lead, counter[1] + 20 * MS);
     int64_t lead;
     assert_true(clock_span_middle(&now, &lead));

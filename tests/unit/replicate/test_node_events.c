@@ -74,7 +74,7 @@ static void test_node_events_takeover_names_both_nodes_and_the_wait(void **state
     (void)snprintf(from, sizeof from, "from node %u, which fell silent; clients waited",
                    host->number);
     nodes_power_cut(host);
-    assert_true(run_until_told(EVENT_TAKEOVER, from));
+    assert_true(run_until_told(EVENT_FAILOVER, from));
     const struct node_events *events = &nodes_host(nodes)->node->events;
     assert_int_equal(events->takeovers, 1);
     assert_int_equal(events->takeover_from, host->number);
@@ -95,7 +95,7 @@ static void test_node_events_lost_node_is_told_once_and_once_when_it_is_back(voi
     (void)nodes_run(nodes, 5000, NULL);
     assert_int_equal(count_all(EVENT_NODE, lost), 1);
     assert_int_equal(count_all(EVENT_NODE, back), 1);
-    assert_int_equal(count_all(EVENT_TAKEOVER, ""), 0);
+    assert_int_equal(count_all(EVENT_FAILOVER, ""), 0);
 }
 
 /* It fell silent while nobody led who could have told. */
@@ -119,7 +119,7 @@ static void test_node_events_move_is_no_takeover(void **state)
     assert_int_equal(node_move_request(host->node, target), 0);
     assert_true(run_until_told(EVENT_MOVE, moved));
     (void)nodes_run(nodes, 1000, NULL);
-    assert_int_equal(count_all(EVENT_TAKEOVER, ""), 0);
+    assert_int_equal(count_all(EVENT_FAILOVER, ""), 0);
 }
 
 static void test_node_events_last_node_misses_the_majority_until_it_is_back(void **state)

@@ -331,7 +331,7 @@ static void rot_a_page(struct nodes_node *node, uint32_t moment)
 /* Of the oldest moment. No peer can repair it. */
 static void rot_the_record(struct nodes_node *node)
 {
-    const uint32_t slot = survey_head(node->node->store, STORE_HEAD_MOMENT, 0);
+    const uint32_t slot = survey_head(node->node->store, STORE_HEAD_RESTORE_POINT, 0);
     fake_disk_flip(&node->fake, store_slot_offset(node->node->store, slot), 0);
 }
 

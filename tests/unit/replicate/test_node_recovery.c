@@ -48,7 +48,7 @@ static void pass_ms(unsigned ms)
 static void settle(void)
 {
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
-    pass_ms(2 * CLOCK_TELL_MS);
+    pass_ms(2 * CLOCK_REPORT_MS);
 }
 
 static void power_cycle(void)
@@ -124,7 +124,7 @@ static void server_answers(int64_t ahead_ns)
             nodes->node[number].node,
             &(struct machine_time){now_ns, now_ns, time_ns, time_ns, MACHINE_TIME_GIVEN});
     }
-    pass_ms(3 * CLOCK_TELL_MS);
+    pass_ms(3 * CLOCK_REPORT_MS);
 }
 
 static void assert_ahead(int64_t ahead_ns)

@@ -192,7 +192,7 @@ static void test_content_is_found_in_any_image(void **state)
 static void test_scrub_finds_a_damaged_record_of_a_restore_point(void **state)
 {
     (void)state;
-    bench_flip(bench, survey_head(bench->store, STORE_HEAD_MOMENT, 0));
+    bench_flip(bench, survey_head(bench->store, STORE_HEAD_RESTORE_POINT, 0));
     scrub();
     assert_false(store_moment_held(bench->store, moment));
     assert_all_verifies();

@@ -27,9 +27,9 @@ static uint64_t now_ns;
 
 void small_tree_begin(uint32_t pages)
 {
-    struct node *root = tree_root();
+    struct inode *root = tree_root();
     while (root->first != NULL)
-        folder_remove(root, root->first->name);
+        directory_remove(root, root->first->name);
     tree_init();
     allowed = pages;
     lines = 0;
@@ -74,9 +74,9 @@ bool paging_probe(struct probe *probe, const void *at, size_t bytes)
     return true;
 }
 
-uint64_t memcg_take_page(struct node *node, uint64_t number)
+uint64_t memcg_take_page(struct inode *inode, uint64_t number)
 {
-    return pages_take(&node->pages, number);
+    return pages_take(&inode->pages, number);
 }
 
 void frames_release(uint64_t first, uint64_t count)
@@ -94,14 +94,14 @@ void frames_release(uint64_t first, uint64_t count)
     }
 }
 
-uint64_t node_now_ns(void)
+uint64_t inode_now_ns(void)
 {
     return ++now_ns;
 }
 
-void spaces_forget_file(const struct node *node)
+void spaces_forget_file(const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
 }
 
 static uint64_t number_of(uint64_t frame)
@@ -139,16 +139,16 @@ bool clone_counts_decrement(uint64_t frame)
 }
 
 /* No file of this tree is mapped. */
-void rmap_unmap(const struct node *node, uint64_t first, uint64_t end)
+void rmap_unmap(const struct inode *inode, uint64_t first, uint64_t end)
 {
-    (void)node, (void)first, (void)end;
+    (void)inode, (void)first, (void)end;
     abort();
 }
 
-void rmap_replace(const struct node *node, uint64_t first, uint64_t end, const uint64_t *old,
+void rmap_replace(const struct inode *inode, uint64_t first, uint64_t end, const uint64_t *old,
                   uint64_t count_max)
 {
-    (void)node, (void)first, (void)end, (void)old, (void)count_max;
+    (void)inode, (void)first, (void)end, (void)old, (void)count_max;
     abort();
 }
 
@@ -158,36 +158,36 @@ bool dropping_defer(struct pages *pages)
     return false;
 }
 
-void inotify_end_node(const struct node *node)
+void inotify_end_inode(const struct inode *inode)
 {
-    (void)node;
+    (void)inode;
 }
 
-const struct identity *identity_current(void)
+const struct credentials *credentials_current(void)
 {
-    static const struct identity root;
+    static const struct credentials root;
     return &root;
 }
 
-bool identity_has_group(const struct identity *identity, uint32_t group)
+bool credentials_has_group(const struct credentials *cred, uint32_t group)
 {
-    return identity->groups[FOR_FILES] == group;
+    return cred->gids[FILE_SYSTEM] == group;
 }
 
-int64_t identity_may(const struct identity *identity, const struct node *node, unsigned wanted)
+int64_t credentials_permit(const struct credentials *cred, const struct inode *inode, unsigned wanted)
 {
-    (void)identity, (void)node, (void)wanted;
+    (void)cred, (void)inode, (void)wanted;
     return 0;
 }
 
-const struct node_operations *node_operations_of(const struct node *node)
+const struct inode_operations *inode_operations_of(const struct inode *inode)
 {
-    static const struct node_operations stored;
-    (void)node;
+    static const struct inode_operations stored;
+    (void)inode;
     return &stored;
 }
 
-const struct file_kind *device_of(uint32_t number)
+const struct file_operations *device_of(uint32_t number)
 {
     (void)number;
     return NULL;

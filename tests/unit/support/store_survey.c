@@ -103,7 +103,7 @@ static void visit_head(void *user, enum store_head kind, uint32_t slot)
     assert_in_range(slot, 1, SLOTS_MAX - 1);
     struct meaning *met = &walk->meanings[slot];
     /* Restore points of one epoch share their record. */
-    const bool shared = kind == STORE_HEAD_MOMENT && met->level == HEAD_LEVEL && met->index == kind;
+    const bool shared = kind == STORE_HEAD_RESTORE_POINT && met->level == HEAD_LEVEL && met->index == kind;
     expect(walk, slot, met->walk != walk->number || shared, "is a head too");
     *met = (struct meaning){.walk = walk->number, .level = HEAD_LEVEL, .index = kind};
     expect(walk, slot, !walk->idle || !store_slot_free(walk->survey.store, slot), "is a free head");
@@ -132,7 +132,7 @@ uint32_t survey_check(struct survey survey)
 
 uint32_t survey_slot(struct survey survey, uint32_t moment, uint32_t level, uint32_t index)
 {
-    const enum store_role role = moment == 0 ? STORE_ROLE_CHECKPOINT : STORE_ROLE_MOMENT;
+    const enum store_role role = moment == 0 ? STORE_ROLE_CHECKPOINT : STORE_ROLE_RESTORE_POINT;
     struct store_holder holder;
     uint32_t at = 0;
     do {

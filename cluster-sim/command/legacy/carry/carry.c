@@ -31,14 +31,14 @@ static const char refused[] =
 
 /* --- The size --- */
 
-static uint64_t bytes_needed(const struct renewal_objects *objects)
+static uint64_t bytes_needed(const struct migration_objects *objects)
 {
     uint64_t bytes = objects->bytes; /* a text has two digits for each byte, and is there twice */
     for (uint32_t number = 0; number < objects->count; number++) {
-        struct renewal_line line = renewal_line(objects, number);
-        struct renewal_word word;
+        struct migration_line line = migration_line(objects, number);
+        struct migration_word word;
         bytes += CARRY_OBJECT_BYTES;
-        while (renewal_next_word(&line, &word)) {
+        while (migration_next_word(&line, &word)) {
             bytes += CARRY_WORD_BYTES;
         }
     }
@@ -46,14 +46,14 @@ static uint64_t bytes_needed(const struct renewal_objects *objects)
 }
 
 unsigned carry_world_mib(unsigned old_mib, unsigned named_mib,
-                         const struct renewal_objects *objects)
+                         const struct migration_objects *objects)
 {
-    const unsigned least = BRING_SMALL_WORLD_MIB + BRING_PYTHON_WORLD_MIB;
+    const unsigned least = ROOTFS_SMALL_WORLD_MIB + ROOTFS_PYTHON_WORLD_MIB;
     uint64_t mib = named_mib;
     if (named_mib == 0) {
         /* A world keeps an eighth for what it knows of files, and one for a program's MemoryError. */
         mib = least - CARRY_OBJECTS_MIB_LEAST + (bytes_needed(objects) >> 20) * 4 / 3;
-        mib = mib > old_mib + BRING_PYTHON_WORLD_MIB ? mib : old_mib + BRING_PYTHON_WORLD_MIB;
+        mib = mib > old_mib + ROOTFS_PYTHON_WORLD_MIB ? mib : old_mib + ROOTFS_PYTHON_WORLD_MIB;
         mib = mib < COMMAND_WORLD_MEMORY_MIB_MAX ? mib : COMMAND_WORLD_MEMORY_MIB_MAX;
     }
     mib = mib > least ? mib : least;
@@ -81,7 +81,7 @@ static void flush(struct sender *sender)
     (void)snprintf(source, sizeof source, "%s('''%.*s''')", sender->call, (int)sender->bytes,
                    sender->piece);
     if (sender->outcome == OUTCOME_OK && sender->bytes > 0) {
-        sender->outcome = renewal_ask(sender->cluster, RENEWAL_SESSION, source, refused);
+        sender->outcome = migration_ask(sender->cluster, MIGRATION_SESSION, source, refused);
     }
     sender->bytes = 0;
 }
@@ -118,44 +118,44 @@ static enum outcome bring_package(struct sender *sender)
         "import _carry, _sessions.nodes\n"
         "_sessions.nodes.remove('" PLACE "/_carry')\n"
         "work = " WORK " = _carry.Work()\n";
-    sender->outcome = renewal_ask(sender->cluster, RENEWAL_SESSION, begin, refused);
+    sender->outcome = migration_ask(sender->cluster, MIGRATION_SESSION, begin, refused);
     sender->call = "parts.append";
     for (const char *text = carry_modules; text[0] != 0; text += strlen(text) + 1) {
         put(sender, text, strlen(text) + 1);
     }
     flush(sender);
     return sender->outcome == OUTCOME_OK
-               ? renewal_ask(sender->cluster, RENEWAL_SESSION, end, refused)
+               ? migration_ask(sender->cluster, MIGRATION_SESSION, end, refused)
                : sender->outcome;
 }
 
 /* Call a method of the work in each session, with the number of its names and `more`. */
 static enum outcome call_in_sessions(const struct cluster *cluster,
-                                     const struct renewal_objects *objects, const char *method,
+                                     const struct migration_objects *objects, const char *method,
                                      const char *more)
 {
     enum outcome outcome = OUTCOME_OK;
     for (unsigned at = 0; at < objects->sessions && outcome == OUTCOME_OK; at++) {
         char source[80];
         (void)snprintf(source, sizeof source, WORK ".%s(%u%s)", method, at + 1, more);
-        outcome = renewal_ask(cluster, objects->names[at], source, refused);
+        outcome = migration_ask(cluster, objects->names[at], source, refused);
     }
     return outcome;
 }
 
-static enum outcome send_lines(struct sender *sender, const struct renewal_objects *objects)
+static enum outcome send_lines(struct sender *sender, const struct migration_objects *objects)
 {
     sender->call = "work.take";
     for (uint32_t number = 0; number < objects->count && sender->outcome == OUTCOME_OK; number++) {
-        struct renewal_line line = renewal_line(objects, number);
-        struct renewal_word word;
+        struct migration_line line = migration_line(objects, number);
+        struct migration_word word;
         put(sender, &objects->list[number].kind, 1);
-        while (renewal_next_word(&line, &word)) {
+        while (migration_next_word(&line, &word)) {
             char text[16];
             uint32_t found;
-            if (renewal_find(objects, word, &found)) {
+            if (migration_find(objects, word, &found)) {
                 int bytes = snprintf(text, sizeof text, "#%u", found);
-                word = (struct renewal_word){text, (size_t)bytes};
+                word = (struct migration_word){text, (size_t)bytes};
             }
             put(sender, " ", 1);
             put(sender, word.text, word.bytes);
@@ -167,7 +167,7 @@ static enum outcome send_lines(struct sender *sender, const struct renewal_objec
 }
 
 /* The lines of Work.make. */
-static void tell_left_out(const struct renewal_objects *objects, char *said)
+static void report_left_out(const struct migration_objects *objects, char *said)
 {
     unsigned count = 0;
     for (char *line = strsep(&said, "\r\n"); line != NULL; line = strsep(&said, "\r\n")) {
@@ -179,24 +179,24 @@ static void tell_left_out(const struct renewal_objects *objects, char *said)
             if (count++ == 0) {
                 progress("these objects cannot come along; they are None in the new world:");
             }
-            renewal_objects_tell_one(objects, (uint32_t)number, line, strlen(line));
+            migration_objects_report_one(objects, (uint32_t)number, line, strlen(line));
         }
     }
 }
 
-static enum outcome make_all(const struct cluster *cluster, const struct renewal_objects *objects)
+static enum outcome make_all(const struct cluster *cluster, const struct migration_objects *objects)
 {
     char source[32], *said;
     size_t bytes;
     int length = snprintf(source, sizeof source, "work.make(%d)", CARRY_LISTED_MAX);
     struct exec_request request = {.cluster = cluster,
                                    .what = "world renew",
-                                   .target = RENEWAL_SESSION,
+                                   .target = MIGRATION_SESSION,
                                    .source = source,
                                    .bytes = (size_t)length};
     enum outcome outcome = exec_ask(&request, &said, &bytes);
     if (outcome == OUTCOME_OK && said != NULL) {
-        tell_left_out(objects, said);
+        report_left_out(objects, said);
     } else if (said != NULL) {
         outcome = outcome_fail(outcome, "%s: %s", refused, said);
     }
@@ -204,7 +204,7 @@ static enum outcome make_all(const struct cluster *cluster, const struct renewal
     return outcome;
 }
 
-enum outcome carry_objects(const struct cluster *cluster, const struct renewal_objects *objects)
+enum outcome carry_objects(const struct cluster *cluster, const struct migration_objects *objects)
 {
     static const char end[] = "del " WORK ", work\n__import__('eidolon').commit()\n";
     static struct sender sender;
@@ -216,5 +216,5 @@ enum outcome carry_objects(const struct cluster *cluster, const struct renewal_o
     outcome = outcome == OUTCOME_OK ? send_lines(&sender, objects) : outcome;
     outcome = outcome == OUTCOME_OK ? make_all(cluster, objects) : outcome;
     outcome = outcome == OUTCOME_OK ? call_in_sessions(cluster, objects, "settle", "") : outcome;
-    return outcome == OUTCOME_OK ? renewal_ask(cluster, RENEWAL_SESSION, end, refused) : outcome;
+    return outcome == OUTCOME_OK ? migration_ask(cluster, MIGRATION_SESSION, end, refused) : outcome;
 }

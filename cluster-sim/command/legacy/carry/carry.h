@@ -12,11 +12,11 @@
 /* The size of the new world, for one of `old_mib` with these objects. `named_mib`: what the user
  * wants; 0: enough for the objects, and as much room as there was. Says it if that is more. */
 unsigned carry_world_mib(unsigned old_mib, unsigned named_mib,
-                         const struct renewal_objects *objects);
+                         const struct migration_objects *objects);
 
 /* Make all in the world of `cluster`, which has nothing of a user's yet, and list on stderr what
  * cannot come. Returns when it is committed. FAILED: said; that world is of no use. */
 MUST_CHECK enum outcome carry_objects(const struct cluster *cluster,
-                                      const struct renewal_objects *objects);
+                                      const struct migration_objects *objects);
 
 #endif

@@ -27,7 +27,7 @@ enum outcome new_world_prepare(const struct cluster *cluster, enum profile profi
         .election_timeout_ms = BOOT_CONFIG_ELECTION_TIMEOUT_MS,
         .accel = placement_local_accel(cluster),
     };
-    return bring_small_system(system);
+    return rootfs_prepare_small(system);
 }
 
 /* `system`, with the sizes of `cluster`. */
@@ -35,7 +35,7 @@ static struct create_options options_of(const struct create_options *system,
                                         const struct cluster *cluster)
 {
     struct create_options options = *system;
-    options.directory = RENEWAL_NEW;
+    options.directory = MIGRATION_NEW;
     options.memory_mib = cluster->memory_mib;
     options.world_memory_mib = cluster->world_memory_mib;
     options.disk_mib = cluster->disk_mib;
@@ -49,12 +49,12 @@ enum outcome new_world_make_trial(const struct cluster *cluster,
     sizes.world_program = BOOT_WORLD_LINUX;
     enum outcome outcome = sizes_fit_world(&sizes, world_mib);
     struct create_options options = options_of(system, &sizes);
-    const struct create_heritage born = birth_heritage(&options);
-    options.heritage = birth_is_possible() ? &born : NULL;
+    const struct create_heritage booted = first_boot_heritage(&options);
+    options.heritage = first_boot_is_possible() ? &booted : NULL;
     outcome = outcome == OUTCOME_OK ? create_cluster(&options) : outcome;
     int error = chdir(cluster->directory) == 0 ? 0 : errno;
     if (outcome == OUTCOME_OK && error == 0) {
-        error = file_write(RENEWAL_NEW "/isolated", "", 0);
+        error = file_write(MIGRATION_NEW "/isolated", "", 0);
     }
     return error == 0 ? outcome
                       : outcome_fail(OUTCOME_FAILED, "cannot write in %s: %s", cluster->shown,
@@ -62,7 +62,7 @@ enum outcome new_world_make_trial(const struct cluster *cluster,
 }
 
 /* By that a world that was born elsewhere knows that it has arrived. */
-static int draw_history(const struct cluster *new)
+static int generate_history(const struct cluster *new)
 {
     struct boot_network drawn = {.magic = 0};
     char path[NODE_PATH_BYTES];
@@ -79,14 +79,14 @@ static int give_system(void *context, const struct cluster *new,
                        const struct cluster_secrets *secrets)
 {
     const struct create_options options = options_of(context, new);
-    const struct create_heritage born = birth_heritage(&options);
-    int error = draw_history(new);
+    const struct create_heritage booted = first_boot_heritage(&options);
+    int error = generate_history(new);
     error = error == 0 ? system_file_keep(options.system) : error;
     error = error == 0 ? system_file_sync() : error;
     if (error == 0) {
         error = file_write(SETTINGS_FILE, options.settings, options.settings_bytes);
     }
-    return error == 0 && birth_is_possible() ? born.disks(born.context, new, secrets) : error;
+    return error == 0 && first_boot_is_possible() ? booted.disks(booted.context, new, secrets) : error;
 }
 
 enum outcome new_world_make(const struct cluster *cluster, const struct create_options *system,
@@ -97,5 +97,5 @@ enum outcome new_world_make(const struct cluster *cluster, const struct create_o
     with_system.world_program = BOOT_WORLD_LINUX;
     with_system.profile = system->profile;
     const struct create_heritage heritage = {.disks = give_system, .context = &options};
-    return renewal_make_new(&with_system, world_mib, &heritage);
+    return migration_make_new(&with_system, world_mib, &heritage);
 }

@@ -19,9 +19,9 @@
 #include "replicate/world/page_check.h"
 #include "replicate/world/world_record.h"
 
-#define BIRTH_SYSTEM "birth.tar"
+#define FIRST_BOOT_SYSTEM "birth.tar"
 
-struct birth {
+struct first_boot {
     struct world_record record; /* with the checks of these pages */
     struct world_source source;
     uint64_t hashes, digest;
@@ -30,7 +30,7 @@ struct birth {
     int error;       /* errno of reading the archive */
 };
 
-static int draw_keys(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
+static int generate_keys(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
 {
     (void)context;
     int error = secrets_draw_history(&secrets->network);
@@ -40,63 +40,63 @@ static int draw_keys(void *context, struct cluster *cluster, struct cluster_secr
 /* The next page, with the system's bytes in place of a mark. */
 static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
 {
-    struct birth *birth = context;
+    struct first_boot *first_boot = context;
     struct page_sums sums;
-    enum status status = world_source_next(&birth->source, page, &sums, content);
+    enum status status = world_source_next(&first_boot->source, page, &sums, content);
     if (status != STATUS_OK) {
-        birth->digest = birth->hashes + world_record_hash(&birth->record);
+        first_boot->digest = first_boot->hashes + world_record_hash(&first_boot->record);
         return status;
     }
-    if (system_marks_fill(&birth->marks, content, &birth->error)) {
+    if (system_marks_fill(&first_boot->marks, content, &first_boot->error)) {
         const bool is_zero = first_world_is_zero(content);
         sums.hash = is_zero ? 0 : image_hash_content(*page, content);
-        birth->record.checks -= sums.check;
-        birth->record.checks += is_zero ? 0 : page_check(*page, content);
-        birth->filled++;
+        first_boot->record.checks -= sums.check;
+        first_boot->record.checks += is_zero ? 0 : page_check(*page, content);
+        first_boot->filled++;
     }
-    birth->hashes += sums.hash;
-    return birth->error == 0 ? STATUS_OK : STATUS_IO_ERROR;
+    first_boot->hashes += sums.hash;
+    return first_boot->error == 0 ? STATUS_OK : STATUS_IO_ERROR;
 }
 
-static int put_world(struct birth *birth, const struct cluster *cluster,
+static int put_world(struct first_boot *first_boot, const struct cluster *cluster,
                      const struct cluster_secrets *secrets)
 {
     const struct first_world world = {
-        .record = &birth->record,
-        .digest = &birth->digest,
-        .page_count = birth->source.pages.sums.pages,
+        .record = &first_boot->record,
+        .digest = &first_boot->digest,
+        .page_count = first_boot->source.pages.sums.pages,
         .term = 1,
         .next = next_page,
-        .context = birth,
+        .context = first_boot,
     };
-    birth->record = birth->source.record;
+    first_boot->record = first_boot->source.record;
     const int error = first_world_write(cluster, secrets, &world);
-    const uint64_t filled = birth->filled;
+    const uint64_t filled = first_boot->filled;
     /* Fewer are right: a later member of the archive may have taken a file's place. */
-    if (error == 0 && (filled > birth->marks.count || (filled == 0 && birth->marks.count > 0))) {
+    if (error == 0 && (filled > first_boot->marks.count || (filled == 0 && first_boot->marks.count > 0))) {
         (void)outcome_fail(OUTCOME_FAILED,
                            "the world took %llu pages of its system's files, not %llu",
-                           (unsigned long long)filled, (unsigned long long)birth->marks.count);
+                           (unsigned long long)filled, (unsigned long long)first_boot->marks.count);
         return ECANCELED;
     }
-    return birth->error != 0 ? birth->error : error;
+    return first_boot->error != 0 ? first_boot->error : error;
 }
 
-static int bear_with_marks(const struct cluster *cluster, const struct cluster_secrets *secrets,
+static int boot_with_marks(const struct cluster *cluster, const struct cluster_secrets *secrets,
                            struct create_options options)
 {
-    struct birth birth = {.source = {.disk = -1}};
+    struct first_boot first_boot = {.source = {.disk = -1}};
     int tar = open(SYSTEM_FILE, O_RDONLY | O_CLOEXEC);
-    int error = tar < 0 ? errno : system_marks_write(&birth.marks, tar, BIRTH_SYSTEM);
-    options.system = BIRTH_SYSTEM;
-    error = error == 0 ? cradle_bear(cluster, &options, CRADLE_MARKED, &birth.source) : error;
-    error = error == 0 ? put_world(&birth, cluster, secrets) : error;
-    world_source_close(&birth.source);
+    int error = tar < 0 ? errno : system_marks_write(&first_boot.marks, tar, FIRST_BOOT_SYSTEM);
+    options.system = FIRST_BOOT_SYSTEM;
+    error = error == 0 ? bootstrap_boot(cluster, &options, BOOTSTRAP_MARKED, &first_boot.source) : error;
+    error = error == 0 ? put_world(&first_boot, cluster, secrets) : error;
+    world_source_close(&first_boot.source);
     if (tar >= 0) {
         close(tar);
     }
-    unlink(BIRTH_SYSTEM);
-    return cradle_remove(cluster, error);
+    unlink(FIRST_BOOT_SYSTEM);
+    return bootstrap_remove(cluster, error);
 }
 
 static int make_world(void *context, const struct cluster *cluster,
@@ -104,16 +104,16 @@ static int make_world(void *context, const struct cluster *cluster,
 {
     const struct create_options *options = context;
     int error = ready_put(cluster, secrets, options);
-    return error == ENOTSUP ? bear_with_marks(cluster, secrets, *options) : error;
+    return error == ENOTSUP ? boot_with_marks(cluster, secrets, *options) : error;
 }
 
-bool birth_is_possible(void)
+bool first_boot_is_possible(void)
 {
     return getenv("EIDOLON_KERNEL") == NULL && qemu_is_there();
 }
 
-struct create_heritage birth_heritage(const struct create_options *options)
+struct create_heritage first_boot_heritage(const struct create_options *options)
 {
     return (struct create_heritage){
-        .keys = draw_keys, .disks = make_world, .context = (void *)(uintptr_t)options};
+        .keys = generate_keys, .disks = make_world, .context = (void *)(uintptr_t)options};
 }

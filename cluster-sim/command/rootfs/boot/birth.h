@@ -10,9 +10,9 @@
 
 /* False: the world takes its system when it starts. So it is with another kernel than the command's
  * own, and where this machine has no QEMU. */
-bool birth_is_possible(void);
+bool first_boot_is_possible(void);
 
 /* Of the cluster that these options make; borrowed while it is made. */
-struct create_heritage birth_heritage(const struct create_options *options);
+struct create_heritage first_boot_heritage(const struct create_options *options);
 
 #endif

@@ -16,12 +16,12 @@
 #include "cluster-sim/command/state/placement.h"
 #include "include/system_settings.h"
 
-#define CRADLE "birth"
+#define BOOTSTRAP "birth"
 
 struct steps {
     struct create_options options;
     struct world_source *world;
-    struct cluster cradle;
+    struct cluster bootstrap;
 };
 
 static enum outcome make(struct steps *steps)
@@ -33,15 +33,15 @@ static enum outcome await_python(struct steps *steps)
 {
     static struct background_call call;
     struct system_look look = {.python_starts = true};
-    uint64_t deadline_ms = clock_ms() + BIRTH_PYTHON_MS;
-    TRY(cluster_enter(&steps->cradle, CRADLE));
+    uint64_t deadline_ms = clock_ms() + FIRST_BOOT_PYTHON_MS;
+    TRY(cluster_enter(&steps->bootstrap, BOOTSTRAP));
     /* Each epoch costs the pages that it writes once more. */
     enum status status = background_request(
         &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS, "manage 1 %d dirty-age %d",
-        COMMAND_MANAGEMENT_DEADLINE_MS, BIRTH_EPOCH_US);
+        COMMAND_MANAGEMENT_DEADLINE_MS, FIRST_BOOT_EPOCH_US);
     (void)status; /* then it is slower */
     for (;;) {
-        TRY(system_ask(&steps->cradle, "create", &look));
+        TRY(system_ask(&steps->bootstrap, "create", &look));
         if (!look.python_starts) {
             break;
         }
@@ -52,9 +52,9 @@ static enum outcome await_python(struct steps *steps)
             return outcome_fail(OUTCOME_TIMED_OUT,
                                 "the new world's Python has not started in %d s, as on a machine "
                                 "that is very busy; try again",
-                                BIRTH_PYTHON_MS / 1000);
+                                FIRST_BOOT_PYTHON_MS / 1000);
         }
-        sleep_ms(BIRTH_LOOK_MS);
+        sleep_ms(FIRST_BOOT_LOOK_MS);
     }
     return OUTCOME_OK;
 }
@@ -62,8 +62,8 @@ static enum outcome await_python(struct steps *steps)
 static enum outcome read_world(struct steps *steps)
 {
     char reason[REASON_BYTES_MAX];
-    TRY(cluster_enter(&steps->cradle, CRADLE));
-    if (world_source_of_stopped(steps->world, &steps->cradle, reason) != STATUS_OK) {
+    TRY(cluster_enter(&steps->bootstrap, BOOTSTRAP));
+    if (world_source_of_stopped(steps->world, &steps->bootstrap, reason) != STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED, "the world that was made cannot be read: %s", reason);
     }
     return OUTCOME_OK;
@@ -84,11 +84,11 @@ static int take_step(enum outcome (*step)(struct steps *), struct steps *steps)
 
 static int run(const struct cluster *cluster, const char *verb)
 {
-    return inner_cluster_run(cluster, verb, CRADLE) == OUTCOME_OK ? 0 : ECANCELED;
+    return inner_cluster_run(cluster, verb, BOOTSTRAP) == OUTCOME_OK ? 0 : ECANCELED;
 }
 
-int cradle_bear(const struct cluster *cluster, const struct create_options *options,
-                enum cradle_kind kind, struct world_source *world)
+int bootstrap_boot(const struct cluster *cluster, const struct create_options *options,
+                enum bootstrap_kind kind, struct world_source *world)
 {
     struct steps steps = {.options = *options, .world = world};
     char *text;
@@ -98,30 +98,30 @@ int cradle_bear(const struct cluster *cluster, const struct create_options *opti
         return errno;
     }
     (void)fwrite(options->settings, 1, options->settings_bytes, settings);
-    settings_add(settings, kind == CRADLE_READY ? SETTING_LATER : SETTING_MARKED, "", 0);
+    settings_add(settings, kind == BOOTSTRAP_READY ? SETTING_LATER : SETTING_MARKED, "", 0);
     if (fclose(settings) != 0) {
         return errno;
     }
     steps.options.settings = text;
-    steps.options.directory = CRADLE;
+    steps.options.directory = BOOTSTRAP;
     steps.options.nodes = 1;
     steps.options.hosts = (struct hosts){.count = 0};
     steps.options.accel = placement_local_accel(cluster);
     steps.options.system_is_ready = false;
-    const struct create_heritage born = birth_heritage(&steps.options);
-    steps.options.heritage = kind == CRADLE_READY ? &born : NULL;
+    const struct create_heritage booted = first_boot_heritage(&steps.options);
+    steps.options.heritage = kind == BOOTSTRAP_READY ? &booted : NULL;
     int error = take_step(make, &steps);
     free(text);
-    error = error == 0 ? file_write(CRADLE "/isolated", "", 0) : error;
+    error = error == 0 ? file_write(BOOTSTRAP "/isolated", "", 0) : error;
     error = error == 0 ? run(cluster, "start") : error;
-    error = error == 0 && kind == CRADLE_READY ? take_step(await_python, &steps) : error;
+    error = error == 0 && kind == BOOTSTRAP_READY ? take_step(await_python, &steps) : error;
     error = error == 0 ? run(cluster, "stop") : error;
     return error == 0 ? take_step(read_world, &steps) : error;
 }
 
-int cradle_remove(const struct cluster *cluster, int error)
+int bootstrap_remove(const struct cluster *cluster, int error)
 {
-    bool is_gone = inner_cluster_remove(cluster, CRADLE) == OUTCOME_OK;
+    bool is_gone = inner_cluster_remove(cluster, BOOTSTRAP) == OUTCOME_OK;
     unlink(INNER_CLUSTER_LOG);
     return error == 0 && !is_gone ? ECANCELED : error;
 }

@@ -81,13 +81,13 @@ static int bear(const struct cluster *cluster, const struct create_options *opti
     bare.system = SYSTEM_FILE;
     bare.settings_bytes = 0;
     progress("starting its Python, once for all clusters of this size");
-    int error = cradle_bear(cluster, &bare, CRADLE_READY, &source);
+    int error = bootstrap_boot(cluster, &bare, BOOTSTRAP_READY, &source);
     error = error == 0 ? copy_world(world, &source, key) : error;
     world_source_close(&source);
-    return cradle_remove(cluster, error);
+    return bootstrap_remove(cluster, error);
 }
 
-static int find_or_bear(const struct cluster *cluster, const struct create_options *options,
+static int find_or_boot(const struct cluster *cluster, const struct create_options *options,
                         struct ready_world *world)
 {
     static struct ready_cache cache;
@@ -213,7 +213,7 @@ int ready_put(const struct cluster *cluster, const struct cluster_secrets *secre
         options->settings_bytes + (size_t)2 * TAR_BLOCK_BYTES > SETTINGS_LATER_BYTES) {
         return ENOTSUP;
     }
-    int error = find_or_bear(cluster, options, &ready);
+    int error = find_or_boot(cluster, options, &ready);
     if (error == 0) {
         size_t most = ready.head->page_count + SETTINGS_PAGES;
         own = (struct own_world){.pages = calloc(most, sizeof *own.pages),

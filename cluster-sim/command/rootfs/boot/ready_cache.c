@@ -75,18 +75,18 @@ static bool is_whole(struct ready_world *world, uint64_t key)
 
 bool ready_cache_open(struct ready_cache *cache, uint64_t key)
 {
-    const int folder = user_cache_open("worlds");
-    *cache = (struct ready_cache){.key = key, .folder = folder};
-    (void)snprintf(cache->path, sizeof cache->path, "/proc/self/fd/%d/%016" PRIx64, folder, key);
-    return folder >= 0;
+    const int directory = user_cache_open("worlds");
+    *cache = (struct ready_cache){.key = key, .directory = directory};
+    (void)snprintf(cache->path, sizeof cache->path, "/proc/self/fd/%d/%016" PRIx64, directory, key);
+    return directory >= 0;
 }
 
 void ready_cache_close(struct ready_cache *cache)
 {
-    if (cache->folder >= 0) {
-        close(cache->folder);
+    if (cache->directory >= 0) {
+        close(cache->directory);
     }
-    cache->folder = -1;
+    cache->directory = -1;
 }
 
 bool ready_cache_load(const struct ready_cache *cache, struct ready_world *world)
@@ -114,12 +114,12 @@ bool ready_cache_load(const struct ready_cache *cache, struct ready_world *world
 
 bool ready_cache_lock(const struct ready_cache *cache)
 {
-    uint64_t deadline_ms = clock_ms() + BIRTH_OTHER_MS;
-    while (flock(cache->folder, LOCK_EX | LOCK_NB) != 0) {
+    uint64_t deadline_ms = clock_ms() + FIRST_BOOT_OTHER_MS;
+    while (flock(cache->directory, LOCK_EX | LOCK_NB) != 0) {
         if (errno != EWOULDBLOCK || interrupt_waits() || clock_ms() >= deadline_ms) {
             return false;
         }
-        sleep_ms(BIRTH_LOOK_MS);
+        sleep_ms(FIRST_BOOT_LOOK_MS);
     }
     return true;
 }
@@ -130,21 +130,21 @@ static bool drop_oldest(const struct ready_cache *cache)
     char oldest[NAME_MAX + 1] = "";
     time_t oldest_s = 0;
     unsigned count = 0;
-    DIR *list = fdopendir(openat(cache->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    DIR *list = fdopendir(openat(cache->directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (list == NULL) {
         return false;
     }
     for (const struct dirent *entry; (entry = readdir(list)) != NULL;) {
         struct stat facts;
         if (strspn(entry->d_name, "0123456789abcdef") == 2 * sizeof cache->key &&
-            fstatat(cache->folder, entry->d_name, &facts, AT_SYMLINK_NOFOLLOW) == 0 &&
+            fstatat(cache->directory, entry->d_name, &facts, AT_SYMLINK_NOFOLLOW) == 0 &&
             (count++ == 0 || facts.st_mtime < oldest_s)) {
             text_copy(oldest, sizeof oldest, entry->d_name);
             oldest_s = facts.st_mtime;
         }
     }
     closedir(list);
-    return count > BIRTH_WORLDS_KEPT && unlinkat(cache->folder, oldest, 0) == 0;
+    return count > FIRST_BOOT_WORLDS_KEPT && unlinkat(cache->directory, oldest, 0) == 0;
 }
 
 void ready_cache_store(const struct ready_cache *cache, const struct ready_world *world)

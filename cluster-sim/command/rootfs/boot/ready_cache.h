@@ -34,7 +34,7 @@ struct ready_world {
 struct ready_cache {
     char path[PATH_MAX]; /* of the world's file */
     uint64_t key;
-    int folder;
+    int directory;
 };
 
 /* Makes the folder. False: there is none that can be used. */

@@ -145,8 +145,8 @@ static int write_members(struct system_marks *marks, FILE *out)
         } else {
             error = copy(marks->tar, at, sizeof head + padded, out);
         }
-        bool tells = head.type == 'x' || head.type == 'L' || head.type == 'K';
-        plain = tells ? plain && (head.type != 'x' || !says_length(marks->tar, body, bytes)) : true;
+        bool reports = head.type == 'x' || head.type == 'L' || head.type == 'K';
+        plain = reports ? plain && (head.type != 'x' || !says_length(marks->tar, body, bytes)) : true;
         at = body + padded;
     }
     static const char end[2 * TAR_BLOCK_BYTES];

@@ -311,7 +311,7 @@ json_t *cache_load_json(const struct cache *cache, const struct digest *digest)
     char path[CACHE_PATH_BYTES], *data;
     size_t bytes;
     if (!cache_find_blob(cache, digest, path) ||
-        file_load(path, BRING_JSON_BYTES_MAX, &data, &bytes) != 0) {
+        file_load(path, ROOTFS_JSON_BYTES_MAX, &data, &bytes) != 0) {
         return NULL;
     }
     json_t *value = has_digest(data, bytes, digest) ? json_loadb(data, bytes, 0, NULL) : NULL;

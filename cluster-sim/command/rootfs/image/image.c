@@ -15,8 +15,8 @@ static const char *list_layers(const json_t *configuration, struct oci_image *im
 {
     const json_t *ids = json_object_get(json_object_get(configuration, "rootfs"), "diff_ids");
     const size_t count = json_array_size(ids);
-    if (count == 0 || count > BRING_LAYERS_MAX) {
-        return fault("it has %zu layers; an image has 1 to %d", count, BRING_LAYERS_MAX);
+    if (count == 0 || count > ROOTFS_LAYERS_MAX) {
+        return fault("it has %zu layers; an image has 1 to %d", count, ROOTFS_LAYERS_MAX);
     }
     image->layers = calloc(count, sizeof *image->layers);
     CHECK(image->layers != NULL);
@@ -74,7 +74,7 @@ static const char *add_layers(struct oci_image *image, struct layers *layers, bo
         *is_damaged = wrong != NULL && source_discard_damage(image->source);
     }
     source_end_layers(image->source);
-    return wrong == NULL ? container_add_folders(image->config, layers) : wrong;
+    return wrong == NULL ? container_add_directories(image->config, layers) : wrong;
 }
 
 /* The caller frees *layers in any case. */

@@ -7,9 +7,9 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "include/check.h"
 
-static_assert((int)BRING_LAYERS_MAX <= CONTAINER_INDEX_LAYERS_MAX, "the runtime takes any image");
-static_assert((int)BRING_DEPTH_MAX < CONTAINER_INDEX_DEPTH_MAX, "the runtime takes any image");
-static_assert(BRING_ATTRIBUTES_BYTES_MAX <= UINT16_MAX, "an attribute's sizes fit");
+static_assert((int)ROOTFS_LAYERS_MAX <= CONTAINER_INDEX_LAYERS_MAX, "the runtime takes any image");
+static_assert((int)ROOTFS_DEPTH_MAX < CONTAINER_INDEX_DEPTH_MAX, "the runtime takes any image");
+static_assert(ROOTFS_ATTRIBUTES_BYTES_MAX <= UINT16_MAX, "an attribute's sizes fit");
 
 struct writer {
     FILE *stream; /* in memory */

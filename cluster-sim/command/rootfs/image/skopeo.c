@@ -157,7 +157,7 @@ static const char *explain_failure(struct skopeo *skopeo, int status)
 {
     char path[CACHE_PATH_BYTES], message[MESSAGE_BYTES] = "", *output;
     size_t bytes;
-    if (file_load(work_path(skopeo, "stderr", path), BRING_JSON_BYTES_MAX, &output, &bytes) == 0) {
+    if (file_load(work_path(skopeo, "stderr", path), ROOTFS_JSON_BYTES_MAX, &output, &bytes) == 0) {
         extract_message(output, message);
         free(output);
     }
@@ -297,7 +297,7 @@ const char *skopeo_read_configuration(struct skopeo *skopeo, char **text, size_t
         return wrong;
     }
     const int error =
-        file_load(work_path(skopeo, "stdout", path), BRING_JSON_BYTES_MAX, text, bytes);
+        file_load(work_path(skopeo, "stdout", path), ROOTFS_JSON_BYTES_MAX, text, bytes);
     return error == 0 ? NULL : fault("its configuration cannot be read: %s", strerror(error));
 }
 

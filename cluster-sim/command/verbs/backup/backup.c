@@ -42,7 +42,7 @@ struct target {
     uint32_t lost_pages;
     bool may_be_behind;
     bool was_passed_over[COMMAND_NODES_MAX + 1];
-    char passphrase[SEALED_PASSPHRASE_BYTES_MAX];
+    char passphrase[ENCRYPTED_PASSPHRASE_BYTES_MAX];
 };
 
 static int start_again(const struct target *target)
@@ -56,17 +56,17 @@ static int start_again(const struct target *target)
 static enum status write_once(const struct target *target, struct world_source *source,
                               bool *failed)
 {
-    struct sealed_writer *writer = NULL;
+    struct encrypted_writer *writer = NULL;
     int error = target->is_stream ? 0 : start_again(target);
     if (error == 0) {
-        error = sealed_writer_open(&writer, target->descriptor, target->passphrase);
+        error = encrypted_writer_open(&writer, target->descriptor, target->passphrase);
     }
     enum status status = error == 0 ? backup_content_write(target->cluster, source, writer, &error)
                                     : STATUS_IO_ERROR;
     if (status == STATUS_OK) {
-        error = sealed_writer_end(writer);
+        error = encrypted_writer_end(writer);
     }
-    sealed_writer_free(writer);
+    encrypted_writer_free(writer);
     *failed = error != 0;
     if (*failed) {
         (void)outcome_fail(OUTCOME_FAILED, "cannot write %s: %s; %s%s", target->shown,
@@ -137,12 +137,12 @@ static void on_interrupt(int number)
 /* What a backup to the same file left that was killed. */
 static void remove_leftovers(void)
 {
-    char folder[PATH_MAX], mark[NAME_MAX + 16];
+    char directory[PATH_MAX], mark[NAME_MAX + 16];
     const char *name = strrchr(target.path, '/') + 1;
     uint64_t pid;
-    text_copy(folder, (size_t)(name - target.path) + 1, target.path);
+    text_copy(directory, (size_t)(name - target.path) + 1, target.path);
     size_t bytes = (size_t)snprintf(mark, sizeof mark, "%s.partial-", name);
-    DIR *entries = bytes < sizeof mark ? opendir(folder) : NULL;
+    DIR *entries = bytes < sizeof mark ? opendir(directory) : NULL;
     for (const struct dirent *entry; entries != NULL && (entry = readdir(entries)) != NULL;) {
         if (strncmp(entry->d_name, mark, bytes) == 0 &&
             parse_number(entry->d_name + bytes, 1, INT32_MAX, &pid) && kill((pid_t)pid, 0) != 0 &&
@@ -225,13 +225,13 @@ static enum outcome end_file(void)
     return OUTCOME_OK;
 }
 
-static void tell(const struct cluster *cluster, const struct past_moment *moment)
+static void report(const struct cluster *cluster, const struct restore_point *point)
 {
     char which[PAST_TEXT_BYTES];
     struct stat about = {.st_size = 0};
     (void)fstat(target.descriptor, &about);
-    if (moment != NULL) {
-        printf("taken from %s\n", past_moment_text(moment, which));
+    if (point != NULL) {
+        printf("taken from %s\n", restore_point_text(point, which));
     }
     printf("the world of %s is in %s, %.1f MiB; keep file and passphrase apart: without the "
            "passphrase nobody can open it, you included\n",
@@ -240,11 +240,11 @@ static void tell(const struct cluster *cluster, const struct past_moment *moment
            target.shown);
 }
 
-static enum outcome conclude(const struct cluster *cluster, const struct past_moment *moment)
+static enum outcome conclude(const struct cluster *cluster, const struct restore_point *point)
 {
     enum outcome outcome = OUTCOME_OK;
     if (!target.is_stream) {
-        tell(cluster, moment);
+        report(cluster, point);
     }
     if (target.may_be_behind) {
         outcome = outcome_fail(OUTCOME_DEGRADED,
@@ -258,7 +258,7 @@ static enum outcome conclude(const struct cluster *cluster, const struct past_mo
                                target.lost_pages, target.lost_pages == 1 ? "" : "s");
     }
     /* The age of the last backup is that of the last complete state. */
-    if (moment == NULL && outcome == OUTCOME_OK) {
+    if (point == NULL && outcome == OUTCOME_OK) {
         node_ops(cluster)->note_backup(cluster);
     }
     return outcome;
@@ -269,9 +269,9 @@ static enum outcome conclude(const struct cluster *cluster, const struct past_mo
  * With a `moment` it is the world of then. `passphrase_file` NULL: ask. Whatever fails is said. `-`
  * is standard output. DEGRADED: it is written, but lacks something that no disk has. */
 static enum outcome backup_cluster(struct cluster *cluster, const char *file,
-                                   const char *passphrase_file, const struct past_moment *moment)
+                                   const char *passphrase_file, const struct restore_point *point)
 {
-    uint64_t number = moment == NULL ? 0 : moment->number;
+    uint64_t number = point == NULL ? 0 : point->number;
     char resolved[PATH_MAX];
     const char *secret = passphrase_file;
     if (secret != NULL && cluster_resolve(cluster, secret, resolved)) {
@@ -284,7 +284,7 @@ static enum outcome backup_cluster(struct cluster *cluster, const char *file,
     }
     if (outcome == OUTCOME_OK) {
         const struct world_taker taker = {
-            .what = "backup", .moment = number, .read = write_world, .context = &target};
+            .what = "backup", .point = number, .read = write_world, .context = &target};
         outcome = world_take(cluster, &taker);
     }
     if (outcome == OUTCOME_OK) {
@@ -293,7 +293,7 @@ static enum outcome backup_cluster(struct cluster *cluster, const char *file,
     if (!target.is_stream) {
         unlink(target.partial);
     }
-    outcome = outcome == OUTCOME_OK ? conclude(cluster, moment) : outcome;
+    outcome = outcome == OUTCOME_OK ? conclude(cluster, point) : outcome;
     explicit_bzero(target.passphrase, sizeof target.passphrase);
     if (!target.is_stream) {
         close(target.descriptor);
@@ -303,14 +303,14 @@ static enum outcome backup_cluster(struct cluster *cluster, const char *file,
 
 static enum outcome run_backup(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct past_moment moment;
+    struct restore_point point;
     const char *at = arguments_option(arguments, &at_option);
     if (at != NULL) {
-        TRY(history_find(cluster, "backup", at, &moment));
+        TRY(history_find(cluster, "backup", at, &point));
     }
     return backup_cluster(cluster, arguments_word(arguments, 1),
                           arguments_option(arguments, &passphrase_file_option),
-                          at == NULL ? NULL : &moment);
+                          at == NULL ? NULL : &point);
 }
 
 const struct command cmd_backup = {

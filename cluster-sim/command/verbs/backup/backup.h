@@ -14,7 +14,7 @@ struct restore_options {
     const char *directory;       /* the new cluster's */
     const char *passphrase_file; /* NULL: ask */
     bool clone;                  /* the first one runs on: other keys for ssh */
-    bool folder_only;            /* the first one runs on its hosts, and has lost its folder */
+    bool directory_only;            /* the first one runs on its hosts, and has lost its folder */
     unsigned accel;              /* enum accel */
     struct hosts hosts;          /* count 0: all nodes on this machine */
 };

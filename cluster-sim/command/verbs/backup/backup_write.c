@@ -21,7 +21,7 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .version = BACKUP_VERSION,
         .bytes = sizeof *facts,
         .release = RELEASE_TEXT,
-        .made_s = source->moment_ms != 0 ? source->moment_ms / 1000 : (uint64_t)time(NULL),
+        .made_s = source->restore_point_ms != 0 ? source->restore_point_ms / 1000 : (uint64_t)time(NULL),
         .nodes = cluster->nodes,
         .memory_mib = cluster->memory_mib,
         .world_memory_mib = cluster->world_memory_mib,
@@ -61,36 +61,36 @@ static void read_owner(struct backup_facts *facts, struct owner_files *files)
 }
 
 /* Behind the owner's key, for who loses the folder while the nodes run on their hosts. */
-static int add_folder(const struct cluster *cluster, const struct world_source *source,
+static int add_directory(const struct cluster *cluster, const struct world_source *source,
                       struct backup_facts *facts, struct owner_files *files)
 {
-    struct backup_folder folder = {.history = 0};
+    struct backup_directory directory = {.history = 0};
     struct boot_config boot;
     char path[NODE_PATH_BYTES];
     size_t at = facts->owner_bytes + 1, lines = 0;
-    if (!placement_of(cluster)->has_agents || at + sizeof folder >= sizeof files->owner) {
+    if (!placement_of(cluster)->has_agents || at + sizeof directory >= sizeof files->owner) {
         return 0;
     }
-    memcpy(folder.sealing_key, source->boot.sealing_key, sizeof folder.sealing_key);
-    int error = disk_read_history(node_path(path, 1, "boot.conf"), &folder.history);
+    memcpy(directory.sealing_key, source->boot.sealing_key, sizeof directory.sealing_key);
+    int error = disk_read_history(node_path(path, 1, "boot.conf"), &directory.history);
     for (unsigned node = 1; node <= cluster->nodes && error == 0; node++) {
         error = disk_read_boot_configuration(node_path(path, node, "boot.conf"), &boot);
-        memcpy(folder.identity_seeds[node - 1], boot.identity_seed, sizeof boot.identity_seed);
+        memcpy(directory.identity_seeds[node - 1], boot.identity_seed, sizeof boot.identity_seed);
     }
-    memcpy(files->owner + at, &folder, sizeof folder);
-    at += sizeof folder;
+    memcpy(files->owner + at, &directory, sizeof directory);
+    at += sizeof directory;
     error = error != 0 ? error
                        : file_read("cluster", files->owner + at, sizeof files->owner - at, &lines);
-    facts->folder_bytes = (uint32_t)(sizeof folder + lines);
-    facts->owner_bytes += 1 + facts->folder_bytes;
-    explicit_bzero(&folder, sizeof folder);
+    facts->directory_bytes = (uint32_t)(sizeof directory + lines);
+    facts->owner_bytes += 1 + facts->directory_bytes;
+    explicit_bzero(&directory, sizeof directory);
     explicit_bzero(&boot, sizeof boot);
     return error;
 }
 
 /* One pass over the pages: their list, or their contents. */
 static enum status write_pages(struct world_source *source, bool as_list,
-                               struct sealed_writer *writer, int *error)
+                               struct encrypted_writer *writer, int *error)
 {
     _Alignas(64) uint8_t content[STORE_BLOCK_BYTES];
     struct progress_meter meter =
@@ -103,8 +103,8 @@ static enum status write_pages(struct world_source *source, bool as_list,
     while (*error == 0 && (status = world_source_next(source, &page, &sums,
                                                       as_list ? NULL : content)) == STATUS_OK) {
         const struct backup_page entry = {.hash = sums.hash, .page = page};
-        *error = as_list ? sealed_write(writer, &entry, sizeof entry)
-                         : sealed_write(writer, content, sizeof content);
+        *error = as_list ? encrypted_write(writer, &entry, sizeof entry)
+                         : encrypted_write(writer, content, sizeof content);
         progress_add(&meter, sizeof content);
     }
     explicit_bzero(content, sizeof content);
@@ -115,13 +115,13 @@ static enum status write_pages(struct world_source *source, bool as_list,
 }
 
 enum status backup_content_write(const struct cluster *cluster, struct world_source *source,
-                                 struct sealed_writer *writer, int *error)
+                                 struct encrypted_writer *writer, int *error)
 {
     static struct owner_files owner;
     struct backup_facts facts;
     describe(cluster, source, &facts);
     read_owner(&facts, &owner);
-    *error = add_folder(cluster, source, &facts, &owner);
+    *error = add_directory(cluster, source, &facts, &owner);
     const struct {
         const void *data;
         size_t bytes;
@@ -132,7 +132,7 @@ enum status backup_content_write(const struct cluster *cluster, struct world_sou
         {owner.public, facts.public_bytes},
     };
     for (unsigned at = 0; at < sizeof parts / sizeof parts[0] && *error == 0; at++) {
-        *error = sealed_write(writer, parts[at].data, parts[at].bytes);
+        *error = encrypted_write(writer, parts[at].data, parts[at].bytes);
     }
     enum status status = write_pages(source, true, writer, error);
     status = status == STATUS_OK ? write_pages(source, false, writer, error) : status;

@@ -10,6 +10,6 @@
  * for that errno value. */
 MUST_CHECK enum status backup_content_write(const struct cluster *cluster,
                                             struct world_source *source,
-                                            struct sealed_writer *writer, int *error);
+                                            struct encrypted_writer *writer, int *error);
 
 #endif

@@ -15,7 +15,7 @@ enum { MARK_BYTES = sizeof MARK - 1 };
 
 /* A line without its end and without a byte order mark. Returns 0 or an errno value: EINTR, EFBIG,
  * ENODATA (it is empty), EILSEQ (it has a NUL byte, or it is a new passphrase in UTF-16). */
-static int read_line(int descriptor, bool is_new, char line[SEALED_PASSPHRASE_BYTES_MAX])
+static int read_line(int descriptor, bool is_new, char line[ENCRYPTED_PASSPHRASE_BYTES_MAX])
 {
     size_t bytes = 0;
     bool had_mark = false;
@@ -28,7 +28,7 @@ static int read_line(int descriptor, bool is_new, char line[SEALED_PASSPHRASE_BY
         if (got == 0 || byte == '\n') {
             break;
         }
-        if (bytes + 1 == SEALED_PASSPHRASE_BYTES_MAX || byte == 0) {
+        if (bytes + 1 == ENCRYPTED_PASSPHRASE_BYTES_MAX || byte == 0) {
             return byte == 0 ? EILSEQ : EFBIG;
         }
         line[bytes++] = byte;
@@ -49,7 +49,7 @@ static int read_line(int descriptor, bool is_new, char line[SEALED_PASSPHRASE_BY
 }
 
 static enum outcome read_from_file(const char *file, bool is_new,
-                                   char passphrase[SEALED_PASSPHRASE_BYTES_MAX])
+                                   char passphrase[ENCRYPTED_PASSPHRASE_BYTES_MAX])
 {
     int descriptor = open(file, O_RDONLY | O_CLOEXEC);
     int error = descriptor < 0 ? errno : read_line(descriptor, is_new, passphrase);
@@ -60,7 +60,7 @@ static enum outcome read_from_file(const char *file, bool is_new,
         return outcome_fail(
             OUTCOME_USAGE,
             "the first line of %s must be the passphrase, of 1 to %d bytes; it is %s", file,
-            SEALED_PASSPHRASE_BYTES_MAX - 1, error == ENODATA ? "empty" : "longer");
+            ENCRYPTED_PASSPHRASE_BYTES_MAX - 1, error == ENODATA ? "empty" : "longer");
     }
     if (error == EILSEQ) {
         return outcome_fail(OUTCOME_USAGE,
@@ -82,7 +82,7 @@ static void on_signal(int number)
 
 /* The terminal echoes again whatever ends the question. */
 static int ask(int terminal, const char *question, bool is_new,
-               char line[SEALED_PASSPHRASE_BYTES_MAX])
+               char line[ENCRYPTED_PASSPHRASE_BYTES_MAX])
 {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP};
     enum { SIGNALS = sizeof signals / sizeof signals[0] };
@@ -121,7 +121,7 @@ static enum outcome explain(int error)
                             "an empty passphrase protects nothing; nothing was done");
     case EFBIG:
         return outcome_fail(OUTCOME_USAGE, "a passphrase has at most %d bytes; nothing was done",
-                            SEALED_PASSPHRASE_BYTES_MAX - 1);
+                            ENCRYPTED_PASSPHRASE_BYTES_MAX - 1);
     case EILSEQ:
         return outcome_fail(OUTCOME_USAGE, "a passphrase must be text; nothing was done");
     case EINTR:
@@ -132,7 +132,7 @@ static enum outcome explain(int error)
 }
 
 enum outcome passphrase_get(const char *file, bool twice,
-                            char passphrase[SEALED_PASSPHRASE_BYTES_MAX])
+                            char passphrase[ENCRYPTED_PASSPHRASE_BYTES_MAX])
 {
     if (file != NULL) {
         return read_from_file(file, twice, passphrase);
@@ -142,7 +142,7 @@ enum outcome passphrase_get(const char *file, bool twice,
         return outcome_fail(OUTCOME_USAGE, "there is no terminal to ask for the passphrase at; "
                                            "name a file that has it: --passphrase-file FILE");
     }
-    char again[SEALED_PASSPHRASE_BYTES_MAX] = "";
+    char again[ENCRYPTED_PASSPHRASE_BYTES_MAX] = "";
     int error =
         ask(terminal, twice ? "new passphrase: " : "passphrase of the backup: ", twice, passphrase);
     bool asks = error == 0 && twice;
@@ -159,16 +159,16 @@ enum outcome passphrase_get(const char *file, bool twice,
     return outcome;
 }
 
-enum status passphrase_open(struct sealed_reader **out, int descriptor,
-                            const struct sealed_header *header, const char *passphrase)
+enum status passphrase_open(struct encrypted_reader **out, int descriptor,
+                            const struct encrypted_header *header, const char *passphrase)
 {
-    char marked[MARK_BYTES + SEALED_PASSPHRASE_BYTES_MAX];
-    enum status status = sealed_reader_open(out, descriptor, header, passphrase);
+    char marked[MARK_BYTES + ENCRYPTED_PASSPHRASE_BYTES_MAX];
+    enum status status = encrypted_reader_open(out, descriptor, header, passphrase);
     if (status != STATUS_REFUSED) {
         return status;
     }
     (void)snprintf(marked, sizeof marked, MARK "%s", passphrase);
-    status = sealed_reader_open(out, descriptor, header, marked);
+    status = encrypted_reader_open(out, descriptor, header, marked);
     explicit_bzero(marked, sizeof marked);
     return status;
 }

@@ -11,11 +11,11 @@
 /* Into `passphrase`, ended by zero; wipe it. `file` NULL: ask at the terminal, without an echo;
  * `twice`: a new one, which must be typed twice alike. FAILED, USAGE: said. */
 MUST_CHECK enum outcome passphrase_get(const char *file, bool twice,
-                                       char passphrase[SEALED_PASSPHRASE_BYTES_MAX]);
+                                       char passphrase[ENCRYPTED_PASSPHRASE_BYTES_MAX]);
 
 /* As sealed_reader_open, for a descriptor at the start of its file. Also opens a backup that
  * release 0.2 encrypted with a byte order mark before this passphrase. */
-MUST_CHECK enum status passphrase_open(struct sealed_reader **out, int descriptor,
-                                       const struct sealed_header *header, const char *passphrase);
+MUST_CHECK enum status passphrase_open(struct encrypted_reader **out, int descriptor,
+                                       const struct encrypted_header *header, const char *passphrase);
 
 #endif

@@ -239,10 +239,10 @@ static enum outcome check_lost(const struct cluster *cluster)
         cluster->shown, nodes, command_name(), cluster->shown, command_name(), cluster->shown);
 }
 
-static void tell(const struct cluster *cluster)
+static void report(const struct cluster *cluster)
 {
     const struct world_survivors *survivors = &recovery.survivors;
-    char when[MOMENT_BYTES];
+    char when[TIMESTAMP_BYTES];
     bool absent = false;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         absent |= recovery.absent[node];
@@ -265,7 +265,7 @@ static void tell(const struct cluster *cluster)
     }
     progress("node %u%s is the source of the recovery; its last change is from %s", survivors->node,
              host_of(cluster, survivors->node),
-             moment_text(recovery.source.record.wall_clock_ns / 1000000000, when));
+             timestamp_text(recovery.source.record.wall_clock_ns / 1000000000, when));
     progress("what came later is lost, connections end, and all other nodes join with blank disks");
     if (absent) {
         progress("if the lost nodes still run somewhere, there are two worlds at one address from "
@@ -333,12 +333,12 @@ static enum outcome replace(const struct cluster *cluster, bool yes)
         outcome = node_ops(cluster)->replace_all(cluster, recovery.absent);
     }
     if (outcome != OUTCOME_OK && !swap_is_pending()) {
-        destroy_leftovers(RENEWAL_NEXT); /* the old nodes need the space to start again */
+        destroy_leftovers(MIGRATION_NEXT); /* the old nodes need the space to start again */
     }
     return outcome;
 }
 
-static void tell_next(const struct cluster *cluster)
+static void report_next(const struct cluster *cluster)
 {
     char hosts[COMMAND_NODES_MAX * (COMMAND_HOST_NAME_BYTES_MAX + 1) + 1] = "";
     for (unsigned node = 1; node <= cluster->nodes; node++) {
@@ -362,7 +362,7 @@ static enum outcome start(struct cluster *cluster, start_without_world *migrate)
         return outcome;
     }
     printf("the world of %s goes on\n", cluster->shown);
-    tell_next(cluster);
+    report_next(cluster);
     return has_loss ? outcome_fail(OUTCOME_DEGRADED,
                                    "the recovery is incomplete because of the damage named above; "
                                    "check your files, and keep your older backups")
@@ -381,7 +381,7 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
         return OUTCOME_OK;
     }
     TRY(check_lost(cluster));
-    tell(cluster);
+    report(cluster);
     if (!yes) {
         TRY(ask(cluster, ""));
     }

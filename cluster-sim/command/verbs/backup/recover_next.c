@@ -33,7 +33,7 @@ static int keep_identity(struct cluster_secrets *secrets, unsigned node)
     return error;
 }
 
-static int draw_secrets(const struct cluster *cluster, const struct recovery *recovery,
+static int generate_secrets(const struct cluster *cluster, const struct recovery *recovery,
                         struct cluster_secrets *secrets)
 {
     const struct boot_config *boot = &recovery->source.boot;
@@ -112,8 +112,8 @@ static int fill(const struct cluster *cluster, struct recovery *recovery,
 enum outcome recover_make_next(const struct cluster *cluster, struct recovery *recovery)
 {
     struct cluster_secrets secrets;
-    int error = draw_secrets(cluster, recovery, &secrets);
-    if (error == 0 && (mkdir(RENEWAL_NEXT, 0700) != 0 || chdir(RENEWAL_NEXT) != 0)) {
+    int error = generate_secrets(cluster, recovery, &secrets);
+    if (error == 0 && (mkdir(MIGRATION_NEXT, 0700) != 0 || chdir(MIGRATION_NEXT) != 0)) {
         error = errno;
     }
     if (error == 0) {
@@ -126,7 +126,7 @@ enum outcome recover_make_next(const struct cluster *cluster, struct recovery *r
     }
     return error == 0
                ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED, "cannot write %s/" RENEWAL_NEXT ": %s%s",
+               : outcome_fail(OUTCOME_FAILED, "cannot write %s/" MIGRATION_NEXT ": %s%s",
                               cluster->shown, strerror(error),
                               error == ENOSPC ? "; free some space on that file system" : "");
 }

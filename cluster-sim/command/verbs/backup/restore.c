@@ -24,7 +24,7 @@
 
 struct heir {
     const struct restore_options *options;
-    struct sealed_reader *reader;
+    struct encrypted_reader *reader;
     struct backup_content content;
 };
 
@@ -77,7 +77,7 @@ static enum outcome refuse(const char *file, enum status status)
 
 static enum status read_more(void *context, void *data, size_t bytes)
 {
-    return sealed_read(context, data, bytes);
+    return encrypted_read(context, data, bytes);
 }
 
 /* --- The new cluster's folder --- */
@@ -104,10 +104,10 @@ static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK
 {
     struct heir *heir = context;
     if (!backup_content_next_page(&heir->content, page)) {
-        enum status status = sealed_reader_end(heir->reader);
+        enum status status = encrypted_reader_end(heir->reader);
         return status == STATUS_OK ? STATUS_EMPTY : status;
     }
-    return interrupt_waits() ? STATUS_CLOSED : sealed_read(heir->reader, content, DISK_BLOCK_BYTES);
+    return interrupt_waits() ? STATUS_CLOSED : encrypted_read(heir->reader, content, DISK_BLOCK_BYTES);
 }
 
 static int take_world(void *context, const struct cluster *cluster,
@@ -140,14 +140,14 @@ static int take_world(void *context, const struct cluster *cluster,
 
 /* --- The command --- */
 
-static void tell(const struct heir *heir)
+static void report(const struct heir *heir)
 {
     unsigned hosts = heir->options->hosts.count;
-    char when[MOMENT_BYTES], shown[PATH_MAX];
+    char when[TIMESTAMP_BYTES], shown[PATH_MAX];
     text_shell_word(shown, sizeof shown, heir->options->directory);
     unsigned nodes = hosts != 0 ? hosts : heir->content.facts.nodes;
     progress("restored: the cluster `%s` as it was on %s; %u node%s, a world of %u MiB",
-             heir->content.facts.name, moment_text(heir->content.facts.made_s, when), nodes,
+             heir->content.facts.name, timestamp_text(heir->content.facts.made_s, when), nodes,
              nodes == 1 ? "" : "s", heir->content.facts.world_memory_mib);
     if (heir->content.facts.lost_pages > 0) {
         progress(
@@ -199,9 +199,9 @@ static enum outcome create_heir(struct heir *heir)
 static enum outcome restore_from(int descriptor, const struct restore_options *options)
 {
     static struct heir heir;
-    char passphrase[SEALED_PASSPHRASE_BYTES_MAX] = "";
-    struct sealed_header header;
-    enum outcome outcome = refuse(options->file, sealed_read_header(descriptor, &header));
+    char passphrase[ENCRYPTED_PASSPHRASE_BYTES_MAX] = "";
+    struct encrypted_header header;
+    enum outcome outcome = refuse(options->file, encrypted_read_header(descriptor, &header));
     if (outcome == OUTCOME_OK) {
         outcome = passphrase_get(options->passphrase_file, false, passphrase);
     }
@@ -217,15 +217,15 @@ static enum outcome restore_from(int descriptor, const struct restore_options *o
     if (outcome == OUTCOME_OK) {
         outcome = refuse(options->file, backup_content_read(&heir.content, read_more, heir.reader));
     }
-    if (outcome == OUTCOME_OK && options->folder_only) {
-        outcome = restore_folder(options->file, options->directory, &heir.content);
+    if (outcome == OUTCOME_OK && options->directory_only) {
+        outcome = restore_directory(options->file, options->directory, &heir.content);
     } else if (outcome == OUTCOME_OK) {
         outcome = create_heir(&heir);
         if (outcome == OUTCOME_OK) {
-            tell(&heir);
+            report(&heir);
         }
     }
-    sealed_reader_free(heir.reader);
+    encrypted_reader_free(heir.reader);
     backup_content_free(&heir.content);
     explicit_bzero(&heir, sizeof heir);
     return outcome;

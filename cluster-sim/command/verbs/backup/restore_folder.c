@@ -21,18 +21,18 @@ struct former {
 static int take_identity(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
 {
     const struct former *former = context;
-    const struct backup_folder *folder = &former->content->folder;
+    const struct backup_directory *directory = &former->content->directory;
     memcpy(cluster->id, former->cluster.id, sizeof cluster->id);
-    memcpy(secrets->sealing_key, folder->sealing_key, sizeof secrets->sealing_key);
+    memcpy(secrets->sealing_key, directory->sealing_key, sizeof secrets->sealing_key);
     for (unsigned at = 0; at < cluster->nodes; at++) {
         struct identity identity;
-        memcpy(secrets->identity_seeds[at], folder->identity_seeds[at],
+        memcpy(secrets->identity_seeds[at], directory->identity_seeds[at],
                sizeof secrets->identity_seeds[at]);
-        identity_from_seed(&identity, folder->identity_seeds[at]);
+        identity_from_seed(&identity, directory->identity_seeds[at]);
         memcpy(secrets->identities[at], identity.public_key, sizeof secrets->identities[at]);
         identity_wipe(&identity);
     }
-    secrets->network.history = folder->history;
+    secrets->network.history = directory->history;
     secrets->ssh = former->content->facts.ssh;
     return ssh_keys_take(cluster, &secrets->ssh, former->content->owner, former->content->public);
 }
@@ -52,7 +52,7 @@ static int remove_first_disks(void *context, const struct cluster *cluster,
     return 0;
 }
 
-enum outcome restore_folder(const char *file, const char *directory,
+enum outcome restore_directory(const char *file, const char *directory,
                             const struct backup_content *content)
 {
     static struct former former;

@@ -248,9 +248,9 @@ static void adopt_old_binds(struct binds *binds)
 {
     static void (*const ways[])(struct binds *, const json_t *) = {
         adopt_directories, adopt_by_target, adopt_by_content};
-    for (size_t way = 0; way < sizeof ways / sizeof *ways; way++) {
+    for (size_t port = 0; port < sizeof ways / sizeof *ways; port++) {
         for (size_t at = 0; at < json_array_size(binds->mounts); at++) {
-            ways[way](binds, json_array_get(binds->mounts, at));
+            ways[port](binds, json_array_get(binds->mounts, at));
         }
     }
 }

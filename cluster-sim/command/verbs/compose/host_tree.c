@@ -56,7 +56,7 @@ const char *host_path_resolve(const char *path, bool may_miss, char real[PATH_MA
 static const char *survey_entry(const char *name, const struct stat *facts, const char *link,
                                 int file)
 {
-    static uint8_t piece[BRING_PIECE_BYTES];
+    static uint8_t piece[ROOTFS_PIECE_BYTES];
     unsigned long long sum = container_checksum(CONTAINER_CHECKSUM_START, link, strlen(link));
     for (off_t done = 0; file >= 0 && done < facts->st_size;) {
         const ssize_t got = read(file, piece, sizeof piece);
@@ -76,7 +76,7 @@ static const char *survey_entry(const char *name, const struct stat *facts, cons
 static const char *hash_entry(const char *name, const struct stat *facts, const char *link,
                               int file)
 {
-    static uint8_t piece[BRING_PIECE_BYTES];
+    static uint8_t piece[ROOTFS_PIECE_BYTES];
     uint8_t hash[COMPOSE_KEY_BYTES];
     crypto_generichash_state state;
     ssize_t got = snprintf((char *)piece, sizeof piece, "%o %u %u %s%c%s", facts->st_mode,
@@ -93,7 +93,7 @@ static const char *hash_entry(const char *name, const struct stat *facts, const 
 
 static bool is_too_large(void)
 {
-    return walk.files > BRING_FILES_MAX || walk.bytes >> 20 >= BRING_UNPACKED_MIB_MAX;
+    return walk.files > ROOTFS_FILES_MAX || walk.bytes >> 20 >= ROOTFS_UNPACKED_MIB_MAX;
 }
 
 static const char *take_entry(const char *path, const struct stat *facts)
@@ -105,7 +105,7 @@ static const char *take_entry(const char *path, const struct stat *facts)
     walk.files++;
     if (is_too_large()) {
         return fault("a mount may bring %d files and %d MiB; use a volume, and fill it with `put`",
-                     BRING_FILES_MAX, BRING_UNPACKED_MIB_MAX);
+                     ROOTFS_FILES_MAX, ROOTFS_UNPACKED_MIB_MAX);
     }
     if (S_ISREG(facts->st_mode)) {
         content.file = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);

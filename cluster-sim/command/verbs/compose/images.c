@@ -79,7 +79,7 @@ enum outcome compose_images_pack(struct plan *plan)
         if (wrong != NULL) {
             return refuse(&plan->services[at], wrong);
         }
-        plan->upload.bytes += plan->services[at].image->file_count * BRING_FILE_BYTES;
+        plan->upload.bytes += plan->services[at].image->file_count * ROOTFS_FILE_BYTES;
     }
     return OUTCOME_OK;
 }

@@ -21,7 +21,7 @@ static enum outcome keep(const struct cluster *cluster, const char *what, unsign
 {
     static struct background_call call;
     char line[MANAGEMENT_LINE_BYTES_MAX];
-    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_draw_token());
+    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_generate_token());
     const enum status status = nodes_change(cluster, line, &call);
     if (status != STATUS_OK || sscanf(call.text, "kept 1 number %9u", number) != 1) {
         progress("no service is changed without a restore point");
@@ -40,10 +40,10 @@ enum outcome undo_prepare(const struct cluster *cluster, const char *what, bool 
     enum outcome outcome = changes ? keep(cluster, what, &undo->number) : OUTCOME_OK;
     outcome = outcome == OUTCOME_OK && *mark != 0 ? nodes_list(cluster, what, &past) : outcome;
     for (unsigned at = 0; at < past.count; at++) {
-        const unsigned number = (unsigned)past.moments[at].number;
+        const unsigned number = (unsigned)past.points[at].number;
         if (strcmp(mark_of(cluster, number, other), mark) == 0) {
             undo->working = number;
-            undo->working_ms = past.moments[at].time_ms;
+            undo->working_ms = past.points[at].time_ms;
         }
     }
     if (undo->working != 0 || undo->number != 0) {
@@ -59,10 +59,10 @@ void undo_advise(const struct cluster *cluster, const struct undo *undo)
                  cluster->shown, undo->number);
     }
     if (undo->working != 0) {
-        char when[MOMENT_BYTES];
+        char when[TIMESTAMP_BYTES];
         progress("no update has succeeded since %s; to go back there, losing all that was written "
                  "since: %s rewind %s %u",
-                 moment_text(undo->working_ms / 1000, when), command_name(), cluster->shown,
+                 timestamp_text(undo->working_ms / 1000, when), command_name(), cluster->shown,
                  undo->working);
     }
 }

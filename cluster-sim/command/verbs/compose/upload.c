@@ -45,7 +45,7 @@ static const char *begin_member(struct upload *upload, const char *path, const s
         wrong = fault_of_archive(upload->writer);
     }
     archive_entry_free(entry);
-    upload->bytes += BRING_FILE_BYTES + bytes + -bytes % WORLD_PAGE_BYTES;
+    upload->bytes += ROOTFS_FILE_BYTES + bytes + -bytes % WORLD_PAGE_BYTES;
     return wrong;
 }
 
@@ -58,7 +58,7 @@ static const char *add_data(struct upload *upload, const char *data, size_t byte
 const char *upload_add(struct upload *upload, const char *path, const struct stat *facts,
                        const char *link, struct stretch content)
 {
-    static char piece[BRING_PIECE_BYTES];
+    static char piece[ROOTFS_PIECE_BYTES];
     const char *wrong = begin_member(upload, path, facts, link, content.bytes);
     while (wrong == NULL && content.bytes > 0) {
         const size_t most = content.bytes < sizeof piece ? content.bytes : sizeof piece;

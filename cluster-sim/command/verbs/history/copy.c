@@ -62,7 +62,7 @@ static void add_memory(struct cluster *cluster, unsigned extra_mib)
     }
 }
 
-static int draw_keys(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
+static int generate_keys(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
 {
     const struct making *making = context;
     int error = secrets_draw_history(&secrets->network);
@@ -135,7 +135,7 @@ static enum status make_cluster(void *context, struct world_source *source, bool
 {
     struct making *making = context;
     const struct boot_config *boot = &source->boot;
-    const struct create_heritage heritage = {.keys = draw_keys,
+    const struct create_heritage heritage = {.keys = generate_keys,
                                              .disks = is_overlay(making) ? serve_disk : fill_disks,
                                              .context = making};
     struct create_options options = making->options;
@@ -175,11 +175,11 @@ static enum status make_cluster(void *context, struct world_source *source, bool
     return making->read;
 }
 
-static enum outcome make(struct cluster *cluster, const struct past_moment *moment,
+static enum outcome make(struct cluster *cluster, const struct restore_point *point,
                          const char *what, struct making *making)
 {
     const struct world_taker taker = {.what = what,
-                                      .moment = moment->number,
+                                      .point = point->number,
                                       .read = make_cluster,
                                       .context = making,
                                       .after_node = is_overlay(making) ? making->copy->node : 0};
@@ -191,7 +191,7 @@ static enum outcome make(struct cluster *cluster, const struct past_moment *mome
 
 /* --- A clone --- */
 
-enum outcome copy_clone(struct cluster *cluster, const struct past_moment *moment,
+enum outcome copy_clone(struct cluster *cluster, const struct restore_point *point,
                         const struct restore_options *options)
 {
     char which[PAST_TEXT_BYTES], shown[PATH_MAX];
@@ -201,10 +201,10 @@ enum outcome copy_clone(struct cluster *cluster, const struct past_moment *momen
                                         .accel = options->accel,
                                         .hosts = options->hosts},
                             .home = cluster->caller};
-    TRY(make(cluster, moment, "restore", &making));
+    TRY(make(cluster, point, "restore", &making));
     text_shell_word(shown, sizeof shown, options->directory);
     progress("restored: a clone of %s as it was at %s", cluster->shown,
-             past_moment_text(moment, which));
+             restore_point_text(point, which));
     progress("its programs resume from that point when it starts, without their connections; it "
              "has keys of its own, so both may run");
     progress(hosts == 0 ? "start it with: %s start %s"
@@ -220,7 +220,7 @@ enum outcome copy_clone(struct cluster *cluster, const struct past_moment *momen
 /* Held until this process and the remover have closed it. Negative: said. */
 static int be_alone(const struct cluster *cluster)
 {
-    int lock = open(COPY_FOLDER ".lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    int lock = open(COPY_DIRECTORY ".lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) == 0) {
         return lock;
     }
@@ -228,7 +228,7 @@ static int be_alone(const struct cluster *cluster)
         progress("another command reads a restore point of %s; waiting for it", cluster->shown);
     }
     if (lock < 0 || flock(lock, LOCK_EX) != 0) {
-        (void)outcome_fail(OUTCOME_FAILED, "cannot lock %s/" COPY_FOLDER ".lock: %s",
+        (void)outcome_fail(OUTCOME_FAILED, "cannot lock %s/" COPY_DIRECTORY ".lock: %s",
                            cluster->shown, strerror(errno));
         return -1;
     }
@@ -244,7 +244,7 @@ static _Noreturn void remove_afterwards(const struct cluster *cluster, int alive
     while (read(alive, &byte, 1) < 0 && errno == EINTR) {
     }
     (void)signal(SIGTERM, SIG_DFL);
-    enum outcome outcome = inner_cluster_remove(cluster, COPY_FOLDER);
+    enum outcome outcome = inner_cluster_remove(cluster, COPY_DIRECTORY);
     unlink(INNER_CLUSTER_LOG);
     _exit((int)outcome);
 }
@@ -255,7 +255,7 @@ static enum outcome start_remover(struct copy *copy, const struct cluster *clust
     if (lock < 0) {
         return OUTCOME_FAILED;
     }
-    enum outcome outcome = inner_cluster_remove(cluster, COPY_FOLDER); /* left by a loss of power */
+    enum outcome outcome = inner_cluster_remove(cluster, COPY_DIRECTORY); /* left by a loss of power */
     if (outcome == OUTCOME_OK && pipe2(ends, O_CLOEXEC) == 0) {
         copy->alive = ends[1];
         copy->remover = fork();
@@ -284,10 +284,10 @@ static void grow_world(void)
     }
 }
 
-enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct past_moment *moment)
+enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct restore_point *point)
 {
     struct making making = {
-        .options = {.directory = COPY_FOLDER, .nodes = 1, .accel = placement_local_accel(cluster)},
+        .options = {.directory = COPY_DIRECTORY, .nodes = 1, .accel = placement_local_accel(cluster)},
         .home = cluster->directory,
         .copy = copy};
     copy->remover = copy->server = -1;
@@ -297,10 +297,10 @@ enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct 
                                             "machine, which has no QEMU; install qemu-system-x86");
     }
     enum outcome outcome = start_remover(copy, cluster);
-    outcome = outcome == OUTCOME_OK ? make(cluster, moment, "get", &making) : outcome;
+    outcome = outcome == OUTCOME_OK ? make(cluster, point, "get", &making) : outcome;
     copy->has_loss = making.has_loss;
-    outcome = outcome == OUTCOME_OK ? inner_cluster_run(cluster, "start", COPY_FOLDER) : outcome;
-    outcome = outcome == OUTCOME_OK ? cluster_enter(&copy->cluster, COPY_FOLDER) : outcome;
+    outcome = outcome == OUTCOME_OK ? inner_cluster_run(cluster, "start", COPY_DIRECTORY) : outcome;
+    outcome = outcome == OUTCOME_OK ? cluster_enter(&copy->cluster, COPY_DIRECTORY) : outcome;
     if (outcome == OUTCOME_OK && copy->extra_mib != 0) {
         grow_world();
     }
@@ -313,7 +313,7 @@ bool copy_met_damage(const struct copy *copy, const struct cluster *cluster)
 {
     struct event_list list = {.count = 0};
     bool met = false;
-    if (copy->server > 0 && chdir(cluster->directory) == 0 && chdir(COPY_FOLDER) == 0) {
+    if (copy->server > 0 && chdir(cluster->directory) == 0 && chdir(COPY_DIRECTORY) == 0) {
         event_list_load(&list, 1, 0);
     }
     for (size_t at = 0; at < list.count; at++) {
@@ -325,12 +325,12 @@ bool copy_met_damage(const struct copy *copy, const struct cluster *cluster)
 }
 
 bool copy_has_next_disk(const struct copy *copy, const struct cluster *cluster,
-                        const struct past_moment *moment)
+                        const struct restore_point *point)
 {
     char reason[REASON_BYTES_MAX];
     struct world_source source;
     for (unsigned node = copy->node + 1; node <= cluster->nodes; node++) {
-        if (world_source_of_moment(&source, cluster, node, (uint32_t)moment->number, reason) ==
+        if (world_source_of_restore_point(&source, cluster, node, (uint32_t)point->number, reason) ==
             STATUS_OK) {
             world_source_close(&source);
             return true;

@@ -11,7 +11,7 @@
 
 /* `restore DIR NEW --at`: a clone with keys of its own, all or nothing. Of `options` the new
  * folder and the place of its nodes count. DEGRADED: it is made, but some pages are lost. */
-MUST_CHECK enum outcome copy_clone(struct cluster *cluster, const struct past_moment *moment,
+MUST_CHECK enum outcome copy_clone(struct cluster *cluster, const struct restore_point *point,
                                    const struct restore_options *options);
 
 /* A copy that is only read: one node on this machine, in DIR/moment-copy, which reaches nothing
@@ -32,12 +32,12 @@ struct copy {
 
 /* Make and start it, on the next node's disk that has the restore point. Close it whatever this returns. */
 MUST_CHECK enum outcome copy_open(struct copy *copy, struct cluster *cluster,
-                                  const struct past_moment *moment);
+                                  const struct restore_point *point);
 /* Has its node failed to read something from the disk below? */
 MUST_CHECK bool copy_met_damage(const struct copy *copy, const struct cluster *cluster);
 /* Does a later node's disk have the restore point? */
 MUST_CHECK bool copy_has_next_disk(const struct copy *copy, const struct cluster *cluster,
-                                   const struct past_moment *moment);
+                                   const struct restore_point *point);
 /* Returns when it is gone. */
 void copy_close(struct copy *copy);
 

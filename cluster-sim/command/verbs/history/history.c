@@ -29,23 +29,23 @@ static bool has_sizes(void)
     return past.is_measured && !past.is_counting;
 }
 
-static void print_row(const struct cluster *cluster, const struct past_moment *moment)
+static void print_row(const struct cluster *cluster, const struct restore_point *point)
 {
-    char when[MOMENT_BYTES], takes[32] = "-", disks[48] = "";
-    const char *label = past_moment_label(moment);
+    char when[TIMESTAMP_BYTES], takes[32] = "-", disks[48] = "";
+    const char *label = restore_point_label(point);
     if (has_sizes()) {
-        (void)snprintf(takes, sizeof takes, "%.1f MiB", mib(moment->bytes));
+        (void)snprintf(takes, sizeof takes, "%.1f MiB", mib(point->bytes));
     }
-    if (past.is_measured && moment->disks <= cluster->nodes / 2) {
-        (void)snprintf(disks, sizeof disks, "  (on %u of %u disks)", moment->disks, cluster->nodes);
+    if (past.is_measured && point->disks <= cluster->nodes / 2) {
+        (void)snprintf(disks, sizeof disks, "  (on %u of %u disks)", point->disks, cluster->nodes);
     }
-    printf("%6llu  %-36s  %10s%s%s%s\n", (unsigned long long)moment->number,
-           moment_text(moment->time_ms / 1000, when), takes, *label != 0 ? "  " : "", label, disks);
+    printf("%6llu  %-36s  %10s%s%s%s\n", (unsigned long long)point->number,
+           timestamp_text(point->time_ms / 1000, when), takes, *label != 0 ? "  " : "", label, disks);
 }
 
 static void print_notes(const struct cluster *cluster)
 {
-    char when[MOMENT_BYTES];
+    char when[TIMESTAMP_BYTES];
     if (has_sizes() && past.count > 0) {
         printf("they take %.1f of the %.0f MiB that each disk has for them\n", mib(past.bytes),
                mib(past.bytes_max));
@@ -53,7 +53,7 @@ static void print_notes(const struct cluster *cluster)
     if (past.short_ms != 0) {
         printf("the disks are small for this world: restore points were dropped for room, last on "
                "%s\nwhich ones: %s events %s; more room: %s resize %s --disk %u\n",
-               moment_text(past.short_ms / 1000, when), command_name(), cluster->shown,
+               timestamp_text(past.short_ms / 1000, when), command_name(), cluster->shown,
                command_name(), cluster->shown, sizes_next_disk_mib(cluster));
     }
     if (past.older != 0) {
@@ -65,38 +65,38 @@ static void print_notes(const struct cluster *cluster)
 
 static void print_table(const struct cluster *cluster)
 {
-    const char *command = command_name(), *folder = cluster->shown;
+    const char *command = command_name(), *directory = cluster->shown;
     if (past.count == 0) {
         printf("no restore point yet: they are taken automatically while the world changes; to "
                "take one now: %s history keep %s NAME\n",
-               command, folder);
+               command, directory);
         print_notes(cluster);
         return;
     }
     printf("%6s  %-36s  %10s  %s\n", "moment", "time", "takes", "name");
     for (unsigned at = 0; at < past.count; at++) {
-        print_row(cluster, &past.moments[at]);
+        print_row(cluster, &past.points[at]);
     }
     printf("\n");
     print_notes(cluster);
-    unsigned long long last = past.moments[past.count - 1].number;
-    const char *thing = cluster->world_program == BOOT_WORLD_LINUX ? "/PATH" : "OBJECT";
-    printf("all of the world back: %s rewind %s %llu\n", command, folder, last);
-    printf("one file back: %s get %s %s --at %llu --to %s\n", command, folder, thing, last, thing);
+    unsigned long long last = past.points[past.count - 1].number;
+    const char *item = cluster->world_program == BOOT_WORLD_LINUX ? "/PATH" : "OBJECT";
+    printf("all of the world back: %s rewind %s %llu\n", command, directory, last);
+    printf("one file back: %s get %s %s --at %llu --to %s\n", command, directory, item, last, item);
 }
 
 static void print_json(void)
 {
     json_t *points = json_array();
     for (unsigned at = 0; at < past.count; at++) {
-        const struct past_moment *moment = &past.moments[at];
-        json_t *point = json_append_object(points);
-        json_put(point, "number", json_unsigned(moment->number, true));
-        json_put(point, "time", json_time(moment->time_ms, true));
-        json_put(point, "kind", json_text(moment_kind_word(moment->kind), true));
-        json_put(point, "name", json_text(moment->name, moment->kind == MOMENT_NAMED));
-        json_put(point, "bytes", json_unsigned(moment->bytes, has_sizes()));
-        json_put(point, "disks", json_unsigned(moment->disks, past.is_measured));
+        const struct restore_point *point = &past.points[at];
+        json_t *row = json_append_object(points);
+        json_put(row, "number", json_unsigned(point->number, true));
+        json_put(row, "time", json_time(point->time_ms, true));
+        json_put(row, "kind", json_text(moment_kind_word(point->kind), true));
+        json_put(row, "name", json_text(point->name, point->kind == MOMENT_NAMED));
+        json_put(row, "bytes", json_unsigned(point->bytes, has_sizes()));
+        json_put(row, "disks", json_unsigned(point->disks, past.is_measured));
     }
     json_t *history = json_pack("{so}", "moments", points);
     json_put(history, "bytes", json_unsigned(past.bytes, has_sizes()));
@@ -135,7 +135,7 @@ static enum outcome fail_missing(const struct cluster *cluster, const char *text
         return outcome_fail(
             OUTCOME_NOT_FOUND,
             "no restore point is as old as `%s`: the oldest is %s; all: %s history %s", text,
-            past_moment_text(&past.moments[0], oldest), command_name(), cluster->shown);
+            restore_point_text(&past.points[0], oldest), command_name(), cluster->shown);
     }
     return outcome_fail(OUTCOME_NOT_FOUND,
                         "%s has no restore point `%s`; those that it has: %s history %s",
@@ -143,9 +143,9 @@ static enum outcome fail_missing(const struct cluster *cluster, const char *text
 }
 
 enum outcome history_find(const struct cluster *cluster, const char *what, const char *text,
-                          struct past_moment *moment)
+                          struct restore_point *point)
 {
-    const struct past_moment *found;
+    const struct restore_point *found;
     past.count = 0; /* what is no moment in any list needs no node */
     if (past_find(&past, text, time(NULL), &found) == STATUS_INVALID) {
         return outcome_fail(
@@ -159,7 +159,7 @@ enum outcome history_find(const struct cluster *cluster, const char *what, const
     if (result != STATUS_OK) {
         return fail_missing(cluster, text, result == STATUS_EMPTY);
     }
-    *moment = *found;
+    *point = *found;
     return OUTCOME_OK;
 }
 
@@ -171,7 +171,7 @@ void history_begin(const struct cluster *cluster)
     }
     status_collect(cluster, &status);
     if (nodes_look(cluster, &status, &past) == STATUS_OK && past.count == 0) {
-        (void)snprintf(line, sizeof line, "moments keep %llu +", nodes_draw_token());
+        (void)snprintf(line, sizeof line, "moments keep %llu +", nodes_generate_token());
         enum status result = nodes_change(cluster, line, &call);
         (void)result;
     }
@@ -181,7 +181,7 @@ unsigned history_keep_undo(const struct cluster *cluster, const char *what)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX];
     unsigned number = 0;
-    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_draw_token());
+    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_generate_token());
     const enum status result = nodes_change(cluster, line, &call);
     if (result == STATUS_OK && sscanf(call.text, "kept 1 number %9u", &number) == 1) {
         progress("the world as it is now is kept as moment %u", number);
@@ -207,7 +207,7 @@ static enum outcome history_keep(struct cluster *cluster, const struct arguments
                             MOMENT_NAME_BYTES - 2, name);
     }
     TRY(nodes_await_leader(cluster, "history keep", &status));
-    (void)snprintf(line, sizeof line, "moments keep %llu %s", nodes_draw_token(), name);
+    (void)snprintf(line, sizeof line, "moments keep %llu %s", nodes_generate_token(), name);
     enum status result = nodes_change(cluster, line, &call);
     if (result != STATUS_OK) {
         return nodes_fail(cluster, "history keep", result, &call);
@@ -221,7 +221,7 @@ static enum outcome history_keep(struct cluster *cluster, const struct arguments
 static enum outcome history_drop(struct cluster *cluster, const struct arguments *arguments)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX], which[PAST_TEXT_BYTES];
-    struct past_moment moment = {.number = 0};
+    struct restore_point point = {.number = 0};
     const char *text = arguments_word(arguments, 1);
     uint64_t number;
     /* What cannot be taken back is not done to whichever moment a time happens to mean. */
@@ -232,13 +232,13 @@ static enum outcome history_drop(struct cluster *cluster, const struct arguments
             text, command_name(), cluster->shown);
     }
     TRY(nodes_await_leader(cluster, "history drop", &status));
-    TRY(history_find(cluster, "history drop", text, &moment));
-    (void)snprintf(line, sizeof line, "moments drop %llu", (unsigned long long)moment.number);
+    TRY(history_find(cluster, "history drop", text, &point));
+    (void)snprintf(line, sizeof line, "moments drop %llu", (unsigned long long)point.number);
     enum status result = nodes_change(cluster, line, &call);
     if (result != STATUS_OK) {
         return nodes_fail(cluster, "history drop", result, &call);
     }
-    printf("dropped: %s\n", past_moment_text(&moment, which));
+    printf("dropped: %s\n", restore_point_text(&point, which));
     return OUTCOME_OK;
 }
 

@@ -17,6 +17,6 @@ unsigned history_keep_undo(const struct cluster *cluster, const char *what);
 /* The moment that a user means by `text` (past_find), for the command `what`. USAGE: that names
  * none. NOT_FOUND: there is no such one. */
 MUST_CHECK enum outcome history_find(const struct cluster *cluster, const char *what,
-                                     const char *text, struct past_moment *moment);
+                                     const char *text, struct restore_point *point);
 
 #endif

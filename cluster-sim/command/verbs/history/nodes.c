@@ -57,7 +57,7 @@ static enum outcome list_disks(const struct cluster *cluster, const char *what, 
 {
     static struct moment_list list;
     char reason[REASON_BYTES_MAX] = "";
-    if (world_source_moments(cluster, &list, reason) != STATUS_OK) {
+    if (world_source_restore_points(cluster, &list, reason) != STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s failed: no disk of %s can be read (%s); start it, and look at: %s "
                             "status %s",

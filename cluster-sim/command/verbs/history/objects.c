@@ -36,7 +36,7 @@ extern const char objects_source[];
 
 struct restoring {
     struct cluster *cluster;
-    struct past_moment moment;
+    struct restore_point point;
     struct copy copy;
     bool is_cold; /* the present has none of the old sessions and interpreters */
     char source[COMMAND_SOURCE_BYTES_MAX];
@@ -49,7 +49,7 @@ struct restoring {
 
 static enum outcome fail(const struct restoring *restoring, const char *why)
 {
-    const unsigned long long number = restoring->moment.number;
+    const unsigned long long number = restoring->point.number;
     return outcome_fail(OUTCOME_FAILED,
                         COMMAND " failed: %.400s; the restore point is unchanged, so try again, or "
                                 "look at it in a clone: %s restore %s NEW_DIR --at %llu",
@@ -186,7 +186,7 @@ static enum outcome import(struct restoring *restoring, bool is_first)
 static enum outcome begin_import(struct restoring *restoring)
 {
     TRY(run(restoring, restoring->cluster, "%s\ncoming = Import(%llu)", objects_source,
-            (unsigned long long)restoring->moment.number));
+            (unsigned long long)restoring->point.number));
     if (after(restoring, "sessions") != NULL) {
         text_copy(restoring->sessions, sizeof restoring->sessions, after(restoring, "sessions"));
     }
@@ -244,7 +244,7 @@ static enum outcome carry_from_any_disk(struct restoring *restoring)
     struct cluster *cluster = restoring->cluster;
     copy->extra_mib = COPY_EXTRA_MIB;
     for (;;) {
-        enum outcome outcome = copy_open(copy, cluster, &restoring->moment);
+        enum outcome outcome = copy_open(copy, cluster, &restoring->point);
         outcome = outcome == OUTCOME_OK ? carry(restoring) : outcome;
         const bool is_damaged = outcome != OUTCOME_OK && copy_met_damage(copy, cluster);
         copy_close(copy);
@@ -254,7 +254,7 @@ static enum outcome carry_from_any_disk(struct restoring *restoring)
         if (!is_damaged) {
             return outcome;
         }
-        copy->is_whole = !copy_has_next_disk(copy, cluster, &restoring->moment);
+        copy->is_whole = !copy_has_next_disk(copy, cluster, &restoring->point);
         progress("the disk of node %u has it damaged, or cannot be read; %s", copy->node,
                  copy->is_whole ? "copying the restore point from all disks"
                                 : "trying the next one");
@@ -271,7 +271,7 @@ static enum outcome restore(struct restoring *restoring)
     if (restoring->lines == NULL) {
         return fail(restoring, wrong != NULL ? wrong : strerror(errno));
     }
-    progress("reading %s", past_moment_text(&restoring->moment, which));
+    progress("reading %s", restore_point_text(&restoring->point, which));
     enum outcome outcome = carry_from_any_disk(restoring);
     (void)fclose(restoring->lines);
     return outcome;
@@ -289,23 +289,23 @@ static enum outcome conclude(const struct restoring *restoring)
                             command_name(), cluster->shown);
     }
     if (strcmp(restoring->last, "complete") == 0) {
-        return command_world_note_restored(cluster, restoring->moment.number);
+        return command_world_note_restored(cluster, restoring->point.number);
     }
     return outcome_fail(OUTCOME_FAILED,
                         "some objects are not restored; they are still in a clone: %s restore %s "
                         "NEW_DIR --at %llu; to continue without them: %s world acknowledge %s",
                         command_name(), cluster->shown,
-                        (unsigned long long)restoring->moment.number, command_name(),
+                        (unsigned long long)restoring->point.number, command_name(),
                         cluster->shown);
 }
 
-static enum outcome restore_from(struct cluster *cluster, const char *moment, bool is_cold)
+static enum outcome restore_from(struct cluster *cluster, const char *point, bool is_cold)
 {
     static struct restoring restoring;
     struct system_look look;
     restoring.cluster = cluster;
     restoring.is_cold = is_cold;
-    TRY(history_find(cluster, COMMAND, moment, &restoring.moment));
+    TRY(history_find(cluster, COMMAND, point, &restoring.point));
     TRY(system_ask(cluster, COMMAND, &look));
     if (look.python < PYTHON_THERE) {
         return outcome_fail(OUTCOME_FAILED,
@@ -332,9 +332,9 @@ static enum outcome objects_restore(struct cluster *cluster, const struct argume
     return restore_from(cluster, arguments_word(arguments, 1), false);
 }
 
-enum outcome objects_carry_over(struct cluster *cluster, const char *moment)
+enum outcome objects_carry_over(struct cluster *cluster, const char *point)
 {
-    return restore_from(cluster, moment, true);
+    return restore_from(cluster, point, true);
 }
 
 const struct command cmd_object_restore = {

@@ -9,6 +9,6 @@
 
 /* The same after a cold reboot. It also creates the sessions, and takes what the interpreters of
  * control loops have written to `root`. */
-MUST_CHECK enum outcome objects_carry_over(struct cluster *cluster, const char *moment);
+MUST_CHECK enum outcome objects_carry_over(struct cluster *cluster, const char *point);
 
 #endif

@@ -35,28 +35,28 @@ static bool find_number(const char *pairs, const char *key, uint64_t *number)
     return find_value(pairs, key, value) && parse_number(value, 0, INT64_MAX, number);
 }
 
-static bool parse_moment(const char *line, struct past_moment *moment)
+static bool parse_restore_point(const char *line, struct restore_point *point)
 {
     char kind[VALUE_BYTES], nodes[VALUE_BYTES], name[VALUE_BYTES];
-    if (!find_number(line, "moment", &moment->number) || moment->number == 0 ||
-        moment->number > UINT32_MAX || !find_number(line, "time_ms", &moment->time_ms) ||
-        !find_number(line, "takes", &moment->bytes) || !find_value(line, "kind", kind) ||
+    if (!find_number(line, "moment", &point->number) || point->number == 0 ||
+        point->number > UINT32_MAX || !find_number(line, "time_ms", &point->time_ms) ||
+        !find_number(line, "takes", &point->bytes) || !find_value(line, "kind", kind) ||
         !find_value(line, "nodes", nodes) || !find_value(line, "name", name)) {
         return false;
     }
-    moment->kind = MOMENT_SCHEDULED; /* a kind of a later release goes by itself, too */
+    point->kind = MOMENT_SCHEDULED; /* a kind of a later release goes by itself, too */
     for (enum moment_kind known = MOMENT_NAMED; known <= MOMENT_BEFORE_CRASH; known++) {
-        moment->kind = strcmp(kind, moment_kind_word(known)) == 0 ? known : moment->kind;
+        point->kind = strcmp(kind, moment_kind_word(known)) == 0 ? known : point->kind;
     }
-    moment->disks = strcmp(nodes, "-") != 0;
+    point->disks = strcmp(nodes, "-") != 0;
     for (const char *at = nodes; *at != 0; at++) {
-        moment->disks += *at == ',';
-        moment->nodes |= *at >= '1' && *at <= '9' ? 1u << (*at - '0') : 0;
+        point->disks += *at == ',';
+        point->nodes |= *at >= '1' && *at <= '9' ? 1u << (*at - '0') : 0;
     }
-    if (moment->kind != MOMENT_NAMED) {
+    if (point->kind != MOMENT_NAMED) {
         return true;
     }
-    text_copy(moment->name, sizeof moment->name, name);
+    text_copy(point->name, sizeof point->name, name);
     return moment_name_valid(name);
 }
 
@@ -80,7 +80,7 @@ bool past_parse(struct past *past, const char *answer)
     past->is_new_format = format > 2;
     past->older = (unsigned)older;
     for (const char *line = answer; (line = strstr(line, "\nmoment ")) != NULL;) {
-        if (past->count == MOMENTS_MAX || !parse_moment(++line, &past->moments[past->count++])) {
+        if (past->count == MOMENTS_MAX || !parse_restore_point(++line, &past->points[past->count++])) {
             return false;
         }
     }
@@ -93,9 +93,9 @@ void past_take_list(struct past *past, const struct moment_list *list)
         .is_new_format = list->count > 0, .short_ms = list->short_ms, .count = list->count};
     for (unsigned at = 0; at < past->count; at++) {
         const struct moment *from = &list->moments[at];
-        past->moments[at] = (struct past_moment){
+        past->points[at] = (struct restore_point){
             .number = from->number, .time_ms = from->time_ms, .kind = moment_kind_of(from)};
-        memcpy(past->moments[at].name, from->name, sizeof from->name);
+        memcpy(past->points[at].name, from->name, sizeof from->name);
     }
 }
 
@@ -107,12 +107,12 @@ bool past_is_name(const char *text)
 }
 
 static enum status find_one(const struct past *past, uint64_t number, const char *name,
-                            const struct past_moment **found)
+                            const struct restore_point **found)
 {
     for (unsigned at = 0; at < past->count; at++) {
-        const struct past_moment *moment = &past->moments[at];
-        if (name == NULL ? moment->number == number : strcmp(moment->name, name) == 0) {
-            *found = moment;
+        const struct restore_point *point = &past->points[at];
+        if (name == NULL ? point->number == number : strcmp(point->name, name) == 0) {
+            *found = point;
             return STATUS_OK;
         }
     }
@@ -120,11 +120,11 @@ static enum status find_one(const struct past *past, uint64_t number, const char
 }
 
 static enum status find_newest(const struct past *past, int64_t until_s,
-                               const struct past_moment **found)
+                               const struct restore_point **found)
 {
     for (unsigned at = past->count; at > 0; at--) {
-        if ((int64_t)(past->moments[at - 1].time_ms / 1000) <= until_s) {
-            *found = &past->moments[at - 1];
+        if ((int64_t)(past->points[at - 1].time_ms / 1000) <= until_s) {
+            *found = &past->points[at - 1];
             return STATUS_OK;
         }
     }
@@ -132,7 +132,7 @@ static enum status find_newest(const struct past *past, int64_t until_s,
 }
 
 enum status past_find(const struct past *past, const char *text, time_t now,
-                      const struct past_moment **found)
+                      const struct restore_point **found)
 {
     uint64_t number;
     struct when when;
@@ -150,9 +150,9 @@ enum status past_find(const struct past *past, const char *text, time_t now,
                : STATUS_INVALID;
 }
 
-const char *past_moment_label(const struct past_moment *moment)
+const char *restore_point_label(const struct restore_point *point)
 {
-    switch (moment->kind) {
+    switch (point->kind) {
     case MOMENT_BEFORE_REWIND:
         return "before a rewind";
     case MOMENT_BEFORE_CRASH:
@@ -160,16 +160,16 @@ const char *past_moment_label(const struct past_moment *moment)
     case MOMENT_BEFORE_UPGRADE:
         return "before an upgrade, reset or cold reboot";
     default:
-        return moment->name;
+        return point->name;
     }
 }
 
-const char *past_moment_text(const struct past_moment *moment, char text[PAST_TEXT_BYTES])
+const char *restore_point_text(const struct restore_point *point, char text[PAST_TEXT_BYTES])
 {
-    char when[MOMENT_BYTES];
-    const char *label = past_moment_label(moment);
+    char when[TIMESTAMP_BYTES];
+    const char *label = restore_point_label(point);
     (void)snprintf(text, PAST_TEXT_BYTES, "moment %llu%s%s%s of %s",
-                   (unsigned long long)moment->number, *label != 0 ? " (" : "", label,
-                   *label != 0 ? ")" : "", moment_text(moment->time_ms / 1000, when));
+                   (unsigned long long)point->number, *label != 0 ? " (" : "", label,
+                   *label != 0 ? ")" : "", timestamp_text(point->time_ms / 1000, when));
     return text;
 }

@@ -11,7 +11,7 @@
 #include "include/status.h"
 #include "replicate/world/moment_list.h"
 
-struct past_moment {
+struct restore_point {
     uint64_t number;
     uint64_t time_ms; /* since 1970 */
     uint64_t bytes;   /* of a disk, that neither the present nor a later moment has */
@@ -29,7 +29,7 @@ struct past {
     uint64_t bytes, bytes_max; /* of a disk, that all take, and may */
     uint64_t short_ms;         /* when one last went for lack of room; 0: never */
     unsigned count;
-    struct past_moment moments[MOMENTS_MAX]; /* the oldest first */
+    struct restore_point points[MOMENTS_MAX]; /* the oldest first */
 };
 
 /* From a node's answer to `moments` (include/management.h). Words and lines that a later release
@@ -49,13 +49,13 @@ bool past_is_name(const char *text);
  * INVALID: it is none of these forms. NOT_FOUND: no moment has that number or name. EMPTY: none is
  * that old. */
 MUST_CHECK enum status past_find(const struct past *past, const char *text, time_t now,
-                                 const struct past_moment **found);
+                                 const struct restore_point **found);
 
 /* Why it was kept, for people: its name, `before a rewind`; empty: by itself. */
-const char *past_moment_label(const struct past_moment *moment);
+const char *restore_point_label(const struct restore_point *point);
 
 /* `moment 17 (release-2) of 2026-01-31 12:00:00, 3 hours ago`. Returns `text`. */
 enum { PAST_TEXT_BYTES = 200 };
-const char *past_moment_text(const struct past_moment *moment, char text[PAST_TEXT_BYTES]);
+const char *restore_point_text(const struct restore_point *point, char text[PAST_TEXT_BYTES]);
 
 #endif

@@ -33,9 +33,9 @@ static enum outcome check_names(const struct cluster *cluster)
     char names[MOMENTS_MAX * (MOMENT_NAME_BYTES + 2)] = "";
     size_t bytes = 0;
     for (unsigned at = 0; at < past.count; at++) {
-        if (past.moments[at].kind == MOMENT_NAMED) {
+        if (past.points[at].kind == MOMENT_NAMED) {
             bytes += (size_t)snprintf(names + bytes, sizeof names - bytes, "%s%s",
-                                      bytes > 0 ? ", " : "", past.moments[at].name);
+                                      bytes > 0 ? ", " : "", past.points[at].name);
         }
     }
     return bytes == 0 ? OUTCOME_OK

@@ -43,10 +43,10 @@ static bool is_of_first_release(const struct cluster *cluster)
     return strstr(heard, "session's name") != NULL;
 }
 
-static enum outcome ask_user(const struct cluster *cluster, const struct past_moment *moment)
+static enum outcome ask_user(const struct cluster *cluster, const struct restore_point *point)
 {
     char which[PAST_TEXT_BYTES], answer[16] = "";
-    progress("the world of %s goes back to %s", cluster->shown, past_moment_text(moment, which));
+    progress("the world of %s goes back to %s", cluster->shown, restore_point_text(point, which));
     progress("files, objects and programs are as they were then, and connections end; the present "
              "is kept as a restore point first");
     (void)fputs("Rewind? [y/N] ", stderr);
@@ -58,7 +58,7 @@ static enum outcome ask_user(const struct cluster *cluster, const struct past_mo
 }
 
 /* A world that has grown since is as small as it was. */
-static void tell_memory(const struct cluster *cluster)
+static void report_memory(const struct cluster *cluster)
 {
     status_collect(cluster, &status);
     uint64_t mib = status.nodes[status.leader].past.memory_bytes >> 20;
@@ -73,17 +73,17 @@ static void tell_memory(const struct cluster *cluster)
              has_size ? "M" : "");
 }
 
-static enum outcome go_back(const struct cluster *cluster, const struct past_moment *moment)
+static enum outcome go_back(const struct cluster *cluster, const struct restore_point *point)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX], which[PAST_TEXT_BYTES];
     unsigned present = 0;
-    (void)snprintf(line, sizeof line, "rewind %llu %llu", nodes_draw_token(),
-                   (unsigned long long)moment->number);
+    (void)snprintf(line, sizeof line, "rewind %llu %llu", nodes_generate_token(),
+                   (unsigned long long)point->number);
     enum status result = nodes_change(cluster, line, &call);
     if (result != STATUS_OK) {
         return nodes_fail(cluster, "rewind", result, &call);
     }
-    printf("the world is back at %s\n", past_moment_text(moment, which));
+    printf("the world is back at %s\n", restore_point_text(point, which));
     if (sscanf(call.text, "rewound 1 present %u", &present) == 1) {
         printf("to take that back: %s rewind %s %u\n", command_name(), cluster->shown, present);
     }
@@ -92,7 +92,7 @@ static enum outcome go_back(const struct cluster *cluster, const struct past_mom
         progress("clients that were connected find that out when they send next");
     }
     if (cluster->world_program == BOOT_WORLD_LINUX) {
-        tell_memory(cluster);
+        report_memory(cluster);
         /* The world's code is the restore point's, too. It has to read its pages first. */
         system_look(status.attach_port, COMMAND_MANAGEMENT_DEADLINE_MS, &status.system);
         system_look_warn(cluster, &status.system);
@@ -102,23 +102,23 @@ static enum outcome go_back(const struct cluster *cluster, const struct past_mom
 
 static enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct past_moment moment = {.number = 0};
-    TRY(history_find(cluster, "rewind", arguments_word(arguments, 1), &moment));
+    struct restore_point point = {.number = 0};
+    TRY(history_find(cluster, "rewind", arguments_word(arguments, 1), &point));
     TRY(nodes_await_leader(cluster, "rewind", &status));
     if (is_of_first_release(cluster)) {
         return outcome_fail(
             OUTCOME_FAILED,
             "rewind refused: this world was created by release 0.1 and would resume with its old "
             "connections; it goes back as a new cluster: %s restore %s NEW_DIR --at %llu",
-            command_name(), cluster->shown, (unsigned long long)moment.number);
+            command_name(), cluster->shown, (unsigned long long)point.number);
     }
     if (placement_of(cluster)->has_local_disks) {
         TRY(files_require_room(cluster, "rewind"));
     }
     if (!arguments_has(arguments, &yes_option)) {
-        TRY(ask_user(cluster, &moment));
+        TRY(ask_user(cluster, &point));
     }
-    return go_back(cluster, &moment);
+    return go_back(cluster, &point);
 }
 
 const struct command cmd_rewind = {

@@ -11,15 +11,15 @@
 
 /* What the world says to `verb` about `path`; *things: how many it names. */
 static enum outcome ask(const struct cluster *cluster, const char *verb, const char *path,
-                        enum status *status, uint64_t *things)
+                        enum status *status, uint64_t *items)
 {
     static struct remote remote;
-    static struct remote_thing thing;
+    static struct remote_item item;
     bool over = false;
     TRY(remote_open(&remote, cluster, "get"));
     enum outcome outcome = remote_ask(&remote, verb, path);
-    for (*things = 0; outcome == OUTCOME_OK && !over && *things < 2; *things += !over) {
-        outcome = remote_take(&remote, &thing, &over, status);
+    for (*items = 0; outcome == OUTCOME_OK && !over && *items < 2; *items += !over) {
+        outcome = remote_take(&remote, &item, &over, status);
     }
     remote_close(&remote);
     return outcome;
@@ -28,10 +28,10 @@ static enum outcome ask(const struct cluster *cluster, const char *verb, const c
 static enum outcome check_free(const struct cluster *cluster, const char *to)
 {
     enum status status = STATUS_OK;
-    uint64_t things;
-    enum outcome outcome = ask(cluster, "list", to, &status, &things);
+    uint64_t items;
+    enum outcome outcome = ask(cluster, "list", to, &status, &items);
     if (outcome != OUTCOME_OK || status == STATUS_NOT_FOUND ||
-        (status == STATUS_OK && things == 0)) {
+        (status == STATUS_OK && items == 0)) {
         return outcome;
     }
     return outcome_fail(OUTCOME_FAILED,
@@ -40,41 +40,41 @@ static enum outcome check_free(const struct cluster *cluster, const char *to)
                         remote_top(cluster), to);
 }
 
-static enum outcome carry_by_path(const struct thing_way *way, thing_carrier *carry_object)
+static enum outcome carry_by_path(const struct item_transfer *transfer, item_carrier *carry_object)
 {
     enum status status = STATUS_OK;
-    uint64_t things;
-    TRY(ask(way->then, "look", way->from, &status, &things));
+    uint64_t items;
+    TRY(ask(transfer->then, "look", transfer->from, &status, &items));
     if (status == STATUS_NOT_FOUND || status == STATUS_NOT_FOLDER) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s%s was not there at that restore point; others: %s history %s",
-                            remote_top(way->now), way->from, command_name(), way->now->shown);
+                            remote_top(transfer->now), transfer->from, command_name(), transfer->now->shown);
     }
-    return remote_is_system(way->now) ? thing_carry_files(way) : carry_object(way);
+    return remote_is_system(transfer->now) ? item_carry_files(transfer) : carry_object(transfer);
 }
 
-static enum outcome carry(const struct thing_way *way, thing_carrier *carry_object)
+static enum outcome carry(const struct item_transfer *transfer, item_carrier *carry_object)
 {
     bool is_left = true;
-    if (remote_is_system(way->now)) {
-        TRY(thing_carry_python(way, &is_left));
+    if (remote_is_system(transfer->now)) {
+        TRY(item_carry_python(transfer, &is_left));
     }
     if (is_left) {
-        TRY(carry_by_path(way, carry_object));
+        TRY(carry_by_path(transfer, carry_object));
     }
-    printf("%s%s of then is %s%s now\n", remote_top(way->now), way->from, remote_top(way->now),
-           way->to);
+    printf("%s%s of then is %s%s now\n", remote_top(transfer->now), transfer->from, remote_top(transfer->now),
+           transfer->to);
     return OUTCOME_OK;
 }
 
 /* *is_left: the restore point can run, so nothing was done. */
-static enum outcome carry_from_disks(struct cluster *cluster, uint64_t moment, const char *from,
+static enum outcome carry_from_disks(struct cluster *cluster, uint64_t point, const char *from,
                                      const char *to, bool *is_left)
 {
     struct salvage files = {
-        .cluster = cluster, .what = "get", .moment = moment, .from = from, .to = to};
+        .cluster = cluster, .what = "get", .point = point, .from = from, .to = to};
     struct salvage_survey then = {.can_run = false};
-    enum outcome outcome = salvage_survey(cluster, "get", moment, &then);
+    enum outcome outcome = salvage_survey(cluster, "get", point, &then);
     *is_left = outcome == OUTCOME_OK && then.can_run;
     if (outcome != OUTCOME_OK || then.can_run) {
         return outcome;
@@ -121,12 +121,12 @@ static enum outcome take_names(const struct arguments *arguments, char from[REMO
     return OUTCOME_OK;
 }
 
-enum outcome thing_get(struct cluster *cluster, const struct arguments *arguments,
-                       thing_carrier *carry_object)
+enum outcome item_recover(struct cluster *cluster, const struct arguments *arguments,
+                       item_carrier *carry_object)
 {
     static struct copy copy;
     char from[REMOTE_NAME_BYTES_MAX] = "", to[REMOTE_NAME_BYTES_MAX] = "", which[PAST_TEXT_BYTES];
-    struct past_moment moment;
+    struct restore_point point;
     bool into_world = arguments_has(arguments, &get_to_option);
     if (!arguments_has(arguments, &get_at_option)) {
         return into_world ? outcome_fail(OUTCOME_USAGE, "--to brings back what was there at a "
@@ -135,30 +135,30 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
     }
     TRY(into_world ? take_names(arguments, from, to)
                    : transfer_name(arguments_word(arguments, 1), from));
-    TRY(history_find(cluster, "get", arguments_option(arguments, &get_at_option), &moment));
+    TRY(history_find(cluster, "get", arguments_option(arguments, &get_at_option), &point));
     if (into_world) {
         TRY(check_free(cluster, to));
     }
-    progress("reading %s", past_moment_text(&moment, which));
+    progress("reading %s", restore_point_text(&point, which));
     enum outcome outcome;
     if (remote_is_system(cluster)) {
         bool is_left = false;
-        outcome = into_world ? carry_from_disks(cluster, moment.number, from, to, &is_left)
-                             : transfer_get(cluster, arguments, moment.number);
+        outcome = into_world ? carry_from_disks(cluster, point.number, from, to, &is_left)
+                             : transfer_get(cluster, arguments, point.number);
         if (!is_left) {
             return outcome;
         }
     }
-    const struct thing_way way = {.then = &copy.cluster,
+    const struct item_transfer transfer = {.then = &copy.cluster,
                                   .now = cluster,
                                   .from = from,
                                   .to = to,
                                   .is_absolute = arguments_word(arguments, 1)[0] == '/'};
     for (;;) {
-        outcome = copy_open(&copy, cluster, &moment);
+        outcome = copy_open(&copy, cluster, &point);
         if (outcome == OUTCOME_OK) {
             outcome =
-                into_world ? carry(&way, carry_object) : transfer_get(&copy.cluster, arguments, 0);
+                into_world ? carry(&transfer, carry_object) : transfer_get(&copy.cluster, arguments, 0);
         }
         const bool is_damaged = outcome != OUTCOME_OK && copy_met_damage(&copy, cluster);
         copy_close(&copy);
@@ -170,7 +170,7 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
         if (!is_damaged) {
             return outcome;
         }
-        copy.is_whole = !copy_has_next_disk(&copy, cluster, &moment);
+        copy.is_whole = !copy_has_next_disk(&copy, cluster, &point);
         progress("the disk of node %u has it damaged, or cannot be read; %s", copy.node,
                  copy.is_whole ? "copying the restore point from all disks"
                                : "trying the next one");

@@ -14,17 +14,17 @@
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
-struct thing_way;
+struct item_transfer;
 
 /* Copies an object of a MicroPython world (legacy/thing_object.h). */
-typedef enum outcome thing_carrier(const struct thing_way *way);
+typedef enum outcome item_carrier(const struct item_transfer *transfer);
 
 /* The command `get`, with `--at` and without. */
-MUST_CHECK enum outcome thing_get(struct cluster *cluster, const struct arguments *arguments,
-                                  thing_carrier *carry_object);
+MUST_CHECK enum outcome item_recover(struct cluster *cluster, const struct arguments *arguments,
+                                  item_carrier *carry_object);
 
 /* A thing on its way. Paths are as transfer_name gives them, and not empty. */
-struct thing_way {
+struct item_transfer {
     const struct cluster *then, *now;
     const char *from, *to;
     bool is_absolute; /* `from` means the system's folder, where an object has that name, too */
@@ -33,6 +33,6 @@ struct thing_way {
 
 /* These begin in the folder of `then`. Whatever fails is said.
  * *is_left: the world's Python has no part in it, and nothing was done. */
-MUST_CHECK enum outcome thing_carry_python(const struct thing_way *way, bool *is_left);
-MUST_CHECK enum outcome thing_carry_files(const struct thing_way *way);
+MUST_CHECK enum outcome item_carry_python(const struct item_transfer *transfer, bool *is_left);
+MUST_CHECK enum outcome item_carry_files(const struct item_transfer *transfer);
 #endif

@@ -27,7 +27,7 @@ enum {
 };
 
 struct passage {
-    const struct thing_way *way;
+    const struct item_transfer *transfer;
     bool has_files;
     char from[REMOTE_NAME_BYTES_MAX], aside[REMOTE_NAME_BYTES_MAX]; /* of the files */
     FILE *lines;
@@ -59,7 +59,7 @@ static enum outcome fail(const struct passage *passage, const char *why)
     return outcome_fail(OUTCOME_FAILED,
                         "/%s was not brought, and nothing was changed: %.400s; look at it in a "
                         "clone: %s restore %s NEW_DIR --at MOMENT",
-                        passage->way->from, why, command_name(), passage->way->now->shown);
+                        passage->transfer->from, why, command_name(), passage->transfer->now->shown);
 }
 
 /* Run passage->source. *said: the last line that it printed. */
@@ -77,7 +77,7 @@ static enum outcome run(struct passage *passage, const struct cluster *cluster, 
 
 static enum outcome run_now(struct passage *passage, const char **said)
 {
-    enum outcome outcome = run(passage, passage->way->now, 0, said);
+    enum outcome outcome = run(passage, passage->transfer->now, 0, said);
     return outcome == OUTCOME_OK || **said == 0 ? outcome : fail(passage, *said);
 }
 
@@ -97,16 +97,16 @@ static bool take_path(const char *digits, char path[REMOTE_NAME_BYTES_MAX])
 /* False: files are all that can come. */
 static bool look_then(struct passage *passage)
 {
-    const struct thing_way *way = passage->way;
+    const struct item_transfer *transfer = passage->transfer;
     char from[DIGITS_BYTES], to[DIGITS_BYTES];
     const char *said;
-    format_hex((const uint8_t *)way->from, strlen(way->from), from);
-    format_hex((const uint8_t *)way->to, strlen(way->to), to);
+    format_hex((const uint8_t *)transfer->from, strlen(transfer->from), from);
+    format_hex((const uint8_t *)transfer->to, strlen(transfer->to), to);
     (void)snprintf(passage->source, sizeof passage->source,
                    "leaving = " PAST ".Leaving('%s', '%s', %s, %s)", from, to,
-                   way->is_absolute ? "True" : "False",
-                   defaults_of(way->now)->gets_atomically ? "True" : "False");
-    if (run(passage, way->then, LOOK_S, &said) != OUTCOME_OK) {
+                   transfer->is_absolute ? "True" : "False",
+                   defaults_of(transfer->now)->gets_atomically ? "True" : "False");
+    if (run(passage, transfer->then, LOOK_S, &said) != OUTCOME_OK) {
         progress(
             "the Python of that restore point cannot export objects, so only files come: %.400s",
             said);
@@ -132,7 +132,7 @@ static enum outcome begin_now(struct passage *passage)
 
 static enum outcome pack_then(struct passage *passage)
 {
-    struct exec_request request = request_for(passage, passage->way->then);
+    struct exec_request request = request_for(passage, passage->transfer->then);
     char line[512] = "the copy of that restore point has ended";
     request.output = passage->lines;
     request.output_bytes_max = UINT64_MAX / 2;
@@ -166,7 +166,7 @@ static enum outcome make_now(struct passage *passage)
         (void)snprintf(passage->source, sizeof passage->source, "coming.take('%s')", line);
         TRY(run_now(passage, &said));
     }
-    format_hex((const uint8_t *)passage->way->to, strlen(passage->way->to), to);
+    format_hex((const uint8_t *)passage->transfer->to, strlen(passage->transfer->to), to);
     (void)snprintf(passage->source, sizeof passage->source, "coming.finish('%s')", to);
     TRY(run_now(passage, &said));
     if (fseeko(passage->lines, 0, SEEK_SET) != 0) {
@@ -180,42 +180,42 @@ static enum outcome make_now(struct passage *passage)
 
 static enum outcome pass(struct passage *passage)
 {
-    const struct thing_way *way = passage->way;
+    const struct item_transfer *transfer = passage->transfer;
     const char *said;
-    TRY(copy_turn_to(way->now));
+    TRY(copy_turn_to(transfer->now));
     enum outcome outcome = begin_now(passage);
-    outcome = outcome == OUTCOME_OK ? copy_turn_to(way->then) : outcome;
+    outcome = outcome == OUTCOME_OK ? copy_turn_to(transfer->then) : outcome;
     outcome = outcome == OUTCOME_OK ? pack_then(passage) : outcome;
     if (outcome == OUTCOME_OK && passage->has_files) {
-        struct thing_way aside = *way;
+        struct item_transfer aside = *transfer;
         aside.from = passage->from;
         aside.to = passage->aside;
         aside.is_aside = true;
-        outcome = thing_carry_files(&aside);
+        outcome = item_carry_files(&aside);
     }
-    if (copy_turn_to(way->now) != OUTCOME_OK) {
+    if (copy_turn_to(transfer->now) != OUTCOME_OK) {
         return OUTCOME_FAILED;
     }
     outcome = outcome == OUTCOME_OK ? make_now(passage) : outcome;
     text_copy(passage->source, sizeof passage->source, "coming = None; del coming");
-    enum outcome tidied = run(passage, way->now, 0, &said);
-    if (tidied != OUTCOME_OK || sessions_end_if_there(way->now, SESSION) != OUTCOME_OK) {
+    enum outcome tidied = run(passage, transfer->now, 0, &said);
+    if (tidied != OUTCOME_OK || sessions_end_if_there(transfer->now, SESSION) != OUTCOME_OK) {
         progress("what is left of the work goes by: %s session end %s " SESSION, command_name(),
-                 way->now->shown);
+                 transfer->now->shown);
     }
     return outcome;
 }
 
-enum outcome thing_carry_python(const struct thing_way *way, bool *is_left)
+enum outcome item_carry_python(const struct item_transfer *transfer, bool *is_left)
 {
     static struct passage passage;
     struct system_look look;
     struct stretch file = {.file = -1};
-    passage.way = way;
-    enum outcome outcome = system_ask(way->then, "get", &look);
+    passage.transfer = transfer;
+    enum outcome outcome = system_ask(transfer->then, "get", &look);
     *is_left = outcome == OUTCOME_OK && (look.python < PYTHON_THERE || !look_then(&passage));
     if (outcome == OUTCOME_OK && !*is_left) {
-        scratch_choose(way->then->directory);
+        scratch_choose(transfer->then->directory);
         const char *wrong = scratch_new(&file);
         passage.lines = wrong == NULL ? fdopen(file.file, "w+") : NULL;
         outcome = passage.lines != NULL ? pass(&passage)
