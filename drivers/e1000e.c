@@ -269,7 +269,8 @@ static unsigned mtu(void)
 
 static void take_back_sent(void)
 {
-    while (transmit_taken != transmit_reported && (transmit_ring[transmit_taken].status & DONE) != 0) {
+    while (transmit_taken != transmit_reported &&
+           (transmit_ring[transmit_taken].status & DONE) != 0) {
         transmit_taken = (transmit_taken + 1) % NET_FRAMES_MAX;
         sent_at_ns = timer_now_ns();
     }

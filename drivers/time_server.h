@@ -13,7 +13,8 @@
 #include "include/machine.h"
 
 /* Once, after lwIP. `told` is called from within net_poll only. */
-void time_server_start(void (*reported)(void *context, const struct machine_time *time), void *context);
+void time_server_start(void (*reported)(void *context, const struct machine_time *time),
+                       void *context);
 
 /* Set the server, and query it soon; port 0: none. May precede time_server_start. */
 void time_server_set(const uint8_t address[4], uint16_t port);

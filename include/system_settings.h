@@ -5,11 +5,12 @@
 
 #define SETTINGS_DIRECTORY "/.eidolon"
 
-#define SETTING_NAME SETTINGS_DIRECTORY "/name"               /* hostname; also for a running world */
-#define SETTING_ZONE_NAME SETTINGS_DIRECTORY "/zone-name"     /* as Europe/Paris */
-#define SETTING_ZONE SETTINGS_DIRECTORY "/zone"               /* its rules: tzfile(5) */
+#define SETTING_NAME SETTINGS_DIRECTORY "/name"           /* hostname; also for a running world */
+#define SETTING_ZONE_NAME SETTINGS_DIRECTORY "/zone-name" /* as Europe/Paris */
+#define SETTING_ZONE SETTINGS_DIRECTORY "/zone"           /* its rules: tzfile(5) */
 #define SETTING_ENVIRONMENT SETTINGS_DIRECTORY "/environment" /* NAME=VALUE a line */
-#define SETTING_MAIN SETTINGS_DIRECTORY "/main"   /* the unit of an image's program: it alone starts */
+#define SETTING_MAIN \
+    SETTINGS_DIRECTORY "/main" /* the unit of an image's program: it alone starts */
 #define SETTING_PORTS SETTINGS_DIRECTORY "/ports" /* for `start` to forward; space-separated */
 /* A cold reboot: the number of the restore point with the old world. The root file system is
  * already configured, so only SETTING_PORTS and the existence of SETTING_MAIN matter. */

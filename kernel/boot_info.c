@@ -100,7 +100,8 @@ void boot_info_add_module(struct boot_info *info, uint64_t start, uint64_t end)
 static enum status read_pvh(const struct start_info *reported, struct boot_info *info)
 {
     uint32_t entries = reported->memory_map_entries;
-    const struct start_memory *map = reported_at(reported->memory_map, (uint64_t)entries * sizeof *map);
+    const struct start_memory *map =
+        reported_at(reported->memory_map, (uint64_t)entries * sizeof *map);
     const struct start_module *modules =
         reported_at(reported->module_list, (uint64_t)reported->module_count * sizeof *modules);
     if (reported->version < START_INFO_WITH_MAP || map == NULL || modules == NULL) {

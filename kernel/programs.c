@@ -214,7 +214,7 @@ static void stop_in_handler(struct node *node, const struct user_registers *regi
 /* Deliver the fault to the handler, with rip advanced by `skipped` bytes. If the world has to wait
  * first, the instruction is repeated. False: the handler has not consumed the last fault. */
 static bool try_to_report(struct node *node, struct user_registers *registers,
-                        const struct user_exit *exit, unsigned skipped)
+                          const struct user_exit *exit, unsigned skipped)
 {
     const bool is_own = registers->watch_at != 0 && !user_is_foreign(registers);
     const bool has_address = exit->vector == TRAP_VECTOR_PAGE_FAULT ||
@@ -241,7 +241,7 @@ static bool try_to_report(struct node *node, struct user_registers *registers,
 }
 
 static void report_fault(struct node *node, struct user_registers *registers,
-                       const struct user_exit *exit, unsigned skipped)
+                         const struct user_exit *exit, unsigned skipped)
 {
     if (!try_to_report(node, registers, exit, skipped)) {
         stop_in_handler(node, registers, exit);
@@ -250,7 +250,7 @@ static void report_fault(struct node *node, struct user_registers *registers,
 
 /* A miss is no defect: if the handler cannot take it, the world waits for the page. */
 static void report_miss(const struct user_access *access, struct user_registers *registers,
-                      const struct user_exit *exit)
+                        const struct user_exit *exit)
 {
     struct user_exit miss = *exit;
     miss.vector = access->outcome == NODE_TOUCH_LOST ? ABI_FAULT_LOST : ABI_FAULT_MISS;

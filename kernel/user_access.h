@@ -13,9 +13,9 @@
 #include "replicate/world/world_rules.h"
 
 enum user_miss {
-    USER_MISS_WAITS,    /* the world waits for the page */
+    USER_MISS_WAITS,      /* the world waits for the page */
     USER_MISS_MAY_REPORT, /* it waits, unless its handler takes the miss */
-    USER_MISS_GIVES_UP, /* the node is not asked; the outcome is NODE_TOUCH_WAITS */
+    USER_MISS_GIVES_UP,   /* the node is not asked; the outcome is NODE_TOUCH_WAITS */
 };
 
 struct user_access {

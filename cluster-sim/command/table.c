@@ -144,7 +144,7 @@ static enum outcome run_world_renew(struct cluster *cluster, const struct argume
                             cluster->shown, command_name(), cluster->shown);
     }
     return migration_command(cluster, world_mib, profile_of_option(system),
-                           arguments_has(arguments, &yes_option));
+                             arguments_has(arguments, &yes_option));
 }
 
 static const struct command cmd_world_renew = {

@@ -12,7 +12,7 @@
 #define IPV6_NEIGHBOURS_MAX 32     /* a stale entry is evicted, and resolved again when needed */
 #define NETWORK_LISTENERS_MAX 1026 /* 1,024 of programs, and ports 7000 and 22 */
 #define NETWORK_MAILBOXES_MAX 1032 /* 1,024 of programs, and one for each lookup */
-#define DGRAM_QUEUED_MAX 256  /* per receive queue: about 200 fill one on Linux */
+#define DGRAM_QUEUED_MAX 256       /* per receive queue: about 200 fill one on Linux */
 /* lwIP's pools; unused parts cost nothing. They fit 4,096 connections with one segment in each
  * direction. No socket takes more than remains for the others (network.h). */
 #define NETWORK_BUFFERS_MAX 8192 /* received frames: 13 MB */

@@ -56,10 +56,10 @@ void complaints_hear(const struct heads *heads)
     if (sent.bytes < HEAD_BYTES || sent.six != heads->six)
         return;
     struct icmp_error icmp_error = {.by = endpoint_at(heads->six, heads->source, 0),
-                                  .why = message[1] == NO_NETWORK ? NETWORK_UNREACHABLE
-                                                                  : NETWORK_NO_HOST,
-                                  .type = message[0],
-                                  .code = message[1]};
+                                    .why = message[1] == NO_NETWORK ? NETWORK_UNREACHABLE
+                                                                    : NETWORK_NO_HOST,
+                                    .type = message[0],
+                                    .code = message[1]};
     if (has_expired)
         icmp_error.why = NETWORK_NO_HOST;
     else if (message[1] == (heads->six ? NO_PORT6 : NO_PORT))
@@ -77,5 +77,5 @@ void complaints_hear(const struct heads *heads)
     icmp_error.to = endpoint_at(sent.six, sent.target, heads_read16(sent.content + 2));
     const unsigned netns = udp_nat_find_sender(&from);
     dgram_note_icmp_error(netns, &from, &icmp_error, sent.content + HEAD_BYTES,
-                             sent.bytes - HEAD_BYTES);
+                          sent.bytes - HEAD_BYTES);
 }

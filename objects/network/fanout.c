@@ -55,8 +55,8 @@ static bool has_its_checksum(struct pbuf *packet, const struct heads *heads, u16
     return sum == 0;
 }
 
-static void give_copy(struct dgram_socket *dgram, const struct pbuf *packet, u16_t offset, u16_t bytes,
-                      unsigned link)
+static void give_copy(struct dgram_socket *dgram, const struct pbuf *packet, u16_t offset,
+                      u16_t bytes, unsigned link)
 {
     struct pbuf *copy = dgram_has_room(dgram, bytes / PBUF_POOL_BUFSIZE + 1u)
                             ? pbuf_alloc(PBUF_RAW, bytes, PBUF_POOL)
@@ -115,8 +115,7 @@ bool fanout_datagram(struct pbuf *packet, unsigned link)
         struct dgram_socket *dgram = dgram_of(port);
         if (dgram != NULL && dgram_is_between(port, NETNS_FIRST, &to, &from, link) &&
             (routes_is_broadcast(&to) ||
-             groups_admit(dgram, is_wanted && (dgram->flags & only_own) == 0, &to, &from,
-                          link)))
+             groups_admit(dgram, is_wanted && (dgram->flags & only_own) == 0, &to, &from, link)))
             give_copy(dgram, packet, head_bytes_of(packet, &heads), bytes, link);
     }
     return true;

@@ -61,7 +61,8 @@ bool heads_tell_of_data(const struct heads *heads)
     if (heads->protocol != IP_PROTO_TCP)
         return heads->protocol == IP_PROTO_UDP ||
                (heads->six && heads->protocol == IP6_NEXTH_FRAGMENT);
-    return heads->bytes >= TCP_HLEN && heads->declared_bytes > (size_t)(heads->content[12] >> 4) * 4u;
+    return heads->bytes >= TCP_HLEN &&
+           heads->declared_bytes > (size_t)(heads->content[12] >> 4) * 4u;
 }
 
 static ip_addr_t address_at(const struct heads *heads, const uint8_t *which)

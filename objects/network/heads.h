@@ -17,7 +17,7 @@ struct heads {
     const uint8_t *source, *target;
     const uint8_t *content; /* the IP payload */
     size_t bytes;           /* payload bytes present */
-    size_t declared_bytes;      /* payload length according to the header */
+    size_t declared_bytes;  /* payload length according to the header */
     uint8_t protocol;       /* of the payload; 0: not an IP packet */
     bool six;
     uint8_t netns; /* the receiving namespace; NETNS_FIRST unless the caller sets it */

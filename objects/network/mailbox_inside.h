@@ -8,7 +8,7 @@
 #include "objects/network/ipv6/routes.h"
 #include "objects/network/mailbox.h"
 
-#define DGRAM_RANDOM_PORT 0x80u /* beside the flags of mailbox_set_flags */
+#define DGRAM_RANDOM_PORT 0x80u /* beside the flags of dgram_set_flags */
 
 #define MESSAGE_HEAD_BYTES 8 /* of UDP, and of ICMP */
 #define ECHO_ID_OFFSET 4
@@ -35,12 +35,12 @@ const struct udp_pcb *dgram_icmp_ports(void);
 
 /* Whether the pcb matches these endpoints and `link` (0: any). */
 bool dgram_is_between(const struct udp_pcb *port, unsigned netns, const struct endpoint *local,
-                        const struct endpoint *remote, unsigned link);
+                      const struct endpoint *remote, unsigned link);
 /* Whether the receive queue has room for a datagram of `buffers` pbufs. */
 bool dgram_has_room(const struct dgram_socket *dgram, unsigned buffers);
 /* Consumes `data`, laid out as in struct screened: queues or drops it. */
 void dgram_enqueue(struct dgram_socket *dgram, struct pbuf *data, const uint8_t *head,
-                     unsigned link);
+                   unsigned link);
 /* As above, for the UDP socket that matches in `netns`, which is not NETNS_FIRST. */
 void dgram_deliver(unsigned netns, struct pbuf *data, const uint8_t *head);
 /* Whether memory is available for sending. */

@@ -147,8 +147,7 @@ static enum network_status route_and_send(const struct dgram_socket *dgram, cons
     const unsigned netns = dgram_netns(dgram);
     how.source.port = dgram->port->local_port;
     if (netns == NETNS_FIRST)
-        return (routes_is_for_many(&how.to) ? send_to_many : send_to_one)(dgram, data, bytes,
-                                                                          &how);
+        return (routes_is_for_many(&how.to) ? send_to_many : send_to_one)(dgram, data, bytes, &how);
     if (!udp_nat_applies(dgram, &how.to))
         return send_on(bridge_netif(netns), dgram, data, bytes, &how);
     const enum network_status status = udp_nat_translate(dgram, &how);
@@ -156,7 +155,7 @@ static enum network_status route_and_send(const struct dgram_socket *dgram, cons
 }
 
 enum network_status dgram_send(struct dgram_socket *dgram, const void *data, size_t bytes,
-                                 const struct dispatch *how)
+                               const struct dispatch *how)
 {
     bool six = how->to.version == ENDPOINT_IP6;
     if (bytes > (six ? MAILBOX_DATAGRAM6_BYTES_MAX : MAILBOX_DATAGRAM_BYTES_MAX))

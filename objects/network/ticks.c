@@ -26,13 +26,13 @@
 #define ARP_TICKS_MAX 400  /* more than an entry's life */
 #define REASSEMBLY_TICK_NS (IP_TMR_INTERVAL * NS_PER_MS)
 
-static bool tcp_runs;             /* TCP's timers are ticking */
-static uint64_t tcp_due_ns;       /* next TCP tick, or question to a silent peer */
-static uint64_t tcp_last_ns;      /* up to when TCP's time has been counted */
-static uint64_t arp_last_ns;      /* ... and ARP's, */
-static uint64_t answer_due_ns;    /* then what was not acknowledged yet is; 0: all was */
-static uint64_t reassembly_last_ns;   /* ... and that of datagrams which miss pieces */
-static uint32_t arp_ticks_wanted; /* ARP waits for an answer: so many ticks more */
+static bool tcp_runs;               /* TCP's timers are ticking */
+static uint64_t tcp_due_ns;         /* next TCP tick, or question to a silent peer */
+static uint64_t tcp_last_ns;        /* up to when TCP's time has been counted */
+static uint64_t arp_last_ns;        /* ... and ARP's, */
+static uint64_t answer_due_ns;      /* then what was not acknowledged yet is; 0: all was */
+static uint64_t reassembly_last_ns; /* ... and that of datagrams which miss pieces */
+static uint32_t arp_ticks_wanted;   /* ARP waits for an answer: so many ticks more */
 /* The first tick comes a whole interval after ticks begin. The part of a slow tick that had passed
  * before is counted when they end. */
 STATE_VARIABLE(uint64_t, tcp_uncounted_ns);

@@ -11,7 +11,7 @@
 bool hashes_watch(void);
 
 /* Find the objects to rehash. Returns NULL, or the name of a type whose objects would keep a stale
- * hash; then hashes_renew must not be called. */
+ * hash; then hashes_reseed must not be called. */
 const char *hashes_find(void);
 
 /* Reseed and rehash. No Python code may run between hashes_find and this call. */

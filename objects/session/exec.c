@@ -148,7 +148,8 @@ static bool fill_input(struct exec *exec, bool *ended)
     *ended = exec->handler->read == NULL;
     if (exec->input_bytes == 0 && !*ended) {
         exec->input_from = 0;
-        exec->input_bytes = exec->handler->read(exec->client, exec->input, sizeof exec->input, ended);
+        exec->input_bytes =
+            exec->handler->read(exec->client, exec->input, sizeof exec->input, ended);
     }
     if (exec->input_bytes == 0 && !*ended && exec->handler->ask != NULL) {
         (void)flush(exec); /* a question comes before its answer */
@@ -256,8 +257,8 @@ GATE(026, run_own);
 
 /* --- The source ------------------------------------------------------------------------------- */
 
-static struct exec *open_in(struct session *session, size_t bytes, const struct exec_handler *handler,
-                            void *client, const char **refusal)
+static struct exec *open_in(struct session *session, size_t bytes,
+                            const struct exec_handler *handler, void *client, const char **refusal)
 {
     *refusal = "the source is too long";
     if (bytes > EXEC_SOURCE_BYTES_MAX)
@@ -284,12 +285,13 @@ struct exec *exec_open(struct session *session, size_t bytes, const struct exec_
                        void *client, const char **refusal)
 {
     *refusal = "this session runs a Linux program, and no Python: name another one";
-    return session_language(session)->run == NULL ? NULL
-                                                  : open_in(session, bytes, handler, client, refusal);
+    return session_language(session)->run == NULL
+               ? NULL
+               : open_in(session, bytes, handler, client, refusal);
 }
 
-struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_handler *handler, void *client,
-                           const char **refusal)
+struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_handler *handler,
+                           void *client, const char **refusal)
 {
     *refusal = session_name_rule;
     if (!session_name_is_valid(name.text, name.bytes))

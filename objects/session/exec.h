@@ -3,7 +3,7 @@
  * A program has stdin, stdout, stderr and an exit status. It runs in an extra thread of a session,
  * or in a session of its own, which is named after it, also shows its output, and ends with it. If
  * the client disconnects, the program keeps running: stdin is at EOF, output goes to the session,
- * and its own session remains for later inspection. A transport implements struct exec_way;
+ * and its own session remains for later inspection. A transport implements struct exec_handler;
  * port_exec.c does for plain TCP.
  *
  * Limits: each program needs a free thread or session, and one that is blocked on its client can be
@@ -46,8 +46,8 @@ struct exec *exec_open(struct session *session, size_t bytes, const struct exec_
 
 /* Like exec_open, for a new session called `name`, or `name-2` and so on. The exec belongs to
  * session `main` until it starts. */
-struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_handler *handler, void *client,
-                           const char **refusal);
+struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_handler *handler,
+                           void *client, const char **refusal);
 
 /* Return how much source is missing; append a piece of it. The last piece starts the program. */
 size_t exec_missing(const struct exec *exec);

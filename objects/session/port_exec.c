@@ -112,11 +112,11 @@ static const struct exec_handler plain = {
     .named = named, .write = write_output, .ended = ended, .refused = refused};
 KEPT(053)
 static const struct exec_handler feeding = {.named = named,
-                                        .write = write_output,
-                                        .read = read_input,
-                                        .ask = ask_for_input,
-                                        .ended = ended,
-                                        .refused = refused};
+                                            .write = write_output,
+                                            .read = read_input,
+                                            .ask = ask_for_input,
+                                            .ended = ended,
+                                            .refused = refused};
 
 /* --- Connection callbacks --------------------------------------------------------------------- */
 

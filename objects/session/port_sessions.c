@@ -49,7 +49,8 @@ struct reporting {
 
 static void flush(struct reporting *reporting)
 {
-    if (reporting->bytes > 0 && !answer_output(reporting->connection, reporting->text, reporting->bytes))
+    if (reporting->bytes > 0 &&
+        !answer_output(reporting->connection, reporting->text, reporting->bytes))
         connection_close(reporting->connection);
     reporting->bytes = 0;
 }
@@ -118,8 +119,8 @@ static void report_threads(struct reporting *reporting, const struct session *se
     }
 }
 
-static void report_failure(struct reporting *reporting, const struct failure *failure, const char *text,
-                         size_t bytes)
+static void report_failure(struct reporting *reporting, const struct failure *failure,
+                           const char *text, size_t bytes)
 {
     char head[HEAD_BYTES_MAX];
     (void)snprintf(head, sizeof head, "failure %u %lu", (unsigned)failure->thread,

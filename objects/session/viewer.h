@@ -1,6 +1,6 @@
 /* A viewer: a client attached to a session, with input, output and a window size.
  *
- * A transport (TCP, SSH, WebSocket) implements struct viewer_way and calls the functions below.
+ * A transport (TCP, SSH, WebSocket) implements struct viewer_handler and calls the functions below.
  * port_viewer.c is the example.
  *
  * Back-pressure: the transport buffers input, up to its own limit, until the session consumes it.

@@ -74,7 +74,7 @@ static void chacha_tag_key(const struct cipher *cipher, uint32_t sequence, uint8
 }
 
 static void chacha_encrypt(const struct cipher *cipher, uint32_t sequence, uint8_t *packet,
-                        size_t bytes)
+                           size_t bytes)
 {
     uint8_t key[32];
     chacha_hide_length(cipher, sequence, packet);

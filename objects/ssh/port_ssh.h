@@ -29,8 +29,8 @@ bool port_ssh_poll_is_due(void);
 
 /* --- For channel types ------------------------------------------------------------------------ */
 
-extern const struct ssh_service channel_shell, channel_exec, channel_source, channel_sftp, channel_tcpip,
-    channel_screen_or_tcpip;
+extern const struct ssh_service channel_shell, channel_exec, channel_source, channel_sftp,
+    channel_tcpip, channel_screen_or_tcpip;
 extern const struct ssh_listening channel_listeners;
 
 /* Record that the channel's program starts or ends. Connections with one are evicted last. */

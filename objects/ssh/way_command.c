@@ -134,7 +134,7 @@ static void gone(struct ssh_channel *channel)
 
 KEPT(046)
 const struct ssh_service channel_source = {.begin = begin,
-                                       .arrived = arrived,
-                                       .writable = writable,
-                                       .interrupted = interrupted,
-                                       .gone = gone};
+                                           .arrived = arrived,
+                                           .writable = writable,
+                                           .interrupted = interrupted,
+                                           .gone = gone};

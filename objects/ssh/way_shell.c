@@ -110,8 +110,8 @@ static void gone(struct ssh_channel *channel)
 
 KEPT(044)
 const struct ssh_service channel_shell = {.begin = begin,
-                                      .arrived = arrived,
-                                      .writable = writable,
-                                      .resized = resized,
-                                      .interrupted = interrupted,
-                                      .gone = gone};
+                                          .arrived = arrived,
+                                          .writable = writable,
+                                          .resized = resized,
+                                          .interrupted = interrupted,
+                                          .gone = gone};

@@ -61,7 +61,8 @@ static void refuse(struct connection *connection, const char *status, const char
 static bool names_screen(const struct http_request *request, char user[SCREEN_USER_BYTES_MAX + 1])
 {
     struct http_text name = http_parameter(request->query, "user");
-    if (!http_text_is(request->path, handler_screen.path) || !screen_user_is_valid(name.at, name.bytes))
+    if (!http_text_is(request->path, handler_screen.path) ||
+        !screen_user_is_valid(name.at, name.bytes))
         return false;
     (void)snprintf(user, SCREEN_USER_BYTES_MAX + 1, "%.*s", (int)name.bytes, name.at);
     return true;
@@ -118,7 +119,8 @@ static void forget_stranger(struct socket *socket)
 }
 
 KEPT(174)
-static const struct socket_handler handler_stranger = {.begin = begin_stranger, .gone = forget_stranger};
+static const struct socket_handler handler_stranger = {.begin = begin_stranger,
+                                                       .gone = forget_stranger};
 
 static bool is_admitted(const struct http_request *request)
 {
@@ -129,7 +131,8 @@ static bool is_admitted(const struct http_request *request)
 
 static void begin_socket(struct connection *connection, const struct http_request *request)
 {
-    static const struct socket_handler *const handlers[] = {&handler_terminal, &handler_browser, &handler_screen};
+    static const struct socket_handler *const handlers[] = {&handler_terminal, &handler_browser,
+                                                            &handler_screen};
     struct client *client = connection_state(connection);
     const struct socket_handler *handler = NULL;
     for (size_t i = 0; i < sizeof handlers / sizeof handlers[0]; i++)
@@ -139,7 +142,8 @@ static void begin_socket(struct connection *connection, const struct http_reques
         return;
     }
     connection_expect(connection, 0);
-    client->socket = socket_begin(connection, is_admitted(request) ? handler : &handler_stranger, request);
+    client->socket =
+        socket_begin(connection, is_admitted(request) ? handler : &handler_stranger, request);
 }
 
 static void serve(struct connection *connection, const struct http_request *request)

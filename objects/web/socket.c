@@ -102,8 +102,8 @@ static void receive(struct socket *socket)
         size_t left = bytes;
         struct websocket_piece piece;
         do {
-            unsigned wrong =
-                websocket_read(&socket->reader, socket->handler->message_bytes_max, &at, &left, &piece);
+            unsigned wrong = websocket_read(&socket->reader, socket->handler->message_bytes_max,
+                                            &at, &left, &piece);
             if (wrong != 0)
                 socket_close(socket, wrong, "a message is longer than it may be, or malformed");
             else if (piece.kind != 0)

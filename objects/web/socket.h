@@ -1,4 +1,4 @@
-/* WebSocket connections. A handler (struct socket_way) serves each URL path.
+/* WebSocket connections. A handler (struct socket_handler) serves each URL path.
  *
  * Input stays in the TCP connection until the handler has room. A message is queued to TCP at once
  * and whole, or not at all. The server answers pings but sends none, so an idle page costs

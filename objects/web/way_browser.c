@@ -252,10 +252,10 @@ static void gone(struct socket *socket)
 
 KEPT(171)
 const struct socket_handler handler_browser = {.path = "/ws",
-                                       .state_bytes = sizeof(struct browser),
-                                       .message_bytes_max = WEB_MESSAGE_BYTES_MAX,
-                                       .begin = begin,
-                                       .room = room,
-                                       .take = take_message,
-                                       .writable = writable,
-                                       .gone = gone};
+                                               .state_bytes = sizeof(struct browser),
+                                               .message_bytes_max = WEB_MESSAGE_BYTES_MAX,
+                                               .begin = begin,
+                                               .room = room,
+                                               .take = take_message,
+                                               .writable = writable,
+                                               .gone = gone};

@@ -132,10 +132,10 @@ static void gone(struct socket *socket)
 
 KEPT(173)
 const struct socket_handler handler_terminal = {.path = "/terminal",
-                                        .state_bytes = sizeof(struct terminal),
-                                        .message_bytes_max = WEB_MESSAGE_BYTES_MAX,
-                                        .begin = begin,
-                                        .room = room,
-                                        .take = take_message,
-                                        .writable = writable,
-                                        .gone = gone};
+                                                .state_bytes = sizeof(struct terminal),
+                                                .message_bytes_max = WEB_MESSAGE_BYTES_MAX,
+                                                .begin = begin,
+                                                .room = room,
+                                                .take = take_message,
+                                                .writable = writable,
+                                                .gone = gone};

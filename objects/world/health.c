@@ -11,7 +11,7 @@
 #include "objects/linux/process/throttle.h"
 #include "objects/session/notices.h"
 
-#define NEARLY_FULL (1u << 31) /* in shortages_told, beside the bits of enum shortage */
+#define NEARLY_FULL (1u << 31) /* in shortages_reported, beside the bits of enum shortage */
 #define NEARLY_FULL_PERCENT 10
 #define NO_LONGER_FULL_PERCENT 15
 

@@ -366,7 +366,8 @@ static bool restore_point_is_due(const struct node *node, const struct world_fac
 {
     const struct keeper *keeper = &node->keeper;
     const struct moment_list *list = &keeper->list;
-    if (world->life != WORLD_LIFE_RUNNING || world->only_looked_at || !all_know_restore_points(node)) {
+    if (world->life != WORLD_LIFE_RUNNING || world->only_looked_at ||
+        !all_know_restore_points(node)) {
         return false;
     }
     const struct moment *last = crash_points_newest_other(list);

@@ -10,14 +10,15 @@
 
 enum { WORDS_MAX = 4, RESTORE_POINT_LINE_BYTES = 116 };
 
-static_assert(MOMENTS_MAX * RESTORE_POINT_LINE_BYTES + MOMENTS_NAMED_MAX * MOMENT_NAME_BYTES + 256 <=
+static_assert(MOMENTS_MAX * RESTORE_POINT_LINE_BYTES + MOMENTS_NAMED_MAX * MOMENT_NAME_BYTES +
+                      256 <=
                   MANAGEMENT_ANSWER_BYTES_MAX,
               "the list is one answer");
 
 typedef unsigned long long ull;
 
 static void say_restore_point(const struct node *node, const struct node_answer *answer,
-                       const struct moment *moment)
+                              const struct moment *moment)
 {
     char nodes[2 * MACHINE_PEERS_MAX + 1] = ",-", *at = nodes;
     for (unsigned number = 1; number <= node->boot->node_count; number++) {
@@ -207,7 +208,8 @@ static struct keeper_request read_request(char *const *words, unsigned count)
 {
     struct keeper_request request = {.kind = REQUEST_NONE};
     if (strcmp(words[0], "rewind") == 0) {
-        if (count == 3 && read_token(words[1], &request) && read_restore_point(words[2], &request)) {
+        if (count == 3 && read_token(words[1], &request) &&
+            read_restore_point(words[2], &request)) {
             request.kind = REQUEST_REWIND;
         }
     } else if (count == 4 && strcmp(words[1], "keep") == 0) {

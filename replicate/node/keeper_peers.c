@@ -131,7 +131,8 @@ static void report(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (!keeper->told[peer] && peer != node->boot->node_number && knows_restore_points(node, peer)) {
+        if (!keeper->told[peer] && peer != node->boot->node_number &&
+            knows_restore_points(node, peer)) {
             keeper->told[peer] =
                 peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_MOMENTS,
                            (const uint8_t *)&keeper->own, sizeof keeper->own, NULL, 0) == STATUS_OK;

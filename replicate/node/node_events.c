@@ -92,7 +92,8 @@ static bool is_lost(const struct node *node, const struct group_member_facts *me
     return !member->link && node_now_ns(node) - since_ns > limit_ms * MS;
 }
 
-static void report_of_peer(struct node *node, unsigned peer, const struct group_member_facts *member)
+static void report_of_peer(struct node *node, unsigned peer,
+                           const struct group_member_facts *member)
 {
     struct node_events *events = &node->events;
     if (events->lost[peer]) {

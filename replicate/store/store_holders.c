@@ -130,7 +130,7 @@ bool store_drop_part(struct store *store)
 typedef void head_fn(void *user, enum store_head kind, uint32_t slot);
 
 static void report_heads(const struct disk_block_reference *references, uint32_t count,
-                       enum store_head kind, head_fn *each, void *user)
+                         enum store_head kind, head_fn *each, void *user)
 {
     for (uint32_t at = 0; at < count; at++) {
         if (references[at].slot != 0) {
@@ -145,9 +145,11 @@ void store_heads(const struct store *store, head_fn *each, void *user)
     report_heads(&store->superblock.world_record, 1, STORE_HEAD_RECORD, each, user);
     report_heads(rows->blocks, TABLE_BLOCKS, STORE_HEAD_TABLE, each, user);
     for (uint32_t row = 0; row < rows->table.list.count; row++) {
-        report_heads(&rows->table.images[row].world_record, 1, STORE_HEAD_RESTORE_POINT, each, user);
+        report_heads(&rows->table.images[row].world_record, 1, STORE_HEAD_RESTORE_POINT, each,
+                     user);
     }
-    report_heads(store->ledger.references, store->ledger.block_count, STORE_HEAD_LEDGER, each, user);
+    report_heads(store->ledger.references, store->ledger.block_count, STORE_HEAD_LEDGER, each,
+                 user);
 }
 
 static void take_head(void *slots, enum store_head kind, uint32_t slot)

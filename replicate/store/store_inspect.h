@@ -26,7 +26,12 @@ struct store_holder {
 /* The holder number `at`, from 0. False: there are no more. */
 bool store_holder(const struct store *store, uint32_t at, struct store_holder *out);
 
-enum store_head { STORE_HEAD_RECORD, STORE_HEAD_TABLE, STORE_HEAD_RESTORE_POINT, STORE_HEAD_LEDGER };
+enum store_head {
+    STORE_HEAD_RECORD,
+    STORE_HEAD_TABLE,
+    STORE_HEAD_RESTORE_POINT,
+    STORE_HEAD_LEDGER
+};
 /* Calls `each` for the blocks of the current superblock that belong to no map. */
 void store_heads(const struct store *store,
                  void (*each)(void *user, enum store_head kind, uint32_t slot), void *user);

@@ -94,7 +94,8 @@ static bool takes_pages(const struct store *store)
 static bool has_room(const struct store *store)
 {
     /* Half, so that a node can fetch all that fits on the leader's disk. */
-    return commit_fits(store, store->job == JOB_RESTORE_POINT ? store_headroom_slots(store) / 2 : 0);
+    return commit_fits(store,
+                       store->job == JOB_RESTORE_POINT ? store_headroom_slots(store) / 2 : 0);
 }
 
 uint32_t store_install_missing(struct store *store, uint32_t *cursor, uint32_t *pages, uint32_t max)

@@ -321,7 +321,8 @@ void table_adopt(struct store *store)
         /* It may have been forgotten while the table was written. */
         past->next.forgotten[row] =
             has_image(&past->next, row) &&
-            past->next.table.images[row].world_record.slot != store->commit.restore_point_record.slot &&
+            past->next.table.images[row].world_record.slot !=
+                store->commit.restore_point_record.slot &&
             table_row(store, past->next.table.list.moments[row].number) == MOMENTS_MAX;
     }
     const uint32_t count = has_changed(past) ? MOMENTS_MAX : 0;

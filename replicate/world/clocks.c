@@ -83,8 +83,8 @@ void clocks_own(struct clocks *clocks, unsigned self, uint64_t real_ns, enum clo
     clocks->peers[self].source = source;
 }
 
-struct clock_span clocks_reported(struct clocks *clocks, unsigned peer, const struct clock_note *note,
-                              uint64_t now_ns)
+struct clock_span clocks_reported(struct clocks *clocks, unsigned peer,
+                                  const struct clock_note *note, uint64_t now_ns)
 {
     struct clock_span *lead = &clocks->peers[peer].lead;
     int64_t least = (int64_t)(note->sent_ns - now_ns); /* it took no time */

@@ -97,8 +97,8 @@ void clocks_init(struct clocks *clocks);
 /* Reset a peer that has reconnected, as its counter may have restarted. */
 void clocks_forget(struct clocks *clocks, unsigned peer);
 /* Process a valid note. Returns bounds on its age; the upper one may be unknown. */
-struct clock_span clocks_reported(struct clocks *clocks, unsigned peer, const struct clock_note *note,
-                              uint64_t now_ns);
+struct clock_span clocks_reported(struct clocks *clocks, unsigned peer,
+                                  const struct clock_note *note, uint64_t now_ns);
 /* This node's own real time; source NONE: it has none. */
 void clocks_own(struct clocks *clocks, unsigned self, uint64_t real_ns, enum clock_source source,
                 uint64_t now_ns);

@@ -48,8 +48,8 @@ struct agent {
     uint64_t started_ms;
     uint64_t next_start_ms; /* while it is wanted and down */
     unsigned pause_ms;
-    uint64_t next_look_ms; /* after the wire, and the log */
-    uint64_t reported_bytes;   /* of the log: events up to there were told */
+    uint64_t next_look_ms;   /* after the wire, and the log */
+    uint64_t reported_bytes; /* of the log: events up to there were told */
     struct agent_leave leave;
 };
 

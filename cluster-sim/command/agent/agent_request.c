@@ -236,8 +236,8 @@ static const char *revoke_monitor(const uint8_t *next)
     if (has_key && next != NULL && memcmp(keys[0], next, sizeof keys[0]) == 0) {
         return NULL;
     }
-    if (file_read(NODE_DIRECTORY_REVOKED, (char *)keys + sizeof keys[0], sizeof keys - sizeof keys[0],
-                  &bytes) != 0) {
+    if (file_read(NODE_DIRECTORY_REVOKED, (char *)keys + sizeof keys[0],
+                  sizeof keys - sizeof keys[0], &bytes) != 0) {
         bytes = 0;
     }
     size_t count = bytes / sizeof keys[0];

@@ -41,8 +41,8 @@ static enum outcome node_command_run(const struct arguments *arguments)
         TRY(host_wire_check(&agent.wire));
     }
     TRY(node_directory_enter(&agent.cluster, &agent.node, arguments_word(arguments, 0),
-                          arguments_option(arguments, &directory_option),
-                          arguments_has(arguments, &install_force_option), &changed));
+                             arguments_option(arguments, &directory_option),
+                             arguments_has(arguments, &install_force_option), &changed));
     TRY(node_directory_hold(&agent.cluster, agent.node));
     return agent_run(&agent);
 }
@@ -66,8 +66,8 @@ static enum outcome node_command_install(const struct arguments *arguments)
     /* What would keep the node from starting is said here, not in a journal. */
     TRY(host_wire_check(&wire));
     TRY(node_directory_enter(&cluster, &node, arguments_word(arguments, 0),
-                          arguments_option(arguments, &directory_option),
-                          arguments_has(arguments, &install_force_option), &changed));
+                             arguments_option(arguments, &directory_option),
+                             arguments_has(arguments, &install_force_option), &changed));
     return install_node(&cluster, node, &wire, changed);
 }
 
@@ -76,7 +76,7 @@ static enum outcome node_command_uninstall(const struct arguments *arguments)
     static struct cluster cluster;
     unsigned node;
     TRY(node_directory_find(&cluster, &node, arguments_word(arguments, 0),
-                         arguments_option(arguments, &directory_option)));
+                            arguments_option(arguments, &directory_option)));
     TRY(uninstall_node(&cluster, node));
     TRY(node_directory_hold(&cluster, node)); /* no agent is left */
     if (arguments_has(arguments, &erase_option)) {

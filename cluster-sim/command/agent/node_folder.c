@@ -264,7 +264,7 @@ static enum outcome enter_by_bundle(struct cluster *cluster, struct bundle *bund
 
 /* `path` is a node's folder itself, so `place` must be NULL or the same one. */
 static enum outcome enter_directory(struct cluster *cluster, unsigned *node, const char *path,
-                                 const char *place)
+                                    const char *place)
 {
     uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
     if (place != NULL && !file_is_same(path, place)) {
@@ -290,7 +290,7 @@ bool node_directory_is(const char *path)
 }
 
 enum outcome node_directory_find(struct cluster *cluster, unsigned *node, const char *path,
-                              const char *place)
+                                 const char *place)
 {
     char directory[PATH_MAX];
     struct bundle bundle;
@@ -302,8 +302,9 @@ enum outcome node_directory_find(struct cluster *cluster, unsigned *node, const 
         outcome = find_place(&bundle, place, directory);
     }
     if (outcome == OUTCOME_OK && !node_directory_is(directory)) {
-        outcome = outcome_fail(OUTCOME_NOT_FOUND,
-                               "that node is not on this host: there is no directory %s", directory);
+        outcome =
+            outcome_fail(OUTCOME_NOT_FOUND,
+                         "that node is not on this host: there is no directory %s", directory);
     }
     outcome = outcome == OUTCOME_OK ? enter_directory(cluster, node, directory, NULL) : outcome;
     if (outcome == OUTCOME_OK &&
@@ -318,7 +319,7 @@ enum outcome node_directory_find(struct cluster *cluster, unsigned *node, const 
 }
 
 enum outcome node_directory_enter(struct cluster *cluster, unsigned *node, const char *path,
-                               const char *place, bool force, bool *changed)
+                                  const char *place, bool force, bool *changed)
 {
     *changed = false;
     struct bundle bundle;

@@ -27,20 +27,21 @@
  * `force`: also if the bundle is out of date (stale_bundle.h).
  * `*changed`: a node that runs does not have these files yet.
  * FAILED: said; nothing half-made stays. */
-MUST_CHECK enum outcome node_directory_enter(struct cluster *cluster, unsigned *node, const char *path,
-                                          const char *place, bool force, bool *changed);
+MUST_CHECK enum outcome node_directory_enter(struct cluster *cluster, unsigned *node,
+                                             const char *path, const char *place, bool force,
+                                             bool *changed);
 
 /* Is `path` a folder, and so no bundle? */
 MUST_CHECK bool node_directory_is(const char *path);
 
 /* Enter one that is there, and change nothing. NOT_FOUND: there is none; said. */
-MUST_CHECK enum outcome node_directory_find(struct cluster *cluster, unsigned *node, const char *path,
-                                         const char *place);
+MUST_CHECK enum outcome node_directory_find(struct cluster *cluster, unsigned *node,
+                                            const char *path, const char *place);
 
 /* Hold the folder as the node's only agent, until the process ends. FAILED: there is one; said. */
 MUST_CHECK enum outcome node_directory_hold(const struct cluster *cluster, unsigned node);
 
-/* Another bundle for the node, which is down, in three steps. KEEP: make of NODE_FOLDER_PART what
+/* Another bundle for the node, which is down, in three steps. KEEP: make of NODE_DIRECTORY_PART what
  * waits. TAKE: let that take its place; *cluster is what it says then. If the host fails amid it, the
  * same again finishes it. DROP: remove what waits. FAILED: said. */
 #define NODE_DIRECTORY_PART "bundle.part"

@@ -61,7 +61,7 @@ static void read_turn(unsigned node, char does[STATUS_REASON_BYTES])
     }
 }
 
-/* Does somebody hold the node's folder (node_folder_hold)? To try that lock could keep an agent from
+/* Does somebody hold the node's folder (node_directory_hold)? To try that lock could keep an agent from
  * it. */
 static bool agent_runs(void)
 {

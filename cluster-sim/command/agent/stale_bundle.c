@@ -27,7 +27,8 @@ static bool is_waiting(unsigned node, const struct boot_config *offered)
 {
     char file[NODE_PATH_BYTES], path[NODE_PATH_BYTES + sizeof NODE_DIRECTORY_NEXT];
     struct boot_config next;
-    (void)snprintf(path, sizeof path, NODE_DIRECTORY_NEXT "/%s", node_path(file, node, "boot.conf"));
+    (void)snprintf(path, sizeof path, NODE_DIRECTORY_NEXT "/%s",
+                   node_path(file, node, "boot.conf"));
     const bool waits = read_boot(path, &next) && has_same_key(&next, offered);
     explicit_bzero(&next, sizeof next);
     return waits;

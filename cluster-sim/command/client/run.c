@@ -53,7 +53,7 @@ struct round {
 struct program {
     const struct cluster *cluster;
     char file[PATH_MAX];       /* absolute */
-    char directory[PATH_MAX];     /* that it is in */
+    char directory[PATH_MAX];  /* that it is in */
     const char *name;          /* in the folder */
     char place[NAME_MAX + 32]; /* of the folder, in the world */
     char session[64];          /* what it is to be called */
@@ -111,8 +111,9 @@ static enum outcome bring(const struct program *program)
     }
     char own[NAME_MAX * 3 + sizeof program->place];
     TRY(remote_open(&remote, program->cluster, "run"));
-    enum outcome outcome = transfer_send(&remote, program->directory, program->directory, program->place,
-                                         program->sources_only ? run_is_source : run_comes_along);
+    enum outcome outcome =
+        transfer_send(&remote, program->directory, program->directory, program->place,
+                      program->sources_only ? run_is_source : run_comes_along);
     /* The program itself may have any name. */
     if (!remote.over && name_to_world(program->name, own, NAME_MAX * 3)) {
         char target[sizeof own + sizeof program->place];
@@ -398,8 +399,8 @@ static enum outcome find_program(struct program *program, const char *path)
     char name[64] = "";
     const char *directory = strrchr(program->directory, '/');
     bytes = 0;
-    for (const char *at = directory == NULL ? "" : directory + 1; *at != 0 && bytes + 1 < sizeof name;
-         at++) {
+    for (const char *at = directory == NULL ? "" : directory + 1;
+         *at != 0 && bytes + 1 < sizeof name; at++) {
         name[bytes++] = isalnum((unsigned char)*at) ? *at : '_';
     }
     (void)snprintf(program->place, sizeof program->place, "programs/%s-%04x", name,

@@ -43,7 +43,8 @@ void run_measure(struct run_extent *extent, const char *path, unsigned depth)
 {
     DIR *directory = depth > RUN_DEPTH_MAX ? NULL : opendir(path);
     const struct dirent *entry;
-    while (directory != NULL && extent->files <= RUN_FILES_MAX && (entry = readdir(directory)) != NULL) {
+    while (directory != NULL && extent->files <= RUN_FILES_MAX &&
+           (entry = readdir(directory)) != NULL) {
         char inside[PATH_MAX];
         struct stat facts = {0};
         if (snprintf(inside, sizeof inside, "%s/%s", path, entry->d_name) >= (int)sizeof inside ||

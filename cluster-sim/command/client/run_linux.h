@@ -13,8 +13,8 @@
 struct run_linux {
     const struct cluster *cluster;
     const char *file, *directory; /* absolute */
-    const char *name;          /* the file's, in the folder */
-    const char *place;         /* of the folder, in the world, below /srv */
+    const char *name;             /* the file's, in the folder */
+    const char *place;            /* of the folder, in the world, below /srv */
     char **arguments;
     int argument_count;
     bool stays; /* it goes on when its client has gone */

@@ -11,9 +11,9 @@ enum { SHELL_FAILED = 255 };
 
 struct shell_program {
     const struct cluster *cluster;
-    const char *what;   /* the command, for messages */
+    const char *what;      /* the command, for messages */
     const char *directory; /* where it begins, in the world; NULL: at home */
-    char **words;       /* the program and its arguments */
+    char **words;          /* the program and its arguments */
     int count;
     int output; /* the descriptor for its output, and then it has no terminal; 0: standard output */
     int errors; /* the descriptor for its errors; 0: standard error */

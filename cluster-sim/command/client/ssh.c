@@ -56,8 +56,9 @@ static enum outcome check_world_answers(const struct ssh_endpoint *ssh_endpoint)
         }
         return outcome_fail(
             OUTCOME_FAILED,
-            "ssh failed: cannot connect to port %u of %s: %s; fix it with: %s start %s", ssh_endpoint->port,
-            ssh_endpoint->address, strerror(error), command_name(), cluster->shown);
+            "ssh failed: cannot connect to port %u of %s: %s; fix it with: %s start %s",
+            ssh_endpoint->port, ssh_endpoint->address, strerror(error), command_name(),
+            cluster->shown);
     }
     came = came && descriptor_wait(connection, POLLIN, deadline_ms);
     ssize_t got = came ? read(connection, first, sizeof first) : 0;

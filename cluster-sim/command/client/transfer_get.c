@@ -133,7 +133,7 @@ static struct entry entry_of(struct getting *getting, const char *object, const 
 }
 
 static enum outcome list_directory(struct getting *getting, const char *object, const char *path,
-                                struct entry **entries, size_t *count)
+                                   struct entry **entries, size_t *count)
 {
     static struct remote_item item;
     enum status status = STATUS_OK;
@@ -182,7 +182,7 @@ static enum outcome take_files(struct getting *getting, const struct entry *entr
 
 /* Bounded by `depth`: a Directory may hold itself. */
 static enum outcome take_directory(struct getting *getting, const char *object, const char *path,
-                                unsigned depth)
+                                   unsigned depth)
 {
     enum { DEPTH_MAX = 32 };
     struct stat facts;

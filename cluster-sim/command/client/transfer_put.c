@@ -174,7 +174,8 @@ static enum outcome send_file(struct sending *sending, const char *source, const
         close(descriptor);
     }
     if (error != 0) {
-        report(sending, shown, error == EFBIG ? "it is larger than a world can be" : strerror(error));
+        report(sending, shown,
+               error == EFBIG ? "it is larger than a world can be" : strerror(error));
         return OUTCOME_OK;
     }
     enum outcome outcome =
@@ -184,7 +185,7 @@ static enum outcome send_file(struct sending *sending, const char *source, const
 }
 
 static enum outcome send_item(struct sending *sending, const char *source, const char *shown,
-                               const char *target, const struct directory *above);
+                              const char *target, const struct directory *above);
 
 /* `PATH/name`; NULL: no memory, or too long a name. */
 static char *join(const char *path, const char *name)
@@ -197,7 +198,8 @@ static char *join(const char *path, const char *name)
 }
 
 static enum outcome send_entry(struct sending *sending, const char *source, const char *shown,
-                               const char *target, const char *name, const struct directory *directory)
+                               const char *target, const char *name,
+                               const struct directory *directory)
 {
     char encoded[3 * NAME_MAX + 1];
     enum outcome outcome = OUTCOME_OK;
@@ -217,7 +219,7 @@ static enum outcome send_entry(struct sending *sending, const char *source, cons
 }
 
 static enum outcome send_directory(struct sending *sending, const char *source, const char *shown,
-                                const char *target, const struct directory *directory)
+                                   const char *target, const struct directory *directory)
 {
     for (const struct directory *above = directory->above; above != NULL; above = above->above) {
         if (above->device == directory->device && above->number == directory->number) {
@@ -229,7 +231,8 @@ static enum outcome send_directory(struct sending *sending, const char *source, 
     int count = directory->depth > DEPTH_MAX ? -1 : scandir(source, &entries, NULL, alphasort);
     if (count < 0) {
         report(sending, shown,
-             directory->depth > DEPTH_MAX ? "more than 32 directories are nested" : strerror(errno));
+               directory->depth > DEPTH_MAX ? "more than 32 directories are nested"
+                                            : strerror(errno));
         return OUTCOME_OK;
     }
     enum outcome outcome = *target == 0 ? OUTCOME_OK : request(sending, target, NULL, 0, 0);
@@ -245,7 +248,7 @@ static enum outcome send_directory(struct sending *sending, const char *source, 
 }
 
 static enum outcome send_item(struct sending *sending, const char *source, const char *shown,
-                               const char *target, const struct directory *above)
+                              const char *target, const struct directory *above)
 {
     struct stat facts = {0};
     if (stat(source, &facts) != 0) {
@@ -261,7 +264,7 @@ static enum outcome send_item(struct sending *sending, const char *source, const
     }
     if (is_directory) {
         struct directory directory = {above, facts.st_dev, facts.st_ino,
-                                above == NULL ? 1 : above->depth + 1};
+                                      above == NULL ? 1 : above->depth + 1};
         return send_directory(sending, source, shown, target, &directory);
     }
     /* A pipe is read only when it was named itself, as in `put DIR <(command)`. */
@@ -360,7 +363,8 @@ static enum outcome refuse_same_names(const struct cluster *cluster, int count, 
 static enum outcome put_all(const struct cluster *cluster, int count, char **paths, const char *to)
 {
     static struct remote remote;
-    char directory[REMOTE_NAME_BYTES_MAX] = "", resolved[PATH_MAX], target[REMOTE_NAME_BYTES_MAX] = "";
+    char directory[REMOTE_NAME_BYTES_MAX] = "", resolved[PATH_MAX],
+         target[REMOTE_NAME_BYTES_MAX] = "";
     while (to != NULL && *to == '/') {
         to++;
     }

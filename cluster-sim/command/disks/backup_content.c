@@ -22,19 +22,19 @@ static enum status check_facts(const struct backup_facts *facts)
     if (facts->version > BACKUP_VERSION) {
         return STATUS_UNKNOWN_VERSION;
     }
-    bool good = facts->version == BACKUP_VERSION && facts->bytes == sizeof *facts &&
-                is_text(facts->name, sizeof facts->name) &&
-                is_text(facts->release, sizeof facts->release) && facts->world_memory_mib >= 1 &&
-                facts->world_memory_mib <= COMMAND_SIZE_MIB_MAX && facts->page_count >= 1 &&
-                facts->page_count <= pages_max(facts) && facts->timers_fixed <= 1 &&
-                facts->time_server_port <= UINT16_MAX && facts->world_program <= UINT8_MAX &&
-                facts->protection_keys <= 1 && facts->profile <= 1 && facts->cpu_level <= 1 &&
-                facts->program_mib <= facts->world_memory_mib &&
-                facts->owner_bytes <= BACKUP_KEY_BYTES_MAX &&
-                facts->public_bytes <= BACKUP_KEY_BYTES_MAX &&
-                (facts->directory_bytes == 0 || (facts->directory_bytes > sizeof(struct backup_directory) &&
-                                              facts->directory_bytes < facts->owner_bytes)) &&
-                (facts->ssh.magic == 0 || facts->ssh.checksum == boot_ssh_checksum(&facts->ssh));
+    bool good =
+        facts->version == BACKUP_VERSION && facts->bytes == sizeof *facts &&
+        is_text(facts->name, sizeof facts->name) &&
+        is_text(facts->release, sizeof facts->release) && facts->world_memory_mib >= 1 &&
+        facts->world_memory_mib <= COMMAND_SIZE_MIB_MAX && facts->page_count >= 1 &&
+        facts->page_count <= pages_max(facts) && facts->timers_fixed <= 1 &&
+        facts->time_server_port <= UINT16_MAX && facts->world_program <= UINT8_MAX &&
+        facts->protection_keys <= 1 && facts->profile <= 1 && facts->cpu_level <= 1 &&
+        facts->program_mib <= facts->world_memory_mib &&
+        facts->owner_bytes <= BACKUP_KEY_BYTES_MAX && facts->public_bytes <= BACKUP_KEY_BYTES_MAX &&
+        (facts->directory_bytes == 0 || (facts->directory_bytes > sizeof(struct backup_directory) &&
+                                         facts->directory_bytes < facts->owner_bytes)) &&
+        (facts->ssh.magic == 0 || facts->ssh.checksum == boot_ssh_checksum(&facts->ssh));
     return good ? STATUS_OK : STATUS_CORRUPT;
 }
 

@@ -3,7 +3,7 @@
  *   struct backup_facts
  *   struct world_record         of the epoch that ended then
  *   owner_bytes, public_bytes   DIR/ssh/owner and owner.pub, as they were. Of a cluster on hosts a zero
- *                               and folder_bytes stand behind the first one: struct backup_folder,
+ *                               and directory_bytes stand behind the first one: struct backup_directory,
  *                               then the lines of DIR/cluster. Release 0.2 reads up to the zero
  *   page_count times struct backup_page, in ascending order of pages
  *   the content of each of these pages, 4096 bytes
@@ -44,7 +44,7 @@ struct backup_facts {
     uint32_t owner_bytes, public_bytes;
     uint64_t digest; /* of record and pages, as the nodes have it */
     struct boot_ssh ssh;
-    uint32_t directory_bytes;    /* 0: none; else of owner_bytes */
+    uint32_t directory_bytes; /* 0: none; else of owner_bytes */
     uint32_t world_program;   /* enum boot_world_program */
     uint32_t protection_keys; /* 0 or 1 */
     uint32_t profile;         /* likewise (state/defaults.h) */

@@ -81,7 +81,7 @@ static void close_donors(struct page_rescue *rescue)
 /* The own log writes bytes whatever they were before, so it may be applied to any state that it
  * passes itself. Equal index and term mean equal logs up to there (Raft, section 5.3). */
 static bool is_ancestor(const struct page_rescue *rescue, uint64_t index, uint64_t term,
-                          uint64_t digest)
+                        uint64_t digest)
 {
     const struct store *store = store_file_store(rescue->file);
     const struct checkpoint *base = store_pinned(store), *checkpoint = store_checkpoint(store);

@@ -27,7 +27,8 @@ enum {
 static_assert(sizeof((struct encrypted_header *)0)->stream ==
                   crypto_secretstream_xchacha20poly1305_HEADERBYTES,
               "header of the stream");
-static_assert(sizeof((struct encrypted_header *)0)->salt == crypto_pwhash_argon2id_SALTBYTES, "salt");
+static_assert(sizeof((struct encrypted_header *)0)->salt == crypto_pwhash_argon2id_SALTBYTES,
+              "salt");
 
 static uint64_t checksum_of(const struct encrypted_header *header)
 {
@@ -210,7 +211,7 @@ enum status encrypted_read_header(int descriptor, struct encrypted_header *heade
 }
 
 enum status encrypted_reader_open(struct encrypted_reader **out, int descriptor,
-                               const struct encrypted_header *header, const char *passphrase)
+                                  const struct encrypted_header *header, const char *passphrase)
 {
     struct encrypted_reader *reader = calloc(1, sizeof *reader);
     uint8_t key[KEY_BYTES] = {0}, check[16] = {0};

@@ -1,6 +1,6 @@
 /* A file that only a passphrase opens: a stream of bytes, compressed, then encrypted in pieces.
  *
- * Layout: struct sealed_header, then pieces of SEALED_PIECE_BYTES and what libsodium's secretstream
+ * Layout: struct encrypted_header, then pieces of ENCRYPTED_PIECE_BYTES and what libsodium's secretstream
  * (XChaCha20-Poly1305) adds to each; the last one may be shorter and is marked as the last. Inside
  * stands one frame of Zstandard. The key is made of the passphrase by Argon2id with the strength that
  * the version names.
@@ -24,11 +24,11 @@ enum { ENCRYPTED_PIECE_BYTES = 65536, ENCRYPTED_PASSPHRASE_BYTES_MAX = 1024 };
 struct encrypted_header {
     uint64_t magic;
     uint32_t version;
-    uint32_t bytes;     /* sizeof(struct sealed_header) */
+    uint32_t bytes;     /* sizeof(struct encrypted_header) */
     uint8_t salt[16];   /* of Argon2id */
     uint8_t check[16];  /* made of the key: tells a wrong passphrase from damage */
     uint8_t stream[24]; /* header of the secretstream */
-    uint64_t checksum;  /* hash64(SEALED_MAGIC, everything before this field) */
+    uint64_t checksum;  /* hash64(ENCRYPTED_MAGIC, everything before this field) */
 };
 
 static_assert(sizeof(struct encrypted_header) == 80, "layout of the file");
@@ -38,7 +38,7 @@ struct encrypted_reader;
 
 /* The library of cryptography is ready (secrets_prepare). All return 0 or an errno value. */
 MUST_CHECK int encrypted_writer_open(struct encrypted_writer **out, int descriptor,
-                                  const char *passphrase);
+                                     const char *passphrase);
 MUST_CHECK int encrypted_write(struct encrypted_writer *writer, const void *data, size_t bytes);
 /* The end: without it the file opens to nobody. */
 MUST_CHECK int encrypted_writer_end(struct encrypted_writer *writer);
@@ -49,8 +49,8 @@ void encrypted_writer_free(struct encrypted_writer *writer);
 MUST_CHECK enum status encrypted_read_header(int descriptor, struct encrypted_header *header);
 /* After that; it reads nothing itself. REFUSED: the passphrase is another one. NO_MEMORY. */
 MUST_CHECK enum status encrypted_reader_open(struct encrypted_reader **out, int descriptor,
-                                          const struct encrypted_header *header,
-                                          const char *passphrase);
+                                             const struct encrypted_header *header,
+                                             const char *passphrase);
 /* Exactly `bytes` bytes. CORRUPT: altered, or it holds less. TRUNCATED: the file was cut. IO_ERROR. */
 MUST_CHECK enum status encrypted_read(struct encrypted_reader *reader, void *data, size_t bytes);
 /* All has been read: is nothing behind it? */

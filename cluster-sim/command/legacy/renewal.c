@@ -318,7 +318,7 @@ static enum outcome start_again(struct cluster *cluster)
 }
 
 enum outcome migration_command(struct cluster *cluster, unsigned world_mib, enum profile profile,
-                             bool yes)
+                               bool yes)
 {
     struct create_options system;
     const struct wish wish = {.world_mib = world_mib, .system = &system};

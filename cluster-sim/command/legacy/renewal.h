@@ -15,7 +15,7 @@
 /* The new one has the small system and CPython (carry/carry.h). `world_mib` 0: as large as it has to
  * be. `yes`: do not ask. FAILED: the old world goes on; said. */
 MUST_CHECK enum outcome migration_command(struct cluster *cluster, unsigned world_mib,
-                                        enum profile profile, bool yes);
+                                          enum profile profile, bool yes);
 
 /* The same for a running cluster of an earlier release that has no world: it was never started, or
  * its world was reset. Returns as start_cluster. */

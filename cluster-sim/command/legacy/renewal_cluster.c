@@ -96,7 +96,7 @@ enum outcome migration_copy_old(const struct cluster *cluster)
 }
 
 enum outcome migration_make_new(const struct cluster *cluster, unsigned world_mib,
-                              const struct create_heritage *heritage)
+                                const struct create_heritage *heritage)
 {
     struct cluster new = *cluster;
     struct cluster_secrets secrets = {.heartbeat_ms = 0};

@@ -17,13 +17,13 @@ struct create_heritage;
 /* A new file with the same bytes and holes. Returns 0 or an errno value. */
 MUST_CHECK int migration_copy_file(const char *from_path, const char *to_path);
 
-/* Make RENEWAL_OLD of the cluster, none of whose nodes runs. FAILED: said. */
+/* Make MIGRATION_OLD of the cluster, none of whose nodes runs. FAILED: said. */
 MUST_CHECK enum outcome migration_copy_old(const struct cluster *cluster);
 
-/* Make RENEWAL_NEW: a world of `world_mib`. Nodes and disks are
+/* Make MIGRATION_NEW: a world of `world_mib`. Nodes and disks are
  * larger than those of the old one where that needs it. USAGE: no world can have that size; said.
  * `heritage`: its `disks` puts a world on them. */
 MUST_CHECK enum outcome migration_make_new(const struct cluster *cluster, unsigned world_mib,
-                                         const struct create_heritage *heritage);
+                                           const struct create_heritage *heritage);
 
 #endif

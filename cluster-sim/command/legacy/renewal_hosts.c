@@ -175,8 +175,8 @@ static enum outcome make_next(const struct cluster *next, uint64_t history, stru
     explicit_bzero(&secrets, sizeof secrets);
     return error == 0 || error == ECANCELED
                ? error == 0 ? OUTCOME_OK : OUTCOME_FAILED
-               : outcome_fail(OUTCOME_FAILED, "cannot write %s/" MIGRATION_NEXT ": %s%s", next->shown,
-                              strerror(error),
+               : outcome_fail(OUTCOME_FAILED, "cannot write %s/" MIGRATION_NEXT ": %s%s",
+                              next->shown, strerror(error),
                               error == ENOSPC ? "; free some space on that file system" : "");
 }
 

@@ -18,15 +18,15 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Make RENEWAL_HERE. `*term`: the last one of the hosts' disks. */
+/* Make MIGRATION_HERE. `*term`: the last one of the hosts' disks. */
 MUST_CHECK enum outcome migration_fetch(const struct cluster *cluster, uint64_t *term);
 
 /* The same where the hosts have no world. */
 MUST_CHECK enum outcome migration_fetch_nothing(const struct cluster *cluster);
 
 /* Let the hosts go on with the world of the cluster in `folder`, which stands on this machine, and let
- * RENEWAL_AWAY be RENEWAL_KEPT. The nodes stay down until they are started. */
+ * MIGRATION_AWAY be MIGRATION_KEPT. The nodes stay down until they are started. */
 MUST_CHECK enum outcome migration_deliver(const struct cluster *cluster, const char *directory,
-                                        uint64_t term);
+                                          uint64_t term);
 
 #endif

@@ -31,7 +31,7 @@ static enum outcome ask(const struct cluster *cluster, const char *session, FILE
 }
 
 enum outcome migration_ask(const struct cluster *cluster, const char *session, const char *source,
-                         const char *failure)
+                           const char *failure)
 {
     char *answer;
     size_t bytes;
@@ -175,7 +175,7 @@ static enum outcome fail_with_report(struct migration_objects *objects, enum out
 }
 
 static enum outcome report_next(const struct cluster *cluster, struct migration_objects *objects,
-                              uint32_t *reported)
+                                uint32_t *reported)
 {
     char source[ASK_BYTES_MAX + 64] = "describe('";
     size_t bytes = strlen(source);
@@ -230,7 +230,7 @@ static void leave_out_sessions(struct migration_objects *objects)
 }
 
 enum outcome migration_objects_read(const struct cluster *cluster, enum migration_read how,
-                                  struct migration_objects *objects)
+                                    struct migration_objects *objects)
 {
     uint32_t reported = 0;
     *objects = (struct migration_objects){.file = fopen("renewal.objects", "w+")};
@@ -315,7 +315,7 @@ static void place_of(const struct migration_objects *objects, uint32_t number,
 }
 
 void migration_objects_report_one(const struct migration_objects *objects, uint32_t number,
-                              const char *what, size_t bytes)
+                                  const char *what, size_t bytes)
 {
     char place[PLACE_BYTES];
     place_of(objects, number, place);

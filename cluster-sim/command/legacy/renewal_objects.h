@@ -49,25 +49,26 @@ enum migration_read {
 };
 
 /* Tell apart what hangs from a world's root. FAILED: said. */
-MUST_CHECK enum outcome migration_objects_read(const struct cluster *cluster, enum migration_read how,
-                                             struct migration_objects *objects);
+MUST_CHECK enum outcome migration_objects_read(const struct cluster *cluster,
+                                               enum migration_read how,
+                                               struct migration_objects *objects);
 
 /* List on stderr what cannot come along, at most `most` of them, each by its place. */
 void migration_objects_report(const struct migration_objects *objects, unsigned most);
 
 /* One line of such a list. */
 void migration_objects_report_one(const struct migration_objects *objects, uint32_t number,
-                              const char *what, size_t bytes);
+                                  const char *what, size_t bytes);
 
 /* Make all of them in the world of `cluster`, which has nothing yet. FAILED: said. */
 MUST_CHECK enum outcome migration_objects_write(const struct cluster *cluster,
-                                              struct migration_objects *objects);
+                                                struct migration_objects *objects);
 
 void migration_objects_free(struct migration_objects *objects);
 
 /* Run `source` in a session of the world; what it prints goes to stderr. Not OK: said, and if the
  * world raised an exception, `failure` stands before that. */
 MUST_CHECK enum outcome migration_ask(const struct cluster *cluster, const char *session,
-                                    const char *source, const char *failure);
+                                      const char *source, const char *failure);
 
 #endif

@@ -61,7 +61,8 @@ bool migration_add(struct migration_objects *objects, uint64_t key, uint32_t par
     return true;
 }
 
-bool migration_find(const struct migration_objects *objects, struct migration_word word, uint32_t *number)
+bool migration_find(const struct migration_objects *objects, struct migration_word word,
+                    uint32_t *number)
 {
     uint64_t key;
     if (!migration_word_key(word, &key)) {
@@ -170,7 +171,8 @@ bool migration_word_key(struct migration_word word, uint64_t *key)
     return true;
 }
 
-bool migration_text(const struct migration_objects *objects, uint32_t number, char *text, size_t bytes)
+bool migration_text(const struct migration_objects *objects, uint32_t number, char *text,
+                    size_t bytes)
 {
     struct migration_line line = migration_line(objects, number);
     struct migration_word word;

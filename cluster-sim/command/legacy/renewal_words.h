@@ -26,7 +26,8 @@ MUST_CHECK bool migration_add(struct migration_objects *objects, uint64_t key, u
 
 /* Take in the lines of the objects `from` to `to` - 1 from the file, and number what they name.
  * CORRUPT: they are something else, or not all there. NO_MEMORY. */
-MUST_CHECK enum status migration_take(struct migration_objects *objects, uint32_t from, uint32_t to);
+MUST_CHECK enum status migration_take(struct migration_objects *objects, uint32_t from,
+                                      uint32_t to);
 
 /* What follows the kind of object `number`. */
 struct migration_line migration_line(const struct migration_objects *objects, uint32_t number);
@@ -39,9 +40,10 @@ bool migration_word_key(struct migration_word word, uint64_t *key);
 
 /* The object that the word names. False: it names none. */
 bool migration_find(const struct migration_objects *objects, struct migration_word word,
-                  uint32_t *number);
+                    uint32_t *number);
 
 /* A text among the objects, as far as it fits. False: it is none, or was left out. */
-bool migration_text(const struct migration_objects *objects, uint32_t number, char *text, size_t bytes);
+bool migration_text(const struct migration_objects *objects, uint32_t number, char *text,
+                    size_t bytes);
 
 #endif

@@ -31,7 +31,7 @@ static const char source_begin[] = "load('''\n", source_end[] = "''')";
 static enum outcome run(const struct cluster *cluster, const char *session, const char *source)
 {
     return migration_ask(cluster, session, source,
-                       "the new world cannot take all that the old one has");
+                         "the new world cannot take all that the old one has");
 }
 
 static enum outcome flush(struct sender *sender)
@@ -134,8 +134,8 @@ static enum outcome make_one(struct sender *sender, uint32_t number)
         while (migration_next_word(&line, &word)) {
             words++;
         }
-        put_word(sender,
-                 (struct migration_word){count, (size_t)snprintf(count, sizeof count, "%u", words)});
+        put_word(sender, (struct migration_word){
+                             count, (size_t)snprintf(count, sizeof count, "%u", words)});
     } else if (strchr("lpoDSZv", kind) == NULL) {
         while (migration_next_word(&line, &word)) {
             put_word(sender, word);
@@ -260,7 +260,8 @@ static enum outcome end(struct sender *sender)
     return outcome == OUTCOME_OK ? run(sender->cluster, MIGRATION_SESSION, source) : outcome;
 }
 
-enum outcome migration_objects_write(const struct cluster *cluster, struct migration_objects *objects)
+enum outcome migration_objects_write(const struct cluster *cluster,
+                                     struct migration_objects *objects)
 {
     static struct sender sender;
     sender = (struct sender){.cluster = cluster, .objects = objects};

@@ -57,7 +57,8 @@ static enum outcome tidy_up(const struct cluster *cluster)
     return migration_ask(cluster, "main", source, "get failed: the world said");
 }
 
-static enum outcome write_now(const struct item_transfer *transfer, struct migration_objects *objects)
+static enum outcome write_now(const struct item_transfer *transfer,
+                              struct migration_objects *objects)
 {
     enum outcome outcome = migration_objects_write(transfer->now, objects);
     if (outcome == OUTCOME_OK) {

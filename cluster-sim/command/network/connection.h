@@ -34,7 +34,7 @@ struct connection {
     bool client_hung;  /* its end of the connection is shut or broken; there may be more to read */
     bool client_full;  /* it takes no more now */
     bool client_ended; /* it sends no more */
-    bool client_reported;  /* it knows that no more comes */
+    bool client_reported; /* it knows that no more comes */
     bool far_ended;
     bool was_probed;
     uint64_t resent_ms;   /* when connection_knock last retransmitted its data */

@@ -87,7 +87,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
 }
 
 enum outcome agents_report_monitor(const struct cluster *cluster,
-                                 const uint8_t public_key[IDENTITY_PUBLIC_BYTES])
+                                   const uint8_t public_key[IDENTITY_PUBLIC_BYTES])
 {
     char digits[2 * IDENTITY_PUBLIC_BYTES + 1], line[sizeof digits + 16];
     enum outcome outcome = OUTCOME_OK;

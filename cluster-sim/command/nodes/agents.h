@@ -28,7 +28,7 @@ MUST_CHECK enum outcome agents_start_node(const struct cluster *cluster, unsigne
 /* `verb`: leave, stop, kill, lose-disk or `lose-disk keep`. An agent that is too old for the first
  * takes it for the second. FAILED, TIMED_OUT: said. */
 MUST_CHECK enum outcome agents_report_node(const struct cluster *cluster, unsigned node,
-                                         const char *verb);
+                                           const char *verb);
 
 /* Let the host give its node, which is down, the sizes of `cluster`. FAILED, TIMED_OUT: said. */
 MUST_CHECK enum outcome agents_resize_node(const struct cluster *cluster, unsigned node);
@@ -64,7 +64,7 @@ void agents_list_events(const struct cluster *cluster, struct event_list *list, 
 /* From now on who holds `public_key` may look (monitor.h), and who held another one may not any more.
  * DEGRADED: a host did not hear of it. FAILED: the key was revoked. Both are reported. */
 MUST_CHECK enum outcome agents_report_monitor(const struct cluster *cluster,
-                                            const uint8_t public_key[IDENTITY_PUBLIC_BYTES]);
+                                              const uint8_t public_key[IDENTITY_PUBLIC_BYTES]);
 
 /* A backup was made: let all hosts that answer know. */
 void agents_note_backup(const struct cluster *cluster);

@@ -229,7 +229,7 @@ static enum cluster_state judge_cluster(const struct cluster *cluster,
         return status->world_answers ? CLUSTER_DEGRADED : CLUSTER_NO_QUORUM;
     }
     bool world_healthy = status->host != 0 && strcmp(status->world_state, "stopped") != 0 &&
-                      strcmp(status->world_state, "none") != 0;
+                         strcmp(status->world_state, "none") != 0;
     return all_healthy && world_healthy && status->background_alive ? CLUSTER_OK : CLUSTER_DEGRADED;
 }
 

@@ -77,7 +77,7 @@ static enum status pin_restore_point(struct world_source *source, uint32_t numbe
 
 struct donor_disks {
     struct cluster cluster;
-    int directory;      /* the cluster's: the source's user may work in another one by now */
+    int directory;  /* the cluster's: the source's user may work in another one by now */
     uint32_t point; /* 0: the checkpoint */
     unsigned own;
     unsigned absent; /* a bit for each node that is not asked */
@@ -95,9 +95,10 @@ static struct store_file *open_donor(void *context, unsigned node)
     if (before < 0) {
         return NULL;
     }
-    const bool is_open = open_disk(disk, &donors->cluster, node, reason) == STATUS_OK &&
-                         (donors->point == 0 || pin_restore_point(disk, donors->point) == STATUS_OK ||
-                          node != donors->own);
+    const bool is_open =
+        open_disk(disk, &donors->cluster, node, reason) == STATUS_OK &&
+        (donors->point == 0 || pin_restore_point(disk, donors->point) == STATUS_OK ||
+         node != donors->own);
     return folder_return(before) && is_open ? disk->file : NULL;
 }
 
@@ -162,7 +163,8 @@ enum status world_source_open(struct world_source *out, const struct cluster *cl
 }
 
 enum status world_source_of_restore_point(struct world_source *out, const struct cluster *cluster,
-                                   unsigned node, uint32_t number, char reason[REASON_BYTES_MAX])
+                                          unsigned node, uint32_t number,
+                                          char reason[REASON_BYTES_MAX])
 {
     enum status status = open_disk(out, cluster, node, reason);
     if (status == STATUS_OK) {
@@ -215,7 +217,7 @@ void world_source_print_loss(const struct world_source *source)
 /* --- The disks of a stopped cluster --- */
 
 enum status world_source_restore_points(const struct cluster *cluster, struct moment_list *list,
-                                 char reason[REASON_BYTES_MAX])
+                                        char reason[REASON_BYTES_MAX])
 {
     enum status status = STATUS_EMPTY;
     uint64_t newest = 0;

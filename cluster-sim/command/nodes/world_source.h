@@ -24,9 +24,9 @@ struct world_source {
     struct boot_config boot; /* of the node that it comes from; secret */
     struct world_record record;
     uint64_t digest;
-    uint64_t term;      /* of a stopped cluster: that of the last entry which a disk knows */
+    uint64_t term;             /* of a stopped cluster: that of the last entry which a disk knows */
     uint64_t restore_point_ms; /* of a moment: when it was kept, since 1970; else 0 */
-    uint64_t keep_ms;   /* when the node is to be asked again to keep the checkpoint */
+    uint64_t keep_ms;          /* when the node is to be asked again to keep the checkpoint */
     struct store_file *file;
     struct page_view pages;
     struct page_rescue *rescue;
@@ -50,13 +50,15 @@ MUST_CHECK enum status world_source_open(struct world_source *out, const struct 
 /* The same of the moment `number`, which needs no keeping; the node may be down. NOT_FOUND: that disk
  * does not have it. */
 MUST_CHECK enum status world_source_of_restore_point(struct world_source *out,
-                                              const struct cluster *cluster, unsigned node,
-                                              uint32_t number, char reason[REASON_BYTES_MAX]);
+                                                     const struct cluster *cluster, unsigned node,
+                                                     uint32_t number,
+                                                     char reason[REASON_BYTES_MAX]);
 
 /* The moments that the newest checkpoint of a stopped cluster knows. Fails as its last disk does if
  * none can be read. */
-MUST_CHECK enum status world_source_restore_points(const struct cluster *cluster, struct moment_list *list,
-                                            char reason[REASON_BYTES_MAX]);
+MUST_CHECK enum status world_source_restore_points(const struct cluster *cluster,
+                                                   struct moment_list *list,
+                                                   char reason[REASON_BYTES_MAX]);
 
 /* The world of a stopped cluster, which nobody starts meanwhile: all that was ever committed. REFUSED:
  * too few of its disks are whole to know that. */

@@ -205,7 +205,7 @@ static enum outcome take_from_disks(const struct cluster *cluster, const struct 
 
 /* From one disk. Sets `reason` if it returns TURN_FAILED. */
 static enum turn read_restore_point(const struct cluster *cluster, unsigned node, uint32_t number,
-                             const struct world_taker *taker, char reason[REASON_BYTES_MAX])
+                                    const struct world_taker *taker, char reason[REASON_BYTES_MAX])
 {
     struct world_source source;
     bool failed = false;
@@ -245,7 +245,8 @@ static enum turn take_present(const struct cluster *cluster, const struct world_
 }
 
 /* It stays on the disks that have it, so no majority is needed. */
-static enum outcome take_restore_point(const struct cluster *cluster, const struct world_taker *taker)
+static enum outcome take_restore_point(const struct cluster *cluster,
+                                       const struct world_taker *taker)
 {
     char reason[REASON_BYTES_MAX] = "";
     uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_MISSING_MS;
@@ -275,7 +276,8 @@ enum outcome world_take(struct cluster *cluster, const struct world_taker *taker
         return outcome;
     }
     bool absent[COMMAND_NODES_MAX + 1] = {false};
-    const bool is_paused = !node_ops(cluster)->none_runs(cluster) && world_is_paused(cluster, absent);
+    const bool is_paused =
+        !node_ops(cluster)->none_runs(cluster) && world_is_paused(cluster, absent);
     enum outcome outcome = cluster_lock(cluster);
     if (outcome != OUTCOME_OK) {
         return outcome;

@@ -16,7 +16,7 @@
 
 struct world_taker {
     const char *what; /* the command, for messages */
-    uint64_t point;  /* its number; 0: all that was committed when the command began */
+    uint64_t point;   /* its number; 0: all that was committed when the command began */
     /* Read `source`, from its beginning. Returns what the source said, and is called again with
      * another one then. Sets *failed where it has failed itself, and said so. */
     enum status (*read)(void *context, struct world_source *source, bool *failed);

@@ -10,7 +10,7 @@
  * what it makes lives as long as the command, and has no name until `create` keeps it.
  * FAILED: it is no system. USAGE: the sizes or a variable are wrong. Said, with what to do. */
 MUST_CHECK enum outcome rootfs_prepare(const struct arguments *arguments,
-                                     struct create_options *options);
+                                       struct create_options *options);
 
 /* The same for the small system with Python, whatever the sizes are. `options` has its directory. */
 MUST_CHECK enum outcome rootfs_prepare_small(struct create_options *options);

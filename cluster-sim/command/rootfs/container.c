@@ -28,7 +28,7 @@ struct container {
     char passed_over[400]; /* why the first image that does not fit was left out */
     json_t *parts;         /* by their names: [where, bytes], or the name of another one */
     json_t *layers;        /* their names, the lowest first */
-    json_t *reported;          /* the image's configuration */
+    json_t *reported;      /* the image's configuration */
 };
 
 /* --- The archive's files --- */
@@ -51,7 +51,7 @@ static json_t *name_behind_link(const char *name, const char *link)
     return json_string(path);
 }
 
-/* Returns how many files it has, of which BRING_PARTS_MAX are listed. 0: it is no image. */
+/* Returns how many files it has, of which ROOTFS_PARTS_MAX are listed. 0: it is no image. */
 static unsigned list_parts(struct stretch archive, json_t *parts)
 {
     struct archive_entry *entry;
@@ -225,7 +225,7 @@ static const char *find_images(struct container *container, const char *name, js
 
 /* Entries with a platform and without different names are builds of one image. Of those the first
  * that fits counts (the OCI's image index). An engine saves only the builds that it has pulled. */
-// NOLINTNEXTLINE(misc-no-recursion): BRING_INDEXES_MAX bounds it
+// NOLINTNEXTLINE(misc-no-recursion): ROOTFS_INDEXES_MAX bounds it
 static const char *search_index(struct container *container, const json_t *list, json_t *found)
 {
     char buffer[PATH_MAX];
@@ -263,7 +263,7 @@ static const char *search_index(struct container *container, const json_t *list,
 }
 
 /* Add the images that fit to `found`. The part `name` is Docker's list, an index or a manifest. */
-// NOLINTNEXTLINE(misc-no-recursion): BRING_INDEXES_MAX bounds it
+// NOLINTNEXTLINE(misc-no-recursion): ROOTFS_INDEXES_MAX bounds it
 static const char *find_images(struct container *container, const char *name, json_t *found)
 {
     json_t *value;
@@ -336,7 +336,8 @@ static const char *choose_image(struct container *container)
 
 static const char *add_layers(const struct container *container, struct layers *layers)
 {
-    const json_t *digests = json_object_get(json_object_get(container->reported, "rootfs"), "diff_ids");
+    const json_t *digests =
+        json_object_get(json_object_get(container->reported, "rootfs"), "diff_ids");
     size_t count = json_array_size(container->layers);
     if (count == 0 || count > ROOTFS_LAYERS_MAX || count != json_array_size(digests)) {
         return fault(

@@ -31,7 +31,8 @@ static void follow_start(pid_t pid)
     }
 }
 
-enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, const char *directory)
+enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb,
+                               const char *directory)
 {
     char command[PATH_MAX], line[256];
     TRY(own_file_find(OWN_FILE_COMMAND, command));
@@ -60,10 +61,11 @@ enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, 
         return outcome_fail(OUTCOME_FAILED, "interrupted");
     }
     file_last_line(INNER_CLUSTER_LOG, line, sizeof line);
-    return outcome_fail(OUTCOME_FAILED, "%s %s/%s failed: %s", verb, cluster->shown, directory, line);
+    return outcome_fail(OUTCOME_FAILED, "%s %s/%s failed: %s", verb, cluster->shown, directory,
+                        line);
 }
 
-/* One that is not whole yet, or no longer, has no processes. Those of RENEWAL_NEXT are the
+/* One that is not whole yet, or no longer, has no processes. Those of MIGRATION_NEXT are the
  * hosts'. What a symbolic link leads to is not ours to remove. */
 enum outcome inner_cluster_remove(const struct cluster *cluster, const char *directory)
 {
@@ -83,8 +85,9 @@ enum outcome inner_cluster_remove(const struct cluster *cluster, const char *dir
 enum outcome inner_cluster_tidy(const struct cluster *cluster, bool kept)
 {
     /* The first is what create.c leaves when it is killed. */
-    static const char *const patterns[] = {".creating-*", MIGRATION_NEXT, MIGRATION_OLD,  MIGRATION_NEW,
-                                           MIGRATION_HERE,  MIGRATION_AWAY, MIGRATION_KEPT, COPY_DIRECTORY};
+    static const char *const patterns[] = {".creating-*",  MIGRATION_NEXT, MIGRATION_OLD,
+                                           MIGRATION_NEW,  MIGRATION_HERE, MIGRATION_AWAY,
+                                           MIGRATION_KEPT, COPY_DIRECTORY};
     glob_t found = {.gl_pathc = 0};
     int lock = -1;
     for (unsigned at = 0; at < (kept ? 8 : 6); at++) {

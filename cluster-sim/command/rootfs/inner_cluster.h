@@ -8,9 +8,9 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-#define COPY_DIRECTORY "moment-copy"       /* a restore point that is being read */
-#define MIGRATION_OLD "renewal-old"       /* a copy of the world that is being migrated */
-#define MIGRATION_HERE "renewal-here"     /* the same world, fetched from its hosts */
+#define COPY_DIRECTORY "moment-copy"    /* a restore point that is being read */
+#define MIGRATION_OLD "renewal-old"     /* a copy of the world that is being migrated */
+#define MIGRATION_HERE "renewal-here"   /* the same world, fetched from its hosts */
 #define INNER_CLUSTER_LOG "renewal.log" /* the output of the last child process */
 
 /* Run this command with a VERB and one of these clusters. FAILED: said, with its last words. */

@@ -28,7 +28,7 @@ struct file {
     char *first_path; /* of a linked one, once it was visited */
 };
 
-/* Recursion over names ends as none stands deeper than BRING_DEPTH_MAX. */
+/* Recursion over names ends as none stands deeper than ROOTFS_DEPTH_MAX. */
 struct name {
     const char *text;
     struct name *next; /* of all that there ever were */
@@ -62,7 +62,8 @@ static int compare_names(const void *one, const void *other)
 
 static struct name *find_name(const struct name *directory, const char *text)
 {
-    struct name *const *found = tfind(&(struct name){.text = text}, &directory->index, compare_names);
+    struct name *const *found =
+        tfind(&(struct name){.text = text}, &directory->index, compare_names);
     return found == NULL ? NULL : *found;
 }
 
@@ -135,7 +136,7 @@ enum lookup {
 /* The folder that `path` leads to from `at`, as for a program in the image. NULL: there is none.
  * Recursion ends as *links does. */
 static struct name *find_directory(struct layers *layers, struct name *at, const char *path,
-                                enum lookup lookup, unsigned *links)
+                                   enum lookup lookup, unsigned *links)
 {
     const bool makes = lookup == LOOKUP_CREATE;
     char text[NAME_MAX + 1];
@@ -156,7 +157,8 @@ static struct name *find_directory(struct layers *layers, struct name *at, const
         }
         if (is_kind(name, AE_IFLNK) && (lookup != LOOKUP_LOWER || name->layer < layers->layer) &&
             ++*links <= ROOTFS_LINKS_MAX) {
-            at = find_directory(layers, at, archive_entry_symlink(name->file->facts), lookup, links);
+            at =
+                find_directory(layers, at, archive_entry_symlink(name->file->facts), lookup, links);
         } else {
             at = is_kind(name, AE_IFDIR) ? name : NULL;
         }

@@ -40,8 +40,8 @@ enum {
     ROOTFS_FILE_BYTES = 384,     /* that a world needs for each file beside its pages */
     ROOTFS_SMALL_WORLD_MIB = 64, /* leaves some 10 MiB to files and programs */
     ROOTFS_PYTHON_WORLD_MIB =
-        64,                     /* that a world has more with Python: 30 of files, 8 when it runs */
-    ROOTFS_PYTHON_FREE_MIB = 52, /* of one that runs, to get it: these, and its reserve */
+        64, /* that a world has more with Python: 30 of files, 8 when it runs */
+    ROOTFS_PYTHON_FREE_MIB = 52,    /* of one that runs, to get it: these, and its reserve */
     ROOTFS_DEBIAN_SIZE_MIB = 16384, /* unless an option sets the size or the disks */
     ROOTFS_DEBIAN_MIB_MORE =
         768, /* for apt's lists and for packages, which is what it is taken for */

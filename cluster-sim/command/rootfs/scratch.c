@@ -66,7 +66,9 @@ const char *scratch_new(struct stretch *made)
             unlink(path);
         }
     }
-    return made->file >= 0 ? NULL : fault("no file can be made in %s: %s", directory_path, strerror(errno));
+    return made->file >= 0
+               ? NULL
+               : fault("no file can be made in %s: %s", directory_path, strerror(errno));
 }
 
 const char *scratch_admit(const struct stretch *file, uint64_t bytes)
@@ -113,7 +115,8 @@ const char *scratch_add(struct stretch *file, const void *data, size_t bytes)
         progress("  preparing the system's files: %llu MiB written",
                  (unsigned long long)(all_bytes >> 20));
     }
-    return error == 0 ? NULL : fault("it cannot be unpacked in %s: %s", directory_path, strerror(error));
+    return error == 0 ? NULL
+                      : fault("it cannot be unpacked in %s: %s", directory_path, strerror(error));
 }
 
 const char *scratch_add_member(struct stretch *file, struct archive *archive)

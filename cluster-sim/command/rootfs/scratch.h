@@ -24,7 +24,7 @@ const char *fault_of_archive(struct archive *archive);
 void scratch_choose(const char *directory);
 /* An empty one, which the caller closes. */
 const char *scratch_new(struct stretch *made);
-/* May it grow by `bytes`, which a header announces? Up to BRING_UNPACKED_MIB_MAX. */
+/* May it grow by `bytes`, which a header announces? Up to ROOTFS_UNPACKED_MIB_MAX. */
 const char *scratch_admit(const struct stretch *file, uint64_t bytes);
 /* Behind its end, if that is admitted and does not fill the disk. Prints progress. */
 const char *scratch_add(struct stretch *file, const void *data, size_t bytes);

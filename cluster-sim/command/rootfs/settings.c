@@ -245,8 +245,8 @@ static const char *write_unit(FILE *unit, const json_t *config, const json_t *wo
     wrong = wrong != NULL ? wrong : write_value(unit, "Group", "", group, strlen(group));
     wrong = wrong != NULL ? wrong : write_value(unit, "KillSignal", "", signal, strlen(signal));
     return wrong != NULL ? wrong
-                         : write_value(unit, "WorkingDirectory", *directory == '/' ? "" : "/", directory,
-                                       strlen(directory));
+                         : write_value(unit, "WorkingDirectory", *directory == '/' ? "" : "/",
+                                       directory, strlen(directory));
 }
 
 /* An image that begins with an init is a whole system, whose own units start. */

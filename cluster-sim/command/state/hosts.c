@@ -40,7 +40,7 @@ const char *hosts_node_name(const uint8_t *cluster_id, unsigned node,
 }
 
 const char *hosts_node_directory(const uint8_t *cluster_id, unsigned node,
-                              char path[HOSTS_NODE_DIRECTORY_BYTES])
+                                 char path[HOSTS_NODE_DIRECTORY_BYTES])
 {
     char name[HOSTS_NODE_NAME_BYTES];
     (void)snprintf(path, HOSTS_NODE_DIRECTORY_BYTES, HOSTS_NODE_DIRECTORIES "/%s",

@@ -65,7 +65,7 @@ enum { HOSTS_NODE_NAME_BYTES = 24, HOSTS_NODE_DIRECTORY_BYTES = 48 };
 const char *hosts_node_name(const uint8_t *cluster_id, unsigned node,
                             char name[HOSTS_NODE_NAME_BYTES]);
 const char *hosts_node_directory(const uint8_t *cluster_id, unsigned node,
-                              char path[HOSTS_NODE_DIRECTORY_BYTES]);
+                                 char path[HOSTS_NODE_DIRECTORY_BYTES]);
 
 /* What the nodes are told of the network; all zeros for a cluster on one machine. */
 struct boot_network hosts_boot_network(const struct hosts *hosts);

@@ -50,7 +50,7 @@ static int keep_away(void)
     return rename(MIGRATION_AWAY, MIGRATION_KEPT) == 0 ? 0 : errno;
 }
 
-/* Each file of RENEWAL_NEXT takes the place of its like. */
+/* Each file of MIGRATION_NEXT takes the place of its like. */
 static int take_next(void)
 {
     glob_t found = {.gl_pathc = 0};
@@ -87,7 +87,7 @@ static int finish(const char *from)
     } else if (access(MIGRATION_AWAY, F_OK) == 0) {
         error = take_places(MIGRATION_KEPT, MIGRATION_AWAY, COMMAND_NODES_MAX);
     }
-    /* Without it all was done but for removing RENEWAL_SWITCH. */
+    /* Without it all was done but for removing MIGRATION_SWITCH. */
     return error == 0 && access(MIGRATION_AWAY, F_OK) == 0 ? keep_away() : error;
 }
 

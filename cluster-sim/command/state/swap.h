@@ -10,7 +10,7 @@
 
 #define MIGRATION_NEW "renewal-new"   /* a migrated world, until it is complete */
 #define MIGRATION_KEPT "old-world"    /* the world before the migration, stopped and isolated */
-#define MIGRATION_AWAY "newer-world"  /* for a moment: what is to be RENEWAL_KEPT */
+#define MIGRATION_AWAY "newer-world"  /* for a moment: what is to be MIGRATION_KEPT */
 #define MIGRATION_NEXT "renewal-next" /* single files that replace those of DIR */
 #define MIGRATION_SWITCH "renewal.switch"
 
@@ -21,13 +21,13 @@ MUST_CHECK enum outcome swap_to_new(const struct cluster *cluster);
 /* The other way round: the kept world comes back, and the newer one is kept. */
 MUST_CHECK enum outcome swap_back(const struct cluster *cluster);
 
-/* The same for a cluster on hosts, for which RENEWAL_NEXT has all (renewal_hosts.h). */
+/* The same for a cluster on hosts, for which MIGRATION_NEXT has all (renewal_hosts.h). */
 MUST_CHECK enum outcome swap_on_hosts(const struct cluster *cluster);
 
 /* The same without anything that is kept, for a cluster that has lost its majority (recover.h). */
 MUST_CHECK enum outcome swap_recovered(const struct cluster *cluster);
 
-/* The same for who finds RENEWAL_SWITCH. Returns 0 or an errno value. */
+/* The same for who finds MIGRATION_SWITCH. Returns 0 or an errno value. */
 MUST_CHECK int swap_finish(void);
 
 /* Has a swap begun and not ended? Then no node may start, and no prepared file may be deleted. */

@@ -82,8 +82,8 @@ static void write_file(const struct cluster *cluster, unsigned node, FILE *to)
     char directory[HOSTS_NODE_DIRECTORY_BYTES];
     const char *host = placement_host(cluster, node);
     if (host != NULL) {
-        fprintf(to, "%s/node%u/disk.img of %s", hosts_node_directory(cluster->id, node, directory), node,
-                host);
+        fprintf(to, "%s/node%u/disk.img of %s", hosts_node_directory(cluster->id, node, directory),
+                node, host);
     } else {
         fprintf(to, "%s/node%u/disk.img", cluster->shown, node);
     }

@@ -274,8 +274,8 @@ static enum outcome make_in_workshop(const struct cluster *cluster, unsigned nod
 {
     struct workshop workshop;
     int directory = (int)(strrchr(target, '/') - target);
-    int bytes =
-        snprintf(workshop.path, sizeof workshop.path, "%.*s/.eidolon-image-XXXXXX", directory, target);
+    int bytes = snprintf(workshop.path, sizeof workshop.path, "%.*s/.eidolon-image-XXXXXX",
+                         directory, target);
     if (bytes >= PATH_MAX) {
         return outcome_fail(OUTCOME_USAGE, "the name of the file is too long: %s", shown);
     }

@@ -48,7 +48,7 @@ static enum outcome keep_key(const struct cluster *cluster, const struct monitor
 
 /* The folder is there as a whole, or not at all. */
 static enum outcome make_directory(const struct cluster *cluster, const char *name,
-                                const struct monitor_key *key)
+                                   const struct monitor_key *key)
 {
     char directory[PATH_MAX], file[PATH_MAX + 16];
     if (!cluster_resolve(cluster, name, directory)) {

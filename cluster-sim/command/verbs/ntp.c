@@ -68,7 +68,8 @@ static bool report(unsigned node, const struct time_server *server)
     char reported[TEXT_BYTES] = "none";
     if (server->port != 0) {
         const uint8_t *at = server->address;
-        snprintf(reported, sizeof reported, "%u.%u.%u.%u:%u", at[0], at[1], at[2], at[3], server->port);
+        snprintf(reported, sizeof reported, "%u.%u.%u.%u:%u", at[0], at[1], at[2], at[3],
+                 server->port);
     }
     return background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500,
                               "manage %u %d time-server %s", node, COMMAND_MANAGEMENT_DEADLINE_MS,

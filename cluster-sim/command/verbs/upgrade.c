@@ -143,7 +143,8 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
                             node, failed->reason, command_name(), cluster->shown);
     }
     char reason[REASON_BYTES_MAX];
-    if (access(previous_kernel_path(), R_OK) != 0 || !fits(cluster, previous_kernel_path(), reason) ||
+    if (access(previous_kernel_path(), R_OK) != 0 ||
+        !fits(cluster, previous_kernel_path(), reason) ||
         !releases_may_run(cluster, previous_kernel_path())) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "node %u is unhealthy under the new kernel: %s; the others keep "

@@ -25,7 +25,7 @@ struct cgroup_pids {
 
 struct cgroup {
     struct cgroup *parent; /* NULL: it is the root */
-    struct inode *dir;   /* whose `bound` leads back here until the group is removed */
+    struct inode *dir;     /* whose `bound` leads back here until the group is removed */
     uint32_t number;       /* below CGROUPS_MAX; 0: the root */
     uint32_t references;   /* its name, children, processes and namespaces */
     uint32_t living;       /* processes in and below it; not counted for the root */

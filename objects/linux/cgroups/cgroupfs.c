@@ -28,7 +28,8 @@ struct inode *cgroupfs_root(void)
 
 struct cgroup *cgroupfs_group(const struct inode *inode)
 {
-    bool is_ours = inode != NULL && S_ISDIR(inode->mode) && volume_of(inode)->type == VOLUME_CGROUPS;
+    bool is_ours =
+        inode != NULL && S_ISDIR(inode->mode) && volume_of(inode)->type == VOLUME_CGROUPS;
     return is_ours ? inode->bound : NULL;
 }
 
@@ -89,7 +90,7 @@ static int64_t cgroupfs_rmdir(const struct path_lookup *lookup)
 }
 
 const struct inode_operations cgroupfs_operations = {.mkdir = cgroupfs_mkdir,
-                                                    .rmdir = cgroupfs_rmdir};
+                                                     .rmdir = cgroupfs_rmdir};
 
 void cgroupfs_reset(void)
 {

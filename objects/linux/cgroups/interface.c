@@ -44,7 +44,8 @@ struct interface_file {
 struct open_interface {
     struct text text;
     uint64_t changes_read;
-    struct credentials opener; /* decides, so that a privileged program cannot be tricked to write */
+    struct credentials
+        opener; /* decides, so that a privileged program cannot be tricked to write */
     uint64_t reserved[2];
 };
 
@@ -432,7 +433,8 @@ static int64_t interface_write(struct file *file, const void *data, size_t bytes
 static unsigned interface_ready(struct file *file)
 {
     const struct open_interface *open = file->state;
-    bool has_changed = group_of(file) == NULL || open->changes_read != file->inode->dentries_created;
+    bool has_changed =
+        group_of(file) == NULL || open->changes_read != file->inode->dentries_created;
     return POLLIN | POLLOUT | (has_changed ? POLLERR | POLLPRI : 0u);
 }
 
@@ -445,12 +447,12 @@ static void interface_close(struct file *file)
 
 KEPT(004)
 static const struct file_operations interface_kind = {.seeks = true,
-                                                .mode = S_IFREG | 0644,
-                                                .open = interface_open,
-                                                .read = interface_read,
-                                                .write = interface_write,
-                                                .poll = interface_ready,
-                                                .close = interface_close};
+                                                      .mode = S_IFREG | 0644,
+                                                      .open = interface_open,
+                                                      .read = interface_read,
+                                                      .write = interface_write,
+                                                      .poll = interface_ready,
+                                                      .close = interface_close};
 
 int64_t interface_update(struct cgroup *group)
 {

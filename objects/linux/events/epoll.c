@@ -217,11 +217,11 @@ static void epoll_describe(const struct file *file, struct text *text)
 
 KEPT(137)
 static const struct file_operations epoll_kind = {.name = "[eventpoll]",
-                                            .mode = 0600,
-                                            .poll = epoll_ready,
-                                            .due_ns = epoll_due_ns,
-                                            .close = epoll_close,
-                                            .show_fdinfo = epoll_describe};
+                                                  .mode = 0600,
+                                                  .poll = epoll_ready,
+                                                  .due_ns = epoll_due_ns,
+                                                  .close = epoll_close,
+                                                  .show_fdinfo = epoll_describe};
 
 void epolls_forget(struct file *file)
 {

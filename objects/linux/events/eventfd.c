@@ -66,12 +66,12 @@ static void eventfd_describe(const struct file *file, struct text *text)
 
 KEPT(067)
 static const struct file_operations eventfd_kind = {.name = "[eventfd]",
-                                              .mode = 0600,
-                                              .read = eventfd_read,
-                                              .write = eventfd_write,
-                                              .poll = eventfd_ready,
-                                              .close = free_state,
-                                              .show_fdinfo = eventfd_describe};
+                                                    .mode = 0600,
+                                                    .read = eventfd_read,
+                                                    .write = eventfd_write,
+                                                    .poll = eventfd_ready,
+                                                    .close = free_state,
+                                                    .show_fdinfo = eventfd_describe};
 
 int64_t eventfd_add(int fd, uint64_t more)
 {

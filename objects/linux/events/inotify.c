@@ -56,7 +56,8 @@ static unsigned watcher_count, watch_count;
 
 /* --- Telling ---------------------------------------------------------------------------------- */
 
-static struct queued_event *reported_new(int number, uint32_t mask, uint32_t cookie, const char *name)
+static struct queued_event *reported_new(int number, uint32_t mask, uint32_t cookie,
+                                         const char *name)
 {
     size_t name_bytes = name == NULL ? 0 : NAME_ALIGNED(strlen(name) + 1);
     size_t bytes = sizeof(struct inotify_event) + name_bytes;
@@ -76,11 +77,11 @@ static struct queued_event *reported_new(int number, uint32_t mask, uint32_t coo
 
 /* Without room for it the program is told that it misses some, once until it has read that. */
 static void report(struct watcher *watcher, int number, uint32_t mask, uint32_t cookie,
-                 const char *name)
+                   const char *name)
 {
     struct queued_event *reported = watcher->count >= sysctl_get(SYSCTL_INOTIFY_EVENTS)
-                            ? NULL
-                            : reported_new(number, mask, cookie, name);
+                                        ? NULL
+                                        : reported_new(number, mask, cookie, name);
     const struct queued_event *last = watcher->last;
     if (reported != NULL && last != NULL && last->bytes == reported->bytes &&
         memcmp(last->event, reported->event, reported->bytes) == 0) {
@@ -116,7 +117,7 @@ static void remove_watch(struct watch *watch)
 
 /* To the watches of `node`; `name`: what it happened to there. */
 static void notify_watches(const struct inode *inode, const char *name, const struct inode *subject,
-                         uint32_t what, uint32_t cookie)
+                           uint32_t what, uint32_t cookie)
 {
     bool by_file = (what & (FILE_ITSELF | IN_ATTRIB | IN_DELETE | IN_DELETE_SELF)) == 0;
     what &= ~(uint32_t)FILE_ITSELF;
@@ -228,12 +229,12 @@ static void watcher_describe(const struct file *file, struct text *text)
 
 KEPT(140)
 static const struct file_operations watcher_kind = {.name = "inotify",
-                                              .mode = 0600,
-                                              .read = watcher_read,
-                                              .poll = watcher_ready,
-                                              .ioctl = watcher_control,
-                                              .close = watcher_close,
-                                              .show_fdinfo = watcher_describe};
+                                                    .mode = 0600,
+                                                    .read = watcher_read,
+                                                    .poll = watcher_ready,
+                                                    .ioctl = watcher_control,
+                                                    .close = watcher_close,
+                                                    .show_fdinfo = watcher_describe};
 
 /* --- Calls ------------------------------------------------------------------------------------ */
 

@@ -85,11 +85,11 @@ static void timer_close(struct file *file)
 
 KEPT(068)
 static const struct file_operations timer_kind = {.name = "[timerfd]",
-                                            .mode = 0600,
-                                            .read = timer_read,
-                                            .write = timer_write,
-                                            .poll = timer_ready,
-                                            .close = timer_close};
+                                                  .mode = 0600,
+                                                  .read = timer_read,
+                                                  .write = timer_write,
+                                                  .poll = timer_ready,
+                                                  .close = timer_close};
 
 int64_t linux_timerfd_create(int clock, uint32_t flags)
 {

@@ -124,13 +124,12 @@ void acl_note_mode(struct inode *inode)
 
 bool acl_inherit(struct inode *inode, const struct inode *dir)
 {
-    const struct attribute *list =
-        attributes_find(dir->xattrs, XATTR_NAME_POSIX_ACL_DEFAULT);
+    const struct attribute *list = attributes_find(dir->xattrs, XATTR_NAME_POSIX_ACL_DEFAULT);
     if (list == NULL || S_ISLNK(inode->mode))
         return true;
     if (!attributes_set(&inode->xattrs, XATTR_NAME_POSIX_ACL_ACCESS, list->value, list->bytes) ||
-        (S_ISDIR(inode->mode) && !attributes_set(&inode->xattrs, XATTR_NAME_POSIX_ACL_DEFAULT,
-                                                list->value, list->bytes)))
+        (S_ISDIR(inode->mode) &&
+         !attributes_set(&inode->xattrs, XATTR_NAME_POSIX_ACL_DEFAULT, list->value, list->bytes)))
         return false;
     inode->mode &= ~0777u | rights_of(list);
     acl_note_mode(inode);

@@ -62,7 +62,8 @@ void file_note_write(struct inode *inode)
 {
     if (inode->xattrs != NULL)
         (void)attributes_drop(&inode->xattrs, XATTR_NAME_CAPS);
-    if ((inode->mode & (S_ISUID | S_ISGID)) != 0 && !credentials_capable(credentials_current(), CAP_FSETID))
+    if ((inode->mode & (S_ISUID | S_ISGID)) != 0 &&
+        !credentials_capable(credentials_current(), CAP_FSETID))
         inode->mode &= ~(uint32_t)(S_ISUID | ((inode->mode & S_IXGRP) != 0 ? S_ISGID : 0));
     inode_touch(inode);
 }
@@ -102,10 +103,10 @@ static int64_t regular_control(struct file *file, uint64_t request, uint64_t arg
 
 KEPT(130)
 const struct file_operations file_regular = {.seeks = true,
-                                       .mode = S_IFREG | 0644,
-                                       .read = regular_read,
-                                       .write = regular_write,
-                                       .ioctl = regular_control};
+                                             .mode = S_IFREG | 0644,
+                                             .read = regular_read,
+                                             .write = regular_write,
+                                             .ioctl = regular_control};
 
 static int64_t directory_read(struct file *file, void *buffer, size_t bytes)
 {
@@ -114,7 +115,8 @@ static int64_t directory_read(struct file *file, void *buffer, size_t bytes)
 }
 
 KEPT(131)
-const struct file_operations file_directory = {.seeks = true, .mode = S_IFDIR | 0755, .read = directory_read};
+const struct file_operations file_directory = {
+    .seeks = true, .mode = S_IFDIR | 0755, .read = directory_read};
 
 static struct file *with_content(int fd)
 {
@@ -482,7 +484,8 @@ int64_t linux_fallocate(int fd, int mode, int64_t offset, int64_t bytes)
     bool grows = is_beyond && (mode & FALLOC_FL_KEEP_SIZE) == 0;
     if (grows && fit(inode->size, end - inode->size, true) == 0)
         return -EFBIG;
-    if ((inode->seals & ((punches || zeroes ? NO_WRITING : 0) | (is_beyond ? F_SEAL_GROW : 0))) != 0)
+    if ((inode->seals & ((punches || zeroes ? NO_WRITING : 0) | (is_beyond ? F_SEAL_GROW : 0))) !=
+        0)
         return -EPERM;
     error = punches ? 0 : reserve(inode, first, end);
     if (error != 0)
@@ -534,9 +537,8 @@ int64_t linux_readahead(int fd, int64_t offset, int64_t bytes)
     struct file *file = file_of(fd);
     if (file == NULL || !file_allows(file, false))
         return -EBADF;
-    return file->kind != &file_regular
-               ? -EINVAL
-               : linux_fadvise64(fd, offset, bytes, POSIX_FADV_WILLNEED);
+    return file->kind != &file_regular ? -EINVAL
+                                       : linux_fadvise64(fd, offset, bytes, POSIX_FADV_WILLNEED);
 }
 
 int64_t linux_sync_file_range(int fd, int64_t offset, int64_t bytes, unsigned flags)

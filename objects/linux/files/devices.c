@@ -91,26 +91,23 @@ KEPT(134)
 static const struct file_operations zero_kind = {
     .seeks = true, .mode = S_IFCHR | 0666, .read = read_zeros, .write = write_away};
 KEPT(135)
-static const struct file_operations random_kind = {.seeks = true,
-                                             .mode = S_IFCHR | 0666,
-                                             .read = read_random,
-                                             .write = write_away,
-                                             .poll = ready};
+static const struct file_operations random_kind = {
+    .seeks = true, .mode = S_IFCHR | 0666, .read = read_random, .write = write_away, .poll = ready};
 KEPT(136)
 const struct file_operations file_terminal = {.mode = S_IFCHR | 0620,
-                                        .open = open_log,
-                                        .read = read_nothing,
-                                        .write = write_log,
-                                        .poll = ready};
+                                              .open = open_log,
+                                              .read = read_nothing,
+                                              .write = write_log,
+                                              .poll = ready};
 
 /* By the number that Linux gives such a device. NULL: there is none. */
 const struct file_operations *device_of(uint32_t number)
 {
     static const struct file_operations *const memory[10] = {[3] = &null_kind,
-                                                       [5] = &zero_kind,
-                                                       [7] = &full_kind,
-                                                       [8] = &random_kind,
-                                                       [9] = &random_kind};
+                                                             [5] = &zero_kind,
+                                                             [7] = &full_kind,
+                                                             [8] = &random_kind,
+                                                             [9] = &random_kind};
     if (number == KMSG_DEVICE)
         return &file_kmsg;
     if (number >> 8 == 5)

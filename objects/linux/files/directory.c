@@ -190,7 +190,8 @@ void dentry_remove(struct dentry *dentry)
         dir->listed = dentry->previous;
     dir->entries--;
     unname_inode(dentry);
-    if (inode->aliases == NULL && inode->open_count > 0) { /* who has it open may ask where it was */
+    if (inode->aliases == NULL &&
+        inode->open_count > 0) { /* who has it open may ask where it was */
         inode->unlinked_dentry = dentry;
         dir->open_count++;
     } else {

@@ -58,7 +58,7 @@ void file_release(struct file *file)
         locks_drop(file->inode, file);
         if (!file_is_path(file))
             inotify_notify(file->inode, (file->flags & O_ACCMODE) == O_RDONLY ? IN_CLOSE_NOWRITE
-                                                                             : IN_CLOSE_WRITE);
+                                                                              : IN_CLOSE_WRITE);
     }
     if (file->kind->close != NULL)
         file->kind->close(file);
@@ -110,8 +110,7 @@ int64_t file_install_fd(struct file *file, int least, bool cloexec)
     const bool is_refused = file->references == 1 &&
                             load_counters()->open_files > sysctl_get(SYSCTL_FILE_MAX) &&
                             !credentials_capable(credentials_current(), CAP_SYS_ADMIN);
-    int64_t number =
-        is_refused ? -ENFILE : number_give(process_current(), file, least, cloexec);
+    int64_t number = is_refused ? -ENFILE : number_give(process_current(), file, least, cloexec);
     if (number < 0)
         file_release(file);
     return number;

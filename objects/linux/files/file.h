@@ -49,16 +49,16 @@ struct file {
     unsigned references;
     uint32_t flags; /* O_ACCMODE, O_NONBLOCK, O_APPEND */
     uint64_t position;
-    struct inode *inode;   /* NULL: it has no name */
+    struct inode *inode; /* NULL: it has no name */
     void *state;         /* the kind's */
     const void *awaited; /* who waits for the file is parked for this, */
     const void
         *awaited_too; /* ... or, to write, for this, if it is not NULL: file_await sets both */
     struct observer *observers;
-    uint64_t reported;               /* the last event of which they heard, of an epoll */
+    uint64_t reported;           /* the last event of which they heard, of an epoll */
     struct awaiting awaiting[2]; /* where it stands by them while it is observed */
     uint64_t read_timeout_ns, write_timeout_ns; /* of those who wait; 0: they wait for ever */
-    bool no_sigpipe;                /* who writes when nobody reads any more gets no signal */
+    bool no_sigpipe;           /* who writes when nobody reads any more gets no signal */
     struct listener *listener; /* gets a signal when something changes; NULL: nobody */
     struct mount *mount;       /* by which it was opened; NULL: by none */
     uint64_t due_search;       /* of an epoll: the last search for its due time, */
@@ -107,7 +107,7 @@ int64_t iovecs_import(uint64_t at, int64_t count, struct user_iovec **iovecs);
 int64_t ioctl_put_int(uint64_t argument, int32_t value);
 /* Keeps the file open until the call ends, whoever closes it. A call can hold two files. */
 void file_hold(struct file *file);
-/* A call has moved `moved` more bytes, `done` in all. After each READ_PIECE_BYTES others run, while
+/* A call has moved `moved` more bytes, `done` in all. After each READ_CHUNK_BYTES others run, while
  * the file is held. False: the task is to end. */
 bool file_pause(struct file *file, uint64_t done, uint64_t moved);
 /* Wait for an event while others may close the file. 0, or a negative error number. */

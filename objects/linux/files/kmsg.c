@@ -153,10 +153,10 @@ static unsigned kmsg_ready(struct file *file)
 
 KEPT(080)
 const struct file_operations file_kmsg = {.mode = S_IFCHR | 0644,
-                                    .open = kmsg_open,
-                                    .read = kmsg_read,
-                                    .write = kmsg_write,
-                                    .poll = kmsg_ready};
+                                          .open = kmsg_open,
+                                          .read = kmsg_read,
+                                          .write = kmsg_write,
+                                          .poll = kmsg_ready};
 
 int64_t kmsg_seek(struct file *file, int64_t offset, int from)
 {

@@ -274,7 +274,7 @@ static int64_t range_of(const struct file *file, const struct flock *reported, s
 {
     int64_t base = reported->l_whence == SEEK_SET   ? 0
                    : reported->l_whence == SEEK_CUR ? (int64_t)file->position
-                                                : (int64_t)file->inode->size;
+                                                    : (int64_t)file->inode->size;
     if (reported->l_whence < SEEK_SET || reported->l_whence > SEEK_END)
         return -EINVAL;
     if (__builtin_add_overflow(base, reported->l_start, &lock->first))

@@ -83,7 +83,8 @@ static int64_t may_replace(const struct path_lookup *old, const struct path_look
     return is_directory && new->inode->entries > 0 ? -ENOTEMPTY : lookup_may_remove(new);
 }
 
-static void notify_move(const struct path_lookup *old, const struct path_lookup *new, const struct inode *inode)
+static void notify_move(const struct path_lookup *old, const struct path_lookup *new,
+                        const struct inode *inode)
 {
     static uint32_t cookie;
     cookie = cookie == 0 ? COUNTER_START : cookie == UINT32_MAX ? 1 : cookie + 1;
@@ -100,7 +101,8 @@ static int64_t exchange(const struct path_lookup *old, const struct path_lookup 
         return -EINVAL;
     int64_t error = new->slash && !S_ISDIR(new->inode->mode) ? -ENOTDIR : lookup_may_remove(new);
     if (error == 0 && S_ISDIR(new->inode->mode) && new->dir != old->dir)
-        error = credentials_permit(credentials_current(), new->inode, MAY_WRITE); /* its `..` changes */
+        error =
+            credentials_permit(credentials_current(), new->inode, MAY_WRITE); /* its `..` changes */
     if (error != 0)
         return error;
     tree_exchange(old, new);
@@ -110,7 +112,8 @@ static int64_t exchange(const struct path_lookup *old, const struct path_lookup 
 }
 
 /* Whether paths and flags can mean a move at all, whoever asks. */
-static int64_t check_move(const struct path_lookup *old, const struct path_lookup *new, unsigned flags)
+static int64_t check_move(const struct path_lookup *old, const struct path_lookup *new,
+                          unsigned flags)
 {
     bool keeps = (flags & RENAME_NOREPLACE) != 0, exchanges = (flags & RENAME_EXCHANGE) != 0;
     if (old->dir != NULL && new->dir != NULL && old->dir_mount != new->dir_mount)
@@ -133,7 +136,7 @@ static int64_t check_move(const struct path_lookup *old, const struct path_looku
         return -ENOTEMPTY;
     bool leaves_directory = S_ISDIR(old->inode->mode) && new->dir != old->dir;
     return leaves_directory ? credentials_permit(credentials_current(), old->inode, MAY_WRITE)
-                         : 0; /* its `..` */
+                            : 0; /* its `..` */
 }
 
 int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsigned flags)

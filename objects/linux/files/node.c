@@ -195,7 +195,8 @@ void inode_drop_pages(struct inode *inode, uint64_t first, uint64_t end)
 
 uint64_t inode_page(struct inode *inode, uint64_t number, bool make)
 {
-    if (inode->pages.has_stale_tail && number >= inode->size / PAGE_BYTES && !inode_clear_tail(inode))
+    if (inode->pages.has_stale_tail && number >= inode->size / PAGE_BYTES &&
+        !inode_clear_tail(inode))
         return 0;
     if (make && inode->pages.may_have_clones && !unshare_pages(inode, number, 1))
         return 0;

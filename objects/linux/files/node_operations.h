@@ -1,7 +1,7 @@
 /* Operations of nodes in procfs and cgroupfs, like Linux's inode_operations.
  *
  * A node does not point to them, because state that outlives a live update must hold no pointer
- * to code. syscalls/subsystems.c, which knows all file systems, defines node_operations_of. */
+ * to code. syscalls/subsystems.c, which knows all file systems, defines inode_operations_of. */
 #ifndef OBJECTS_LINUX_FILES_NODE_OPERATIONS_H
 #define OBJECTS_LINUX_FILES_NODE_OPERATIONS_H
 

@@ -51,7 +51,8 @@ static unsigned rights_for(uint32_t flags)
     return rights[flags & O_ACCMODE] | ((flags & O_TRUNC) != 0 ? MAY_WRITE : 0);
 }
 
-static int64_t create(const struct path_lookup *lookup, uint32_t flags, uint32_t mode, struct inode **inode)
+static int64_t create(const struct path_lookup *lookup, uint32_t flags, uint32_t mode,
+                      struct inode **inode)
 {
     if ((flags & O_CREAT) == 0)
         return -ENOENT;
@@ -68,7 +69,8 @@ static int64_t create(const struct path_lookup *lookup, uint32_t flags, uint32_t
 }
 
 /* What may not be opened so, whoever asks. */
-static int64_t check_kind(const struct inode *inode, const struct path_lookup *lookup, uint32_t flags)
+static int64_t check_kind(const struct inode *inode, const struct path_lookup *lookup,
+                          uint32_t flags)
 {
     if (S_ISLNK(inode->mode))
         return (flags & O_DIRECTORY) != 0 ? -ENOTDIR : -ELOOP;
@@ -89,9 +91,9 @@ static const struct file_operations *kind_of(const struct inode *inode)
     return inode->device != NULL   ? inode->device
            : S_ISDIR(inode->mode)  ? &file_directory
            : S_ISFIFO(inode->mode) ? &file_pipe
-           : generated != NULL    ? generated
+           : generated != NULL     ? generated
            : S_ISREG(inode->mode)  ? &file_regular
-                                  : NULL;
+                                   : NULL;
 }
 
 /* A pipe without its other end lets wait. */
@@ -207,7 +209,8 @@ static int64_t try_open(int from, uint64_t path, uint32_t flags, uint32_t mode, 
     if (error == 0 && (flags & O_NOATIME) != 0 && !credentials_own_inode(inode))
         error = -EPERM;
     if (error == 0 && !is_path)
-        error = leases_break(inode, (rights_for(flags) & MAY_WRITE) != 0, (flags & O_NONBLOCK) == 0);
+        error =
+            leases_break(inode, (rights_for(flags) & MAY_WRITE) != 0, (flags & O_NONBLOCK) == 0);
     if (error == 0 && (flags & O_TRUNC) != 0 && kind_of(inode) == &file_regular && !is_new)
         error = file_truncate(inode, 0);
     if (error != 0)

@@ -22,11 +22,10 @@
 /* --- Finding ---------------------------------------------------------------------------------- */
 
 static int64_t resolve_from(int from, const char *path, bool follow, uint32_t bounds,
-                         struct probe *probe, struct path_lookup *lookup)
+                            struct probe *probe, struct path_lookup *lookup)
 {
     struct process *process = process_current();
-    struct search search = {*process_root(process), *process_cwd(process), follow, bounds,
-                            probe};
+    struct search search = {*process_root(process), *process_cwd(process), follow, bounds, probe};
     if ((*path != '/' || (bounds & RESOLVE_IN_ROOT) != 0) && *path != 0 && from != AT_FDCWD) {
         const struct file *file = file_or_path_of(from);
         if (file == NULL || file->inode == NULL || !S_ISDIR(file->inode->mode))
@@ -38,7 +37,8 @@ static int64_t resolve_from(int from, const char *path, bool follow, uint32_t bo
     return tree_search(&search, path, lookup);
 }
 
-int64_t path_resolve_within(int from, uint64_t path, bool follow, uint32_t bounds, struct path_lookup *lookup)
+int64_t path_resolve_within(int from, uint64_t path, bool follow, uint32_t bounds,
+                            struct path_lookup *lookup)
 {
     char text[PATH_BYTES_MAX];
     int64_t bytes = program_take_text(text, path, sizeof text);
@@ -59,12 +59,12 @@ int64_t path_resolve(int from, uint64_t path, bool follow, struct path_lookup *l
     return path_resolve_within(from, path, follow, 0, lookup);
 }
 
-int64_t path_resolve_own(const struct process *process, const char *path, struct path_lookup *lookup)
+int64_t path_resolve_own(const struct process *process, const char *path,
+                         struct path_lookup *lookup)
 {
     const struct context *context = context_of(process);
     const struct search search = {context != NULL ? *context->root : process->root,
-                                  context != NULL ? *context->cwd : process->cwd,
-                                  .follow = true};
+                                  context != NULL ? *context->cwd : process->cwd, .follow = true};
     return tree_search(&search, path, lookup);
 }
 
@@ -141,8 +141,7 @@ int64_t lookup_may_remove(const struct path_lookup *lookup)
     int64_t error = may_change(lookup, true);
     const struct credentials *cred = credentials_current();
     bool own = lookup->inode->uid == cred->uids[FILE_SYSTEM] ||
-               lookup->dir->uid == cred->uids[FILE_SYSTEM] ||
-               credentials_capable(cred, CAP_FOWNER);
+               lookup->dir->uid == cred->uids[FILE_SYSTEM] || credentials_capable(cred, CAP_FOWNER);
     return error != 0 ? error : (lookup->dir->mode & S_ISVTX) == 0 || own ? 0 : -EPERM;
 }
 
@@ -192,7 +191,8 @@ int64_t linux_getcwd(uint64_t to, size_t bytes)
 
 static int64_t may_enter(const struct inode *dir)
 {
-    return !S_ISDIR(dir->mode) ? -ENOTDIR : credentials_permit(credentials_current(), dir, MAY_EXEC);
+    return !S_ISDIR(dir->mode) ? -ENOTDIR
+                               : credentials_permit(credentials_current(), dir, MAY_EXEC);
 }
 
 static int64_t go_to(struct path dir)

@@ -9,18 +9,19 @@ struct inode;
 struct path_lookup;
 struct process;
 
-/* Where the text at the program's address `path` leads. `from` is a number, or AT_FDCWD. path_look
+/* Where the text at the program's address `path` leads. `from` is a number, or AT_FDCWD. path_resolve
  * may find no node there, the others return -ENOENT then. */
 int64_t path_resolve(int from, uint64_t path, bool follow, struct path_lookup *lookup);
 int64_t path_find(int from, uint64_t path, bool follow, struct path_lookup *lookup);
 /* `flags` as the calls with `at` have them: AT_EMPTY_PATH, AT_SYMLINK_NOFOLLOW. */
 int64_t path_find_flags(int from, uint64_t path, int flags, struct path_lookup *lookup);
 
-/* As path_look, within `bounds` (struct search). */
+/* As path_resolve, within `bounds` (struct search). */
 int64_t path_resolve_within(int from, uint64_t path, bool follow, uint32_t bounds,
-                         struct path_lookup *lookup);
+                            struct path_lookup *lookup);
 /* A text of the personality's, as that process means it. Links are followed. */
-int64_t path_resolve_own(const struct process *process, const char *path, struct path_lookup *lookup);
+int64_t path_resolve_own(const struct process *process, const char *path,
+                         struct path_lookup *lookup);
 int64_t path_find_own(const struct process *process, const char *path, struct path_lookup *lookup);
 
 /* The name itself, to make, move or remove it: also of a link with a slash behind it. */

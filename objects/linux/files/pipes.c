@@ -23,9 +23,9 @@ struct pipe {
     size_t ring_bytes; /* memory that there is: it grows with what waits, up to the capacity */
     unsigned readers, writers;
     unsigned read_opens, write_opens; /* all that ever were: who opens waits for another one */
-    bool wanted;                         /* somebody found it empty since something was put */
-    bool zeroes;                         /* pipe_zero_when_read */
-    struct inode *inode;                   /* that has it as `bound`; NULL: it has no name */
+    bool wanted;                      /* somebody found it empty since something was put */
+    bool zeroes;                      /* pipe_zero_when_read */
+    struct inode *inode;              /* that has it as `bound`; NULL: it has no name */
     uint8_t *ring;
 };
 
@@ -262,7 +262,8 @@ static int64_t file_pipe_write(struct file *file, const void *data, size_t bytes
     struct pipe *pipe = file->state;
     if (bytes == 0)
         return 0;
-    const bool is_packet = (file->flags & O_DIRECT) != 0 && pipe->readers > 0 && pipe->inode != NULL;
+    const bool is_packet =
+        (file->flags & O_DIRECT) != 0 && pipe->readers > 0 && pipe->inode != NULL;
     return is_packet ? put_packet(pipe, data, bytes) : pipe_put(pipe, data, bytes);
 }
 
@@ -331,13 +332,13 @@ static int64_t file_pipe_open(struct file *file)
 
 KEPT(139)
 const struct file_operations file_pipe = {.name = "pipe",
-                                    .mode = S_IFIFO | 0600,
-                                    .open = file_pipe_open,
-                                    .read = file_pipe_read,
-                                    .write = file_pipe_write,
-                                    .poll = file_pipe_ready,
-                                    .ioctl = file_pipe_control,
-                                    .close = file_pipe_close};
+                                          .mode = S_IFIFO | 0600,
+                                          .open = file_pipe_open,
+                                          .read = file_pipe_read,
+                                          .write = file_pipe_write,
+                                          .poll = file_pipe_ready,
+                                          .ioctl = file_pipe_control,
+                                          .close = file_pipe_close};
 
 /* What linux_pipe2 does, without a process. */
 bool pipe_files(struct file *ends[2])
@@ -407,7 +408,9 @@ int64_t linux_pipe2(uint64_t user_at, uint32_t flags)
     inode->open_count--;
     inode_release(inode);
     const int32_t numbers[2] = {(int32_t)first, (int32_t)second};
-    int64_t error = second < 0 ? second : program_give(user_at, numbers, sizeof numbers) ? 0 : -EFAULT;
+    int64_t error = second < 0                                       ? second
+                    : program_give(user_at, numbers, sizeof numbers) ? 0
+                                                                     : -EFAULT;
     if (error != 0) {
         (void)linux_close(numbers[0]);
         (void)linux_close(numbers[1]);

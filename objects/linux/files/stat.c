@@ -121,26 +121,26 @@ int64_t linux_statx(int from, uint64_t path, int flags, unsigned mask, uint64_t 
         inode_operations_of(inode)->list(inode);
     bool is_root = lookup.mount != NULL && inode == lookup.mount->root;
     const struct statx reported = {.stx_mask = STATX_BASIC_STATS | STATX_MNT_ID |
-                                           (inode->btime_ns != 0 ? mask & STATX_BTIME : 0),
-                               .stx_blksize = PAGE_BYTES,
-                               .stx_attributes = is_root ? STATX_ATTR_MOUNT_ROOT : 0,
-                               .stx_attributes_mask = STATX_ATTR_MOUNT_ROOT,
-                               .stx_nlink = (uint32_t)links_of(inode),
-                               .stx_mode = (uint16_t)inode->mode,
-                               .stx_ino = inode->ino,
-                               .stx_uid = inode->uid,
-                               .stx_gid = inode->gid,
-                               .stx_size = bytes_of(inode),
-                               .stx_blocks = inode->pages.count * PAGE_BYTES / 512,
-                               .stx_rdev_major = inode->rdev >> 8 & 0xfff,
-                               .stx_rdev_minor = (inode->rdev & 255) |
-                                                 (inode->rdev >> 12 & ~255u),
-                               .stx_dev_minor = volume_of(inode)->number,
-                               .stx_mnt_id = lookup.mount == NULL ? 0 : lookup.mount->number,
-                               .stx_atime = time_of(inode->atime_ns),
-                               .stx_btime = time_of(inode->btime_ns),
-                               .stx_mtime = time_of(inode->mtime_ns),
-                               .stx_ctime = time_of(inode->ctime_ns)};
+                                               (inode->btime_ns != 0 ? mask & STATX_BTIME : 0),
+                                   .stx_blksize = PAGE_BYTES,
+                                   .stx_attributes = is_root ? STATX_ATTR_MOUNT_ROOT : 0,
+                                   .stx_attributes_mask = STATX_ATTR_MOUNT_ROOT,
+                                   .stx_nlink = (uint32_t)links_of(inode),
+                                   .stx_mode = (uint16_t)inode->mode,
+                                   .stx_ino = inode->ino,
+                                   .stx_uid = inode->uid,
+                                   .stx_gid = inode->gid,
+                                   .stx_size = bytes_of(inode),
+                                   .stx_blocks = inode->pages.count * PAGE_BYTES / 512,
+                                   .stx_rdev_major = inode->rdev >> 8 & 0xfff,
+                                   .stx_rdev_minor =
+                                       (inode->rdev & 255) | (inode->rdev >> 12 & ~255u),
+                                   .stx_dev_minor = volume_of(inode)->number,
+                                   .stx_mnt_id = lookup.mount == NULL ? 0 : lookup.mount->number,
+                                   .stx_atime = time_of(inode->atime_ns),
+                                   .stx_btime = time_of(inode->btime_ns),
+                                   .stx_mtime = time_of(inode->mtime_ns),
+                                   .stx_ctime = time_of(inode->ctime_ns)};
     return program_give(to, &reported, sizeof reported) ? 0 : -EFAULT;
 }
 
@@ -251,7 +251,8 @@ static int64_t set_owner(struct path location, uint32_t user, uint32_t group)
         (group == KEEP || (own && (credentials_has_group(cred, group) || group == inode->gid)));
     if (!may && !credentials_capable(cred, CAP_CHOWN))
         return -EPERM;
-    uint32_t lost = S_ISDIR(inode->mode) ? 0 : S_ISUID | ((inode->mode & S_IXGRP) != 0 ? S_ISGID : 0);
+    uint32_t lost =
+        S_ISDIR(inode->mode) ? 0 : S_ISUID | ((inode->mode & S_IXGRP) != 0 ? S_ISGID : 0);
     if ((inode->mode & lost) != 0 && !credentials_own_inode(inode))
         return -EPERM; /* that is a change of mode, even if both ids stay */
     inode->uid = user != KEEP ? user : inode->uid;
@@ -321,15 +322,15 @@ static int64_t set_times(struct path location, const struct times *times)
         return -EROFS;
     bool to_now = times->accessed.ns == UTIME_NOW && times->changed.ns == UTIME_NOW;
     int64_t error = credentials_own_inode(inode) ? 0
-                    : to_now            ? credentials_permit(credentials_current(), inode, MAY_WRITE)
-                                        : -EPERM;
+                    : to_now ? credentials_permit(credentials_current(), inode, MAY_WRITE)
+                             : -EPERM;
     if (error != 0)
         return error;
     set_time(&inode->atime_ns, &times->accessed);
     set_time(&inode->mtime_ns, &times->changed);
     state_changed_by(inode, times->changed.ns == UTIME_OMIT    ? IN_ACCESS
-                           : times->accessed.ns == UTIME_OMIT ? IN_MODIFY
-                                                              : IN_ATTRIB);
+                            : times->accessed.ns == UTIME_OMIT ? IN_MODIFY
+                                                               : IN_ATTRIB);
     return 0;
 }
 

@@ -94,7 +94,8 @@ static int64_t go_up(struct walk *walk, struct path_lookup *lookup)
     if (path_equal(location, search->root) || location.inode == location.mount->root)
         return (search->resolve_flags & RESOLVE_BENEATH) != 0 ? -EXDEV : 0;
     location.inode = location.inode->parent;
-    return is_in_its_mount(walk, location) ? arrive(walk, path_follow_mounts(location), lookup) : -ENOENT;
+    return is_in_its_mount(walk, location) ? arrive(walk, path_follow_mounts(location), lookup)
+                                           : -ENOENT;
 }
 
 static int64_t go_down(const struct walk *walk, struct path_lookup *lookup)
@@ -170,7 +171,8 @@ static int64_t follow_link(struct walk *walk, struct path_lookup *lookup)
     if (*link->target != '/')
         return arrive(walk, (struct path){lookup->dir_mount, lookup->dir}, lookup);
     lookup->dir = NULL;
-    return (search->resolve_flags & RESOLVE_BENEATH) != 0 ? -EXDEV : arrive(walk, search->root, lookup);
+    return (search->resolve_flags & RESOLVE_BENEATH) != 0 ? -EXDEV
+                                                          : arrive(walk, search->root, lookup);
 }
 
 /* One name further, which has so many bytes. */
@@ -322,7 +324,7 @@ int64_t tree_move(const struct path_lookup *old, const struct path_lookup *new)
 void tree_exchange(const struct path_lookup *one, const struct path_lookup *other)
 {
     dentries_exchange(directory_lookup(one->dir, one->name),
-                     directory_lookup(other->dir, other->name));
+                      directory_lookup(other->dir, other->name));
     inode_touch(one->dir);
     inode_touch(other->dir);
     one->inode->ctime_ns = other->inode->ctime_ns = other->dir->ctime_ns;
@@ -414,7 +416,8 @@ size_t path_format(struct path root_location, struct path location, char *path, 
     if (inode->nlink == 0 && inode->unlinked_dentry == NULL &&
         (inode->target == NULL || !put_before(made, &at, inode->target)))
         return 0;
-    for (const struct dentry *name; !path_equal(location, root_location) && step_up(&location, &name);) {
+    for (const struct dentry *name;
+         !path_equal(location, root_location) && step_up(&location, &name);) {
         if (name != NULL && !put_before(made, &at, name->name))
             return 0;
     }

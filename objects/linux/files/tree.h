@@ -25,34 +25,35 @@ struct inode {
     uint32_t mode; /* as stat has it: type and rights */
     uint32_t uid, gid;
     uint32_t rdev;
-    uint64_t ino;                            /* as stat has it; 0: it is the personality's own */
-    uint32_t nlink, open_count;                     /* freed when both are 0 */
-    uint64_t size;                             /* of a file's content, or a link's text */
+    uint64_t ino;                          /* as stat has it; 0: it is the personality's own */
+    uint32_t nlink, open_count;            /* freed when both are 0 */
+    uint64_t size;                         /* of a file's content, or a link's text */
     uint64_t mtime_ns, atime_ns, ctime_ns; /* the last: of what is known of the file */
-    struct pages pages;                         /* of a file */
-    char *target;                                 /* of a link, or what a memfd is called */
-    struct dentry *aliases;     /* all that lead to it; first the one that was made or opened last */
-    struct inode *parent;     /* of a folder; of others, where they were named last */
+    struct pages pages;                    /* of a file */
+    char *target;                          /* of a link, or what a memfd is called */
+    struct dentry *aliases; /* all that lead to it; first the one that was made or opened last */
+    struct inode *parent;   /* of a folder; of others, where they were named last */
     struct dentry *unlinked_dentry; /* the last one, if it has none any more and is still open */
-    struct attribute *xattrs; /* xattr.c */
-    struct lock *locks;           /* locks.c */
-    struct watch *watches;        /* inotify.c */
-    struct dentry *first;          /* of a folder, in the order of their birth; */
-    struct dentry *last;           /* ... */
-    struct dentry *index;          /* ... by their names */
-    struct dentry *listed;         /* ... where a listing stopped, as the next one goes on there */
-    bool is_linkable;            /* a file that never had a name */
-    uint64_t dentries_created;              /* ... how many there ever were */
-    uint32_t entries, directories;    /* ... how many there are, and folders among them */
+    struct attribute *xattrs;       /* xattr.c */
+    struct lock *locks;             /* locks.c */
+    struct watch *watches;          /* inotify.c */
+    struct dentry *first;           /* of a folder, in the order of their birth; */
+    struct dentry *last;            /* ... */
+    struct dentry *index;           /* ... by their names */
+    struct dentry *listed;          /* ... where a listing stopped, as the next one goes on there */
+    bool is_linkable;               /* a file that never had a name */
+    uint64_t dentries_created;      /* ... how many there ever were */
+    uint32_t entries, directories;  /* ... how many there are, and folders among them */
     const struct file_operations *device;
-    void *bound;     /* the socket that listens at this name; the pipe behind it; a terminal */
-    uint16_t generator;   /* selects its operations (node_operations.h); 0: a stored node */
-    int owner, item; /* if generated: a process, and one of its tasks or open files */
+    void *bound;        /* the socket that listens at this name; the pipe behind it; a terminal */
+    uint16_t generator; /* selects its operations (node_operations.h); 0: a stored node */
+    int owner, item;    /* if generated: a process, and one of its tasks or open files */
     struct volume *volume; /* NULL: the first one */
     struct mount *mounts;  /* that stand on it */
     uint64_t btime_ns;
-    uint32_t writers, exec_count; /* files open for that, processes whose program it is: never both */
-    uint16_t seals;            /* F_SEAL_...; only a memfd gets any */
+    uint32_t writers,
+        exec_count; /* files open for that, processes whose program it is: never both */
+    uint16_t seals; /* F_SEAL_...; only a memfd gets any */
     bool takes_seals;
     struct pipe_packets *packets; /* of the pipe in `bound`; NULL: it never had any */
     uint64_t reserved[2];
@@ -60,8 +61,8 @@ struct inode {
 
 struct dentry {
     struct dentry *next, *previous; /* in its folder */
-    struct dentry *children[2];        /* in the folder's index */
-    struct dentry *next_alias;       /* of the same node */
+    struct dentry *children[2];     /* in the folder's index */
+    struct dentry *next_alias;      /* of the same node */
     struct inode *dir, *inode;
     uint64_t number; /* the later, the higher: a folder can be read while it changes */
     uint32_t hash;
@@ -71,11 +72,11 @@ struct dentry {
 
 /* Where a path leads. */
 struct path_lookup {
-    struct inode *dir;                /* NULL: the root itself, or what no path leads to */
-    struct inode *inode;                  /* NULL: nothing has this name there yet */
+    struct inode *dir;               /* NULL: the root itself, or what no path leads to */
+    struct inode *inode;             /* NULL: nothing has this name there yet */
     struct mount *dir_mount, *mount; /* by which they were reached */
-    bool is_dot;                        /* the last name is `.` or `..` */
-    bool slash;                         /* behind the last name: only a folder can be meant */
+    bool is_dot;                     /* the last name is `.` or `..` */
+    bool slash;                      /* behind the last name: only a folder can be meant */
     char name[NAME_BYTES_MAX + 1];
 };
 
@@ -179,7 +180,7 @@ uint64_t inode_now_ns(void); /* as files have it (stat.c) */
 size_t inode_read(const struct inode *inode, uint64_t at, void *to, size_t bytes);
 /* The file grows if it has to. Returns what was written: less if memory ends. */
 size_t inode_write(struct inode *inode, uint64_t at, const void *from, size_t bytes);
-/* What is new reads as zeros and costs nothing. False: no file is so long, or node_clear_tail has
+/* What is new reads as zeros and costs nothing. False: no file is so long, or inode_clear_tail has
  * failed. Shrinking never fails. */
 bool inode_resize(struct inode *inode, uint64_t bytes);
 /* Clears stale bytes after the end of a cloned file (ficlone.h). False: there is no memory. */

@@ -27,8 +27,8 @@ static bool is_mapped(const struct volume *volume, const struct inode *inode)
             process->space == NULL ? NULL : space_region(process->space, 0);
         for (; region != NULL; region = region->next) {
             bool writes = region->shared && (region->refused & PROT_WRITE) == 0;
-            if (region->inode != NULL &&
-                (volume != NULL ? region->inode->volume == volume : region->inode == inode && writes))
+            if (region->inode != NULL && (volume != NULL ? region->inode->volume == volume
+                                                         : region->inode == inode && writes))
                 return true;
         }
     }

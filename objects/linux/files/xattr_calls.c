@@ -30,7 +30,9 @@ static int64_t check(const struct inode *inode, const char *name, bool writes)
     if (!volume_is_for_programs(volume_of(inode)) && !is_for_cgroup)
         return -EOPNOTSUPP;
     if (acl_is_name(name))
-        return S_ISLNK(inode->mode) ? -EOPNOTSUPP : writes && !credentials_own_inode(inode) ? -EPERM : 0;
+        return S_ISLNK(inode->mode)                      ? -EOPNOTSUPP
+               : writes && !credentials_own_inode(inode) ? -EPERM
+                                                         : 0;
     int64_t error = 0;
     if (begins_with(name, XATTR_TRUSTED_PREFIX)) {
         error = credentials_capable(cred, CAP_SYS_ADMIN) ? 0 : writes ? -EPERM : -ENODATA;
@@ -75,14 +77,15 @@ static int64_t set_list(struct inode *inode, const char *name, const void *value
     return 0;
 }
 
-static int64_t set(struct inode *inode, const char *name, const void *value, size_t bytes, int flags)
+static int64_t set(struct inode *inode, const char *name, const void *value, size_t bytes,
+                   int flags)
 {
     int64_t error = check(inode, name, true);
     if (error != 0)
         return error;
     const struct attribute *before = attributes_find(inode->xattrs, name);
-    size_t others = attributes_bytes(inode->xattrs) -
-                    (before == NULL ? 0 : strlen(name) + 1 + before->bytes);
+    size_t others =
+        attributes_bytes(inode->xattrs) - (before == NULL ? 0 : strlen(name) + 1 + before->bytes);
     if (others + strlen(name) + 1 + bytes > ATTRIBUTES_BYTES_MAX)
         return -ENOSPC;
     if (strcmp(name, XATTR_NAME_CAPS) == 0 && bytes > 0 && !capabilities_fit_file(value, bytes))

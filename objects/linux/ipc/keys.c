@@ -23,7 +23,8 @@ static bool is_in(const struct kern_ipc_perm *perm, uint32_t namespace)
     return perm != NULL && perm->mode >> MODE_BITS == namespace;
 }
 
-int64_t ipc_ids_find(const struct ipc_ids *table, int32_t key, int flags, struct kern_ipc_perm **found)
+int64_t ipc_ids_find(const struct ipc_ids *table, int32_t key, int flags,
+                     struct kern_ipc_perm **found)
 {
     uint32_t namespace = ipc_namespace_number();
     *found = NULL;
@@ -44,15 +45,15 @@ int64_t ipc_ids_add(struct ipc_ids *table, struct kern_ipc_perm *perm, int32_t k
     uint32_t place = 0, user = own->uids[EFFECTIVE], group = own->gids[EFFECTIVE];
     while (table->places[place] != NULL)
         place++;
-    *perm =
-        (struct kern_ipc_perm){.key = key,
-                       .number = (int32_t)((table->sequence++ << PLACE_BITS | place) & INT32_MAX),
-                       .user = user,
-                       .group = group,
-                       .cuid = user,
-                       .cgid = group,
-                       .mode = ((uint32_t)flags & 0777) | ipc_namespace_number() << MODE_BITS,
-                       .ctime_s = ipc_now_s()};
+    *perm = (struct kern_ipc_perm){
+        .key = key,
+        .number = (int32_t)((table->sequence++ << PLACE_BITS | place) & INT32_MAX),
+        .user = user,
+        .group = group,
+        .cuid = user,
+        .cgid = group,
+        .mode = ((uint32_t)flags & 0777) | ipc_namespace_number() << MODE_BITS,
+        .ctime_s = ipc_now_s()};
     table->places[place] = perm;
     table->count++;
     table->end = place < table->end ? table->end : place + 1;
@@ -81,7 +82,8 @@ void *ipc_ids_lookup(const struct ipc_ids *table, int number)
     return perm != NULL && perm->number == number ? perm : NULL;
 }
 
-static struct kern_ipc_perm *next_in(const struct ipc_ids *table, uint32_t namespace, uint64_t *place)
+static struct kern_ipc_perm *next_in(const struct ipc_ids *table, uint32_t namespace,
+                                     uint64_t *place)
 {
     while (*place < table->end && !is_in(table->places[*place], namespace))
         ++*place;
@@ -126,8 +128,9 @@ int64_t ipc_perm_check(const struct kern_ipc_perm *perm, unsigned wanted)
     bool in_group =
         credentials_has_group(own, perm->group) || credentials_has_group(own, perm->cgid);
     unsigned shift = owns(perm) ? 6 : in_group ? 3 : 0;
-    return (wanted & ~(perm->mode >> shift)) == 0 || credentials_capable(own, CAP_IPC_OWNER) ? 0
-                                                                                       : -EACCES;
+    return (wanted & ~(perm->mode >> shift)) == 0 || credentials_capable(own, CAP_IPC_OWNER)
+               ? 0
+               : -EACCES;
 }
 
 int64_t ipc_perm_may_change(const struct kern_ipc_perm *perm)
@@ -138,12 +141,12 @@ int64_t ipc_perm_may_change(const struct kern_ipc_perm *perm)
 void ipc_perm_stat(const struct kern_ipc_perm *perm, struct ipc64_perm *reported)
 {
     *reported = (struct ipc64_perm){.key = perm->key,
-                                .uid = perm->user,
-                                .gid = perm->group,
-                                .cuid = perm->cuid,
-                                .cgid = perm->cgid,
-                                .mode = ipc_perm_mode(perm),
-                                .seq = (uint16_t)(perm->number >> PLACE_BITS)};
+                                    .uid = perm->user,
+                                    .gid = perm->group,
+                                    .cuid = perm->cuid,
+                                    .cgid = perm->cgid,
+                                    .mode = ipc_perm_mode(perm),
+                                    .seq = (uint16_t)(perm->number >> PLACE_BITS)};
 }
 
 int64_t ipc_perm_set(struct kern_ipc_perm *perm, const struct ipc64_perm *wanted)

@@ -29,8 +29,9 @@ struct ipc_ids {
 };
 
 /* Of a call like shmget. 0 with *found NULL: a new one is to be made. -ENOENT, -EEXIST, -EACCES. */
-int64_t ipc_ids_find(const struct ipc_ids *table, int32_t key, int flags, struct kern_ipc_perm **found);
-/* After keyed_find, if there are fewer than KEYED_MAX. It is borrowed until keyed_remove. Returns
+int64_t ipc_ids_find(const struct ipc_ids *table, int32_t key, int flags,
+                     struct kern_ipc_perm **found);
+/* After ipc_ids_find, if there are fewer than IPC_IDS_MAX. It is borrowed until ipc_ids_remove. Returns
  * its number. */
 int64_t ipc_ids_add(struct ipc_ids *table, struct kern_ipc_perm *perm, int32_t key, int flags);
 void ipc_ids_remove(struct ipc_ids *table, const struct kern_ipc_perm *perm);
@@ -40,7 +41,7 @@ void *ipc_ids_at(const struct ipc_ids *table, int place);
 /* The first from *place on, which then is the place behind it. NULL: there is none. */
 void *ipc_ids_next(const struct ipc_ids *table, uint64_t *place);
 uint32_t ipc_ids_count(const struct ipc_ids *table);
-/* Like keyed_next, in any namespace, which that object leaves. The caller removes it. */
+/* Like ipc_ids_next, in any namespace, which that object leaves. The caller removes it. */
 void *ipc_ids_take_next(const struct ipc_ids *table, uint32_t namespace, uint64_t *place);
 /* What IPC_INFO returns. */
 int64_t ipc_ids_last_place(const struct ipc_ids *table);

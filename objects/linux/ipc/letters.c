@@ -39,7 +39,8 @@ void ipc_message_free(struct ipc_message *message)
     free(message);
 }
 
-void ipc_messages_insert(struct ipc_messages *messages, struct ipc_message *before, struct ipc_message *message)
+void ipc_messages_insert(struct ipc_messages *messages, struct ipc_message *before,
+                         struct ipc_message *message)
 {
     struct ipc_message **link = before == NULL ? &messages->first : &before->next;
     message->next = *link;

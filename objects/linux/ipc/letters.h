@@ -23,7 +23,8 @@ int64_t ipc_message_new(uint64_t from, size_t bytes, int64_t mark, struct ipc_me
 void ipc_message_free(struct ipc_message *message);
 /* `before`: the one behind which it stands; NULL: it is the first. The first takes it, the second
  * returns it. */
-void ipc_messages_insert(struct ipc_messages *messages, struct ipc_message *before, struct ipc_message *message);
+void ipc_messages_insert(struct ipc_messages *messages, struct ipc_message *before,
+                         struct ipc_message *message);
 struct ipc_message *ipc_messages_remove(struct ipc_messages *messages, struct ipc_message *before);
 void ipc_messages_clear(struct ipc_messages *messages);
 

@@ -3,7 +3,7 @@
 #ifndef OBJECTS_LINUX_IPC_LIMITS_H
 #define OBJECTS_LINUX_IPC_LIMITS_H
 
-#define IPC_IDS_MAX 32000   /* of each kind, as on Linux; places that were never used cost nothing */
+#define IPC_IDS_MAX 32000 /* of each kind, as on Linux; places that were never used cost nothing */
 #define SEGMENTS_MAX 4096 /* likewise */
 #define SEGMENT_BYTES_MAX (UINT64_MAX - (1u << 24)) /* as Linux tells it */
 #define IPC_IDS_PART_LINES 64 /* of a file in /proc/sysvipc that are made at a time */

@@ -93,12 +93,12 @@ static void queue_end(struct inode *inode)
 
 KEPT(180)
 static const struct file_operations queue_kind = {.seeks = true,
-                                            .mode = S_IFREG,
-                                            .open = queue_open,
-                                            .read = queue_read,
-                                            .poll = queue_ready,
-                                            .flush = queue_leave,
-                                            .evict = queue_end};
+                                                  .mode = S_IFREG,
+                                                  .open = queue_open,
+                                                  .read = queue_read,
+                                                  .poll = queue_ready,
+                                                  .flush = queue_leave,
+                                                  .evict = queue_end};
 
 /* --- Names ------------------------------------------------------------------------------------ */
 
@@ -149,7 +149,7 @@ static int64_t make_queue(struct path_lookup *lookup, uint32_t mode, const struc
         return -ENOMEM;
     }
     *queue = (struct mqueue){.count_max = (uint64_t)sizes->mq_maxmsg,
-                                  .message_bytes_max = (uint64_t)sizes->mq_msgsize};
+                             .message_bytes_max = (uint64_t)sizes->mq_msgsize};
     lookup->inode->device = &queue_kind;
     lookup->inode->bound = queue;
     lookup->inode->size = STATE_BYTES;
@@ -250,7 +250,8 @@ static void put_in_order(struct ipc_messages *messages, struct ipc_message *mess
     struct ipc_message *before = messages->last;
     if (before != NULL && before->mark < message->mark) {
         before = NULL;
-        for (struct ipc_message *next = messages->first; next->mark >= message->mark; next = next->next)
+        for (struct ipc_message *next = messages->first; next->mark >= message->mark;
+             next = next->next)
             before = next;
     }
     ipc_messages_insert(messages, before, message);
@@ -268,8 +269,8 @@ int64_t linux_mq_timedsend(int number, uint64_t from, size_t bytes, uint32_t pri
     if (file == NULL)
         return -EBADF;
     struct mqueue *queue = file->state;
-    error =
-        bytes > queue->message_bytes_max ? -EMSGSIZE : ipc_message_new(from, bytes, priority, &message);
+    error = bytes > queue->message_bytes_max ? -EMSGSIZE
+                                             : ipc_message_new(from, bytes, priority, &message);
     if (error != 0)
         return error;
     error = await_ready(file, POLLOUT, deadline_ns);
@@ -350,9 +351,9 @@ int64_t linux_mq_getsetattr(int number, uint64_t new, uint64_t old)
         return -EBADF;
     const struct mqueue *queue = file->state;
     const struct mq_attr reported = {.mq_flags = file->flags & O_NONBLOCK,
-                                 .mq_maxmsg = (long)queue->count_max,
-                                 .mq_msgsize = (long)queue->message_bytes_max,
-                                 .mq_curmsgs = (long)queue->ipc_messages.count};
+                                     .mq_maxmsg = (long)queue->count_max,
+                                     .mq_msgsize = (long)queue->message_bytes_max,
+                                     .mq_curmsgs = (long)queue->ipc_messages.count};
     if (new != 0)
         file->flags = (file->flags & ~(uint32_t)O_NONBLOCK) | (uint32_t)wanted.mq_flags;
     return old == 0 || program_give(old, &reported, sizeof reported) ? 0 : -EFAULT;

@@ -88,7 +88,7 @@ int64_t linux_msgsnd(int number, uint64_t from, size_t bytes, int flags)
 
 /* Of that type, of any other, the first of the lowest up to -type, or the one at that place. */
 static struct ipc_message *choose(const struct ipc_messages *messages, int64_t type, int flags,
-                             struct ipc_message **before)
+                                  struct ipc_message **before)
 {
     struct ipc_message *chosen = NULL, *previous = NULL;
     int64_t place = 0;
@@ -145,13 +145,13 @@ int64_t linux_msgrcv(int number, uint64_t to, size_t room, int64_t type, int fla
 static int64_t report_queue(const struct msg_queue *queue, uint64_t to)
 {
     struct msqid64_ds reported = {.msg_stime = (long)queue->sent_s,
-                              .msg_rtime = (long)queue->received_s,
-                              .msg_ctime = (long)queue->perm.ctime_s,
-                              .msg_cbytes = queue->ipc_messages.bytes,
-                              .msg_qnum = queue->ipc_messages.count,
-                              .msg_qbytes = queue->bytes_max,
-                              .msg_lspid = pid_of(queue->sender),
-                              .msg_lrpid = pid_of(queue->receiver)};
+                                  .msg_rtime = (long)queue->received_s,
+                                  .msg_ctime = (long)queue->perm.ctime_s,
+                                  .msg_cbytes = queue->ipc_messages.bytes,
+                                  .msg_qnum = queue->ipc_messages.count,
+                                  .msg_qbytes = queue->bytes_max,
+                                  .msg_lspid = pid_of(queue->sender),
+                                  .msg_lrpid = pid_of(queue->receiver)};
     ipc_perm_stat(&queue->perm, &reported.msg_perm);
     return program_give(to, &reported, sizeof reported) ? 0 : -EFAULT;
 }
@@ -159,13 +159,13 @@ static int64_t report_queue(const struct msg_queue *queue, uint64_t to)
 static int64_t report_of_all(bool now, uint64_t to)
 {
     struct msginfo reported = {.msgpool = now ? (int)ipc_ids_count(&msg_queues) : MSGPOOL,
-                           .msgmap = now ? 0 : MSGMAP,
-                           .msgtql = now ? 0 : MSGTQL,
-                           .msgmax = (int)sysctl_get(SYSCTL_MSGMAX),
-                           .msgmnb = (int)sysctl_get(SYSCTL_MSGMNB),
-                           .msgmni = (int)sysctl_get(SYSCTL_MSGMNI),
-                           .msgssz = MSGSSZ,
-                           .msgseg = MSGSEG};
+                               .msgmap = now ? 0 : MSGMAP,
+                               .msgtql = now ? 0 : MSGTQL,
+                               .msgmax = (int)sysctl_get(SYSCTL_MSGMAX),
+                               .msgmnb = (int)sysctl_get(SYSCTL_MSGMNB),
+                               .msgmni = (int)sysctl_get(SYSCTL_MSGMNI),
+                               .msgssz = MSGSSZ,
+                               .msgseg = MSGSEG};
     for (int i = 0; now && i < (int)msg_queues.end; i++) {
         const struct msg_queue *queue = ipc_ids_at(&msg_queues, i);
         reported.msgmap += queue == NULL ? 0 : (int)queue->ipc_messages.count;
@@ -249,8 +249,8 @@ int64_t proc_fill_queues(struct text *text, const struct inode *inode, uint64_t 
         const struct kern_ipc_perm *perm = &queue->perm;
         text_add(text, "%10d %10d  %4o  %10lu %10lu %5d %5d %5u %5u %5u %5u %10lu %10lu %10lu\n",
                  perm->key, perm->number, ipc_perm_mode(perm), queue->ipc_messages.bytes,
-                 queue->ipc_messages.count, pid_of(queue->sender), pid_of(queue->receiver), perm->user,
-                 perm->group, perm->cuid, perm->cgid, queue->sent_s, queue->received_s,
+                 queue->ipc_messages.count, pid_of(queue->sender), pid_of(queue->receiver),
+                 perm->user, perm->group, perm->cuid, perm->cgid, queue->sent_s, queue->received_s,
                  perm->ctime_s);
     }
     return 1;

@@ -213,8 +213,7 @@ static int64_t operate(int number, const struct sembuf *operations, size_t count
         if (deadline_ns != ABI_NEVER && abi_clock() >= deadline_ns)
             return -EAGAIN;
         struct semaphore *semaphore = &set->semaphores[operation->sem_num];
-        unsigned *waiting =
-            operation->sem_op == 0 ? &semaphore->semzcnt : &semaphore->semncnt;
+        unsigned *waiting = operation->sem_op == 0 ? &semaphore->semzcnt : &semaphore->semncnt;
         ++*waiting;
         error = task_wait(set, deadline_ns);
         if (set_of(number) != set)
@@ -269,8 +268,8 @@ int64_t linux_semop(int number, uint64_t operations, size_t count)
 static int64_t report_state(const struct set *set, uint64_t at)
 {
     struct semid64_ds reported = {.sem_otime = (long)set->operated_s,
-                              .sem_ctime = (long)set->perm.ctime_s,
-                              .sem_nsems = set->count};
+                                  .sem_ctime = (long)set->perm.ctime_s,
+                                  .sem_nsems = set->count};
     ipc_perm_stat(&set->perm, &reported.sem_perm);
     return program_give(at, &reported, sizeof reported) ? 0 : -EFAULT;
 }
@@ -278,15 +277,15 @@ static int64_t report_state(const struct set *set, uint64_t at)
 static int64_t report_limits(bool now, uint64_t at)
 {
     const struct seminfo reported = {.semmap = SEMMAP,
-                                 .semmni = (int)sysctl_get(SYSCTL_SEMMNI),
-                                 .semmns = (int)sysctl_get(SYSCTL_SEMMNS),
-                                 .semmnu = SEMMNU,
-                                 .semmsl = (int)sysctl_get(SYSCTL_SEMMSL),
-                                 .semopm = (int)sysctl_get(SYSCTL_SEMOPM),
-                                 .semume = SEMAPHORE_OPERATIONS_MAX,
-                                 .semusz = now ? (int)ipc_ids_count(&sets) : SEMUSZ,
-                                 .semvmx = SEMAPHORE_VALUE_MAX,
-                                 .semaem = now ? (int)semaphore_count : SEMAPHORE_VALUE_MAX};
+                                     .semmni = (int)sysctl_get(SYSCTL_SEMMNI),
+                                     .semmns = (int)sysctl_get(SYSCTL_SEMMNS),
+                                     .semmnu = SEMMNU,
+                                     .semmsl = (int)sysctl_get(SYSCTL_SEMMSL),
+                                     .semopm = (int)sysctl_get(SYSCTL_SEMOPM),
+                                     .semume = SEMAPHORE_OPERATIONS_MAX,
+                                     .semusz = now ? (int)ipc_ids_count(&sets) : SEMUSZ,
+                                     .semvmx = SEMAPHORE_VALUE_MAX,
+                                     .semaem = now ? (int)semaphore_count : SEMAPHORE_VALUE_MAX};
     return program_give(at, &reported, sizeof reported) ? ipc_ids_last_place(&sets) : -EFAULT;
 }
 
@@ -421,9 +420,9 @@ int64_t proc_fill_semaphores(struct text *text, const struct inode *inode, uint6
         if (set == NULL)
             return 0;
         const struct kern_ipc_perm *perm = &set->perm;
-        text_add(text, "%10d %10d  %4o %10u %5u %5u %5u %5u %10lu %10lu\n", perm->key,
-                 perm->number, ipc_perm_mode(perm), set->count, perm->user, perm->group,
-                 perm->cuid, perm->cgid, set->operated_s, perm->ctime_s);
+        text_add(text, "%10d %10d  %4o %10u %5u %5u %5u %5u %10lu %10lu\n", perm->key, perm->number,
+                 ipc_perm_mode(perm), set->count, perm->user, perm->group, perm->cuid, perm->cgid,
+                 set->operated_s, perm->ctime_s);
     }
     return 1;
 }

@@ -109,8 +109,8 @@ int64_t linux_shmat(int number, uint64_t at, int flags)
         (at != 0 && !replaces && !space_is_free(space, at, bytes)))
         return -EINVAL;
     bool writes = (flags & SHM_RDONLY) == 0, executes = (flags & SHM_EXEC) != 0;
-    int64_t error = ipc_perm_check(&segment->perm,
-                              MAY_READ | (writes ? MAY_WRITE : 0u) | (executes ? MAY_EXEC : 0u));
+    int64_t error = ipc_perm_check(&segment->perm, MAY_READ | (writes ? MAY_WRITE : 0u) |
+                                                       (executes ? MAY_EXEC : 0u));
     if (error != 0)
         return error;
     if (!replaces && space_bytes(space) + bytes > process_limit(process_current(), RLIMIT_AS))
@@ -119,7 +119,7 @@ int64_t linux_shmat(int number, uint64_t at, int flags)
                                 .shared = true,
                                 .refused = writes ? 0 : PROT_WRITE,
                                 .prot = PROT_READ | (writes ? PROT_WRITE : 0u) |
-                                          (executes ? PROT_EXEC : 0u)};
+                                        (executes ? PROT_EXEC : 0u)};
     what.inode->open_count++; /* SHM_REMAP may replace the last mapping of a removed segment */
     int64_t mapped = space_map(space, at, bytes, replaces, &what);
     if (mapped > 0) {
@@ -174,12 +174,12 @@ static uint64_t mappings_of(const struct segment *segment)
 static int64_t report_segment(const struct segment *segment, uint64_t to)
 {
     struct shmid64_ds reported = {.shm_segsz = segment->bytes,
-                              .shm_atime = (int64_t)segment->attached_s,
-                              .shm_dtime = (int64_t)segment->detached_s,
-                              .shm_ctime = (int64_t)segment->perm.ctime_s,
-                              .shm_cpid = pid_of(segment->creator_pid),
-                              .shm_lpid = pid_of(segment->last_process),
-                              .shm_nattch = mappings_of(segment)};
+                                  .shm_atime = (int64_t)segment->attached_s,
+                                  .shm_dtime = (int64_t)segment->detached_s,
+                                  .shm_ctime = (int64_t)segment->perm.ctime_s,
+                                  .shm_cpid = pid_of(segment->creator_pid),
+                                  .shm_lpid = pid_of(segment->last_process),
+                                  .shm_nattch = mappings_of(segment)};
     ipc_perm_stat(&segment->perm, &reported.shm_perm);
     return program_give(to, &reported, sizeof reported) ? 0 : -EFAULT;
 }
@@ -229,8 +229,7 @@ static int64_t change_segment(struct segment *segment, int command)
         return -EPERM;
     int64_t error = ipc_perm_may_change(perm);
     if (error == 0 && command != IPC_RMID) {
-        perm->mode =
-            (perm->mode & ~(uint32_t)SHM_LOCKED) | (command == SHM_LOCK ? SHM_LOCKED : 0u);
+        perm->mode = (perm->mode & ~(uint32_t)SHM_LOCKED) | (command == SHM_LOCK ? SHM_LOCKED : 0u);
     } else if (error == 0) {
         remove_segment(segment);
     }

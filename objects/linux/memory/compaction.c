@@ -99,7 +99,8 @@ static bool walk_entry(struct compaction_walk *walk, struct dentry **cursor)
         !pages_visit(&inode->pages, &walk->position, PAGE_UP(inode->size) / PAGE_BYTES, visit))
         return false;
     walk->position = 0;
-    *cursor = S_ISDIR(inode->mode) && inode->first != NULL ? inode->first : dentry_after_subtree(dentry);
+    *cursor =
+        S_ISDIR(inode->mode) && inode->first != NULL ? inode->first : dentry_after_subtree(dentry);
     return true;
 }
 

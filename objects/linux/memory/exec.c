@@ -162,12 +162,12 @@ static int64_t begin(struct process *process, struct loading *loading, struct sp
                      struct registers *registers)
 {
     credentials_exec(&process->cred, loading->inode, !mount_has(loading->image.mount, ST_NOSUID),
-                   process->tracer != 0 && !process->tracer_is_privileged);
-    if (process->cred.has_gained ||
-        process->cred.uids[EFFECTIVE] != process->cred.uids[REAL] ||
+                     process->tracer != 0 && !process->tracer_is_privileged);
+    if (process->cred.has_gained || process->cred.uids[EFFECTIVE] != process->cred.uids[REAL] ||
         process->cred.gids[EFFECTIVE] != process->cred.gids[REAL])
         process->pdeath_signal = 0; /* its parent must not choose a signal for it (prctl(2)) */
-    if (loading->loader != NULL && credentials_permit(credentials_current(), loading->loader, MAY_READ) != 0)
+    if (loading->loader != NULL &&
+        credentials_permit(credentials_current(), loading->loader, MAY_READ) != 0)
         process->cred.not_dumpable = true;
     process_set_exe(process, loading->image);
     process_set_space(process, space);

@@ -24,7 +24,7 @@ static Elf64_Phdr segment_of(const struct inode *inode, unsigned number)
 {
     Elf64_Phdr segment = {.p_type = PT_NULL};
     (void)inode_read(inode, header_of(inode).e_phoff + number * sizeof segment, &segment,
-                    sizeof segment);
+                     sizeof segment);
     return segment;
 }
 

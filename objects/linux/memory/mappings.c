@@ -71,7 +71,8 @@ static bool continues(const struct region *region, const struct region *next)
            region->shared == next->shared && region->inode == next->inode &&
            region->refused == next->refused && region->at_fork == next->at_fork &&
            region->flags == next->flags &&
-           (region->inode == NULL || region->offset + (region->end - region->first) == next->offset);
+           (region->inode == NULL ||
+            region->offset + (region->end - region->first) == next->offset);
 }
 
 void space_merge_regions(struct space *space, uint64_t at)

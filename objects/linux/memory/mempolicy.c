@@ -82,7 +82,8 @@ int64_t linux_mbind(uint64_t at, uint64_t bytes, uint32_t mode, uint64_t mask, u
         return policy;
     if ((flags & ~(uint32_t)(MPOL_MF_STRICT | MPOL_MF_MOVE | MPOL_MF_MOVE_ALL)) != 0)
         return -EINVAL;
-    if ((flags & MPOL_MF_MOVE_ALL) != 0 && !credentials_capable(credentials_current(), CAP_SYS_NICE))
+    if ((flags & MPOL_MF_MOVE_ALL) != 0 &&
+        !credentials_capable(credentials_current(), CAP_SYS_NICE))
         return -EPERM;
     if (at % PAGE_BYTES != 0 || end < at)
         return -EINVAL;

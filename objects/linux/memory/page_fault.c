@@ -28,8 +28,8 @@ static uint64_t count_missing(const struct region *region, uint64_t page, const 
     return count;
 }
 
-static enum outcome fault_in_zeros(struct space *space, const struct region *region, uint64_t *entry,
-                                uint64_t count)
+static enum outcome fault_in_zeros(struct space *space, const struct region *region,
+                                   uint64_t *entry, uint64_t count)
 {
     uint64_t frames = memcg_take_frames(&count, CHARGE_ANON);
     for (uint64_t i = 0; i < count; i++)
@@ -46,7 +46,7 @@ bool space_is_beyond(const struct region *region, uint64_t address)
 
 /* The file's own frames. Behind its last page there is nothing. */
 static enum outcome fault_in_file(struct space *space, const struct region *region, uint64_t page,
-                               uint64_t *entry, uint64_t count)
+                                  uint64_t *entry, uint64_t count)
 {
     uint64_t number = (region->offset + (page - region->first)) / PAGE_BYTES;
     if (space_is_beyond(region, page))
@@ -62,8 +62,8 @@ static enum outcome fault_in_file(struct space *space, const struct region *regi
         if (frame == 0)
             continue; /* a hole is filled when somebody looks there */
         frame_share(frame);
-        entry[i] = tables_entry_for(frame, region->prot,
-                                    region->shared && !pages_is_cloned(pages, frame));
+        entry[i] =
+            tables_entry_for(frame, region->prot, region->shared && !pages_is_cloned(pages, frame));
         space->tables.held++;
     }
     return DONE;
@@ -109,9 +109,10 @@ static enum outcome bring(struct space *space, uint64_t address, unsigned wanted
     if (entry == NULL)
         return NO_MEMORY;
     uint64_t count = count_missing(region, page, entry);
-    enum outcome outcome = count == 0             ? DONE
-                           : region->inode == NULL ? fault_in_zeros(space, region, entry, count)
-                                                  : fault_in_file(space, region, page, entry, count);
+    enum outcome outcome = count == 0 ? DONE
+                           : region->inode == NULL
+                               ? fault_in_zeros(space, region, entry, count)
+                               : fault_in_file(space, region, page, entry, count);
     if (outcome == DONE && wanted == PROT_WRITE && (*entry & ENTRY_WRITABLE) == 0)
         outcome = make_own(space, region, page, entry);
     return outcome;

@@ -26,7 +26,7 @@ static inline bool program_could_have(uint64_t at, size_t bytes)
 bool program_take(void *to, uint64_t from, size_t bytes);
 bool program_give(uint64_t to, const void *from, size_t bytes);
 
-/* A structure that grows with Linux's versions, of which the program has `told_bytes`: what it lacks
+/* A structure that grows with Linux's versions, of which the program has `reported_bytes`: what it lacks
  * is zeros, what it has more has to be. 0, -EFAULT, -E2BIG, or -EINVAL: it is below `bytes_min`. */
 int64_t program_take_growing(void *to, size_t bytes, uint64_t from, size_t reported_bytes,
                              size_t bytes_min);

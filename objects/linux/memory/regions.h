@@ -29,8 +29,8 @@ struct region {
     bool shared; /* what is written is the file's, and others see it */
     uint16_t flags;
     struct inode *inode; /* NULL: zeros */
-    uint64_t offset;   /* in the file, of `first`; 0 if there is none */
-    unsigned refused;  /* rights that it cannot get: those of the file as it was opened */
+    uint64_t offset;     /* in the file, of `first`; 0 if there is none */
+    unsigned refused;    /* rights that it cannot get: those of the file as it was opened */
     enum at_fork at_fork;
     /* The tree's: parts below and above, and of this with both: extent, and largest gap within. */
     struct region *below, *above;

@@ -11,8 +11,8 @@
 /* Stands at the beginning of its frame. */
 struct region_slab {
     struct region_slab *next, *previous; /* of those with a free place */
-    struct region *free;           /* linked by `next`: places that were used before */
-    uint32_t used, begun;          /* places; from `begun` on none was ever used */
+    struct region *free;                 /* linked by `next`: places that were used before */
+    uint32_t used, begun;                /* places; from `begun` on none was ever used */
 };
 
 #define PLACES ((PAGE_BYTES - sizeof(struct region_slab)) / sizeof(struct region))

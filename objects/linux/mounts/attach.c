@@ -153,7 +153,8 @@ static int64_t copy_tree(struct path from, enum extent extent, struct mount **tr
     for (struct mount *mount = top; error == 0 && mount != NULL; mount = mount->next) {
         if (mount != top && !comes_along(mount, from, extent))
             continue;
-        error = mount_new(mount == top ? from.inode : mount->root, mount->source, mount->flags, end);
+        error =
+            mount_new(mount == top ? from.inode : mount->root, mount->source, mount->flags, end);
         if (error != 0)
             break;
         mount->copy = *end;

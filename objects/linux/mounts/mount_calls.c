@@ -285,7 +285,8 @@ int64_t linux_umount2(uint64_t target, int flags)
     struct path location = path_follow_mounts(lookup_location(&lookup));
     if (!is_a_mount(location) || (flags & MNT_EXPIRE) != 0)
         return -EINVAL;
-    if (location.mount->point.mount == NULL || ((flags & MNT_DETACH) == 0 && is_busy(location.mount)))
+    if (location.mount->point.mount == NULL ||
+        ((flags & MNT_DETACH) == 0 && is_busy(location.mount)))
         return -EBUSY;
     mounts_unmount(location.mount);
     return 0;

@@ -52,16 +52,18 @@ static void report_room(const struct volume *volume, struct file_system *reporte
     uint64_t kept = (pages < FRAMES_SHARED_MAX ? pages : FRAMES_SHARED_MAX) / FRAMES_KEPT_SHARE;
     uint64_t free = left_of(frames_free(), kept);
     reported->blocks = volume == mount_first()->volume ? pages
-                   : volume->pages_max != 0        ? volume->pages_max
-                                                   : volume->pages + free;
-    reported->free_blocks = volume->pages_max != 0 ? left_of(volume->pages_max, volume->pages) : free;
+                       : volume->pages_max != 0        ? volume->pages_max
+                                                       : volume->pages + free;
+    reported->free_blocks =
+        volume->pages_max != 0 ? left_of(volume->pages_max, volume->pages) : free;
     reported->available_blocks = reported->free_blocks < free ? reported->free_blocks : free;
     if (volume == mount_first()->volume && volume->pages_max == 0 && !paging_world_fits()) {
         /* As on a disk, what is set aside is neither used nor available. */
         reported->blocks = abi_info()->memory_bytes / PAGE_BYTES;
         reported->free_blocks = reported->blocks - frames_used();
     }
-    reported->files = volume->inodes_max != 0 ? volume->inodes_max : volume->inodes + FILES_REPORTED;
+    reported->files =
+        volume->inodes_max != 0 ? volume->inodes_max : volume->inodes + FILES_REPORTED;
     reported->free_files = left_of(reported->files, volume->inodes);
 }
 
@@ -69,11 +71,11 @@ static int64_t report_system(struct path location, uint64_t to)
 {
     const struct volume *volume = volume_of(location.inode);
     struct file_system reported = {.type = type_of(location),
-                               .block_bytes = PAGE_BYTES,
-                               .fragment_bytes = PAGE_BYTES,
-                               .id = volume->number,
-                               .name_bytes_max = NAME_BYTES_MAX,
-                               .flags = ST_VALID};
+                                   .block_bytes = PAGE_BYTES,
+                                   .fragment_bytes = PAGE_BYTES,
+                                   .id = volume->number,
+                                   .name_bytes_max = NAME_BYTES_MAX,
+                                   .flags = ST_VALID};
     if (location.mount != NULL)
         reported.flags |= location.mount->flags | (volume->read_only ? ST_RDONLY : 0u);
     if (reported.type == TMPFS_MAGIC)

@@ -10,7 +10,7 @@
 
 static struct volume volumes[VOLUME_TYPES];
 static struct inode volume_roots[VOLUME_TYPES]; /* but for the first one's */
-static uint32_t last_volume_number;            /* of those that are not from volume_ids */
+static uint32_t last_volume_number;             /* of those that are not from volume_ids */
 STATE_VARIABLE(struct ida, volume_ids);
 STATE_VARIABLE(uint32_t, volume_count); /* that have one of them */
 STATE_VARIABLE(struct volume, cgroup_volume);

@@ -34,7 +34,7 @@ struct volume {
     uint64_t pages, inodes;
     uint64_t pages_max, inodes_max; /* 0: as many as there is memory for */
     struct inode *pid_namespace;    /* that a proc shows; held. NULL: the first */
-    struct volume *next, **link;   /* of those with programs' files, from the first one on */
+    struct volume *next, **link;    /* of those with programs' files, from the first one on */
     uint64_t reserved[1];
 };
 

@@ -21,11 +21,11 @@ struct shared_fdtable {
 
 struct context {
     struct context *next;
-    const struct task *task;                     /* NULL: it is the process's */
+    const struct task *task;                      /* NULL: it is the process's */
     struct inode *namespaces[CONTEXT_NAMESPACES]; /* held; NULL: the first of that kind */
-    struct shared_fdtable *files;                /* in place of the process's `fdtable` */
-    uint64_t fs_number;                          /* contexts with the same share the next three */
-    struct path *root, *cwd;                  /* in struct process, or below */
+    struct shared_fdtable *files;                 /* in place of the process's `fdtable` */
+    uint64_t fs_number;                           /* contexts with the same share the next three */
+    struct path *root, *cwd;                      /* in struct process, or below */
     uint32_t *umask;
     struct path own_root, own_cwd;
     uint32_t own_umask;

@@ -256,7 +256,8 @@ int64_t linux_unshare(uint64_t flags)
 static int64_t enter(uint32_t flags, struct inode *inode, const struct process *other)
 {
     bool changes_root = (flags & CLONE_NEWNS) != 0;
-    if (!may_change() || (changes_root && !credentials_capable(credentials_current(), CAP_SYS_CHROOT)))
+    if (!may_change() ||
+        (changes_root && !credentials_capable(credentials_current(), CAP_SYS_CHROOT)))
         return -EPERM;
     if ((flags & CLONE_NEWUSER) != 0 || process_current()->is_builtin ||
         (changes_root && context_shares_fs(true)))

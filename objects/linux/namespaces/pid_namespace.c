@@ -24,7 +24,7 @@ struct pid_entry {
 struct pid_namespace {
     struct pid_namespace *next;   /* of all but the first */
     struct pid_namespace *parent; /* its node is held */
-    struct inode *inode;            /* held by each process that is directly in it */
+    struct inode *inode;          /* held by each process that is directly in it */
     uint32_t depth;               /* 1: a child of the first */
     uint32_t members;             /* processes, with those of the namespaces below */
     int init_id, last_pid;
@@ -226,7 +226,8 @@ bool pid_namespace_contains(const struct pid_namespace *outer, const struct pid_
 
 bool pid_namespace_confines_caller(void)
 {
-    return pid_namespace_current() != NULL && !credentials_capable(credentials_current(), CAP_SYS_ADMIN);
+    return pid_namespace_current() != NULL &&
+           !credentials_capable(credentials_current(), CAP_SYS_ADMIN);
 }
 
 struct inode *pid_namespace_inode(const struct pid_namespace *pids)

@@ -91,8 +91,7 @@ static uint64_t visit_buffers(struct probe *probe, unsigned use, const struct re
     struct user_iovec iov = {registers->rsi, registers->rdx};
     uint64_t left = bytes_max;
     for (uint32_t i = 0; i < count && count <= IOVECS_MAX && left > 0; i++) {
-        if ((use & VECTOR) != 0 &&
-            !program_take(&iov, registers->rsi + i * sizeof iov, sizeof iov))
+        if ((use & VECTOR) != 0 && !program_take(&iov, registers->rsi + i * sizeof iov, sizeof iov))
             break;
         const uint64_t bytes = iov.bytes < left ? iov.bytes : left;
         if (probe != NULL)

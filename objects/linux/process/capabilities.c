@@ -61,8 +61,7 @@ void capabilities_begin(struct credentials *cred, const struct inode *program, b
     }
     if (no_new_privs)
         permitted &= cred->permitted;
-    if (has_own || users[EFFECTIVE] != users[REAL] ||
-        cred->gids[EFFECTIVE] != cred->gids[REAL])
+    if (has_own || users[EFFECTIVE] != users[REAL] || cred->gids[EFFECTIVE] != cred->gids[REAL])
         cred->ambient = 0;
     cred->has_gained = users[REAL] != 0 && (at_once || permitted != 0);
     cred->not_dumpable = cred->not_dumpable || cred->has_gained;
@@ -114,7 +113,7 @@ int64_t capabilities_control(int what, const uint64_t values[4])
         if (value > 1 || (cred->secure_bits & SECBIT_KEEP_CAPS_LOCKED) != 0)
             return value > 1 ? -EINVAL : -EPERM;
         return set_secure_bits(cred, (cred->secure_bits & ~(unsigned)SECBIT_KEEP_CAPS) |
-                                             value * SECBIT_KEEP_CAPS);
+                                         value * SECBIT_KEEP_CAPS);
     case PR_GET_SECUREBITS:
         return cred->secure_bits;
     case PR_SET_SECUREBITS:
@@ -175,10 +174,9 @@ int64_t linux_capget(uint64_t from, uint64_t user_at)
         return -ESRCH;
     const struct credentials *cred = task != NULL ? &task->cred : &zombie->cred;
     for (int64_t i = 0; i < 2; i++)
-        words[i] =
-            (struct capabilities){.effective = (uint32_t)(cred->effective >> (32 * i)),
-                                  .permitted = (uint32_t)(cred->permitted >> (32 * i)),
-                                  .inheritable = (uint32_t)(cred->inheritable >> (32 * i))};
+        words[i] = (struct capabilities){.effective = (uint32_t)(cred->effective >> (32 * i)),
+                                         .permitted = (uint32_t)(cred->permitted >> (32 * i)),
+                                         .inheritable = (uint32_t)(cred->inheritable >> (32 * i))};
     return program_give(user_at, words, (size_t)count * sizeof *words) ? 0 : -EFAULT;
 }
 

@@ -12,7 +12,7 @@ struct credentials;
 struct inode;
 
 /* The identity has the users for a new program. `program` NULL: its file lends nothing.
- * `gains_nothing`: it is permitted no capability that it was not permitted before. */
+ * `no_new_privs`: it is permitted no capability that it was not permitted before. */
 void capabilities_begin(struct credentials *cred, const struct inode *program, bool no_new_privs);
 /* Whether it can be the value of a file's XATTR_NAME_CAPS. */
 bool capabilities_fit_file(const void *value, size_t bytes);

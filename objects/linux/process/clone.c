@@ -212,12 +212,12 @@ int64_t linux_clone(uint64_t flags, uint64_t stack, uint64_t parent_id, uint64_t
                     uint64_t tls)
 {
     const struct clone_request request = {.flags = flags & ~(uint64_t)CSIGNAL & UINT32_MAX,
-                                .exit_signal = (int)(flags & CSIGNAL),
-                                .stack = stack,
-                                .parent_id = parent_id,
-                                .child_id = child_id,
-                                .tls = tls,
-                                .pidfd = parent_id};
+                                          .exit_signal = (int)(flags & CSIGNAL),
+                                          .stack = stack,
+                                          .parent_id = parent_id,
+                                          .child_id = child_id,
+                                          .tls = tls,
+                                          .pidfd = parent_id};
     bool both = (flags & CLONE_PIDFD) != 0 && (flags & CLONE_PARENT_SETTID) != 0;
     return both ? -EINVAL : clone(&request);
 }
@@ -238,13 +238,13 @@ int64_t linux_clone3(uint64_t arguments, uint64_t bytes)
         (wanted.cgroup > INT32_MAX || bytes < CLONE_ARGS_SIZE_VER2))
         return -EINVAL;
     const struct clone_request request = {.flags = wanted.flags,
-                                .cgroup = (int)wanted.cgroup,
-                                .exit_signal = (int)wanted.exit_signal,
-                                .stack = wanted.stack + wanted.stack_size,
-                                .parent_id = wanted.parent_tid,
-                                .child_id = wanted.child_tid,
-                                .tls = wanted.tls,
-                                .pidfd = wanted.pidfd};
+                                          .cgroup = (int)wanted.cgroup,
+                                          .exit_signal = (int)wanted.exit_signal,
+                                          .stack = wanted.stack + wanted.stack_size,
+                                          .parent_id = wanted.parent_tid,
+                                          .child_id = wanted.child_tid,
+                                          .tls = wanted.tls,
+                                          .pidfd = wanted.pidfd};
     return clone(&request);
 }
 

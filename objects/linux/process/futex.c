@@ -23,8 +23,9 @@ static bool find_key(uint64_t word, bool private, struct futex_key *key)
     if (!private && (region == NULL || region->first > word))
         return false;
     bool shared = region != NULL && region->shared;
-    *key = shared ? (struct futex_key){region->inode, region->offset + (word - region->first), false}
-                  : (struct futex_key){space, word, private};
+    *key = shared
+               ? (struct futex_key){region->inode, region->offset + (word - region->first), false}
+               : (struct futex_key){space, word, private};
     return true;
 }
 

@@ -49,7 +49,8 @@ static const _Alignas(64) uint8_t initial[FPU_BYTES] = {0x7f, 0x03, [MXCSR] = 0x
 /* NULL: the task has not begun yet. */
 static uint8_t *fpu_of(struct registers *registers)
 {
-    return registers != &task_current()->initial_registers ? (uint8_t *)registers - FPU_BYTES : NULL;
+    return registers != &task_current()->initial_registers ? (uint8_t *)registers - FPU_BYTES
+                                                           : NULL;
 }
 
 void fpu_reset(struct registers *registers)
@@ -113,7 +114,8 @@ static void clear_gaps(uint8_t *fpu)
 /* What the program may have written there must not make the processor fault. */
 bool fpu_set(struct task *task, const uint8_t image[FPU_BYTES])
 {
-    if (task->registers == &task->initial_registers || image[MXCSR + 2] != 0 || image[MXCSR + 3] != 0)
+    if (task->registers == &task->initial_registers || image[MXCSR + 2] != 0 ||
+        image[MXCSR + 3] != 0)
         return false;
     uint8_t *fpu = (uint8_t *)task->registers - FPU_BYTES;
     uint64_t parts;

@@ -32,11 +32,12 @@ bool credentials_capable(const struct credentials *cred, int capability)
     return (cred->effective >> capability & 1) != 0;
 }
 
-int64_t credentials_permit(const struct credentials *cred, const struct inode *inode, unsigned wanted)
+int64_t credentials_permit(const struct credentials *cred, const struct inode *inode,
+                           unsigned wanted)
 {
-    unsigned shift = inode->uid == cred->uids[FILE_SYSTEM]    ? 6
+    unsigned shift = inode->uid == cred->uids[FILE_SYSTEM]     ? 6
                      : credentials_has_group(cred, inode->gid) ? 3
-                                                                 : 0;
+                                                               : 0;
     bool allows;
     if (inode->xattrs == NULL || shift == 6 || !acl_decides(inode, cred, wanted, &allows))
         allows = (wanted & ~(inode->mode >> shift)) == 0;
@@ -124,7 +125,8 @@ void credentials_become(struct credentials *cred, uint32_t user, uint32_t group)
     set_users(cred, user, user, user);
 }
 
-void credentials_exec(struct credentials *cred, const struct inode *program, bool lends, bool traced)
+void credentials_exec(struct credentials *cred, const struct inode *program, bool lends,
+                      bool traced)
 {
     traced = traced || context_shares_fs(false); /* another process could change its directory */
     bool sets_ids =
@@ -136,8 +138,7 @@ void credentials_exec(struct credentials *cred, const struct inode *program, boo
     if ((program->mode & (S_ISGID | S_IXGRP)) == (S_ISGID | S_IXGRP) && sets_ids)
         group = program->gid;
     set_groups(cred, cred->gids[REAL], group, group);
-    cred->not_dumpable =
-        is_unreadable || user != cred->uids[REAL] || group != cred->gids[REAL];
+    cred->not_dumpable = is_unreadable || user != cred->uids[REAL] || group != cred->gids[REAL];
     cred->uids[EFFECTIVE] = cred->uids[SAVED] = cred->uids[FILE_SYSTEM] = user;
     capabilities_begin(cred, lends ? program : NULL, traced || cred->no_new_privs);
 }
@@ -300,7 +301,7 @@ int64_t linux_getegid(void)
 }
 
 static int64_t copy_out_three(const uint32_t ids[IDS], uint64_t real, uint64_t effective,
-                          uint64_t saved)
+                              uint64_t saved)
 {
     return program_give(real, &ids[REAL], sizeof *ids) &&
                    program_give(effective, &ids[EFFECTIVE], sizeof *ids) &&

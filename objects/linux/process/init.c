@@ -81,7 +81,8 @@ void init_adopt(struct process *orphan)
 {
     const struct process *first = init_process();
     const bool is_child_subreaper = first != NULL && !descends_from(first, orphan->id);
-    const bool is_own = is_child_subreaper && (init_is_of_system(first) || descends_from(orphan, INIT_ID));
+    const bool is_own =
+        is_child_subreaper && (init_is_of_system(first) || descends_from(orphan, INIT_ID));
     orphan->parent = is_child_subreaper ? INIT_ID : 0;
     orphan->parent_task = is_own ? INIT_ID : 0;
 }

@@ -137,8 +137,8 @@ void process_set_exe(struct process *process, struct path image)
     const struct credentials *cred = &process->cred;
     set_image(process, image);
     timers_end(process);
-    if (cred->uids[EFFECTIVE] != cred->uids[REAL] ||
-        cred->gids[EFFECTIVE] != cred->gids[REAL] || cred->has_gained)
+    if (cred->uids[EFFECTIVE] != cred->uids[REAL] || cred->gids[EFFECTIVE] != cred->gids[REAL] ||
+        cred->has_gained)
         process->pdeath_signal = 0;
     for (struct process *child = processes_next(NULL); child != NULL;
          child = processes_next(child)) {
@@ -235,7 +235,8 @@ static bool inherit(struct process *process, const struct process *from)
     process->cpu_ns = process->children_cpu_ns = 0;
     process->maxrss_pages = process->children_maxrss_pages = 0;
     process->stop_status = process->tracer = process->pdeath_signal = 0;
-    process->is_vfork_child = process->stopped = process->did_exec = process->is_child_subreaper = false;
+    process->is_vfork_child = process->stopped = process->did_exec = process->is_child_subreaper =
+        false;
     process->watched = process->is_builtin = false;
     process->cwd = *process_cwd(process_current());
     process->root = *process_root(process_current());

@@ -22,23 +22,24 @@ struct process {
     unsigned tasks;
     struct task *first; /* of them */
     bool ending, ended; /* its tasks are to end; all have ended and the parent was not told yet */
-    bool is_vfork_child; /* the space is its parent's, which waits until it has another one or has ended */
-    bool shares_space;  /* the space with another process, now or before */
-    int status;   /* as wait4 tells it */
-    bool watched; /* by a way in, which reaps it when it has ended */
-    bool did_exec;      /* a program since it was born */
-    bool is_child_subreaper;         /* children of its children that are left alone */
-    bool stopped;        /* by a signal, until another one */
-    int stop_status;     /* its parent was not told yet of a stop, or of going on; 0: it was */
-    int exit_signal;      /* for its parent */
-    int pdeath_signal;   /* for itself, when the task that made it ends; 0: none */
-    int parent_task;     /* that made it */
+    bool
+        is_vfork_child; /* the space is its parent's, which waits until it has another one or has ended */
+    bool shares_space;       /* the space with another process, now or before */
+    int status;              /* as wait4 tells it */
+    bool watched;            /* by a way in, which reaps it when it has ended */
+    bool did_exec;           /* a program since it was born */
+    bool is_child_subreaper; /* children of its children that are left alone */
+    bool stopped;            /* by a signal, until another one */
+    int stop_status;         /* its parent was not told yet of a stop, or of going on; 0: it was */
+    int exit_signal;         /* for its parent */
+    int pdeath_signal;       /* for itself, when the task that made it ends; 0: none */
+    int parent_task;         /* that made it */
     int tracer;          /* the process that traces its first thread; 0: none (tracing/tracee.h) */
     int trace_signal;    /* unused */
     struct task *traced; /* unused */
     struct space *space;
     struct path cwd, root;
-    struct path exe; /* the file of its program */
+    struct path exe;  /* the file of its program */
     uint32_t exec_id; /* identifies the program that it runs: each fork and exec gets a new one */
     struct signals pending;
     struct fdtable fdtable; /* its open files */
@@ -50,10 +51,10 @@ struct process {
     int io_priority;
     struct scheduling scheduling;             /* of its last task, once that has ended */
     int16_t oom_score_adj, oom_score_adj_min; /* memory/oom.h; the least without a right */
-    uint64_t timer_slack_ns;                        /* by which its timers may be late, as it has said; */
-    bool thp_disabled;                   /* ... which all are; */
+    uint64_t timer_slack_ns;                  /* by which its timers may be late, as it has said; */
+    bool thp_disabled;                        /* ... which all are; */
     uint32_t personality;                     /* ... and so on: they are but told again */
-    bool membarrier_registered[2];                    /* as it has said to membarrier */
+    bool membarrier_registered[2];            /* as it has said to membarrier */
     /* Part of the world itself: kill(-1) and the OOM killer spare it. See also entry/hooks.h. */
     bool is_builtin;
     bool tracer_is_privileged; /* it had CAP_SYS_PTRACE when tracing began */
@@ -66,9 +67,9 @@ struct process {
     uint16_t coredump_filter; /* exclusive or CORE_FILTER_DEFAULT */
     uint8_t stop_signal;      /* by which it has stopped */
     bool dumps_core;
-    bool ends_at_once;                /* SIGKILL came while it was ending */
-    bool has_left_terminal;           /* that of its session, by TIOCNOTTY */
-    struct credentials cred;         /* of its first task */
+    bool ends_at_once;                 /* SIGKILL came while it was ending */
+    bool has_left_terminal;            /* that of its session, by TIOCNOTTY */
+    struct credentials cred;           /* of its first task */
     uint64_t rlimits[RLIM_NLIMITS][2]; /* what holds, and how far the program may raise it */
     struct signal_action actions[SIGNALS];
     uint64_t start_ns;
@@ -93,7 +94,7 @@ void process_finish(struct process *process);
 void process_announce_end(struct process *process);
 /* For a process or a task; nobody has it. */
 int process_new_id(void);
-/* The access check of ptrace(2), by the current task's ids REAL or FOR_FILES. All tasks of a
+/* The access check of ptrace(2), by the current task's ids REAL or FILE_SYSTEM. All tasks of a
  * process share its memory and files, so each one must allow it. */
 bool process_may_access(const struct process *process, unsigned by);
 /* From or to the memory of any process; returns bytes, or -EIO where nothing can stand. */

@@ -38,7 +38,8 @@ int64_t linux_prlimit64(int id, unsigned resource, uint64_t new, uint64_t old)
         return -EFAULT;
     if (task == NULL)
         return -ESRCH;
-    if (task->process != process_current() && !credentials_capable(credentials_current(), CAP_SYS_RESOURCE) &&
+    if (task->process != process_current() &&
+        !credentials_capable(credentials_current(), CAP_SYS_RESOURCE) &&
         !credentials_is_same_user(&task->cred, REAL))
         return -EPERM;
     uint64_t *limits = task->process->rlimits[resource], before[2];

@@ -65,9 +65,8 @@ static bool next_meant(struct meant *meant, int which, int id)
         if (process == NULL)
             return false;
         task = task != NULL ? task : process->first;
-        *meant = task != NULL
-                     ? (struct meant){process, task, &task->cred, &task->scheduling}
-                     : (struct meant){process, NULL, &process->cred, &process->scheduling};
+        *meant = task != NULL ? (struct meant){process, task, &task->cred, &task->scheduling}
+                              : (struct meant){process, NULL, &process->cred, &process->scheduling};
         const int its[] = {task != NULL ? task->id : process->id, process->pgid,
                            (int)meant->cred->uids[REAL]};
         if (its[which] == wanted && (which != PRIO_USER || pid_of(process->id) != 0))
@@ -167,9 +166,11 @@ static int64_t change(struct task *task, int class, int priority, int nice, bool
     nice = class == SCHED_IDLE ? now->nice : nice;
     bool rises = nice < now->nice || (now->policy == SCHED_IDLE && class != SCHED_IDLE);
     if (!scheduling_may_change(&task->cred) || (rises && !may_have_nice(task->process, nice)) ||
-        (now->resets_on_fork && !resets && !credentials_capable(credentials_current(), CAP_SYS_NICE)))
+        (now->resets_on_fork && !resets &&
+         !credentials_capable(credentials_current(), CAP_SYS_NICE)))
         return -EPERM;
-    *now = (struct scheduling){.nice = (int16_t)nice, .policy = (uint8_t) class, .resets_on_fork = resets};
+    *now = (struct scheduling){
+        .nice = (int16_t)nice, .policy = (uint8_t) class, .resets_on_fork = resets};
     return 0;
 }
 
@@ -177,9 +178,9 @@ int64_t linux_sched_getscheduler(int id)
 {
     struct task *task;
     int64_t error = find(id, &task);
-    return error != 0
-               ? error
-               : task->scheduling.policy | (task->scheduling.resets_on_fork ? SCHED_RESET_ON_FORK : 0);
+    return error != 0 ? error
+                      : task->scheduling.policy |
+                            (task->scheduling.resets_on_fork ? SCHED_RESET_ON_FORK : 0);
 }
 
 int64_t linux_sched_setscheduler(int id, int class, uint64_t parameter)
@@ -255,10 +256,11 @@ int64_t linux_sched_getattr(int id, uint64_t user_at, uint32_t bytes, uint32_t f
     int64_t error = !fits || flags != 0 ? -EINVAL : find(id, &task);
     if (error != 0)
         return error;
-    const struct attributes now = {.bytes = sizeof now,
-                                   .class = task->scheduling.policy,
-                                   .flags = task->scheduling.resets_on_fork ? SCHED_FLAG_RESET_ON_FORK : 0,
-                                   .nice = task->scheduling.nice};
+    const struct attributes now = {
+        .bytes = sizeof now,
+        .class = task->scheduling.policy,
+        .flags = task->scheduling.resets_on_fork ? SCHED_FLAG_RESET_ON_FORK : 0,
+        .nice = task->scheduling.nice};
     return program_give(user_at, &now, sizeof now) ? 0 : -EFAULT;
 }
 
@@ -297,8 +299,8 @@ int64_t linux_sched_setattr(int id, uint64_t from, uint32_t flags)
     const struct scheduling now = task->scheduling;
     bool keeps_rest = (wanted.flags & SCHED_FLAG_KEEP_PARAMS) != 0;
     bool keeps_class = (wanted.flags & SCHED_FLAG_KEEP_POLICY) != 0;
-    return change(task, keeps_class || keeps_rest ? now.policy : (int)wanted.class,
-                  keeps_rest ? 0 : (int)wanted.priority,
-                  keeps_rest ? now.nice : nice_of(wanted.nice),
-                  keeps_class ? now.resets_on_fork : (wanted.flags & SCHED_FLAG_RESET_ON_FORK) != 0);
+    return change(
+        task, keeps_class || keeps_rest ? now.policy : (int)wanted.class,
+        keeps_rest ? 0 : (int)wanted.priority, keeps_rest ? now.nice : nice_of(wanted.nice),
+        keeps_class ? now.resets_on_fork : (wanted.flags & SCHED_FLAG_RESET_ON_FORK) != 0);
 }

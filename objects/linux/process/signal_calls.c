@@ -115,5 +115,6 @@ int64_t linux_rt_sigtimedwait(uint64_t set, uint64_t user_at, uint64_t timeout, 
         return -EINVAL;
     uint64_t deadline_ns = timeout == 0 ? ABI_NEVER : deadline_after(&time);
     int64_t number = wait_for(wanted & ~SIGNALS_ALWAYS, deadline_ns, &info);
-    return number > 0 && user_at != 0 && !program_give(user_at, &info, sizeof info) ? -EFAULT : number;
+    return number > 0 && user_at != 0 && !program_give(user_at, &info, sizeof info) ? -EFAULT
+                                                                                    : number;
 }

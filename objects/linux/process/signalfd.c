@@ -87,11 +87,11 @@ static void signals_describe(const struct file *file, struct text *text)
 
 KEPT(101)
 static const struct file_operations signals_kind = {.name = "[signalfd]",
-                                              .mode = 0600,
-                                              .read = signals_read,
-                                              .poll = signals_ready,
-                                              .close = signals_close,
-                                              .show_fdinfo = signals_describe};
+                                                    .mode = 0600,
+                                                    .read = signals_read,
+                                                    .poll = signals_ready,
+                                                    .close = signals_close,
+                                                    .show_fdinfo = signals_describe};
 
 int64_t linux_signalfd4(int fd, uint64_t mask, size_t bytes, uint32_t flags)
 {

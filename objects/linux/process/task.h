@@ -25,7 +25,7 @@
  * call begins. */
 struct call_record {
     bool again;           /* it is made again */
-    bool is_unwinding;      /* task_wait has said so: the call frees what it holds, and leaves */
+    bool is_unwinding;    /* task_wait has said so: the call frees what it holds, and leaves */
     int made;             /* the child that it has made */
     uint64_t deadline_ns; /* until when it waits; 0: none was set */
     uint64_t done;        /* bytes that it has taken or given */
@@ -64,7 +64,7 @@ struct task {
     struct file *held[2];    /* files that stay open until the call ends */
     struct call_record record;
     uint64_t fs_base, gs_base;
-    uint64_t robust_list;    /* of locks that it may hold when it ends */
+    uint64_t robust_list;     /* of locks that it may hold when it ends */
     uint64_t clear_child_tid; /* a word, and who waits there for it is woken; 0: none */
     struct alternate_stack sigaltstack;
     struct credentials cred;
@@ -77,11 +77,11 @@ struct task {
     uint8_t memory_policy;   /* memory/mempolicy.c */
     uint8_t unchecked_pages; /* paging/paging.c */
     uint8_t reserved[6];
-    uint32_t left_call;      /* see task_call */
-    uint8_t seccomp_mode;    /* SECCOMP_MODE_... */
-    bool is_traced;          /* tracing/tracee.h, */
-    uint8_t due_stops;       /* ... likewise */
-    uint8_t mce_policy;      /* PR_MCE_KILL_..., exclusive or the default */
+    uint32_t left_call;                 /* see task_call */
+    uint8_t seccomp_mode;               /* SECCOMP_MODE_... */
+    bool is_traced;                     /* tracing/tracee.h, */
+    uint8_t due_stops;                  /* ... likewise */
+    uint8_t mce_policy;                 /* PR_MCE_KILL_..., exclusive or the default */
     struct registers initial_registers; /* what it starts with */
 };
 

@@ -161,11 +161,11 @@ static bool give(struct usage usage, uint64_t pages, uint64_t at)
     const struct linux_time user = linux_time_of(usage.user_ns);
     const struct linux_time system = linux_time_of(usage.system_ns);
     const struct rusage reported = {.ru_utime = {user.s, user.ns / 1000},
-                                .ru_stime = {system.s, system.ns / 1000},
-                                .ru_maxrss = (long)(pages * PAGE_BYTES / 1024),
-                                .ru_minflt = (long)usage.faults,
-                                .ru_nvcsw = (long)usage.waits,
-                                .ru_nivcsw = (long)usage.preemptions};
+                                    .ru_stime = {system.s, system.ns / 1000},
+                                    .ru_maxrss = (long)(pages * PAGE_BYTES / 1024),
+                                    .ru_minflt = (long)usage.faults,
+                                    .ru_nvcsw = (long)usage.waits,
+                                    .ru_nivcsw = (long)usage.preemptions};
     return program_give(at, &reported, sizeof reported);
 }
 
@@ -183,7 +183,8 @@ int64_t linux_getrusage(int who, uint64_t user_at)
     if (who < RUSAGE_CHILDREN || who > RUSAGE_THREAD)
         return -EINVAL;
     if (who == RUSAGE_CHILDREN)
-        return give(usage_of_children(process), process->children_maxrss_pages, user_at) ? 0 : -EFAULT;
+        return give(usage_of_children(process), process->children_maxrss_pages, user_at) ? 0
+                                                                                         : -EFAULT;
     const struct usage usage =
         who == RUSAGE_SELF ? usage_of_process(process) : usage_of_task(task_current());
     return give(usage, most_pages_of(process), user_at) ? 0 : -EFAULT;
@@ -307,6 +308,6 @@ void usage_reap(struct process *parent, const struct process *child)
 {
     add(&account_of(parent)->children, usage_with_children(child));
     parent->children_cpu_ns += child->cpu_ns + child->children_cpu_ns;
-    parent->children_maxrss_pages = greater(parent->children_maxrss_pages,
-                                          greater(child->maxrss_pages, child->children_maxrss_pages));
+    parent->children_maxrss_pages = greater(
+        parent->children_maxrss_pages, greater(child->maxrss_pages, child->children_maxrss_pages));
 }

@@ -23,15 +23,15 @@ struct signal_info wait_info(int pid, uint32_t user, int status)
 {
     bool stopped = (status & 255) == 127, exited = (status & 127) == 0;
     return (struct signal_info){.number = SIGCHLD,
-                                .code = status == STATUS_CONTINUED                    ? CLD_CONTINUED
+                                .code = status == STATUS_CONTINUED           ? CLD_CONTINUED
                                         : stopped                            ? CLD_STOPPED
                                         : exited                             ? CLD_EXITED
                                         : (status & STATUS_CORE_DUMPED) != 0 ? CLD_DUMPED
                                                                              : CLD_KILLED,
                                 .words = {(uint32_t)pid | (uint64_t)user << 32,
-                                          status == STATUS_CONTINUED   ? SIGCONT
-                                          : stopped || exited ? (uint64_t)(status >> 8 & 255)
-                                                              : (uint64_t)(status & 127)}};
+                                          status == STATUS_CONTINUED ? SIGCONT
+                                          : stopped || exited        ? (uint64_t)(status >> 8 & 255)
+                                                                     : (uint64_t)(status & 127)}};
 }
 
 struct signal_info process_info(const struct process *process, const struct process *receiver,
@@ -195,8 +195,8 @@ int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t
     bool is_told = true;
     if (found.id != 0) {
         reported = found.tracee != NULL
-                   ? tracee_wait_info(found.tracee)
-                   : process_info(found.process, process_current(), SIGCHLD, found.status);
+                       ? tracee_wait_info(found.tracee)
+                       : process_info(found.process, process_current(), SIGCHLD, found.status);
         is_told = usage_give_of_child(found.process, usage);
         if ((options & WNOWAIT) == 0)
             take_change(&found);

@@ -69,8 +69,9 @@ struct process *proc_process(const struct inode *inode)
 struct task *proc_task(const struct inode *inode)
 {
     struct task *task = task_of(inode->item != 0 ? inode->item : inode->owner);
-    return task != NULL && task->process->id == inode->owner && proc_pid(inode, task->id) != 0 ? task
-                                                                                             : NULL;
+    return task != NULL && task->process->id == inode->owner && proc_pid(inode, task->id) != 0
+               ? task
+               : NULL;
 }
 
 /* --- Text that is made when it is read -------------------------------------------------------- */
@@ -153,11 +154,11 @@ static void filled_close(struct file *file)
 
 KEPT(070)
 const struct file_operations file_filled = {.seeks = true,
-                                      .mode = S_IFREG | 0444,
-                                      .open = filled_open,
-                                      .read = filled_read,
-                                      .write = filled_write,
-                                      .close = filled_close};
+                                            .mode = S_IFREG | 0444,
+                                            .open = filled_open,
+                                            .read = filled_read,
+                                            .write = filled_write,
+                                            .close = filled_close};
 
 static int64_t changing_open(struct file *file)
 {
@@ -182,12 +183,12 @@ static unsigned changing_ready(struct file *file)
 
 KEPT(183)
 const struct file_operations file_changing = {.seeks = true,
-                                        .mode = S_IFREG | 0444,
-                                        .open = changing_open,
-                                        .read = filled_read,
-                                        .write = filled_write,
-                                        .poll = changing_ready,
-                                        .close = filled_close};
+                                              .mode = S_IFREG | 0444,
+                                              .open = changing_open,
+                                              .read = filled_read,
+                                              .write = filled_write,
+                                              .poll = changing_ready,
+                                              .close = filled_close};
 
 /* --- Long text, which is made in parts -------------------------------------------------------- */
 
@@ -246,12 +247,12 @@ static uint64_t parts_due_ns(const struct file *file)
 
 KEPT(077)
 static const struct file_operations file_parts = {.seeks = true,
-                                            .mode = S_IFREG | 0444,
-                                            .open = parts_open,
-                                            .read = parts_read,
-                                            .write = filled_write,
-                                            .due_ns = parts_due_ns,
-                                            .close = filled_close};
+                                                  .mode = S_IFREG | 0444,
+                                                  .open = parts_open,
+                                                  .read = parts_read,
+                                                  .write = filled_write,
+                                                  .due_ns = parts_due_ns,
+                                                  .close = filled_close};
 
 /* --- Operations of nodes ---------------------------------------------------------------------- */
 
@@ -391,8 +392,8 @@ static void refresh(struct inode *inode, const struct process *process, int item
 }
 
 /* Finds the entry, or makes it. `process` NULL: it is of none. */
-static struct inode *add(struct inode *dir, const char *name, enum proc_table table,
-                        unsigned which, const struct process *process, int item)
+static struct inode *add(struct inode *dir, const char *name, enum proc_table table, unsigned which,
+                         const struct process *process, int item)
 {
     const struct proc_file *file = &tables[table][which];
     const struct dentry *dentry = directory_lookup(dir, name);
@@ -433,7 +434,7 @@ struct inode *proc_make_path(struct inode *dir, const char *path, uint32_t mode)
             return NULL;
         const struct dentry *dentry = directory_lookup(inode, name);
         inode = dentry != NULL ? dentry->inode
-                             : directory_add(inode, name, *path == 0 ? mode : S_IFDIR | 0555);
+                               : directory_add(inode, name, *path == 0 ? mode : S_IFDIR | 0555);
         if (dentry == NULL && inode != NULL)
             inode->uid = inode->gid = 0;
     }
@@ -453,7 +454,7 @@ void proc_add_path(struct inode *dir, const char *path, enum proc_table table, u
 }
 
 struct inode *proc_add_number(struct inode *dir, int number, enum proc_numbered what,
-                             const struct process *process, int item)
+                              const struct process *process, int item)
 {
     char digits[16] = {0}, *name = digits + sizeof digits - 1; /* snprintf is ten times slower */
     for (int rest = number; rest > 0 || *name == 0; rest /= 10)

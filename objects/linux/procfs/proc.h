@@ -29,8 +29,8 @@ struct proc_file {
     /* Takes what is written to such a file. */
     int64_t (*store)(const struct inode *inode, const char *text, size_t bytes);
     struct path (*target)(const struct inode *link); /* of a link that leads to no path */
-    void (*list)(struct inode *dir);              /* makes the entries as they are now */
-    const struct file_operations *kind;                   /* of one that is no text; NULL: it is */
+    void (*list)(struct inode *dir);                 /* makes the entries as they are now */
+    const struct file_operations *kind;              /* of one that is no text; NULL: it is */
     const uint32_t *changes; /* counts them, and is an event: who polls such a file is told */
     bool secret;             /* whatever its rights: only who may look into the process reads it */
 };
@@ -60,7 +60,7 @@ extern const struct file_operations file_changing; /* of those with `changes` */
 extern const struct proc_file proc_process_files[], proc_system_files[], proc_network_files[];
 extern const struct proc_file proc_sysctl_files[], proc_sysfs_files[], proc_net_sysctl_files[];
 
-/* Of PROC_FOLDERS: what stands for a number there. */
+/* Of PROC_DIRECTORIES: what stands for a number there. */
 enum proc_numbered { PROC_A_PROCESS, PROC_A_TASK, PROC_A_FILE, PROC_A_FILE_STATE };
 
 /* Add the files `first` to before `end` of a table, for this process (0: for none) and this item.
@@ -75,7 +75,7 @@ void proc_add_path(struct inode *dir, const char *path, enum proc_table table, u
                    int item);
 /* As proc_add_files, an entry that is a number. NULL: there is no memory. */
 struct inode *proc_add_number(struct inode *dir, int number, enum proc_numbered what,
-                             const struct process *process, int item);
+                              const struct process *process, int item);
 /* Entries that are numbers go if `exists` says no. `needed` of them were just added or found. */
 void proc_drop_gone(struct inode *dir, unsigned needed, bool (*exists)(const struct inode *inode));
 

@@ -54,11 +54,11 @@ static int64_t memory_write(struct file *file, const void *data, size_t bytes)
 
 KEPT(071)
 const struct file_operations file_memory = {.seeks = true,
-                                      .has_no_end = true,
-                                      .mode = S_IFREG | 0600,
-                                      .open = memory_open,
-                                      .read = memory_read,
-                                      .write = memory_write};
+                                            .has_no_end = true,
+                                            .mode = S_IFREG | 0600,
+                                            .open = memory_open,
+                                            .read = memory_read,
+                                            .write = memory_write};
 
 #define PM_PRESENT (1ull << 63)
 #define PM_FILE (1ull << 61)
@@ -101,10 +101,10 @@ static int64_t pagemap_read(struct file *file, void *buffer, size_t bytes)
 
 KEPT(199)
 const struct file_operations file_pagemap = {.seeks = true,
-                                       .has_no_end = true,
-                                       .mode = S_IFREG | 0400,
-                                       .open = memory_open,
-                                       .read = pagemap_read};
+                                             .has_no_end = true,
+                                             .mode = S_IFREG | 0400,
+                                             .open = memory_open,
+                                             .read = pagemap_read};
 
 static const char *place_name(const struct region *region, char path[PATH_BYTES_MAX],
                               const struct process *process)
@@ -288,7 +288,8 @@ int64_t proc_store_oom_score_adj(const struct inode *inode, const char *text, si
     if (process == NULL)
         return -ESRCH;
     /* The file may have been opened when the process, or its id, was this user's. */
-    if (process != process_current() && !credentials_capable(credentials_current(), CAP_DAC_OVERRIDE) &&
+    if (process != process_current() &&
+        !credentials_capable(credentials_current(), CAP_DAC_OVERRIDE) &&
         proc_user_of(process) != credentials_current()->uids[FILE_SYSTEM])
         return -EACCES;
     if (credentials_capable(credentials_current(), CAP_SYS_RESOURCE))

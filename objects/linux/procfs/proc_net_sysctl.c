@@ -122,7 +122,8 @@ void proc_add_net_sysctl(struct inode *root)
 {
     struct inode *net = proc_make_path(root, "sys/net", S_IFDIR | 0555);
     for (unsigned i = 0; i < sizeof paths / sizeof *paths; i++) {
-        struct inode *inode = paths[i] == NULL ? NULL : proc_make_path(net, paths[i], S_IFREG | 0644);
+        struct inode *inode =
+            paths[i] == NULL ? NULL : proc_make_path(net, paths[i], S_IFREG | 0644);
         if (inode == NULL)
             continue;
         if (inode->size != 0) /* earlier releases had a plain file or a constant here */

@@ -170,7 +170,8 @@ static int64_t fill_interfaces(struct text *text, const struct inode *inode)
         text_add(text,
                  "%6s: %7lu %7lu    0    0    0     0          0         0 %8lu %7lu    0    0    0"
                  "     0       0          0\n",
-                 reported.name, reported.came.bytes, reported.came.packets, reported.left.bytes, reported.left.packets);
+                 reported.name, reported.came.bytes, reported.came.packets, reported.left.bytes,
+                 reported.left.packets);
     }
     return 0;
 }

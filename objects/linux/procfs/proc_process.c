@@ -139,7 +139,7 @@ static void add_signals(struct text *text, const struct process *process, const 
 }
 
 static void add_credentials(struct text *text, const struct process *process,
-                         const struct credentials *cred)
+                            const struct credentials *cred)
 {
     const uint32_t *users = cred->uids, *groups = cred->gids;
     text_add(text, "Uid:\t%u\t%u\t%u\t%u\nGid:\t%u\t%u\t%u\t%u\nFDSize:\t%d\nGroups:\t", users[0],
@@ -151,8 +151,8 @@ static void add_credentials(struct text *text, const struct process *process,
     text_add(text,
              "\nCapInh:\t%016lx\nCapPrm:\t%016lx\nCapEff:\t%016lx\nCapBnd:\t%016lx\n"
              "CapAmb:\t%016lx\nNoNewPrivs:\t%d\n",
-             cred->inheritable, cred->permitted, cred->effective, cred->bounding,
-             cred->ambient, cred->no_new_privs);
+             cred->inheritable, cred->permitted, cred->effective, cred->bounding, cred->ambient,
+             cred->no_new_privs);
 }
 
 static void add_size(struct text *text, const char *name, uint64_t bytes)
@@ -261,8 +261,7 @@ static int64_t fill_stat(struct text *text, const struct inode *inode)
     if (process == NULL)
         return -ESRCH;
     int front = -1;
-    uint32_t terminal =
-        process->has_left_terminal ? 0 : terminal_of_session(process->sid, &front);
+    uint32_t terminal = process->has_left_terminal ? 0 : terminal_of_session(process->sid, &front);
     text_add(text, "%d (%s) %c %d %d %d %u %d 0 ", proc_pid(inode, task_id_of(inode)),
              name_of(process, task), state_of(process, task), proc_pid(inode, process->parent),
              proc_pid(inode, process->pgid), proc_pid(inode, process->sid), terminal,
@@ -371,8 +370,9 @@ static int64_t check_slack(const struct process *process)
 {
     if (process == NULL)
         return -ESRCH;
-    return process == process_current() || credentials_capable(credentials_current(), CAP_SYS_NICE) ? 0
-                                                                                          : -EPERM;
+    return process == process_current() || credentials_capable(credentials_current(), CAP_SYS_NICE)
+               ? 0
+               : -EPERM;
 }
 
 static int64_t fill_slack(struct text *text, const struct inode *inode)
@@ -380,7 +380,8 @@ static int64_t fill_slack(struct text *text, const struct inode *inode)
     const struct process *process = proc_process(inode);
     const int64_t error = check_slack(process);
     if (error == 0)
-        text_add(text, "%lu\n", process->timer_slack_ns == 0 ? SLACK_USUAL_NS : process->timer_slack_ns);
+        text_add(text, "%lu\n",
+                 process->timer_slack_ns == 0 ? SLACK_USUAL_NS : process->timer_slack_ns);
     return error;
 }
 
@@ -527,8 +528,7 @@ static void list_name_spaces(struct inode *dir)
 
 void proc_list_task(struct inode *dir)
 {
-    proc_add_files(dir, PROC_PROCESS, NAME_SPACES, CGROUP_NAMESPACE, dir->owner,
-                   dir->item);
+    proc_add_files(dir, PROC_PROCESS, NAME_SPACES, CGROUP_NAMESPACE, dir->owner, dir->item);
     proc_add_files(dir, PROC_PROCESS, CGROUP_NAMESPACE + 1, PID_FOR_CHILDREN, dir->owner,
                    dir->item);
 }

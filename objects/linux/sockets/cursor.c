@@ -62,7 +62,8 @@ static void *gathering(struct cursor *cursor, size_t bytes)
 enum direction { FROM_PROGRAM, TO_PROGRAM, NOWHERE };
 
 /* Copies the next bytes, or only looks whether all can be written. */
-static bool go_through(const struct cursor *cursor, uint8_t *own, size_t bytes, enum direction direction)
+static bool go_through(const struct cursor *cursor, uint8_t *own, size_t bytes,
+                       enum direction direction)
 {
     struct cursor ahead = *cursor;
     if (cursor->next == &cursor->one)
@@ -71,8 +72,9 @@ static bool go_through(const struct cursor *cursor, uint8_t *own, size_t bytes, 
         uint64_t at;
         size_t wanted = next_chunk(&ahead, bytes, &at), reached = wanted;
         bool done = direction == FROM_PROGRAM ? program_take(own, at, wanted)
-                    : direction == TO_PROGRAM ? program_give(at, own, wanted)
-                                        : program_write(at, &reached) != NULL && reached == wanted;
+                    : direction == TO_PROGRAM
+                        ? program_give(at, own, wanted)
+                        : program_write(at, &reached) != NULL && reached == wanted;
         if (!done)
             return false;
         if (direction != NOWHERE)

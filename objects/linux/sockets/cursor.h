@@ -15,14 +15,14 @@ struct cursor {
     size_t bytes; /* that are left */
     /* The rest is cursor.c's. */
     const struct user_iovec *next; /* copied: the program may change its own meanwhile */
-    size_t offset;            /* in it */
+    size_t offset;                 /* in it */
     struct user_iovec one;
     void *gathered;
     size_t gathered_bytes_max;
 };
 
 void cursor_of_buffer(struct cursor *cursor, uint64_t at, size_t bytes);
-/* Those that `count` structures at `told` name. Errors are those of pieces_take. */
+/* Those that `count` structures at `told` name. Errors are those of iovecs_import. */
 int64_t cursor_of_iovecs(struct cursor *cursor, uint64_t user_at, int64_t count);
 
 /* The next bytes of the program: all of them or none, as Linux has it of what goes at once. -EFAULT;

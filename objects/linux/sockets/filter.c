@@ -21,7 +21,7 @@ struct socket_filter {
 
 STATE_VARIABLE(uint32_t, filter_instructions);
 
-/* Makes the network call screen_ask_owner for it. */
+/* Makes the network call filter_ask_owner for it. */
 static bool begin_filtering(const struct socket *socket)
 {
     if (socket->kind == KIND_UDP)
@@ -47,10 +47,11 @@ int64_t filter_attach(struct socket *socket, const void *value, uint32_t bytes)
                                        : malloc(sizeof *filter + program_bytes);
     if (filter == NULL)
         return -ENOMEM;
-    int64_t error = !program_take(filter->program, (uintptr_t)reported.filter, program_bytes) ? -EFAULT
-                    : !bpf_check(filter->program, reported.len, BPF_FOR_SOCKET)               ? -EINVAL
-                    : !begin_filtering(socket) ? -EOPNOTSUPP
-                                               : 0;
+    int64_t error = !program_take(filter->program, (uintptr_t)reported.filter, program_bytes)
+                        ? -EFAULT
+                    : !bpf_check(filter->program, reported.len, BPF_FOR_SOCKET) ? -EINVAL
+                    : !begin_filtering(socket)                                  ? -EOPNOTSUPP
+                                                                                : 0;
     if (error != 0) {
         free(filter);
         return error;

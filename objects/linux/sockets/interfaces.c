@@ -122,7 +122,8 @@ struct list {
     uint64_t at; /* 0: only how many there would be */
 };
 
-static int64_t set_address(struct question *reported, unsigned netns, unsigned link, uint32_t request)
+static int64_t set_address(struct question *reported, unsigned netns, unsigned link,
+                           uint32_t request)
 {
     struct own_address all[ROUTES_ADDRESSES_MAX];
     const struct own_address *own = all, *end = all + routes_addresses(netns, all);
@@ -164,7 +165,8 @@ static int64_t answer(uint32_t request, unsigned netns, unsigned link, struct qu
         return 0;
     case SIOCGIFHWADDR:
         reported->ip.family = interface.kind;
-        memcpy(reported->bytes + sizeof reported->ip.family, interface.hardware, sizeof interface.hardware);
+        memcpy(reported->bytes + sizeof reported->ip.family, interface.hardware,
+               sizeof interface.hardware);
         return 0;
     case SIOCGIFMETRIC:
     case SIOCGIFMAP:
@@ -186,8 +188,8 @@ static int64_t report_list(unsigned netns, uint64_t argument)
         struct question question;
         if (answer(SIOCGIFADDR, netns, link, &question) != 0)
             continue;
-        if (list.at != 0 &&
-            !program_give(list.at + (uint64_t)reported * sizeof question, &question, sizeof question))
+        if (list.at != 0 && !program_give(list.at + (uint64_t)reported * sizeof question, &question,
+                                          sizeof question))
             return -EFAULT;
         reported++;
     }
@@ -207,8 +209,9 @@ int64_t interfaces_control(unsigned netns, uint64_t whole_request, uint64_t argu
         return -ENOTTY;
     if (!program_take(&reported, argument, sizeof reported))
         return -EFAULT;
-    unsigned link = request == SIOCGIFNAME ? (unsigned)reported.number
-                                           : interface_named(netns, reported.name, sizeof reported.name);
+    unsigned link = request == SIOCGIFNAME
+                        ? (unsigned)reported.number
+                        : interface_named(netns, reported.name, sizeof reported.name);
     if (!interface_exists(netns, link))
         return -ENODEV;
     if (request == SIOCSIFFLAGS)

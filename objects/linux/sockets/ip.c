@@ -170,7 +170,8 @@ static int64_t may_bind(const struct socket *socket, const struct endpoint *loca
     if (is_icmp(socket))
         return 0;
     if (local->port != 0 && local->port < tunable_get(TUNABLE_UNPRIVILEGED_PORT_START) &&
-        netns_host(socket->netns) == 0 && !credentials_capable(credentials_current(), CAP_NET_BIND_SERVICE))
+        netns_host(socket->netns) == 0 &&
+        !credentials_capable(credentials_current(), CAP_NET_BIND_SERVICE))
         return -EACCES;
     if (socket->kind == KIND_TCP && local->port == SSH_PORT && socket->netns == NETNS_FIRST)
         return -EADDRINUSE; /* also of IPv6: clients would meet two servers, with two host keys */
@@ -372,8 +373,8 @@ struct socket *ip_socket_new(int family, int type, int protocol, unsigned netns)
         return NULL;
     struct ip_socket *ip = calloc(1, sizeof *ip);
     enum dgram_type its = protocol == IPPROTO_UDP ? DGRAM_UDP
-                            : type == SOCK_RAW      ? DGRAM_RAW_ICMP
-                                                    : DGRAM_ECHO;
+                          : type == SOCK_RAW      ? DGRAM_RAW_ICMP
+                                                  : DGRAM_ECHO;
     struct dgram_socket *dgram = ip == NULL ? NULL : dgram_new(its, netns);
     if (dgram == NULL) {
         free(ip);

@@ -12,13 +12,13 @@ struct udp_annex;
 
 struct ip_socket {
     struct socket socket;
-    struct stream *stream;   /* of TCP; NULL: it is of UDP */
+    struct stream *stream;             /* of TCP; NULL: it is of UDP */
     struct dgram_socket *dgram_socket; /* likewise */
-    struct endpoint bound;   /* as the program said it; else any of its family */
+    struct endpoint bound;             /* as the program said it; else any of its family */
     bool is_bound;
     bool was_refused;        /* then it reads as if it had ended */
     bool connecting;         /* nobody was told yet how that ended */
-    bool reports_inq;         /* with what is read: how much more there is */
+    bool reports_inq;        /* with what is read: how much more there is */
     uint64_t last_ns;        /* by the wall clock: the last datagram that was read had come */
     struct udp_annex *annex; /* owned; NULL: it has needed none */
 };
@@ -40,7 +40,8 @@ uint64_t udp_last_ns(const struct socket *socket);
 /* -EMSGSIZE; of IPv6 it stands in the queue of errors, too. */
 int64_t udp_refuse_length(struct socket *socket, const struct ancillary *ancillary);
 /* The oldest of that queue: how much of its data came to the program. -EAGAIN, -EFAULT. */
-int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct ancillary *ancillary);
+int64_t udp_receive_error(struct socket *socket, struct cursor *cursor,
+                          struct ancillary *ancillary);
 /* Of any socket: what was sent and has not arrived; of one that listens, who waits for it. */
 size_t ip_in_flight(const struct socket *socket);
 /* The longest packet to its peer. -ENOTCONN. */

@@ -97,7 +97,8 @@ static int64_t take_byte(const struct user_cmsghdr *control, const uint8_t *data
     return *value < least || *value > UINT8_MAX ? -EINVAL : 0;
 }
 
-static int64_t take_packet_info(bool six, const uint8_t *data, size_t bytes, struct ancillary *ancillary)
+static int64_t take_packet_info(bool six, const uint8_t *data, size_t bytes,
+                                struct ancillary *ancillary)
 {
     struct address source = {.bytes = sizeof(struct sockaddr_in6), .family = AF_INET6};
     if (bytes < (six ? sizeof(struct in6_pktinfo) : sizeof(struct in_pktinfo)))
@@ -163,8 +164,8 @@ static int64_t take_control(const struct socket *socket, uint64_t user_at, uint6
         memcpy(&control, at, sizeof control);
         if (control.bytes < sizeof control || control.bytes > bytes)
             return -EINVAL;
-        error =
-            take_one(socket, &control, at + sizeof control, control.bytes - sizeof control, ancillary);
+        error = take_one(socket, &control, at + sizeof control, control.bytes - sizeof control,
+                         ancillary);
         uint64_t used = ALIGNED(control.bytes) < bytes ? ALIGNED(control.bytes) : bytes;
         at += used;
         bytes -= used;
@@ -180,7 +181,8 @@ bool socket_wants_stamps(const struct socket *socket)
            option_value(socket, SOL_SOCKET, SO_TIMESTAMPNS) != 0;
 }
 
-void ancillary_add_timestamp(const struct socket *socket, uint64_t wall_ns, struct ancillary *ancillary)
+void ancillary_add_timestamp(const struct socket *socket, uint64_t wall_ns,
+                             struct ancillary *ancillary)
 {
     int64_t time[2] = {(int64_t)(wall_ns / 1000000000u), (int64_t)(wall_ns % 1000000000u)};
     if (option_value(socket, SOL_SOCKET, SO_TIMESTAMPNS) != 0) {
@@ -197,7 +199,7 @@ struct control_room {
 
 /* Returns whether all of it had room. */
 static bool report_control(struct control_room *room, int level, int type, const void *data,
-                         size_t bytes)
+                           size_t bytes)
 {
     struct user_cmsghdr control = {sizeof control + bytes, level, type};
     if (room->at == 0 || room->left < sizeof control)

@@ -69,7 +69,8 @@ static unsigned link_named(int index, uint32_t address)
 static struct group_request decode(const struct group_option *option, bool six,
                                    const union request *reported, uint32_t bytes)
 {
-    struct group_request request = {.change = option->change, .group = endpoint_from(six, reported)};
+    struct group_request request = {.change = option->change,
+                                    .group = endpoint_from(six, reported)};
     if (option->form == IP_MREQN) {
         request.link = link_named(bytes < sizeof reported->four ? 0 : reported->four.imr_ifindex,
                                   reported->four.imr_address.s_addr);
@@ -131,7 +132,8 @@ static int64_t choose_interface(struct socket *socket, uint64_t at, uint32_t byt
     return 0;
 }
 
-int64_t multicast_set(struct socket *socket, int level, int option, uint64_t user_at, uint32_t bytes)
+int64_t multicast_set(struct socket *socket, int level, int option, uint64_t user_at,
+                      uint32_t bytes)
 {
     if (level == IPPROTO_IP && option == IP_MULTICAST_IF)
         return choose_interface(socket, user_at, bytes);

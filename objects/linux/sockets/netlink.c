@@ -19,7 +19,7 @@ struct queued_message {
 
 struct netlink_socket {
     struct socket socket;
-    uint32_t port, groups;     /* port 0: it has none yet */
+    uint32_t port, groups;               /* port 0: it has none yet */
     struct queued_message *first, *last; /* `last` counts if there is a first one */
     size_t queued_bytes;
     int failure; /* nobody was told yet */
@@ -151,7 +151,7 @@ static void queue(const struct netlink_request *request, unsigned type, unsigned
 }
 
 void netlink_report(const struct netlink_request *request, unsigned type,
-                  const struct netlink_answer *answer)
+                    const struct netlink_answer *answer)
 {
     queue(request, type, request->wants_all ? NLM_F_MULTI : 0, answer);
 }
@@ -207,8 +207,9 @@ static void answer_request(struct netlink_request *request)
 static int64_t netlink_send(struct socket *socket, const void *data, size_t bytes,
                             struct ancillary *ancillary)
 {
-    int64_t error =
-        ancillary != NULL && ancillary->address.bytes > 0 ? netlink_connect(socket, &ancillary->address) : 0;
+    int64_t error = ancillary != NULL && ancillary->address.bytes > 0
+                        ? netlink_connect(socket, &ancillary->address)
+                        : 0;
     if (error != 0 || bytes == 0)
         return error != 0 ? error : -ENODATA;
     take_port(socket);
@@ -321,18 +322,18 @@ static void netlink_opened(struct socket *socket, struct file *file)
 }
 
 const struct socket_operations netlink_kind = {.bind = netlink_bind,
-                                         .connect = netlink_connect,
-                                         .send = netlink_send,
-                                         .receive = netlink_receive,
-                                         .shutdown = netlink_shutdown,
-                                         .name = netlink_name,
-                                         .ready = netlink_ready,
-                                         .unread = netlink_unread,
-                                         .message_max = netlink_message_max,
-                                         .set = netlink_set,
-                                         .take_failure = netlink_take_failure,
-                                         .close = netlink_close,
-                                         .opened = netlink_opened};
+                                               .connect = netlink_connect,
+                                               .send = netlink_send,
+                                               .receive = netlink_receive,
+                                               .shutdown = netlink_shutdown,
+                                               .name = netlink_name,
+                                               .ready = netlink_ready,
+                                               .unread = netlink_unread,
+                                               .message_max = netlink_message_max,
+                                               .set = netlink_set,
+                                               .take_failure = netlink_take_failure,
+                                               .close = netlink_close,
+                                               .opened = netlink_opened};
 
 int64_t netlink_socket_new(int type, int protocol, struct socket **socket)
 {

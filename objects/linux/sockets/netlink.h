@@ -38,7 +38,7 @@ void netlink_add(struct netlink_answer *answer, const void *data, size_t bytes);
 void netlink_add_attribute(struct netlink_answer *answer, unsigned type, const void *data,
                            size_t bytes);
 void netlink_report(const struct netlink_request *request, unsigned type,
-                  const struct netlink_answer *answer);
+                    const struct netlink_answer *answer);
 
 /* Of those behind the first `fixed_bytes` of the body. NULL: there is none of that type. */
 const uint8_t *netlink_attribute(const struct netlink_request *request, size_t fixed_bytes,

@@ -29,9 +29,9 @@
 const struct socket_operations *kind_of(const struct socket *socket)
 {
     static const struct socket_operations *const kinds[KINDS] = {[KIND_TCP] = &tcp_kind,
-                                                           [KIND_UDP] = &udp_kind,
-                                                           [KIND_UNIX] = &unix_kind,
-                                                           [KIND_NETLINK] = &netlink_kind};
+                                                                 [KIND_UDP] = &udp_kind,
+                                                                 [KIND_UNIX] = &unix_kind,
+                                                                 [KIND_NETLINK] = &netlink_kind};
     return kinds[socket->kind];
 }
 
@@ -92,7 +92,8 @@ static int64_t socket_writev(struct file *file, uint64_t iov, int count)
     struct cursor cursor;
     struct ancillary ancillary = {.file_count = 0};
     int64_t error = cursor_of_iovecs(&cursor, iov, count);
-    return error != 0 || cursor.bytes == 0 ? error : socket_send(file->state, &cursor, 0, &ancillary);
+    return error != 0 || cursor.bytes == 0 ? error
+                                           : socket_send(file->state, &cursor, 0, &ancillary);
 }
 
 static unsigned socket_ready(struct file *file)
@@ -128,13 +129,14 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
         if (socket->listens)
             return -EINVAL;
         reported = (int32_t)(socket->type == SOCK_SEQPACKET ? end_of(socket)->unread
-                         : socket->kind == KIND_TCP     ? tcp_readable_bytes(socket)
-                                                        : kind_of(socket)->unread(socket));
+                             : socket->kind == KIND_TCP     ? tcp_readable_bytes(socket)
+                                                            : kind_of(socket)->unread(socket));
         return give(argument, &reported, sizeof reported);
     case TIOCOUTQ:
         if (socket->kind == KIND_TCP && socket->listens)
             return -EINVAL;
-        reported = (int32_t)(socket->kind == KIND_UNIX ? unix_in_flight(socket) : ip_in_flight(socket));
+        reported =
+            (int32_t)(socket->kind == KIND_UNIX ? unix_in_flight(socket) : ip_in_flight(socket));
         return give(argument, &reported, sizeof reported);
     case SIOCOUTQNSD: {
         struct tcp_info info;
@@ -166,17 +168,17 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
 
 KEPT(112)
 static const struct file_operations socket_operations = {.mode = S_IFSOCK | 0777,
-                                             .read = socket_read,
-                                             .write = socket_write,
-                                             .poll = socket_ready,
-                                             .due_ns = socket_due_ns,
-                                             .ioctl = socket_control,
-                                             .close = socket_close,
-                                             .read_call = socket_read_call,
-                                             .readv_call = socket_readv,
-                                             .writev_call = socket_writev,
-                                             .must_linger = socket_must_linger,
-                                             .linger = socket_linger};
+                                                         .read = socket_read,
+                                                         .write = socket_write,
+                                                         .poll = socket_ready,
+                                                         .due_ns = socket_due_ns,
+                                                         .ioctl = socket_control,
+                                                         .close = socket_close,
+                                                         .read_call = socket_read_call,
+                                                         .readv_call = socket_readv,
+                                                         .writev_call = socket_writev,
+                                                         .must_linger = socket_must_linger,
+                                                         .linger = socket_linger};
 
 struct socket *socket_of_file(const struct file *file)
 {
@@ -259,8 +261,7 @@ int64_t socket_install_fd(struct socket *socket, uint32_t flags)
 struct ucred ucred_current(void)
 {
     const struct credentials *cred = credentials_current();
-    return (struct ucred){process_current()->id, cred->uids[EFFECTIVE],
-                                cred->gids[EFFECTIVE]};
+    return (struct ucred){process_current()->id, cred->uids[EFFECTIVE], cred->gids[EFFECTIVE]};
 }
 
 struct socket *socket_of_fd(int fd, int64_t *error)
@@ -295,7 +296,8 @@ static int64_t make_socket(int family, uint32_t type, int protocol, struct socke
             return -ESOCKTNOSUPPORT;
         int usual = kind == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
         bool is_icmp = protocol == (family == AF_INET ? IPPROTO_ICMP : IPPROTO_ICMPV6);
-        if (kind == SOCK_RAW && protocol != 0 && !credentials_capable(credentials_current(), CAP_NET_RAW))
+        if (kind == SOCK_RAW && protocol != 0 &&
+            !credentials_capable(credentials_current(), CAP_NET_RAW))
             return -EPERM;
         if (is_icmp ? kind == SOCK_STREAM
                     : kind == SOCK_RAW || (protocol != 0 && protocol != usual))

@@ -109,7 +109,8 @@ struct socket_operations {
     int64_t (*connect)(struct socket *socket, const struct address *address);
     int64_t (*connected)(struct socket *socket);
     int64_t (*accept)(struct socket *socket, struct socket **accepted);
-    int64_t (*send)(struct socket *socket, const void *data, size_t bytes, struct ancillary *ancillary);
+    int64_t (*send)(struct socket *socket, const void *data, size_t bytes,
+                    struct ancillary *ancillary);
     /* Of a message its whole length, however much of it had room. */
     int64_t (*receive)(struct socket *socket, void *buffer, size_t bytes, int flags,
                        struct ancillary *ancillary);
@@ -147,7 +148,7 @@ struct socket {
     uint8_t netns;             /* with a reference (net_namespace.h) */
     bool is_confined;          /* its creator was, by a PID namespace */
     unsigned shut, congestion; /* CONGESTION_CUBIC; else it is Reno */
-    struct ucred peer;   /* as they were when it was connected */
+    struct ucred peer;         /* as they were when it was connected */
     int32_t values[OPTIONS_MAX];
     int32_t linger[2];
     struct peer_groups *peer_groups; /* owned; NULL: the peer has none */
@@ -190,18 +191,21 @@ void socket_linger(struct file *file);
 /* -- transfer.c -- */
 
 /* Wait as long as the socket may, if it may. They return what was sent or came, or an error. */
-int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct ancillary *ancillary);
+int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags,
+                    struct ancillary *ancillary);
 int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
                        struct ancillary *ancillary);
 void ancillary_drop_files(struct ancillary *ancillary);
 /* One of the same kind is replaced. */
-void ancillary_add_cmsg(struct ancillary *ancillary, int level, int type, const void *data, uint32_t bytes);
+void ancillary_add_cmsg(struct ancillary *ancillary, int level, int type, const void *data,
+                        uint32_t bytes);
 
 /* -- messages.c -- */
 
 /* Whether SO_TIMESTAMP or SO_TIMESTAMPNS is set; and the control message for it, if so. */
 bool socket_wants_stamps(const struct socket *socket);
-void ancillary_add_timestamp(const struct socket *socket, uint64_t wall_ns, struct ancillary *ancillary);
+void ancillary_add_timestamp(const struct socket *socket, uint64_t wall_ns,
+                             struct ancillary *ancillary);
 
 /* -- sockopt.c -- */
 

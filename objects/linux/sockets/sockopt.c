@@ -503,7 +503,7 @@ static int64_t report_of_socket(struct socket *socket, int option, void *value, 
 
 /* TCP_INFO or TCP_MAXSEG. */
 static int64_t report_of_connection(const struct socket *socket, int option, void *value,
-                                  uint32_t *bytes)
+                                    uint32_t *bytes)
 {
     struct tcp_info info;
     _Static_assert(sizeof info >= OPTION_WORDS_MAX * sizeof(uint32_t), "newer headers have more");
@@ -517,7 +517,8 @@ static int64_t report_of_connection(const struct socket *socket, int option, voi
     return report(&segment, sizeof segment, value, bytes);
 }
 
-static int64_t report_any(struct socket *socket, int level, int option, void *value, uint32_t *bytes)
+static int64_t report_any(struct socket *socket, int level, int option, void *value,
+                          uint32_t *bytes)
 {
     int place = place_of(socket, level, option);
     int64_t got = is_raw(socket) ? icmp_get(socket, level, option, value) : -ENOPROTOOPT;
@@ -551,8 +552,8 @@ static int64_t report_any(struct socket *socket, int level, int option, void *va
     if (place >= 0)
         return report(&socket->values[place], sizeof socket->values[place], value, bytes);
     if (level == IPPROTO_TCP && option == TCP_CONGESTION && socket->kind == KIND_TCP)
-        return report(congestion[socket->congestion == CONGESTION_CUBIC], sizeof congestion[0], value,
-                    bytes);
+        return report(congestion[socket->congestion == CONGESTION_CUBIC], sizeof congestion[0],
+                      value, bytes);
     if (level == IPPROTO_IP && option == IP_OPTIONS && has_level(socket, level))
         return report("", 0, value, bytes);
     return level == SOL_SOCKET ? report_of_socket(socket, option, value, bytes)

@@ -174,7 +174,8 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
         return -EISCONN;
     if (syscall_hooks.is_admin_port(remote.port) &&
         netns_of_target(socket->netns, &remote) == NETNS_FIRST &&
-        (socket->netns != NETNS_FIRST || !credentials_capable(credentials_current(), CAP_SYS_ADMIN)))
+        (socket->netns != NETNS_FIRST ||
+         !credentials_capable(credentials_current(), CAP_SYS_ADMIN)))
         return -EACCES;
     enum network_status status;
     if (ip->connecting) {
@@ -460,21 +461,21 @@ static void tcp_close(struct socket *socket)
 }
 
 const struct socket_operations tcp_kind = {.bind = tcp_bind_socket,
-                                     .listen = tcp_listen,
-                                     .connect = tcp_connect,
-                                     .connected = tcp_connected,
-                                     .accept = tcp_accept,
-                                     .send = tcp_send,
-                                     .receive = tcp_receive,
-                                     .receive_urgent = tcp_receive_urgent,
-                                     .is_at_mark = tcp_is_at_mark,
-                                     .shutdown = tcp_shutdown,
-                                     .name = ip_name,
-                                     .ready = tcp_ready,
-                                     .unread = tcp_unread,
-                                     .set = tcp_set,
-                                     .take_failure = tcp_take_failure,
-                                     .due_ns = tcp_due_ns,
-                                     .phase = tcp_phase,
-                                     .close = tcp_close,
-                                     .opened = ip_opened};
+                                           .listen = tcp_listen,
+                                           .connect = tcp_connect,
+                                           .connected = tcp_connected,
+                                           .accept = tcp_accept,
+                                           .send = tcp_send,
+                                           .receive = tcp_receive,
+                                           .receive_urgent = tcp_receive_urgent,
+                                           .is_at_mark = tcp_is_at_mark,
+                                           .shutdown = tcp_shutdown,
+                                           .name = ip_name,
+                                           .ready = tcp_ready,
+                                           .unread = tcp_unread,
+                                           .set = tcp_set,
+                                           .take_failure = tcp_take_failure,
+                                           .due_ns = tcp_due_ns,
+                                           .phase = tcp_phase,
+                                           .close = tcp_close,
+                                           .opened = ip_opened};

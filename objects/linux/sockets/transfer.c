@@ -67,7 +67,8 @@ static int64_t end_with(int64_t done, int64_t error, int flags)
     return done > 0 && (flags & LATER_ONE) != 0 ? done : task_part(done, error);
 }
 
-int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct ancillary *ancillary)
+int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags,
+                    struct ancillary *ancillary)
 {
     struct file *file = socket->file;
     uint64_t deadline_ns = file_deadline(file->write_timeout_ns);
@@ -212,7 +213,8 @@ int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
     }
 }
 
-void ancillary_add_cmsg(struct ancillary *ancillary, int level, int type, const void *data, uint32_t bytes)
+void ancillary_add_cmsg(struct ancillary *ancillary, int level, int type, const void *data,
+                        uint32_t bytes)
 {
     unsigned place = 0;
     while (place < ancillary->cmsg_count &&
@@ -232,8 +234,7 @@ void ancillary_drop_files(struct ancillary *ancillary)
         file_release(ancillary->files[--ancillary->file_count]);
 }
 
-int64_t linux_sendto(int fd, uint64_t data, size_t bytes, int flags, uint64_t to,
-                     uint32_t to_bytes)
+int64_t linux_sendto(int fd, uint64_t data, size_t bytes, int flags, uint64_t to, uint32_t to_bytes)
 {
     int64_t error;
     struct cursor cursor;

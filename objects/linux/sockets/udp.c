@@ -27,7 +27,7 @@ static int64_t udp_connect(struct socket *socket, const struct address *address)
     struct route route;
     if (address->bytes >= sizeof address->family && address->family == AF_UNSPEC) {
         dgram_disconnect(ip->dgram_socket,
-                           socket->type != SOCK_RAW && (!ip->is_bound || ip->bound.port == 0));
+                         socket->type != SOCK_RAW && (!ip->is_bound || ip->bound.port == 0));
         const struct endpoint local = ip_as_bound(socket, ip->bound);
         dgram_set_address(ip->dgram_socket, &local);
         return 0;
@@ -71,7 +71,8 @@ static void add_notes(const struct socket *socket, const struct datagram_info *f
     memcpy(place6, to.data + 8, sizeof facts->to.address6);
     note_if(socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, ancillary, IPV6_PKTINFO, place6, sizeof place6);
     if (facts->to.version == ENDPOINT_IP6) {
-        note_if(socket, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, ancillary, IPV6_HOPLIMIT, &hops, sizeof hops);
+        note_if(socket, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, ancillary, IPV6_HOPLIMIT, &hops,
+                sizeof hops);
         note_if(socket, IPPROTO_IPV6, IPV6_2292HOPLIMIT, ancillary, IPV6_2292HOPLIMIT, &hops,
                 sizeof hops);
         note_if(socket, IPPROTO_IPV6, IPV6_2292PKTINFO, ancillary, IPV6_2292PKTINFO, place6,
@@ -120,18 +121,18 @@ int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct a
         uint32_t packet_bytes_max, data;
         uint8_t by[28];
     } reported = {.error = (uint32_t)-error_of(icmp_error.why),
-              .origin = is_own                                 ? SO_EE_ORIGIN_LOCAL
-                        : icmp_error.by.version == ENDPOINT_IP6 ? SO_EE_ORIGIN_ICMP6
-                                                               : SO_EE_ORIGIN_ICMP,
-              .type = icmp_error.type,
-              .code = icmp_error.code};
+                  .origin = is_own                                  ? SO_EE_ORIGIN_LOCAL
+                            : icmp_error.by.version == ENDPOINT_IP6 ? SO_EE_ORIGIN_ICMP6
+                                                                    : SO_EE_ORIGIN_ICMP,
+                  .type = icmp_error.type,
+                  .code = icmp_error.code};
     address_of_endpoint(&icmp_error.by, socket->family, &by);
     if (!is_own)
         memcpy(reported.by, by.data, by.bytes);
     else if (routes_find(socket->netns, &icmp_error.to, &route))
         reported.packet_bytes_max = route.packet_bytes_max;
-    ancillary_add_cmsg(ancillary, six ? IPPROTO_IPV6 : IPPROTO_IP, six ? IPV6_RECVERR : IP_RECVERR, &reported,
-                    (uint32_t)(sizeof reported - sizeof reported.by) + by.bytes);
+    ancillary_add_cmsg(ancillary, six ? IPPROTO_IPV6 : IPPROTO_IP, six ? IPV6_RECVERR : IP_RECVERR,
+                       &reported, (uint32_t)(sizeof reported - sizeof reported.by) + by.bytes);
     return (int64_t)bytes;
 }
 
@@ -217,8 +218,9 @@ static int64_t udp_set(struct socket *socket, int level, int option, int value)
     if (level == IPPROTO_UDP && option == UDP_CORK && value == 0)
         udp_uncork(socket);
     if (level == SOL_SOCKET && (option == SO_REUSEPORT || option == SO_REUSEADDR))
-        dgram_share_port(ip_of(socket)->dgram_socket, option_value(socket, level, SO_REUSEADDR) != 0,
-                           option_value(socket, level, SO_REUSEPORT) != 0);
+        dgram_share_port(ip_of(socket)->dgram_socket,
+                         option_value(socket, level, SO_REUSEADDR) != 0,
+                         option_value(socket, level, SO_REUSEPORT) != 0);
     if (option == (level == IPPROTO_IP ? IP_RECVERR : IPV6_RECVERR))
         dgram_set_error_flags(
             ip_of(socket)->dgram_socket,
@@ -242,15 +244,15 @@ static void udp_close(struct socket *socket)
 }
 
 const struct socket_operations udp_kind = {.bind = ip_bind,
-                                     .connect = udp_connect,
-                                     .send = udp_socket_send,
-                                     .receive = udp_receive,
-                                     .shutdown = udp_shutdown,
-                                     .name = ip_name,
-                                     .ready = udp_ready,
-                                     .unread = udp_unread,
-                                     .message_max = udp_message_max,
-                                     .set = udp_set,
-                                     .take_failure = udp_take_failure,
-                                     .close = udp_close,
-                                     .opened = ip_opened};
+                                           .connect = udp_connect,
+                                           .send = udp_socket_send,
+                                           .receive = udp_receive,
+                                           .shutdown = udp_shutdown,
+                                           .name = ip_name,
+                                           .ready = udp_ready,
+                                           .unread = udp_unread,
+                                           .message_max = udp_message_max,
+                                           .set = udp_set,
+                                           .take_failure = udp_take_failure,
+                                           .close = udp_close,
+                                           .opened = ip_opened};

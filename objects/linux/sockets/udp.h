@@ -42,7 +42,8 @@ void udp_uncork(struct socket *socket);
 /* -- multicast.c -- */
 
 /* As setsockopt, for any socket that has that level. -ENOPROTOOPT: the option is none of these. */
-int64_t multicast_set(struct socket *socket, int level, int option, uint64_t user_at, uint32_t bytes);
+int64_t multicast_set(struct socket *socket, int level, int option, uint64_t user_at,
+                      uint32_t bytes);
 
 /* -- icmp.c -- */
 

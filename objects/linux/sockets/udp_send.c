@@ -59,8 +59,8 @@ static int64_t target_of(const struct socket *socket, const struct ancillary *an
 }
 
 /* *mtu is the longest packet that needs no fragments. */
-static int64_t prepare(struct socket *socket, const struct ancillary *ancillary, struct dispatch *how,
-                       unsigned *mtu)
+static int64_t prepare(struct socket *socket, const struct ancillary *ancillary,
+                       struct dispatch *how, unsigned *mtu)
 {
     struct endpoint to, source = ancillary->source;
     struct route route;
@@ -131,7 +131,7 @@ static bool may_fragment(const struct socket *socket, const struct endpoint *to)
 
 /* This machine says at once that nobody takes it, in ICMP's numbers. */
 static void report_port_unreachable(const struct socket *socket, struct endpoint from,
-                                const struct endpoint *to, const void *data, size_t bytes)
+                                    const struct endpoint *to, const void *data, size_t bytes)
 {
     struct endpoint local;
     dgram_local(ip_of(socket)->dgram_socket, &local);
@@ -143,7 +143,7 @@ static void report_port_unreachable(const struct socket *socket, struct endpoint
     struct icmp_error icmp_error = {*to, *to, NETWORK_REFUSED, six ? 1 : 3, six ? 4 : 3};
     icmp_error.by.port = 0;
     dgram_note_icmp_error(socket->netns, &from, &icmp_error, data,
-                             bytes < QUOTED_BYTES_MAX ? bytes : QUOTED_BYTES_MAX);
+                          bytes < QUOTED_BYTES_MAX ? bytes : QUOTED_BYTES_MAX);
 }
 
 static int64_t send_one(const struct socket *socket, const void *data, size_t bytes,
@@ -208,12 +208,14 @@ void udp_uncork(struct socket *socket)
 }
 
 static int64_t send_with_ancillary(struct socket *socket, const void *data, size_t bytes,
-                           const struct ancillary *ancillary)
+                                   const struct ancillary *ancillary)
 {
     struct udp_annex *annex = ip_of(socket)->annex;
-    bool more = (ancillary->flags & MSG_MORE) != 0 || option_value(socket, IPPROTO_UDP, UDP_CORK) != 0;
-    size_t segment = ancillary->has_segment ? ancillary->segment_bytes
-                                         : (size_t)option_value(socket, IPPROTO_UDP, UDP_SEGMENT);
+    bool more =
+        (ancillary->flags & MSG_MORE) != 0 || option_value(socket, IPPROTO_UDP, UDP_CORK) != 0;
+    size_t segment = ancillary->has_segment
+                         ? ancillary->segment_bytes
+                         : (size_t)option_value(socket, IPPROTO_UDP, UDP_SEGMENT);
     if (annex != NULL && annex->corked != NULL)
         return send_corked(socket, data, bytes, segment, more);
     if (socket->protocol != IPPROTO_UDP && !icmp_may_send(socket, data, bytes))
@@ -245,8 +247,9 @@ int64_t udp_socket_send(struct socket *socket, const void *data, size_t bytes,
         return -EPIPE;
     int64_t error = error_of(dgram_take_failure(ip_of(socket)->dgram_socket));
     if (error == 0)
-        error =
-            bytes > MAILBOX_DATAGRAM_BYTES_MAX ? -EMSGSIZE : send_with_ancillary(socket, data, bytes, reported);
+        error = bytes > MAILBOX_DATAGRAM_BYTES_MAX
+                    ? -EMSGSIZE
+                    : send_with_ancillary(socket, data, bytes, reported);
     if (error == -EMSGSIZE)
         return udp_refuse_length(socket, reported);
     return error != 0 ? error : (int64_t)bytes;

@@ -263,22 +263,22 @@ static void unix_close(struct socket *socket)
 }
 
 const struct socket_operations unix_kind = {.bind = unix_bind,
-                                      .listen = unix_listen,
-                                      .connect = unix_connect,
-                                      .accept = unix_accept,
-                                      .send = unix_send,
-                                      .receive = unix_receive,
-                                      .receive_urgent = unix_receive_urgent,
-                                      .is_at_mark = unix_is_at_mark,
-                                      .shutdown = unix_shutdown,
-                                      .name = unix_name,
-                                      .ready = unix_ready,
-                                      .unread = unix_unread,
-                                      .message_max = unix_message_max,
-                                      .set = unix_set,
-                                      .take_failure = unix_take_failure,
-                                      .close = unix_close,
-                                      .opened = unix_opened};
+                                            .listen = unix_listen,
+                                            .connect = unix_connect,
+                                            .accept = unix_accept,
+                                            .send = unix_send,
+                                            .receive = unix_receive,
+                                            .receive_urgent = unix_receive_urgent,
+                                            .is_at_mark = unix_is_at_mark,
+                                            .shutdown = unix_shutdown,
+                                            .name = unix_name,
+                                            .ready = unix_ready,
+                                            .unread = unix_unread,
+                                            .message_max = unix_message_max,
+                                            .set = unix_set,
+                                            .take_failure = unix_take_failure,
+                                            .close = unix_close,
+                                            .opened = unix_opened};
 
 struct socket *unix_socket_new(int type)
 {

@@ -35,7 +35,7 @@ struct end {
     size_t queued;                             /* bytes, with what the packets cost */
     size_t unread;                             /* without */
     struct address name, peer_name;            /* the second is unused: the state's form has it */
-    struct inode *inode;                         /* that has the name; NULL: it is one of its own */
+    struct inode *inode;                       /* that has the name; NULL: it is one of its own */
     struct end *next_named;                    /* of these */
     struct end *waiting, *last_waiting, *next; /* connected, and not accepted yet */
     unsigned waiting_count, backlog;
@@ -72,7 +72,8 @@ int64_t unix_name(const struct socket *socket, bool peer, struct address *addres
 int64_t find_end(const struct address *address, const struct socket *socket, struct end **found);
 void drop_name(struct end *end);
 
-int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct ancillary *ancillary);
+int64_t unix_send(struct socket *socket, const void *data, size_t bytes,
+                  struct ancillary *ancillary);
 int64_t unix_receive(struct socket *socket, void *buffer, size_t bytes, int flags,
                      struct ancillary *ancillary);
 int64_t unix_receive_urgent(struct socket *socket, uint8_t *byte, bool peeks);

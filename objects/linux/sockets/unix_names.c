@@ -51,8 +51,7 @@ static struct end **bucket_of(const struct address *address)
 static int64_t find_path(const struct address *address, bool follow, struct path_lookup *lookup)
 {
     struct process *process = process_current();
-    const struct search search = {*process_root(process), *process_cwd(process),
-                                  .follow = follow};
+    const struct search search = {*process_root(process), *process_cwd(process), .follow = follow};
     char path[ADDRESS_BYTES_MAX + 1] = {0};
     memcpy(path, address->data + UNIX_PATH_FIRST, address->bytes - UNIX_PATH_FIRST);
     return tree_search(&search, path, lookup);

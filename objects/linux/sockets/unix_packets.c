@@ -117,9 +117,8 @@ static struct packet *make_packet(const struct end *end, const struct end *to, c
                to->socket.file == NULL) { /* somebody may ask */
         packet->has_sender = true;
         /* The real ids: a set-user-ID program may write to a socket that its caller chose. */
-        packet->sender =
-            (struct ucred){process_current()->id, credentials_current()->uids[REAL],
-                                 credentials_current()->gids[REAL]};
+        packet->sender = (struct ucred){process_current()->id, credentials_current()->uids[REAL],
+                                        credentials_current()->gids[REAL]};
     }
     if (count > 0) {
         memcpy(files, ancillary->files, count * sizeof(struct file *));
@@ -154,7 +153,8 @@ static void add_packet(struct end *to, struct packet *packet)
 /* --- Sending ---------------------------------------------------------------------------------- */
 
 /* Whom a datagram goes to. */
-static int64_t find_receiver(struct end *end, const struct ancillary *ancillary, struct end **receiver)
+static int64_t find_receiver(struct end *end, const struct ancillary *ancillary,
+                             struct end **receiver)
 {
     if (ancillary != NULL && ancillary->address.bytes > 0 && end->socket.type == SOCK_DGRAM) {
         int64_t error = find_end(&ancillary->address, &end->socket, receiver);
@@ -195,7 +195,8 @@ bool has_room(const struct end *to, const struct socket *from)
     return to->queued * 4 <= buffer && room_in(to, from) > 0;
 }
 
-int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct ancillary *ancillary)
+int64_t unix_send(struct socket *socket, const void *data, size_t bytes,
+                  struct ancillary *ancillary)
 {
     struct end *end = end_of(socket), *to;
     bool is_stream = socket->type == SOCK_STREAM;
@@ -279,8 +280,8 @@ static void close_files(struct packet *packet)
 static bool is_same_sender(const struct packet *packet, const struct ancillary *ancillary)
 {
     const struct ucred nobody = {0, 65534, 65534};
-    return memcmp(packet->has_sender ? &packet->sender : &nobody, &ancillary->sender, sizeof nobody) ==
-           0;
+    return memcmp(packet->has_sender ? &packet->sender : &nobody, &ancillary->sender,
+                  sizeof nobody) == 0;
 }
 
 static bool is_mark(const struct end *end, const struct packet *packet)

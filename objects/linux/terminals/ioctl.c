@@ -131,11 +131,11 @@ static int64_t control(const struct file *file, uint64_t request, uint64_t argum
                    ? jobs_set_foreground(terminal, pid_to_id(value))
                    : -EFAULT;
     case TIOCGSID:
-        return terminal->session == 0 ? -ENOTTY : ioctl_put_int(argument, pid_of(terminal->session));
+        return terminal->session == 0 ? -ENOTTY
+                                      : ioctl_put_int(argument, pid_of(terminal->session));
     case NUMBER_OF(TIOCGDEV):
-        return terminal->inode == NULL
-                   ? -EIO
-                   : ioctl_put_int(argument, (int32_t)terminal->inode->rdev);
+        return terminal->inode == NULL ? -EIO
+                                       : ioctl_put_int(argument, (int32_t)terminal->inode->rdev);
     case TIOCGETD: /* N_TTY */
     case TIOCOUTQ: /* what is written is at the other end at once */
         return ioctl_put_int(argument, 0);

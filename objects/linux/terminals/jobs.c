@@ -23,8 +23,8 @@ void jobs_signal_foreground(const struct terminal *terminal, int number)
 int64_t jobs_check(const struct terminal *terminal, int signal)
 {
     const struct process *process = process_current();
-    if (process == NULL || process->sid != terminal->session ||
-        process->pgid == terminal->group || process->has_left_terminal)
+    if (process == NULL || process->sid != terminal->session || process->pgid == terminal->group ||
+        process->has_left_terminal)
         return 0;
     if ((task_current()->blocked & SIGNAL_BIT(signal)) != 0 || signal_is_ignored(process, signal))
         return signal == SIGTTIN ? -EIO : 0;

@@ -164,13 +164,13 @@ static void program_close(struct file *file)
 
 KEPT(120)
 static const struct file_operations program_kind = {.mode = S_IFCHR | 0620,
-                                              .read = programs_read,
-                                              .write = programs_write,
-                                              .poll = program_ready,
-                                              .due_ns = program_due_ns,
-                                              .ioctl = terminal_program_ioctl,
-                                              .close = program_close,
-                                              .open = program_open};
+                                                    .read = programs_read,
+                                                    .write = programs_write,
+                                                    .poll = program_ready,
+                                                    .due_ns = program_due_ns,
+                                                    .ioctl = terminal_program_ioctl,
+                                                    .close = program_close,
+                                                    .open = program_open};
 
 static void attach(struct file *file, struct terminal *terminal)
 {
@@ -426,12 +426,12 @@ static int64_t user_open(struct file *file)
 
 KEPT(122)
 static const struct file_operations user_kind = {.mode = S_IFCHR | 0666,
-                                           .read = user_read,
-                                           .write = user_write,
-                                           .poll = user_ready,
-                                           .ioctl = terminal_user_ioctl,
-                                           .close = user_close,
-                                           .open = user_open};
+                                                 .read = user_read,
+                                                 .write = user_write,
+                                                 .poll = user_ready,
+                                                 .ioctl = terminal_user_ioctl,
+                                                 .close = user_close,
+                                                 .open = user_open};
 
 const struct file_operations *terminal_device(uint32_t number)
 {

@@ -196,15 +196,15 @@ int64_t linux_clock_adjtime(int clock, uint64_t at)
         return -EPERM;
     const struct linux_time now = linux_time_of((uint64_t)clock_ns(CLOCK_REALTIME));
     const struct steering reported = {.modes = modes,
-                                  .error_max_us = 16000000,
-                                  .error_us = 16000000,
-                                  .status = STA_UNSYNC,
-                                  .constant = 2,
-                                  .precision_us = 1,
-                                  .tolerance = 500 << 16,
-                                  .s = now.s,
-                                  .us = now.ns / 1000,
-                                  .tick_us = NS_A_TICK / 1000};
+                                      .error_max_us = 16000000,
+                                      .error_us = 16000000,
+                                      .status = STA_UNSYNC,
+                                      .constant = 2,
+                                      .precision_us = 1,
+                                      .tolerance = 500 << 16,
+                                      .s = now.s,
+                                      .us = now.ns / 1000,
+                                      .tick_us = NS_A_TICK / 1000};
     return program_give(at, &reported, sizeof reported) ? TIME_ERROR : -EFAULT;
 }
 

@@ -193,8 +193,8 @@ static bool was_written(struct dump *dump, uint64_t at, uint64_t end)
          at += PAGE_BYTES) {
         const struct region *region = space_region(space, at);
         if (region->inode == NULL ||
-            frame !=
-                inode_page(region->inode, (region->offset + at - region->first) / PAGE_BYTES, false))
+            frame != inode_page(region->inode, (region->offset + at - region->first) / PAGE_BYTES,
+                                false))
             return true;
     }
     return false;

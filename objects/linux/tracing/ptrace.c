@@ -100,7 +100,8 @@ static int64_t move_user_word(struct task *task, uint64_t offset, uint64_t data,
 }
 
 /* `buffer` is cut to the size of the set. */
-static int64_t move_registers(struct task *task, uint32_t set, struct user_iovec *buffer, bool writes)
+static int64_t move_registers(struct task *task, uint32_t set, struct user_iovec *buffer,
+                              bool writes)
 {
     uint64_t words[REGSET_WORDS_MAX];
     const int64_t bytes = regset_get(task, set, words);
@@ -110,7 +111,8 @@ static int64_t move_registers(struct task *task, uint32_t set, struct user_iovec
         buffer->bytes = (uint64_t)bytes;
     if (!writes)
         return give(buffer->base, words, buffer->bytes);
-    return program_take(words, buffer->base, buffer->bytes) ? regset_set(task, set, words) : -EFAULT;
+    return program_take(words, buffer->base, buffer->bytes) ? regset_set(task, set, words)
+                                                            : -EFAULT;
 }
 
 static int64_t move_regset(struct task *task, uint32_t set, uint64_t at, bool writes)

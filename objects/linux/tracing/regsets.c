@@ -19,7 +19,8 @@ static_assert(offsetof(struct registers, whole) == ORIG_RAX * sizeof(uint64_t), 
 
 static int64_t get_general(const struct task *task, uint64_t *words)
 {
-    const struct registers *registers = task->registers != NULL ? task->registers : &task->initial_registers;
+    const struct registers *registers =
+        task->registers != NULL ? task->registers : &task->initial_registers;
     memset(words, 0, REGSET_GENERAL_WORDS * sizeof *words);
     memcpy(words, registers, ORIG_RAX * sizeof *words);
     words[ORIG_RAX] = (uint64_t)task_call(task);

@@ -245,8 +245,7 @@ static bool take_injected_signal(const struct tracee *tracee, struct signal_info
     if (tracee->signal != info->number) {
         *info = (struct signal_info){.number = tracee->signal, .code = SI_USER};
         if (tracer != NULL)
-            info->words[0] = (uint32_t)pid_of(tracer->id) | (uint64_t)tracer->cred.uids[REAL]
-                                                                << 32;
+            info->words[0] = (uint32_t)pid_of(tracer->id) | (uint64_t)tracer->cred.uids[REAL] << 32;
     }
     if ((tracee->task->blocked & SIGNAL_BIT(info->number)) == 0)
         return true;

@@ -135,8 +135,7 @@ bool udp_nat_applies(const struct dgram_socket *dgram, const struct endpoint *ta
 {
     const unsigned netns = dgram_netns(dgram);
     struct udp_nat *nat;
-    return netns != NETNS_FIRST && dgram->type == DGRAM_UDP &&
-           target->version == ENDPOINT_IP4 &&
+    return netns != NETNS_FIRST && dgram->type == DGRAM_UDP && target->version == ENDPOINT_IP4 &&
            (netns_of_target(netns, target) == NETNS_OUTSIDE ||
             find_flow(netns, dgram->port->local_port, target, &nat) != NULL);
 }

@@ -20,7 +20,7 @@ void attrs_put_long(struct wire_writer *writer, uint64_t number);
 
 struct wanted attrs_take(struct wire_reader *reader);
 void attrs_put(struct wire_writer *writer, const struct stat *facts);
-/* At most FACTS_LINE_BYTES_MORE besides the name. */
+/* At most ATTRS_LINE_BYTES_MORE besides the name. */
 enum { ATTRS_LINE_BYTES_MORE = 160 };
 void attrs_put_line(struct wire_writer *writer, const struct stat *facts, const char *name);
 

@@ -225,8 +225,8 @@ static void list_name(void *unused, int64_t directory, const char *name)
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
         CALL(newfstatat, directory, name, &facts, AT_SYMLINK_NOFOLLOW) != 0)
         return;
-    bool leads_to_file = S_ISLNK(facts.st_mode) && CALL(newfstatat, directory, name, &behind) == 0 &&
-                         S_ISREG(behind.st_mode);
+    bool leads_to_file = S_ISLNK(facts.st_mode) &&
+                         CALL(newfstatat, directory, name, &behind) == 0 && S_ISREG(behind.st_mode);
     report(leads_to_file ? &behind : &facts, name);
 }
 

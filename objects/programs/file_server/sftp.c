@@ -261,9 +261,9 @@ static int64_t answer_room(int64_t error, const struct statfs *room)
     if (error != 0)
         return error;
     const int64_t reported[] = {room->f_bsize,     room->f_frsize, room->f_blocks,
-                            room->f_bfree,     room->f_bavail, room->f_files,
-                            room->f_ffree,     room->f_ffree,  0,
-                            room->f_flags & 3, room->f_namelen};
+                                room->f_bfree,     room->f_bavail, room->f_files,
+                                room->f_ffree,     room->f_ffree,  0,
+                                room->f_flags & 3, room->f_namelen};
     begin_answer(SFTP_EXTENDED_REPLY);
     for (size_t i = 0; i < sizeof reported / sizeof reported[0]; i++)
         attrs_put_long(&out, (uint64_t)reported[i]);
@@ -431,13 +431,24 @@ static int64_t report_limits(void)
 
 /* --- Requests --------------------------------------------------------------------------------- */
 
-static int64_t (*const requests[])(void) = {
-    [SFTP_OPEN] = open_file,       [SFTP_CLOSE] = close_file,    [SFTP_READ] = read_file,
-    [SFTP_WRITE] = write_file,     [SFTP_LSTAT] = look_at_link,  [SFTP_FSTAT] = look_at_handle,
-    [SFTP_SETSTAT] = set,          [SFTP_FSETSTAT] = set_handle, [SFTP_OPENDIR] = open_directory,
-    [SFTP_READDIR] = read_directory,  [SFTP_REMOVE] = remove_file,  [SFTP_MKDIR] = make_directory,
-    [SFTP_RMDIR] = remove_directory,  [SFTP_REALPATH] = resolve,    [SFTP_STAT] = look,
-    [SFTP_RENAME] = rename_to_new, [SFTP_READLINK] = read_link,  [SFTP_SYMLINK] = make_link};
+static int64_t (*const requests[])(void) = {[SFTP_OPEN] = open_file,
+                                            [SFTP_CLOSE] = close_file,
+                                            [SFTP_READ] = read_file,
+                                            [SFTP_WRITE] = write_file,
+                                            [SFTP_LSTAT] = look_at_link,
+                                            [SFTP_FSTAT] = look_at_handle,
+                                            [SFTP_SETSTAT] = set,
+                                            [SFTP_FSETSTAT] = set_handle,
+                                            [SFTP_OPENDIR] = open_directory,
+                                            [SFTP_READDIR] = read_directory,
+                                            [SFTP_REMOVE] = remove_file,
+                                            [SFTP_MKDIR] = make_directory,
+                                            [SFTP_RMDIR] = remove_directory,
+                                            [SFTP_REALPATH] = resolve,
+                                            [SFTP_STAT] = look,
+                                            [SFTP_RENAME] = rename_to_new,
+                                            [SFTP_READLINK] = read_link,
+                                            [SFTP_SYMLINK] = make_link};
 
 static const struct {
     const char *name, *version;

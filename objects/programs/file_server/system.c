@@ -111,7 +111,8 @@ int64_t system_resolve(const char *path, char resolved[PATH_MAX])
     return at + (size_t)more < PATH_MAX ? 0 : -ENAMETOOLONG;
 }
 
-int64_t system_list(int64_t directory, void (*visit)(void *context, int64_t directory, const char *name),
+int64_t system_list(int64_t directory,
+                    void (*visit)(void *context, int64_t directory, const char *name),
                     void *context)
 {
     uint64_t piece[DIRECTORY_PIECE_BYTES / sizeof(uint64_t)] = {0}; /* `visit` may list, too */

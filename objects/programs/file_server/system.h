@@ -41,9 +41,10 @@ int64_t system_write(int64_t file, const void *from, size_t bytes);
 int64_t system_resolve(const char *path, char resolved[PATH_MAX]);
 
 /* Calls `visit` for the next entries of an open directory, including `.` and `..`. Returns their
- * count: at most FOLDER_NAMES_MAX, from FOLDER_PIECE_BYTES in total; 0 at the end. */
+ * count: at most DIRECTORY_NAMES_MAX, from DIRECTORY_PIECE_BYTES in total; 0 at the end. */
 enum { DIRECTORY_PIECE_BYTES = 8192, DIRECTORY_NAMES_MAX = DIRECTORY_PIECE_BYTES / 24 };
-int64_t system_list(int64_t directory, void (*visit)(void *context, int64_t directory, const char *name),
+int64_t system_list(int64_t directory,
+                    void (*visit)(void *context, int64_t directory, const char *name),
                     void *context);
 
 /* Read or write exactly `bytes`, and exit if the client has disconnected. Output is buffered until

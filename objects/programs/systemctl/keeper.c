@@ -214,7 +214,8 @@ static enum end run_command(const char *key, const char *line)
     supervisor.command = launch(key, line, 0);
     if (supervisor.command == 0)
         return END_CODE;
-    while (supervisor.command != 0 && (stops || !supervisor.asked_to_stop) && await_step(deadline_ms)) {
+    while (supervisor.command != 0 && (stops || !supervisor.asked_to_stop) &&
+           await_step(deadline_ms)) {
     }
     if (supervisor.command != 0) {
         if (stops) /* otherwise the stop that follows ends it, by KillSignal= */
@@ -377,7 +378,8 @@ static enum end run(void)
             record_write(supervisor.name, &supervisor.record, PHASE_RUNS);
         reported = supervisor.record.main;
         supervisor.child_ended = false;
-        while (!supervisor.child_ended && !supervisor.asked_to_stop && reported == supervisor.record.main)
+        while (!supervisor.child_ended && !supervisor.asked_to_stop &&
+               reported == supervisor.record.main)
             (void)await(NEVER);
         pool_back_to(mark);
     }
@@ -429,7 +431,8 @@ static void end_processes(void)
 
 static void stop(bool has_started)
 {
-    const enum end end = supervisor.record.end = supervisor.asked_to_stop ? END_WELL : supervisor.record.end;
+    const enum end end = supervisor.record.end =
+        supervisor.asked_to_stop ? END_WELL : supervisor.record.end;
     supervisor.record.failed = !has_started && !supervisor.asked_to_stop && end != END_SKIPPED;
     record_write(supervisor.name, &supervisor.record, PHASE_STOPS);
     if (has_started)
@@ -444,13 +447,14 @@ static void stop(bool has_started)
     if (path != NULL)
         (void)unlink(path);
     directories_remove(&supervisor.unit, true);
-    supervisor.record.failed =
-        !supervisor.asked_to_stop && end != END_WELL && end != END_ASKED_SIGNAL && end != END_SKIPPED;
+    supervisor.record.failed = !supervisor.asked_to_stop && end != END_WELL &&
+                               end != END_ASKED_SIGNAL && end != END_SKIPPED;
 }
 
 static bool main_ended_as(const char *key)
 {
-    return supervisor.main_ended && exit_status_is_listed(&supervisor.unit, key, supervisor.record.main_status);
+    return supervisor.main_ended &&
+           exit_status_is_listed(&supervisor.unit, key, supervisor.record.main_status);
 }
 
 /* Without Restart= systemd leaves it alone. Here nobody restarts the machine, so a server that has
@@ -528,7 +532,9 @@ static void keep(bool has_ever_started)
             hand_over();
     }
     supervisor.record.failed = supervisor.record.failed && !supervisor.asked_to_stop;
-    note(supervisor.asked_to_stop ? "was stopped" : supervisor.record.failed ? "has failed" : "has ended");
+    note(supervisor.asked_to_stop   ? "was stopped"
+         : supervisor.record.failed ? "has failed"
+                                    : "has ended");
     record_write(supervisor.name, &supervisor.record, PHASE_DEAD);
 }
 

@@ -15,7 +15,9 @@
 
 #include <stdbool.h>
 
-enum { SUPERVISOR_CLAIMED = 3 }; /* the descriptor that is closed once the service has a supervisor */
+enum {
+    SUPERVISOR_CLAIMED = 3
+}; /* the descriptor that is closed once the service has a supervisor */
 
 /* Starts a supervisor as a daemon. Afterwards record_await_start waits for the service's start.
  * False: there are too many processes. */
@@ -24,7 +26,7 @@ bool keeper_begin(const char *name);
 /* Stops the service's supervisor, if any, and waits for it. */
 void keeper_end(const char *name);
 
-/* The main function when invoked as SERVICES_KEEPER. `takes_over`: it replaces its parent
+/* The main function when invoked as SERVICES_SUPERVISOR. `takes_over`: it replaces its parent
  * (handover.h). Returns the exit code. */
 int supervisor_main(bool takes_over);
 

@@ -28,7 +28,7 @@ static int lock(int file, int how, short kind, off_t which)
     return result != 0 ? -1 : how == F_GETLK && range.l_type != F_UNLCK ? range.l_pid : 0;
 }
 
-/* A successor holds LOCK_HANDOVER from before its predecessor ends until it has LOCK_KEEPER. */
+/* A successor holds LOCK_HANDOVER from before its predecessor ends until it has LOCK_SUPERVISOR. */
 static pid_t find_supervisor(int locks)
 {
     pid_t supervisor = lock(locks, F_GETLK, F_RDLCK, LOCK_SUPERVISOR);
@@ -161,7 +161,8 @@ bool record_take_over(const char *name, pid_t supervisor)
 {
     own_locks = open(record_path(name, SERVICES_LOCK), O_RDWR | O_CLOEXEC);
     return own_locks >= 0 && lock(own_locks, F_SETLKW, F_WRLCK, LOCK_HANDOVER) == 0 &&
-           kill(supervisor, SIGKILL) == 0 && lock(own_locks, F_SETLKW, F_WRLCK, LOCK_SUPERVISOR) == 0 &&
+           kill(supervisor, SIGKILL) == 0 &&
+           lock(own_locks, F_SETLKW, F_WRLCK, LOCK_SUPERVISOR) == 0 &&
            lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START) == 0 &&
            lock(own_locks, F_SETLK, F_UNLCK, LOCK_HANDOVER) == 0;
 }

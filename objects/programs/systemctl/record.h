@@ -30,8 +30,8 @@ enum end {
 
 struct record {
     enum phase phase;
-    bool failed;  /* the last start or run failed */
-    pid_t main;   /* 0: none is known */
+    bool failed;      /* the last start or run failed */
+    pid_t main;       /* 0: none is known */
     pid_t supervisor; /* 0: there is none */
     unsigned restarts;
     time_t since;

@@ -19,8 +19,8 @@
 
 /* The first that has a name counts. */
 static const char *const search_path[] = {SERVICES_UNITS,        SERVICES_RUNTIME_UNITS,
-                                      UNIT_GENERATED,        "/usr/local/lib/systemd/system",
-                                      "/lib/systemd/system", "/usr/lib/systemd/system"};
+                                          UNIT_GENERATED,        "/usr/local/lib/systemd/system",
+                                          "/lib/systemd/system", "/usr/lib/systemd/system"};
 #define DIRECTORIES (sizeof search_path / sizeof *search_path)
 
 /* --- Names ------------------------------------------------------------------------------------ */

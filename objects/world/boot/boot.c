@@ -76,12 +76,14 @@ static void halt(const char *sentence)
 /* Only from a thread. Returns the process, or 0 with the reason in the log. */
 static int run_init(const char *word)
 {
-    char launch_request[80], reason[400] = "services cannot start or stop: the world's memory is full";
-    int status, bytes = snprintf(launch_request, sizeof launch_request, "a" SERVICES_INIT "%ca%s%cd/", 0, word, 0);
+    char launch_request[80],
+        reason[400] = "services cannot start or stop: the world's memory is full";
+    int status, bytes = snprintf(launch_request, sizeof launch_request,
+                                 "a" SERVICES_INIT "%ca%s%cd/", 0, word, 0);
     struct file *const files[3] = {file_new(&file_terminal, O_RDWR, NULL)};
     struct process *process = files[0] == NULL ? NULL
-                                               : run_start(launch_request, (size_t)bytes + 1, files, reason,
-                                                           sizeof reason, &status);
+                                               : run_start(launch_request, (size_t)bytes + 1, files,
+                                                           reason, sizeof reason, &status);
     if (process != NULL) {
         process->watched = false;
         return process->id;
@@ -100,7 +102,8 @@ static enum boot_mode choose_mode(void)
         return BOOT_IMAGE;
     if ((target != NULL && S_ISCHR(target->mode)) || own_inode(SERVICES_NO_SYSTEMD, false) != NULL)
         return BOOT_BUILTIN;
-    return own_inode(SYSTEMD_PROGRAM, true) != NULL || own_inode("/usr" SYSTEMD_PROGRAM, true) != NULL
+    return own_inode(SYSTEMD_PROGRAM, true) != NULL ||
+                   own_inode("/usr" SYSTEMD_PROGRAM, true) != NULL
                ? BOOT_SYSTEMD
                : BOOT_BUILTIN;
 }

@@ -46,7 +46,8 @@ const char authorized_how[] =
 static const struct inode *inode_at(const char *path)
 {
     struct path_lookup lookup;
-    return tree_find(tree_root(), *path == 0 ? "/" : path, true, &lookup) == 0 ? lookup.inode : NULL;
+    return tree_find(tree_root(), *path == 0 ? "/" : path, true, &lookup) == 0 ? lookup.inode
+                                                                               : NULL;
 }
 
 /* The file and the folders above where it really is, up to `top` or the root. */

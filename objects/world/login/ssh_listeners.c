@@ -137,7 +137,8 @@ static void remove_agent_files(struct ssh_listener *agent)
     if (find_socket(agent, &lookup))
         tree_unlink(&lookup);
     agent->path[strlen(agent->path) - strlen(AGENT_NAME)] = 0;
-    if (find_inode(agent->path, &lookup) && S_ISDIR(lookup.inode->mode) && lookup.inode->first == NULL)
+    if (find_inode(agent->path, &lookup) && S_ISDIR(lookup.inode->mode) &&
+        lookup.inode->first == NULL)
         tree_unlink(&lookup);
 }
 

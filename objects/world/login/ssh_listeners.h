@@ -1,5 +1,5 @@
 /* Sockets that listen in the world for an ssh client: its remote forwards (`ssh -R`) and its agent
- * (`ssh -A`). This is the world's way_listeners (objects/ssh/port_ssh.h).
+ * (`ssh -A`). This is the world's channel_listeners (objects/ssh/port_ssh.h).
  *
  * The rules are sshd's defaults. A forward listens on 127.0.0.1 and ::1, whatever address the client
  * names, and only root gets a privileged port. An agent's socket is in a directory of /tmp that only

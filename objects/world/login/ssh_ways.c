@@ -20,7 +20,8 @@
 #include "objects/world/services/own_text.h"
 
 #define INTERNAL "internal-"
-#define REQUEST_BYTES_MORE 640u /* besides commands and variables: a user, addresses, paths, a size */
+#define REQUEST_BYTES_MORE \
+    640u /* besides commands and variables: a user, addresses, paths, a size */
 
 enum asked { ASKED_SHELL, ASKED_COMMAND, ASKED_FILES };
 
@@ -86,7 +87,8 @@ static void ask(void *channel, size_t bytes_max)
 }
 
 KEPT(155)
-static const struct run_handler handler = {.as_sshd = true, .output = output, .ended = ended, .ask = ask};
+static const struct run_handler handler = {
+    .as_sshd = true, .output = output, .ended = ended, .ask = ask};
 
 /* --- What it shall be ------------------------------------------------------------------------- */
 
@@ -194,10 +196,11 @@ static bool speaks_python(const struct ssh_channel *channel)
 
 /* From malloc; NULL: there is no memory. */
 static struct wishing write_request(struct ssh_channel *channel, const struct user *user,
-                                 enum asked asked, const char *command, size_t bytes)
+                                    enum asked asked, const char *command, size_t bytes)
 {
     const struct ssh_grant *grant = ssh_channel_grant(channel);
-    size_t most = bytes + SSH_COMMAND_BYTES_MAX + 2 * (size_t)SSH_VARIABLES_BYTES + REQUEST_BYTES_MORE;
+    size_t most =
+        bytes + SSH_COMMAND_BYTES_MAX + 2 * (size_t)SSH_VARIABLES_BYTES + REQUEST_BYTES_MORE;
     struct wishing wishing = {.launch_request = malloc(most)};
     if (wishing.launch_request == NULL)
         return wishing;
@@ -244,8 +247,9 @@ static void begin(struct ssh_channel *channel, enum asked asked, const char *com
         return;
     }
     struct wishing wishing = write_request(channel, &user, asked, command, bytes);
-    login->run =
-        wishing.launch_request == NULL ? NULL : run_begin(&handler, channel, wishing.launch_request, wishing.bytes);
+    login->run = wishing.launch_request == NULL
+                     ? NULL
+                     : run_begin(&handler, channel, wishing.launch_request, wishing.bytes);
     if (login->run == NULL) {
         ssh_channel_refuse(channel, RUN_NO_PLACE);
         return;

@@ -1,5 +1,5 @@
 /* What ssh runs in the world, as sshd does: a user's login shell, a command by that
- * shell, the server of files. This is the world's way_command and way_files (objects/ssh/port_ssh.h).
+ * shell, the server of files. This is the world's channel_exec and channel_sftp (objects/ssh/port_ssh.h).
  *
  * Under the name of a session a shell is a viewer of it (objects/ssh/way_shell.c); commands and files are
  * root's, as the session is. */

@@ -12,7 +12,7 @@
  * who has the memory (../memory/budget.h), and `y 0`: the world has no Python, `y 1`: it has, or `y 2`:
  * and its system has one of another version. `a 1`: its interpreter starts ahead, and is not through.
  * Directly behind `h` it hears `z 1` if the warning of files/random.h is due, else `z 0`. The lines
- * of boot_tell (../boot/boot.h) follow those about the memory. `g 1`: a graphical session
+ * of boot_report (../boot/boot.h) follow those about the memory. `g 1`: a graphical session
  * starts at boot, else `g 0`; code without screens says neither. `k NUMBER`: a cold reboot has
  * brought the files of that restore point.
  *

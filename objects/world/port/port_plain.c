@@ -112,7 +112,8 @@ static bool matches(struct words words)
 static void begin(struct connection *connection, struct words words)
 {
     char *launch_request = malloc((size_t)(words.end - words.at) * 3 + 2);
-    begin_run(connection, launch_request, launch_request == NULL ? 0 : write_request(words.at, words.end, launch_request));
+    begin_run(connection, launch_request,
+              launch_request == NULL ? 0 : write_request(words.at, words.end, launch_request));
 }
 
 static bool matches_files(struct words words)

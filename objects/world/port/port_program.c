@@ -105,7 +105,8 @@ static void take_request(struct connection *connection, struct request *request)
     request->launch_request = NULL;
     connection_expect(connection, 0);
     connection_keep(connection, true);
-    request->run = run_begin(&run_handler_framed, connection, launch_request, request->request_bytes);
+    request->run =
+        run_begin(&run_handler_framed, connection, launch_request, request->request_bytes);
     if (request->run == NULL)
         connection_refuse(connection, RUN_NO_PLACE);
 }

@@ -23,7 +23,7 @@ void live_update_reply(void)
         service_refuse(client, live_update_reason());
     else if (!arrival_upgrade())
         service_refuse(client, "that holds only for /usr/lib/eidolon/systemctl, which has no room, "
-                            "or a directory or a mount in its way; fix that and upgrade again");
+                               "or a directory or a mount in its way; fix that and upgrade again");
     else
         (void)connection_write_whole(client, result == LIVE_UPDATE_SAME ? "x 1\n" : "x 0\n", 4);
     connection_close(client);
@@ -67,9 +67,9 @@ extern const struct port_service port_live_update;
 
 KEPT(030)
 const struct port_service port_live_update = {.word = "renew",
-                                        .matches = matches,
-                                        .begin = begin,
-                                        .say = service_refuse,
-                                        .arrived = nothing,
-                                        .writable = nothing,
-                                        .gone = gone};
+                                              .matches = matches,
+                                              .begin = begin,
+                                              .say = service_refuse,
+                                              .arrived = nothing,
+                                              .writable = nothing,
+                                              .gone = gone};

@@ -48,8 +48,9 @@ static bool opened(void *connection, const char *user)
     if (request->wants_link) {
         desktop_look_for_page();
         if (!desktop_listens()) {
-            service_refuse(connection, "the desktop's page is missing in the world, or a program has "
-                                    "its port 7080; --vnc needs neither");
+            service_refuse(connection,
+                           "the desktop's page is missing in the world, or a program has "
+                           "its port 7080; --vnc needs neither");
             return false;
         }
         access_new_link(user, key);

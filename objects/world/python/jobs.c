@@ -108,7 +108,8 @@ struct process *jobs_start_interpreter(char *reason)
     (void)snprintf(reason, PYTHON_SENTENCE_BYTES,
                    "Python cannot start: the world's memory is full\n");
     if (files[0] != NULL && files[2] != NULL)
-        process = run_start(launch_request, sizeof launch_request, files, reason, PYTHON_SENTENCE_BYTES, &status);
+        process = run_start(launch_request, sizeof launch_request, files, reason,
+                            PYTHON_SENTENCE_BYTES, &status);
     else if (files[0] != NULL || files[2] != NULL)
         file_release(files[0] != NULL ? files[0] : files[2]);
     if (process != NULL)

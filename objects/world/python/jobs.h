@@ -12,9 +12,9 @@ struct process;
 struct session;
 
 struct python_session {
-    struct path cwd; /* of its threads in the interpreter; zeros until the first one comes */
-    uint64_t stall_ns;  /* until when viewers that take nothing are waited for; 0: none is */
-    uint64_t charge;    /* bytes by which its threads have let the interpreter grow */
+    struct path cwd;   /* of its threads in the interpreter; zeros until the first one comes */
+    uint64_t stall_ns; /* until when viewers that take nothing are waited for; 0: none is */
+    uint64_t charge;   /* bytes by which its threads have let the interpreter grow */
     bool has_names;
     bool is_known; /* to the shared interpreter */
     uint64_t reserved[8];

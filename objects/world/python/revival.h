@@ -3,7 +3,7 @@
  *
  * Some of its threads cannot continue, and are *abandoned*: they give up the GIL and wait for ever.
  * These are the one that caused the end and, in a copy that is only read, those that still compute
- * in C after PYTHON_REVIVAL_PATIENCE_MS. An abandoned first thread takes jobs again. A lock of the
+ * in C after PYTHON_REVIVAL_TIMEOUT_MS. An abandoned first thread takes jobs again. A lock of the
  * C library that nobody will release is broken.
  *
  * The interpreter may be of any release. So the code for this is mapped into it, and uses only what

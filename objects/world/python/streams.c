@@ -213,10 +213,10 @@ static unsigned file_is_ready(struct file *file)
 
 KEPT(161)
 static const struct file_operations kind = {.name = "anon_inode:[session]",
-                                      .mode = S_IFCHR | 0666,
-                                      .read = file_take,
-                                      .write = file_say,
-                                      .poll = file_is_ready};
+                                            .mode = S_IFCHR | 0666,
+                                            .read = file_take,
+                                            .write = file_say,
+                                            .poll = file_is_ready};
 
 struct file *streams_file(enum stream stream)
 {

@@ -8,8 +8,8 @@
 
 #define PORT_RUNS_MAX \
     (VIEWERS_MAX + SESSIONS_MAX + 80) /* programs: of connections, sessions, and that stay */
-#define PORT_WORDS_MAX 4096u           /* arguments and variables of a program */
-#define PORT_PIECE_BYTES 4096u         /* of output in one frame */
+#define PORT_WORDS_MAX 4096u          /* arguments and variables of a program */
+#define PORT_PIECE_BYTES 4096u        /* of output in one frame */
 /* That a client is asked for at once: less than an empty pipe takes, so that a signal never waits
  * behind input. */
 #define PORT_INPUT_BYTES 16384u

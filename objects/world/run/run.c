@@ -19,8 +19,8 @@ enum { EXITED = 8 }; /* bits, of a status */
 
 struct run {
     const struct run_handler *handler;
-    void *client; /* NULL: it has gone */
-    char *launch_request;   /* until it has begun */
+    void *client;         /* NULL: it has gone */
+    char *launch_request; /* until it has begun */
     size_t request_bytes;
     struct thread *thread;     /* that begins it */
     struct terminal *terminal; /* NULL: it has none */
@@ -133,8 +133,8 @@ static void run_thread(void *argument)
         forget(run);
         return;
     }
-    struct process *process =
-        run_start(run->launch_request, run->request_bytes, run->files, reason, sizeof reason, &status);
+    struct process *process = run_start(run->launch_request, run->request_bytes, run->files, reason,
+                                        sizeof reason, &status);
     memset(run->files, 0, sizeof run->files);
     free(run->launch_request);
     run->launch_request = NULL;
@@ -154,7 +154,8 @@ static void run_thread(void *argument)
 
 GATE(160, run_thread);
 
-struct run *run_begin(const struct run_handler *handler, void *client, char *launch_request, size_t bytes)
+struct run *run_begin(const struct run_handler *handler, void *client, char *launch_request,
+                      size_t bytes)
 {
     struct run *run = runs;
     while (run < RUNS_END && run->used)
@@ -163,8 +164,11 @@ struct run *run_begin(const struct run_handler *handler, void *client, char *lau
         free(launch_request);
         return NULL;
     }
-    *run =
-        (struct run){.used = true, .handler = handler, .client = client, .launch_request = launch_request, .request_bytes = bytes};
+    *run = (struct run){.used = true,
+                        .handler = handler,
+                        .client = client,
+                        .launch_request = launch_request,
+                        .request_bytes = bytes};
     if (run >= runs + runs_used)
         runs_used = (unsigned)(run - runs) + 1;
     runs_are_due = true;

@@ -47,7 +47,8 @@ struct run_handler {
  *
  * Begin it. `wish`, from malloc, is taken. What is wrong with it is told as the program's own errors,
  * with the exit status that shells have for it. NULL: there is no place. */
-struct run *run_begin(const struct run_handler *handler, void *client, char *launch_request, size_t bytes);
+struct run *run_begin(const struct run_handler *handler, void *client, char *launch_request,
+                      size_t bytes);
 #define RUN_NO_PLACE "too many programs run at once, or there is no memory"
 
 /* NULL: it has none. */

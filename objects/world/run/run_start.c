@@ -75,10 +75,11 @@ static void set(const char **environment, unsigned *count, const char *text)
     *count += i == *count;
 }
 
-static void set_own(struct launch_request *launch_request, unsigned *count, unsigned which, const char *name,
-                    const char *value)
+static void set_own(struct launch_request *launch_request, unsigned *count, unsigned which,
+                    const char *name, const char *value)
 {
-    (void)snprintf(launch_request->own[which], sizeof launch_request->own[which], "%.32s=%s", name, value);
+    (void)snprintf(launch_request->own[which], sizeof launch_request->own[which], "%.32s=%s", name,
+                   value);
     set(launch_request->environment, count, launch_request->own[which]);
 }
 
@@ -95,17 +96,19 @@ static void take_shell(struct launch_request *launch_request, const char *comman
 {
     const char *name = strrchr(launch_request->user.shell, '/');
     (void)snprintf(launch_request->shell_name, sizeof launch_request->shell_name, "%s%.254s",
-                   command == NULL ? "-" : "", name == NULL ? launch_request->user.shell : name + 1);
+                   command == NULL ? "-" : "",
+                   name == NULL ? launch_request->user.shell : name + 1);
     launch_request->program = launch_request->user.shell;
     launch_request->arguments[0] = launch_request->shell_name;
-    launch_request->arguments[1] = command == NULL ? NULL : strcpy(launch_request->shell_option, "-c");
+    launch_request->arguments[1] =
+        command == NULL ? NULL : strcpy(launch_request->shell_option, "-c");
     launch_request->arguments[2] = command;
     launch_request->arguments[SHELL_ARGUMENTS] = NULL;
 }
 
 /* `wish` has its user. False: there is no memory, or it is too much. */
 static bool read_request(const char *text, const char *end, const struct inode *terminal,
-                      struct launch_request *launch_request, const char **fault)
+                         struct launch_request *launch_request, const char **fault)
 {
     char path[32];
     const char *shell = NULL;
@@ -153,7 +156,8 @@ static struct inode *find(struct inode *from, const char *path)
 }
 
 /* As a shell looks for it. False: there is none. */
-static bool find_on_path(struct inode *from, const struct launch_request *launch_request, char path[PATH_BYTES_MAX])
+static bool find_on_path(struct inode *from, const struct launch_request *launch_request,
+                         char path[PATH_BYTES_MAX])
 {
     const char *name = launch_request->program, *directories = "";
     if (strchr(name, '/') != NULL) {
@@ -201,8 +205,8 @@ static const char *sentence_of(int64_t error)
 }
 
 /* Name the missing interpreter of a script. False: the program is no script. */
-static bool explain_script(struct inode *dir, const struct launch_request *launch_request, char *reason,
-                           size_t reason_bytes)
+static bool explain_script(struct inode *dir, const struct launch_request *launch_request,
+                           char *reason, size_t reason_bytes)
 {
     char path[PATH_BYTES_MAX], line[128] = "";
     const struct inode *inode = find_on_path(dir, launch_request, path) ? find(dir, path) : NULL;
@@ -233,14 +237,15 @@ static bool give_files(struct process *process, struct file *const files[3])
     return given;
 }
 
-static int64_t load(struct process *process, const struct launch_request *launch_request, int *status)
+static int64_t load(struct process *process, const struct launch_request *launch_request,
+                    int *status)
 {
     char path[PATH_BYTES_MAX];
     struct registers begins;
-    struct inode *dir = find(tree_root(), launch_request->dir == NULL ? launch_request->user.home : launch_request->dir);
+    struct inode *dir = find(tree_root(), launch_request->dir == NULL ? launch_request->user.home
+                                                                      : launch_request->dir);
     user_become(&launch_request->user, &process->cred);
-    if (dir != NULL && S_ISDIR(dir->mode) &&
-        credentials_permit(&process->cred, dir, MAY_EXEC) == 0)
+    if (dir != NULL && S_ISDIR(dir->mode) && credentials_permit(&process->cred, dir, MAY_EXEC) == 0)
         process_set_cwd(process, dir);
     else if (launch_request->dir != NULL)
         return -ENOTDIR;
@@ -248,7 +253,8 @@ static int64_t load(struct process *process, const struct launch_request *launch
     if (!find_on_path(process->cwd.inode, launch_request, path))
         return -ENOENT;
     *status = NOT_RUN;
-    int64_t error = exec_load(process, NULL, path, launch_request->arguments, launch_request->environment, &begins);
+    int64_t error = exec_load(process, NULL, path, launch_request->arguments,
+                              launch_request->environment, &begins);
     return error == 0 && task_new(process, &begins) == NULL ? -EAGAIN : error;
 }
 
@@ -282,7 +288,8 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
     struct launch_request launch_request = {.program = NULL};
     const char *user = find_text(text, bytes, 'u'), *fault = NULL;
     unsigned columns, rows;
-    struct inode *terminal = request_terminal(text, bytes, &columns, &rows) ? files[0]->inode : NULL;
+    struct inode *terminal =
+        request_terminal(text, bytes, &columns, &rows) ? files[0]->inode : NULL;
     bool is_known = user_find(user == NULL ? "root" : user + 1, &launch_request.user);
     bool is_read = is_known && read_request(text, text + bytes, terminal, &launch_request, &fault);
     struct process *process = launch_request.program != NULL ? process_new(NULL, NULL) : NULL;
@@ -305,8 +312,9 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
     }
     warn_of_environment(fault, reason, reason_bytes);
     if (error != 0) {
-        const bool is_explained = error == -ENOENT && process != NULL &&
-                                  explain_script(process->cwd.inode, &launch_request, reason, reason_bytes);
+        const bool is_explained =
+            error == -ENOENT && process != NULL &&
+            explain_script(process->cwd.inode, &launch_request, reason, reason_bytes);
         if (process != NULL)
             process_drop(process);
         process = NULL;

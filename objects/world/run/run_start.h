@@ -17,7 +17,7 @@ bool request_has(const char *launch_request, size_t bytes, char letter);
 /* The program with these open files (NULL: the one before), whose references are taken, also if it
  * cannot be: then NULL, a line in `reason`, and the exit status for it. If it runs, `reason` is empty
  * or a line that warns its user. Only from a thread. */
-struct process *run_start(const char *launch_request, size_t bytes, struct file *const files[3], char *reason,
-                          size_t reason_bytes, int *status);
+struct process *run_start(const char *launch_request, size_t bytes, struct file *const files[3],
+                          char *reason, size_t reason_bytes, int *status);
 
 #endif

@@ -100,7 +100,8 @@ static bool ended(void *session, int status)
 }
 
 KEPT(153)
-static const struct run_handler handler = {.merged = true, .output = output, .ended = ended, .ask = ask};
+static const struct run_handler handler = {
+    .merged = true, .output = output, .ended = ended, .ask = ask};
 
 static void resized(struct session *session)
 {
@@ -253,7 +254,8 @@ static const struct language language = {.converse = converse,
                                          .look = look,
                                          .stop = stop};
 
-const char *sessions_begin_program(const char *name, size_t name_bytes, char *launch_request, size_t bytes)
+const char *sessions_begin_program(const char *name, size_t name_bytes, char *launch_request,
+                                   size_t bytes)
 {
     unsigned columns, rows;
     const char *refusal = "a session's program needs a terminal";

@@ -19,7 +19,8 @@ struct session;
 
 /* A new session of this name, which is valid and nobody's. `wish` (objects/world/run/run.h) is
  * taken. Returns why not, as a sentence; NULL: it has begun. */
-const char *sessions_begin_program(const char *name, size_t name_bytes, char *launch_request, size_t bytes);
+const char *sessions_begin_program(const char *name, size_t name_bytes, char *launch_request,
+                                   size_t bytes);
 
 /* The first process of one of these; 0: it has none, or is none of them. */
 int sessions_program_process(struct session *session);

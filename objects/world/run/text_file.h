@@ -1,6 +1,6 @@
 /* Files of the system that the personality itself reads, line by line: users, groups, keys.
  *
- * Nothing here waits. Bounds: of a file the first WAY_TEXT_FILE_BYTES_MAX are read. */
+ * Nothing here waits. Bounds: of a file the first PORT_TEXT_FILE_BYTES_MAX are read. */
 #ifndef OBJECTS_WORLD_RUN_TEXT_FILE_H
 #define OBJECTS_WORLD_RUN_TEXT_FILE_H
 

@@ -153,7 +153,8 @@ void user_become(const struct user *user, struct credentials *cred)
     uint32_t group;
     cred->supplementary[0] = user->group;
     cred->supplementary_count = 1;
-    while (cred->supplementary_count < GROUPS_MAX && text_file_take_line(&file, line, sizeof line)) {
+    while (cred->supplementary_count < GROUPS_MAX &&
+           text_file_take_line(&file, line, sizeof line)) {
         if (split(line, fields, GROUP_FIELDS) && read_id(fields[GROUP_ID], &group) &&
             group != user->group && is_member(fields[GROUP_MEMBERS], user->name))
             cred->supplementary[cred->supplementary_count++] = group;

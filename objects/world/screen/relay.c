@@ -109,9 +109,10 @@ static void start_session(struct screen_relay *relay, const char *verb)
 {
     char *launch_request = malloc(TEXT_BYTES);
     if (launch_request != NULL) {
-        const int bytes =
-            snprintf(launch_request, TEXT_BYTES, "asystemctl%ca%s%ca" SCREEN_UNIT, 0, verb, 0, relay->user);
-        relay->runs_start = run_begin(&start_handler, relay, launch_request, (size_t)bytes + 1) != NULL;
+        const int bytes = snprintf(launch_request, TEXT_BYTES, "asystemctl%ca%s%ca" SCREEN_UNIT, 0,
+                                   verb, 0, relay->user);
+        relay->runs_start =
+            run_begin(&start_handler, relay, launch_request, (size_t)bytes + 1) != NULL;
     }
     if (!relay->runs_start)
         close_viewer(relay, RUN_NO_PLACE);
@@ -144,8 +145,9 @@ static void connect_relay(struct screen_relay *relay)
     }
     (void)snprintf(text, sizeof text, SCREEN_SOCKET, relay->user);
     const struct inode *inode = own_inode(text, false);
-    const int64_t error =
-        inode == NULL ? -ENOENT : own_socket_connect_unix(inode, user.id, user.group, &relay->socket);
+    const int64_t error = inode == NULL
+                              ? -ENOENT
+                              : own_socket_connect_unix(inode, user.id, user.group, &relay->socket);
     if (error == 0) {
         screens_note_due();
         if (!relay->ops->opened(relay->viewer, relay->user))

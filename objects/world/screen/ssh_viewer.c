@@ -1,5 +1,5 @@
 /* `ssh -L PORT:screen:5900` leads to the screen of the user who has logged in. A key that is
- * root's may also name USER.screen. All other hosts are left to way_port. */
+ * root's may also name USER.screen. All other hosts are left to channel_tcpip. */
 #include <string.h>
 
 #include "include/screen.h"

@@ -120,10 +120,11 @@ static void gone(struct socket *socket)
 
 KEPT(186)
 const struct socket_handler handler_screen = {.path = "/screen",
-                                      .state_bytes = sizeof(struct websocket_viewer),
-                                      .message_bytes_max = UINT32_MAX, /* none is kept whole */
-                                      .begin = begin,
-                                      .room = input_room,
-                                      .take = take_message,
-                                      .writable = writable,
-                                      .gone = gone};
+                                              .state_bytes = sizeof(struct websocket_viewer),
+                                              .message_bytes_max =
+                                                  UINT32_MAX, /* none is kept whole */
+                                              .begin = begin,
+                                              .room = input_room,
+                                              .take = take_message,
+                                              .writable = writable,
+                                              .gone = gone};

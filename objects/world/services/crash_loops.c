@@ -28,7 +28,7 @@ struct crash_suspect {
     uint64_t key;        /* a hash of its name; 0: the entry is free */
     uint64_t written_ns; /* the mtime of its state file */
     uint64_t seen_ns;    /* the scan that saw that file last */
-    uint64_t mtime_ns; /* ... and that saw it change */
+    uint64_t mtime_ns;   /* ... and that saw it change */
     uint32_t restarts, in_a_row;
     enum crash_activity activity;
     uint32_t reserved;

@@ -11,7 +11,7 @@
 #define SERVICES_LOGS "/var/log/services"
 
 #define SERVICES_RUNTIME_UNITS "/run/systemd/system"
-#define SERVICES_SUPERVISOR "service-keeper"             /* the program's name as a service's keeper */
+#define SERVICES_SUPERVISOR "service-keeper"         /* the program's name as a service's keeper */
 #define SERVICES_SIGN "Services of an Eidolon world" /* stands in the program of every release */
 #define SERVICES_LOCK "lock" /* SERVICES_STATE/UNIT.lock is locked while the unit has a keeper */
 

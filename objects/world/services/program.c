@@ -34,7 +34,8 @@ static size_t image_bytes(void)
 static bool find_movable(const char *path, struct path_lookup *lookup)
 {
     return tree_find(tree_root(), path, false, lookup) == 0 && lookup->dir != NULL &&
-           (lookup->inode == NULL || (!S_ISDIR(lookup->inode->mode) && !lookup_is_mount_point(lookup)));
+           (lookup->inode == NULL ||
+            (!S_ISDIR(lookup->inode->mode) && !lookup_is_mount_point(lookup)));
 }
 
 static bool move(const char *from, const char *to)

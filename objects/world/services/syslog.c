@@ -75,8 +75,9 @@ static struct inode *open_log(const char *path, size_t bytes)
         if (log.inode->size + bytes <= SERVICES_LOG_BYTES)
             return log.inode;
         (void)snprintf(older_path, sizeof older_path, "%s.1", path);
-        if (tree_find(tree_root(), older_path, false, &older) != 0 || lookup_is_mount_point(&older) ||
-            (older.inode != NULL && S_ISDIR(older.inode->mode)) || tree_move(&log, &older) != 0)
+        if (tree_find(tree_root(), older_path, false, &older) != 0 ||
+            lookup_is_mount_point(&older) || (older.inode != NULL && S_ISDIR(older.inode->mode)) ||
+            tree_move(&log, &older) != 0)
             return NULL;
     }
     return tree_make(path, S_IFREG | 0640, NULL, 0);

@@ -74,25 +74,25 @@ struct tar_metadata {
     uint32_t attributes; /* that were told and have no place here */
 };
 
-/* A clone (include/tar_extensions.h) has its pages as one piece, their source as `next_piece`. */
+/* A clone (include/tar_extensions.h) has its pages as one piece, their source as `next_extent`. */
 struct tar_member {
     struct tar_metadata metadata;
     enum tar_kind kind;
     uint32_t mode, device;
-    uint64_t bytes;           /* that follow its head */
-    bool is_sparse;          /* it is a file with holes: */
-    bool map_in_bytes;        /* ... the map stands before its bytes, as text */
+    uint64_t bytes;             /* that follow its head */
+    bool is_sparse;             /* it is a file with holes: */
+    bool map_in_bytes;          /* ... the map stands before its bytes, as text */
     bool map_continues;         /* ... more of the map follows the head, in blocks of its own */
-    uint64_t whole;           /* ... how long it is with its holes */
+    uint64_t whole;             /* ... how long it is with its holes */
     struct tar_extent *extents; /* ... from malloc; its owner frees it */
     uint32_t extent_count, extent_capacity;
-    uint64_t next_extent;          /* ... where the next one stands, of those told one by one */
+    uint64_t next_extent;         /* ... where the next one stands, of those told one by one */
     struct attribute *attributes; /* from malloc, likewise */
     char path[PATH_BYTES_MAX], link[PATH_BYTES_MAX];
 };
 
 bool tar_is_empty(const uint8_t *block);
-/* What the head tells and records did not. OK, DAMAGED, NUMBER, and those of tar_add_piece. */
+/* What the head tells and records did not. OK, DAMAGED, NUMBER, and those of tar_add_extent. */
 enum tar_status tar_take_head(const uint8_t *block, struct tar_member *member);
 /* One more block of the map behind a head. */
 enum tar_status tar_take_map(const uint8_t *block, struct tar_member *member);

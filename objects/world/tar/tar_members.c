@@ -104,7 +104,7 @@ static bool is_directory_there(struct tar_member *member, const char *path)
 
 static uint32_t type_of(enum tar_kind kind)
 {
-    return kind == TAR_DIRECTORY    ? S_IFDIR
+    return kind == TAR_DIRECTORY ? S_IFDIR
            : kind == TAR_LINK    ? S_IFLNK
            : kind == TAR_LETTERS ? S_IFCHR
            : kind == TAR_BLOCKS  ? S_IFBLK
@@ -113,7 +113,8 @@ static uint32_t type_of(enum tar_kind kind)
 }
 
 /* A node for the member: with its bytes, the one that it names, or a new one. */
-static enum outcome find_inode(struct tar_member *member, struct inode *content, struct inode **inode)
+static enum outcome find_inode(struct tar_member *member, struct inode *content,
+                               struct inode **inode)
 {
     char path[PATH_BYTES_MAX + 1];
     struct path_lookup lookup;
@@ -174,8 +175,7 @@ static enum outcome put_file(struct tar_member *member, struct inode *content, c
     if (error != 0 || lookup.dir == NULL)
         return error == -ENOSPC ? NO_MEMORY : NO_PLACE;
     bool is_device = member->kind == TAR_LETTERS;
-    if (there != NULL && there->device != NULL &&
-        (!is_device || there->rdev == member->device)) {
+    if (there != NULL && there->device != NULL && (!is_device || there->rdev == member->device)) {
         if (is_device) /* the world's own devices stay, whatever an archive has in /dev */
             set_metadata(there, member);
         return MADE;
@@ -204,8 +204,9 @@ static struct inode *find_idle_file(const char *present)
     if (!clean_path(present, path) || tree_find(tree_root(), path, false, &lookup) != 0)
         return NULL;
     struct inode *inode = lookup.inode;
-    return inode != NULL && S_ISREG(inode->mode) && inode->volume == NULL && inode->open_count == 0 ? inode
-                                                                                            : NULL;
+    return inode != NULL && S_ISREG(inode->mode) && inode->volume == NULL && inode->open_count == 0
+               ? inode
+               : NULL;
 }
 
 static bool has_pages(const struct inode *file, uint64_t first, uint64_t count)
@@ -243,8 +244,9 @@ bool tar_put_member(struct tar_member *member, struct inode *content, struct tar
         return true;
     enum outcome outcome = !clean_path(member->path, path)       ? ABOVE_ROOT
                            : (int)member->kind == TAR_TYPE_CLONE ? put_clone(member)
-                           : is_directory_there(member, path)       ? MADE
-                                                           : put_file(member, content, path, count);
+                           : is_directory_there(member, path)
+                               ? MADE
+                               : put_file(member, content, path, count);
     if (outcome == NO_MEMORY)
         return false;
     if (outcome != MADE) {

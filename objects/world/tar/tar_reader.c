@@ -38,7 +38,7 @@ struct tar_reader {
     char *text;
     uint32_t extent;      /* of a file with holes: the one that comes, */
     uint64_t extent_done; /* ... and how much of it has */
-    uint64_t listed;     /* numbers of a list; the first says how many pieces there are */
+    uint64_t listed;      /* numbers of a list; the first says how many pieces there are */
     uint64_t extents, number, number_before;
     struct inode *inode; /* the file whose bytes come; NULL: they are of no use */
     struct tar_member member;

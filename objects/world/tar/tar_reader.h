@@ -23,7 +23,7 @@ struct tar_reader *tar_reader_new(void);
 /* Takes the reader; NULL is none. */
 void tar_reader_free(struct tar_reader *reader);
 
-/* The next bytes, as many or as few as there are. False: no more is of use, see tar_reader_tell. */
+/* The next bytes, as many or as few as there are. False: no more is of use, see tar_reader_report. */
 bool tar_reader_take(struct tar_reader *reader, const void *data, size_t bytes);
 /* No more will come. False: the archive was not whole, or was wrong before. */
 bool tar_reader_end(struct tar_reader *reader);

@@ -197,7 +197,8 @@ void live_update_poll(void)
     }
     if (!read_image(image, image + ABI_CODE_BYTES) ||
         ((const struct code_facts *)image)->magic != CODE_MAGIC)
-        end_with(LIVE_UPDATE_REFUSED, "the host's release has no code for a world of Linux programs");
+        end_with(LIVE_UPDATE_REFUSED,
+                 "the host's release has no code for a world of Linux programs");
     else if (memcmp(image, (const void *)ABI_IMAGE_BASE, ABI_CODE_BYTES) == 0)
         end_with(LIVE_UPDATE_SAME, "");
     else if (!may_know_state((const struct code_facts *)image))

@@ -21,13 +21,13 @@ enum live_update_result {
     LIVE_UPDATE_NONE,    /* none was asked for yet */
     LIVE_UPDATE_DONE,    /* the code is newer than the one that was asked */
     LIVE_UPDATE_SAME,    /* the host's release has the same code */
-    LIVE_UPDATE_REFUSED, /* `renewal_reason` says why; the older code goes on */
+    LIVE_UPDATE_REFUSED, /* `live_update_reason` says why; the older code goes on */
 };
 
 /* In a new world, after budget_init: creates the variables of objects/core/state.h. */
 void live_update_init(void);
 
-/* From now on the next renewal_poll tries it. Callable from any thread. */
+/* From now on the next live_update_poll tries it. Callable from any thread. */
 void live_update_ask(void);
 bool live_update_poll_is_due(void);
 /* How the last one ended. */

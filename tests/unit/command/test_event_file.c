@@ -31,7 +31,8 @@ static int set_up(void **state)
 {
     (void)state;
     (void)snprintf(directory, sizeof directory, "/tmp/eidolon-events-XXXXXX");
-    return mkdtemp(directory) != NULL && chdir(directory) == 0 && mkdir("node1", 0700) == 0 ? 0 : -1;
+    return mkdtemp(directory) != NULL && chdir(directory) == 0 && mkdir("node1", 0700) == 0 ? 0
+                                                                                            : -1;
 }
 
 static int tear_down(void **state)

@@ -27,7 +27,7 @@ int file_write_all(int descriptor, const void *data, size_t bytes)
 
 /* A backup is here no more than its passphrase. */
 enum status encrypted_reader_open(struct encrypted_reader **out, int descriptor,
-                               const struct encrypted_header *header, const char *tried)
+                                  const struct encrypted_header *header, const char *tried)
 {
     char sealed_with[64] = "";
     (void)out, (void)header;

@@ -126,7 +126,8 @@ static void test_renewal_word_key_takes_keys_only(void **state)
     assert_true(migration_word_key((struct migration_word){"@fe", 3}, &key));
     assert_int_equal(key, 0xfe);
     for (unsigned at = 0; at < sizeof others / sizeof others[0]; at++) {
-        assert_false(migration_word_key((struct migration_word){others[at], strlen(others[at])}, &key));
+        assert_false(
+            migration_word_key((struct migration_word){others[at], strlen(others[at])}, &key));
     }
 }
 

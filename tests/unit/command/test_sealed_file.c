@@ -66,7 +66,8 @@ static enum status read_file(int file, const char *passphrase, size_t bytes)
     assert_int_equal(lseek(file, 0, SEEK_SET), 0);
     struct encrypted_header header;
     enum status status = encrypted_read_header(file, &header);
-    status = status == STATUS_OK ? encrypted_reader_open(&reader, file, &header, passphrase) : status;
+    status =
+        status == STATUS_OK ? encrypted_reader_open(&reader, file, &header, passphrase) : status;
     if (status != STATUS_OK) {
         return status;
     }

@@ -73,7 +73,8 @@ static bool take(size_t from, size_t extent)
     }
     bool continues = true;
     for (size_t at = from; at < bytes && continues; at += extent)
-        continues = tar_reader_take(reader, archive + at, bytes - at < extent ? bytes - at : extent);
+        continues =
+            tar_reader_take(reader, archive + at, bytes - at < extent ? bytes - at : extent);
     bool done = tar_reader_end(reader);
     tar_reader_report(reader, present, sizeof present);
     tar_reader_free(reader);

@@ -174,7 +174,8 @@ bool credentials_has_group(const struct credentials *cred, uint32_t group)
     return cred->gids[FILE_SYSTEM] == group;
 }
 
-int64_t credentials_permit(const struct credentials *cred, const struct inode *inode, unsigned wanted)
+int64_t credentials_permit(const struct credentials *cred, const struct inode *inode,
+                           unsigned wanted)
 {
     (void)cred, (void)inode, (void)wanted;
     return 0;

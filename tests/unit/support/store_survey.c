@@ -103,7 +103,8 @@ static void visit_head(void *user, enum store_head kind, uint32_t slot)
     assert_in_range(slot, 1, SLOTS_MAX - 1);
     struct meaning *met = &walk->meanings[slot];
     /* Restore points of one epoch share their record. */
-    const bool shared = kind == STORE_HEAD_RESTORE_POINT && met->level == HEAD_LEVEL && met->index == kind;
+    const bool shared =
+        kind == STORE_HEAD_RESTORE_POINT && met->level == HEAD_LEVEL && met->index == kind;
     expect(walk, slot, met->walk != walk->number || shared, "is a head too");
     *met = (struct meaning){.walk = walk->number, .level = HEAD_LEVEL, .index = kind};
     expect(walk, slot, !walk->idle || !store_slot_free(walk->survey.store, slot), "is a free head");

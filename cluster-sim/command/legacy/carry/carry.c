@@ -216,5 +216,6 @@ enum outcome carry_objects(const struct cluster *cluster, const struct migration
     outcome = outcome == OUTCOME_OK ? send_lines(&sender, objects) : outcome;
     outcome = outcome == OUTCOME_OK ? make_all(cluster, objects) : outcome;
     outcome = outcome == OUTCOME_OK ? call_in_sessions(cluster, objects, "settle", "") : outcome;
-    return outcome == OUTCOME_OK ? migration_ask(cluster, MIGRATION_SESSION, end, refused) : outcome;
+    return outcome == OUTCOME_OK ? migration_ask(cluster, MIGRATION_SESSION, end, refused)
+                                 : outcome;
 }

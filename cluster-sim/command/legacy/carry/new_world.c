@@ -86,7 +86,8 @@ static int give_system(void *context, const struct cluster *new,
     if (error == 0) {
         error = file_write(SETTINGS_FILE, options.settings, options.settings_bytes);
     }
-    return error == 0 && first_boot_is_possible() ? booted.disks(booted.context, new, secrets) : error;
+    return error == 0 && first_boot_is_possible() ? booted.disks(booted.context, new, secrets)
+                                                  : error;
 }
 
 enum outcome new_world_make(const struct cluster *cluster, const struct create_options *system,

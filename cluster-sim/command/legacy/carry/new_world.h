@@ -1,4 +1,4 @@
-/* The worlds with the small system that a renewal makes, in the folder RENEWAL_NEW
+/* The worlds with the small system that a renewal makes, in the folder MIGRATION_NEW
  * (renewal_cluster.h). All functions work in the folder of `cluster`, and start nothing that
  * stays. FAILED: said. */
 #ifndef EIDOLON_COMMAND_CARRY_NEW_WORLD_H
@@ -16,7 +16,7 @@ MUST_CHECK enum outcome new_world_make_trial(const struct cluster *cluster,
                                              const struct create_options *system,
                                              unsigned world_mib);
 
-/* The cluster that is to take the place of `cluster`, as by renewal_make_new. */
+/* The cluster that is to take the place of `cluster`, as by migration_make_new. */
 MUST_CHECK enum outcome new_world_make(const struct cluster *cluster,
                                        const struct create_options *system, unsigned world_mib);
 

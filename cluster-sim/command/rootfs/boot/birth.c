@@ -73,7 +73,8 @@ static int put_world(struct first_boot *first_boot, const struct cluster *cluste
     const int error = first_world_write(cluster, secrets, &world);
     const uint64_t filled = first_boot->filled;
     /* Fewer are right: a later member of the archive may have taken a file's place. */
-    if (error == 0 && (filled > first_boot->marks.count || (filled == 0 && first_boot->marks.count > 0))) {
+    if (error == 0 &&
+        (filled > first_boot->marks.count || (filled == 0 && first_boot->marks.count > 0))) {
         (void)outcome_fail(OUTCOME_FAILED,
                            "the world took %llu pages of its system's files, not %llu",
                            (unsigned long long)filled, (unsigned long long)first_boot->marks.count);
@@ -89,7 +90,8 @@ static int boot_with_marks(const struct cluster *cluster, const struct cluster_s
     int tar = open(SYSTEM_FILE, O_RDONLY | O_CLOEXEC);
     int error = tar < 0 ? errno : system_marks_write(&first_boot.marks, tar, FIRST_BOOT_SYSTEM);
     options.system = FIRST_BOOT_SYSTEM;
-    error = error == 0 ? bootstrap_boot(cluster, &options, BOOTSTRAP_MARKED, &first_boot.source) : error;
+    error = error == 0 ? bootstrap_boot(cluster, &options, BOOTSTRAP_MARKED, &first_boot.source)
+                       : error;
     error = error == 0 ? put_world(&first_boot, cluster, secrets) : error;
     world_source_close(&first_boot.source);
     if (tar >= 0) {

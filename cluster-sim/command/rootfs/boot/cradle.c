@@ -88,7 +88,7 @@ static int run(const struct cluster *cluster, const char *verb)
 }
 
 int bootstrap_boot(const struct cluster *cluster, const struct create_options *options,
-                enum bootstrap_kind kind, struct world_source *world)
+                   enum bootstrap_kind kind, struct world_source *world)
 {
     struct steps steps = {.options = *options, .world = world};
     char *text;

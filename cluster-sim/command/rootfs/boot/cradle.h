@@ -8,14 +8,14 @@
 
 enum bootstrap_kind {
     BOOTSTRAP_MARKED, /* the tar has marks, so nothing of it runs */
-    BOOTSTRAP_READY,  /* its Python starts ahead. This cradle's own world is born in one with marks */
+    BOOTSTRAP_READY, /* its Python starts ahead. This cradle's own world is born in one with marks */
 };
 
 /* A world gets the tar `options->system` and `options->settings`. *world: as it stands then; close it,
  * also after a failure.
  * Returns 0 or an errno value; ECANCELED: said. */
 MUST_CHECK int bootstrap_boot(const struct cluster *cluster, const struct create_options *options,
-                           enum bootstrap_kind kind, struct world_source *world);
+                              enum bootstrap_kind kind, struct world_source *world);
 
 /* Whatever is left of it. `error` is returned, unless it is 0 and this fails. */
 MUST_CHECK int bootstrap_remove(const struct cluster *cluster, int error);

@@ -6,8 +6,9 @@ enum {
     FIRST_BOOT_PYTHON_MS = 120000,  /* for the interpreter's start: 2 s where nothing else runs */
     FIRST_BOOT_EPOCH_US = 10000000, /* meanwhile: as long as a node allows */
     FIRST_BOOT_LOOK_MS = 500,       /* between two looks at that, or at another `create` */
-    FIRST_BOOT_OTHER_MS = 120000, /* that one waits for another that bears the same: it may be stopped */
-    FIRST_BOOT_WORLDS_KEPT = 4,   /* of 40 MB each: two releases, or two sizes */
+    FIRST_BOOT_OTHER_MS =
+        120000, /* that one waits for another that bears the same: it may be stopped */
+    FIRST_BOOT_WORLDS_KEPT = 4, /* of 40 MB each: two releases, or two sizes */
 };
 
 #endif

@@ -4,7 +4,7 @@
  * - A file is whole or missing. One that is damaged counts as missing, and any may be removed at any time.
  * - A world gets its cluster's keys, so only a folder is used that is the user's own and nobody else's
  *   to write to.
- * - BIRTH_WORLDS_KEPT stay: those that were used last. */
+ * - FIRST_BOOT_WORLDS_KEPT stay: those that were used last. */
 #ifndef EIDOLON_COMMAND_READY_CACHE_H
 #define EIDOLON_COMMAND_READY_CACHE_H
 

@@ -146,7 +146,8 @@ static int write_members(struct system_marks *marks, FILE *out)
             error = copy(marks->tar, at, sizeof head + padded, out);
         }
         bool reports = head.type == 'x' || head.type == 'L' || head.type == 'K';
-        plain = reports ? plain && (head.type != 'x' || !says_length(marks->tar, body, bytes)) : true;
+        plain =
+            reports ? plain && (head.type != 'x' || !says_length(marks->tar, body, bytes)) : true;
         at = body + padded;
     }
     static const char end[2 * TAR_BLOCK_BYTES];

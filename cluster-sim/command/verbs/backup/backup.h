@@ -14,13 +14,13 @@ struct restore_options {
     const char *directory;       /* the new cluster's */
     const char *passphrase_file; /* NULL: ask */
     bool clone;                  /* the first one runs on: other keys for ssh */
-    bool directory_only;            /* the first one runs on its hosts, and has lost its folder */
+    bool directory_only;         /* the first one runs on its hosts, and has lost its folder */
     unsigned accel;              /* enum accel */
     struct hosts hosts;          /* count 0: all nodes on this machine */
 };
 
 /* Make a cluster, all or nothing, whose world goes on from the moment of the backup. It has as many
- * nodes as there are hosts, or as the first one had. With `folder_only` as restore_folder.h says. */
+ * nodes as there are hosts, or as the first one had. With `directory_only` as restore_folder.h says. */
 MUST_CHECK enum outcome restore_cluster(const struct restore_options *options);
 
 extern const struct command_option passphrase_file_option;

@@ -21,7 +21,8 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .version = BACKUP_VERSION,
         .bytes = sizeof *facts,
         .release = RELEASE_TEXT,
-        .made_s = source->restore_point_ms != 0 ? source->restore_point_ms / 1000 : (uint64_t)time(NULL),
+        .made_s =
+            source->restore_point_ms != 0 ? source->restore_point_ms / 1000 : (uint64_t)time(NULL),
         .nodes = cluster->nodes,
         .memory_mib = cluster->memory_mib,
         .world_memory_mib = cluster->world_memory_mib,
@@ -62,7 +63,7 @@ static void read_owner(struct backup_facts *facts, struct owner_files *files)
 
 /* Behind the owner's key, for who loses the folder while the nodes run on their hosts. */
 static int add_directory(const struct cluster *cluster, const struct world_source *source,
-                      struct backup_facts *facts, struct owner_files *files)
+                         struct backup_facts *facts, struct owner_files *files)
 {
     struct backup_directory directory = {.history = 0};
     struct boot_config boot;

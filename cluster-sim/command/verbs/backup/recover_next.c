@@ -34,7 +34,7 @@ static int keep_identity(struct cluster_secrets *secrets, unsigned node)
 }
 
 static int generate_secrets(const struct cluster *cluster, const struct recovery *recovery,
-                        struct cluster_secrets *secrets)
+                            struct cluster_secrets *secrets)
 {
     const struct boot_config *boot = &recovery->source.boot;
     char path[NODE_PATH_BYTES];
@@ -59,7 +59,7 @@ static int generate_secrets(const struct cluster *cluster, const struct recovery
     return error;
 }
 
-/* --- Files: all functions work in RENEWAL_NEXT --- */
+/* --- Files: all functions work in MIGRATION_NEXT --- */
 
 static int write_node(const struct cluster *cluster, const struct cluster_secrets *secrets,
                       unsigned node, bool survives)

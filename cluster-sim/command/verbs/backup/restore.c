@@ -107,7 +107,8 @@ static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK
         enum status status = encrypted_reader_end(heir->reader);
         return status == STATUS_OK ? STATUS_EMPTY : status;
     }
-    return interrupt_waits() ? STATUS_CLOSED : encrypted_read(heir->reader, content, DISK_BLOCK_BYTES);
+    return interrupt_waits() ? STATUS_CLOSED
+                             : encrypted_read(heir->reader, content, DISK_BLOCK_BYTES);
 }
 
 static int take_world(void *context, const struct cluster *cluster,

@@ -53,7 +53,7 @@ static int remove_first_disks(void *context, const struct cluster *cluster,
 }
 
 enum outcome restore_directory(const char *file, const char *directory,
-                            const struct backup_content *content)
+                               const struct backup_content *content)
 {
     static struct former former;
     char text[BACKUP_KEY_BYTES_MAX + 1], shown[PATH_MAX];

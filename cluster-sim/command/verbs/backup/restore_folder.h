@@ -13,6 +13,6 @@
 /* Make `directory`, all or nothing. `file` is the backup's name, for messages. FAILED: it has no
  * folder, or that cannot be made; said. */
 MUST_CHECK enum outcome restore_directory(const char *file, const char *directory,
-                                       const struct backup_content *content);
+                                          const struct backup_content *content);
 
 #endif

@@ -255,7 +255,8 @@ static enum outcome start_remover(struct copy *copy, const struct cluster *clust
     if (lock < 0) {
         return OUTCOME_FAILED;
     }
-    enum outcome outcome = inner_cluster_remove(cluster, COPY_DIRECTORY); /* left by a loss of power */
+    enum outcome outcome =
+        inner_cluster_remove(cluster, COPY_DIRECTORY); /* left by a loss of power */
     if (outcome == OUTCOME_OK && pipe2(ends, O_CLOEXEC) == 0) {
         copy->alive = ends[1];
         copy->remover = fork();
@@ -284,12 +285,14 @@ static void grow_world(void)
     }
 }
 
-enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct restore_point *point)
+enum outcome copy_open(struct copy *copy, struct cluster *cluster,
+                       const struct restore_point *point)
 {
-    struct making making = {
-        .options = {.directory = COPY_DIRECTORY, .nodes = 1, .accel = placement_local_accel(cluster)},
-        .home = cluster->directory,
-        .copy = copy};
+    struct making making = {.options = {.directory = COPY_DIRECTORY,
+                                        .nodes = 1,
+                                        .accel = placement_local_accel(cluster)},
+                            .home = cluster->directory,
+                            .copy = copy};
     copy->remover = copy->server = -1;
     copy->alive = -1;
     if (!qemu_is_there()) {
@@ -330,8 +333,8 @@ bool copy_has_next_disk(const struct copy *copy, const struct cluster *cluster,
     char reason[REASON_BYTES_MAX];
     struct world_source source;
     for (unsigned node = copy->node + 1; node <= cluster->nodes; node++) {
-        if (world_source_of_restore_point(&source, cluster, node, (uint32_t)point->number, reason) ==
-            STATUS_OK) {
+        if (world_source_of_restore_point(&source, cluster, node, (uint32_t)point->number,
+                                          reason) == STATUS_OK) {
             world_source_close(&source);
             return true;
         }

@@ -40,7 +40,8 @@ static void print_row(const struct cluster *cluster, const struct restore_point 
         (void)snprintf(disks, sizeof disks, "  (on %u of %u disks)", point->disks, cluster->nodes);
     }
     printf("%6llu  %-36s  %10s%s%s%s\n", (unsigned long long)point->number,
-           timestamp_text(point->time_ms / 1000, when), takes, *label != 0 ? "  " : "", label, disks);
+           timestamp_text(point->time_ms / 1000, when), takes, *label != 0 ? "  " : "", label,
+           disks);
 }
 
 static void print_notes(const struct cluster *cluster)

@@ -294,9 +294,8 @@ static enum outcome conclude(const struct restoring *restoring)
     return outcome_fail(OUTCOME_FAILED,
                         "some objects are not restored; they are still in a clone: %s restore %s "
                         "NEW_DIR --at %llu; to continue without them: %s world acknowledge %s",
-                        command_name(), cluster->shown,
-                        (unsigned long long)restoring->point.number, command_name(),
-                        cluster->shown);
+                        command_name(), cluster->shown, (unsigned long long)restoring->point.number,
+                        command_name(), cluster->shown);
 }
 
 static enum outcome restore_from(struct cluster *cluster, const char *point, bool is_cold)

@@ -80,7 +80,8 @@ bool past_parse(struct past *past, const char *answer)
     past->is_new_format = format > 2;
     past->older = (unsigned)older;
     for (const char *line = answer; (line = strstr(line, "\nmoment ")) != NULL;) {
-        if (past->count == MOMENTS_MAX || !parse_restore_point(++line, &past->points[past->count++])) {
+        if (past->count == MOMENTS_MAX ||
+            !parse_restore_point(++line, &past->points[past->count++])) {
             return false;
         }
     }

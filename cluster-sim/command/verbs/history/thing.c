@@ -46,9 +46,9 @@ static enum outcome carry_by_path(const struct item_transfer *transfer, item_car
     uint64_t items;
     TRY(ask(transfer->then, "look", transfer->from, &status, &items));
     if (status == STATUS_NOT_FOUND || status == STATUS_NOT_FOLDER) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "%s%s was not there at that restore point; others: %s history %s",
-                            remote_top(transfer->now), transfer->from, command_name(), transfer->now->shown);
+        return outcome_fail(
+            OUTCOME_FAILED, "%s%s was not there at that restore point; others: %s history %s",
+            remote_top(transfer->now), transfer->from, command_name(), transfer->now->shown);
     }
     return remote_is_system(transfer->now) ? item_carry_files(transfer) : carry_object(transfer);
 }
@@ -62,8 +62,8 @@ static enum outcome carry(const struct item_transfer *transfer, item_carrier *ca
     if (is_left) {
         TRY(carry_by_path(transfer, carry_object));
     }
-    printf("%s%s of then is %s%s now\n", remote_top(transfer->now), transfer->from, remote_top(transfer->now),
-           transfer->to);
+    printf("%s%s of then is %s%s now\n", remote_top(transfer->now), transfer->from,
+           remote_top(transfer->now), transfer->to);
     return OUTCOME_OK;
 }
 
@@ -122,7 +122,7 @@ static enum outcome take_names(const struct arguments *arguments, char from[REMO
 }
 
 enum outcome item_recover(struct cluster *cluster, const struct arguments *arguments,
-                       item_carrier *carry_object)
+                      item_carrier *carry_object)
 {
     static struct copy copy;
     char from[REMOTE_NAME_BYTES_MAX] = "", to[REMOTE_NAME_BYTES_MAX] = "", which[PAST_TEXT_BYTES];
@@ -150,15 +150,15 @@ enum outcome item_recover(struct cluster *cluster, const struct arguments *argum
         }
     }
     const struct item_transfer transfer = {.then = &copy.cluster,
-                                  .now = cluster,
-                                  .from = from,
-                                  .to = to,
-                                  .is_absolute = arguments_word(arguments, 1)[0] == '/'};
+                                           .now = cluster,
+                                           .from = from,
+                                           .to = to,
+                                           .is_absolute = arguments_word(arguments, 1)[0] == '/'};
     for (;;) {
         outcome = copy_open(&copy, cluster, &point);
         if (outcome == OUTCOME_OK) {
-            outcome =
-                into_world ? carry(&transfer, carry_object) : transfer_get(&copy.cluster, arguments, 0);
+            outcome = into_world ? carry(&transfer, carry_object)
+                                 : transfer_get(&copy.cluster, arguments, 0);
         }
         const bool is_damaged = outcome != OUTCOME_OK && copy_met_damage(&copy, cluster);
         copy_close(&copy);

@@ -21,7 +21,7 @@ typedef enum outcome item_carrier(const struct item_transfer *transfer);
 
 /* The command `get`, with `--at` and without. */
 MUST_CHECK enum outcome item_recover(struct cluster *cluster, const struct arguments *arguments,
-                                  item_carrier *carry_object);
+                                 item_carrier *carry_object);
 
 /* A thing on its way. Paths are as transfer_name gives them, and not empty. */
 struct item_transfer {

@@ -42,7 +42,8 @@ static enum outcome pack(const struct item_transfer *transfer, struct stretch *p
 }
 
 /* False: `name` is not at or below what was asked for, or too long. */
-static bool rename_path(const struct item_transfer *transfer, const char *name, char renamed[PATH_MAX])
+static bool rename_path(const struct item_transfer *transfer, const char *name,
+                        char renamed[PATH_MAX])
 {
     size_t bytes = strlen(transfer->from);
     if (name == NULL) {
@@ -88,8 +89,9 @@ static const char *rename_all(const struct item_transfer *transfer, struct stret
     const char *wrong = NULL;
     for (int result;
          wrong == NULL && (result = archive_read_next_header(from, &entry)) != ARCHIVE_EOF;) {
-        wrong = result == ARCHIVE_OK || result == ARCHIVE_WARN ? copy_member(transfer, from, entry, to)
-                                                               : fault_of_archive(from);
+        wrong = result == ARCHIVE_OK || result == ARCHIVE_WARN
+                    ? copy_member(transfer, from, entry, to)
+                    : fault_of_archive(from);
     }
     if (wrong == NULL && archive_file_count(to) == 0) {
         wrong =

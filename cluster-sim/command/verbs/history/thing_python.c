@@ -59,7 +59,8 @@ static enum outcome fail(const struct passage *passage, const char *why)
     return outcome_fail(OUTCOME_FAILED,
                         "/%s was not brought, and nothing was changed: %.400s; look at it in a "
                         "clone: %s restore %s NEW_DIR --at MOMENT",
-                        passage->transfer->from, why, command_name(), passage->transfer->now->shown);
+                        passage->transfer->from, why, command_name(),
+                        passage->transfer->now->shown);
 }
 
 /* Run passage->source. *said: the last line that it printed. */

@@ -37,7 +37,7 @@ struct extent {
                          "8: .intel_syntax noprefix\n" code "\n.att_syntax\n"   \
                          "9: .popsection\nlea 8b(%%rip), %0; lea 9b(%%rip), %1" \
                          : "=r"(first), "=r"(end));                             \
-        (struct extent){label, first, end, straddles};                           \
+        (struct extent){label, first, end, straddles};                          \
     })
 #define NAMED(name, code) PIECE(name, code, false)
 #define ALIGNED(code) PIECE(code, code, false)
