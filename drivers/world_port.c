@@ -7,7 +7,7 @@
 #include "drivers/ethernet.h"
 #include "drivers/limits.h"
 #include "drivers/net.h"
-#include "drivers/packet_pieces.h"
+#include "drivers/ip_fragments.h"
 #include "drivers/platform.h"
 #include "drivers/segment_size.h"
 #include "drivers/tcp_reset.h"

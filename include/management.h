@@ -58,7 +58,7 @@
  *                 seconds after a change. Then for each moment, oldest first:
  *                   moment NUMBER time_ms N epoch N kind scheduled|named|upgrade|rewind takes N nodes N,N...|- name NAME|-
  *                 kind upgrade, rewind: kept before one. takes: bytes that neither the present nor a later moment has.
- *                 nodes: this one and those linked to it on whose disks it can be read (replicate/store/store_moments.h)
+ *                 nodes: this one and those linked to it on whose disks it can be read (replicate/store/store_restore_points.h)
  *   moments hold TOKEN NUMBER
  *   moments release TOKEN NUMBER
  *                 (any node, since release 0.9) somebody reads this restore point on the disks. For a day, or until the

@@ -54,7 +54,7 @@ $(test_programs): $(test_libraries)
 	$(call say,LD,'$@')
 	$(quiet)$(CC) $(asan_flags) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(test_uses) -lcmocka -o $@
 
-$(build)/asan/tests/unit/test_sealed_file: test_uses := -lzstd
+$(build)/asan/tests/unit/test_encrypted_file: test_uses := -lzstd
 
 # The command's reader of disks beside whole nodes: each has registers for a world's birth, and neither runs any.
 $(addprefix $(build)/asan/tests/unit/test_,stopped_rewind page_rescue): $(call objects_of,asan, \
@@ -87,7 +87,7 @@ $(build)/fuzz/tests/fuzz/fuzz_programs: $(call objects_of,fuzz,$(programs_parts)
 # Memory of Linux programs in a world, with a piece of the test as the world's heap.
 $(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan, \
 	$(addprefix objects/linux/memory/,fork.c frames.c mappings.c page_fault.c regions.c \
-		shelves.c space.c sweep.c tables.c zone.c) \
+		region_slab.c space.c sweep.c tables.c zone.c) \
 	objects/linux/process/shortage.c)
 $(build)/asan/tests/unit/test_dirtying: $(call objects_of,asan,objects/linux/process/dirtying.c)
 
@@ -112,7 +112,7 @@ $(build)/asan/tests/unit/test_compose_identity: test_uses := -ljansson
 # Which moment a user means, and what a node tells of them.
 $(build)/asan/tests/unit/test_past: $(call objects_of,asan, \
 	cluster-sim/command/verbs/history/past.c \
-	cluster-sim/command/base/moment.c \
+	cluster-sim/command/base/timestamp.c \
 	cluster-sim/command/base/when.c \
 	cluster-sim/command/base/file.c)
 
@@ -120,8 +120,8 @@ $(build)/asan/tests/unit/test_start_progress: $(call objects_of,asan, \
 	cluster-sim/command/verbs/start_progress.c)
 
 # What an old world tells, from texts.
-$(build)/asan/tests/unit/test_renewal_words: $(call objects_of,asan, \
-	cluster-sim/command/legacy/renewal_words.c \
+$(build)/asan/tests/unit/test_migration_words: $(call objects_of,asan, \
+	cluster-sim/command/legacy/migration_words.c \
 	cluster-sim/command/base/file.c)
 
 # What `status` says of each state, from structs.
@@ -134,10 +134,10 @@ status_judgement := \
 $(build)/asan/tests/unit/test_status_behind: $(call objects_of,asan,$(status_judgement))
 $(build)/asan/tests/unit/test_status_storage: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_storage.c \
-	$(addprefix cluster-sim/command/base/,json.c moment.c names.c outcome.c))
+	$(addprefix cluster-sim/command/base/,json.c timestamp.c names.c outcome.c))
 $(build)/asan/tests/unit/test_status_conditions: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_conditions.c cluster-sim/command/state/host_space.c \
-	$(addprefix cluster-sim/command/base/,json.c moment.c names.c outcome.c))
+	$(addprefix cluster-sim/command/base/,json.c timestamp.c names.c outcome.c))
 $(addprefix $(build)/asan/tests/unit/test_status_,storage conditions): test_uses := -ljansson
 $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_advice.c \
@@ -305,7 +305,7 @@ test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 	@$(long_test) screen_install
 	@EIDOLON_FAULTS=$(or $(FAULTS),20) tests/qemu/run typing_survives
 	@EIDOLON_REWINDS=$(or $(REWINDS),30) $(long_test) history_long
-	@$(long_test) renewal_long
+	@$(long_test) migration_long
 	@$(long_test) minor_releases
 	@$(long_test) paging_proof
 	@EIDOLON_FAULTS=$(or $(FAULTS),10) $(long_test) compose_proof

@@ -4,7 +4,7 @@
  * thread; no real time; everything random comes from the seed, so that the same seed and build give the same trace hash. Files: main.c
  * options and runs; core.c time, events, the trace; node.c a node's life; disk.c, net.c models of the machine; world.c the
  * program in the world; client.c its clients outside and what they remember; fault.c, damage.c, aim.c, half_dead.c what goes wrong and when;
- * check.c, clock.c, raft.c, promise.c, settle.c the invariants; moments.c the world's past;
+ * check.c, clock.c, raft.c, promise.c, settle.c the invariants; restore_points.c the world's past;
  * failover.c, stalls.c the speed and the accuracy of failure detection; paging.h lists the files for paging. */
 #ifndef EIDOLON_CLUSTER_SIM_SIM_H
 #define EIDOLON_CLUSTER_SIM_SIM_H
@@ -224,7 +224,7 @@ struct sim_done {
     uint64_t client, request, previous, key; /* request 0: not seen */
 };
 
-/* What is known of the world's past (moments.c). */
+/* What is known of the world's past (restore_points.c). */
 struct sim_past {
     struct sim_kept *kept;
     size_t kept_count, kept_size;
@@ -506,7 +506,7 @@ void sim_moment(struct sim_node *node, enum sim_moment moment);
 void sim_aim_written(struct sim_node *node, uint64_t offset);
 void sim_aim_released(struct sim_node *node);
 
-/* -- moments.c -- */
+/* -- restore_points.c -- */
 void sim_moments_start(struct sim *sim);
 /* Sends `past.line` to all nodes. True: it has been answered. */
 bool sim_moments_ask(struct sim *sim);

@@ -5,8 +5,8 @@
 
 #include "objects/core/limits.h"
 #include "objects/core/state.h"
+#include "objects/network/datagram_private.h"
 #include "objects/network/ipv6/routes.h"
-#include "objects/network/mailbox_inside.h"
 #include "objects/network/ports.h"
 #include "objects/network/subscription.h"
 

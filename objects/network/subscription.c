@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "objects/core/state.h"
+#include "objects/network/datagram_private.h"
 #include "objects/network/groups.h"
-#include "objects/network/mailbox_inside.h"
 
 struct subscription {
     bool is_current, must_repeat;

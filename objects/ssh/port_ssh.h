@@ -1,9 +1,9 @@
 /* The SSH server on SSH_PORT: connects the engine (ssh.h) to TCP. NAME is a session's name here.
  *
- *   ssh NAME@...           attaches to the session, like `eidolon attach` (way_shell.c)
- *   ssh NAME@... SOURCE    runs a program in it, like `eidolon exec` (way_command.c)
- *   sftp, scp              transfer files (objects/world/login/ssh_ways.h)
- *   ssh -L P:localhost:Q   forwards to the world's port Q (way_port.c)
+ *   ssh NAME@...           attaches to the session, like `eidolon attach` (channel_shell.c)
+ *   ssh NAME@... SOURCE    runs a program in it, like `eidolon exec` (channel_exec.c)
+ *   sftp, scp              transfer files (objects/world/login/ssh_handlers.h)
+ *   ssh -L P:localhost:Q   forwards to the world's port Q (channel_tcpip.c)
  *   ssh -L P:screen:5900   forwards to the user's screen (objects/world/screen/ssh_viewer.c)
  *   ssh -R, ssh -A         listen in the world (objects/world/login/ssh_listeners.h)
  *

@@ -8,10 +8,10 @@
 #include "objects/core/limits.h"
 #include "objects/session/port.h"
 #include "objects/web/access.h"
+#include "objects/web/handlers.h"
 #include "objects/web/http.h"
 #include "objects/web/provided.h"
 #include "objects/web/state.h"
-#include "objects/web/ways.h"
 
 #define ANSWER_BYTES_MAX 900u
 #define PIECE_BYTES 4096u

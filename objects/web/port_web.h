@@ -2,7 +2,7 @@
  *
  *   /?link=KEY          exchanges a link for a cookie (access.h) and redirects to /
  *   /ws                 the desktop's WebSocket (browsers.h)
- *   /terminal?...       a terminal's WebSocket (way_terminal.c)
+ *   /terminal?...       a terminal's WebSocket (handler_terminal.c)
  *   /screen?user=NAME   a screen's page and its WebSocket; also accepts `link`
  *   anything else       a static file (provided.h)
  *

@@ -35,7 +35,7 @@ struct web {
     struct socket *sockets;
     bool sockets_are_due;
 
-    /* way_browser.c */
+    /* handler_browser.c */
     struct web_place places[WEB_BROWSERS_MAX];
     unsigned last_place; /* round-robin cursor */
     bool poked, program_runs;

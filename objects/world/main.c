@@ -39,13 +39,13 @@
 #include "objects/world/defects.h"
 #include "objects/world/health.h"
 #include "objects/world/login/ssh_listeners.h"
-#include "objects/world/port/renew.h"
+#include "objects/world/port/port_live_update.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
 #include "objects/world/run/run.h"
 #include "objects/world/screen/relay.h"
 #include "objects/world/services/crash_loops.h"
-#include "objects/world/update/renewal.h"
+#include "objects/world/update/live_update.h"
 
 #define XSAVE_BYTES_MAX 2784 /* entry.S has room for so much */
 

@@ -1,4 +1,4 @@
-/* A world whose code can be replaced while its state stays (objects/world/update/renewal.h).
+/* A world whose code can be replaced while its state stays (objects/world/update/live_update.h).
  * Constants and code have 1 MiB each, whatever they need; state begins behind them. The build puts
  * the fixed places of KEPT constants and of gates (objects/core/gates.h) where KEPT_PLACES and
  * GATE_PLACES stand. All other PLACES are of forms/: the digests of all forms, and the addresses of

@@ -20,7 +20,7 @@
 #include "consensus/peers.h"
 #include "include/machine.h"
 #include "replicate/store/store.h"
-#include "replicate/store/store_moments.h"
+#include "replicate/store/store_restore_points.h"
 #include "replicate/world/image.h"
 
 struct catchup;

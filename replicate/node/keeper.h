@@ -15,7 +15,7 @@
 #include "consensus/peers.h"
 #include "replicate/node/keeper_crash.h"
 #include "replicate/node/node.h"
-#include "replicate/store/store_moments.h"
+#include "replicate/store/store_restore_points.h"
 
 /* NODE_MESSAGE_MOMENTS: what the sender's disk has. */
 struct keeper_report {
@@ -50,7 +50,7 @@ enum keeper_back {
 };
 
 enum request_kind { REQUEST_NONE, REQUEST_KEEP, REQUEST_DROP, REQUEST_TRIM, REQUEST_REWIND };
-/* Table in keeper_host.c. */
+/* Table in keeper_leader.c. */
 enum rewind_step { REWIND_CHECK, REWIND_KEEP, REWIND_KEPT };
 
 struct keeper_request {
@@ -126,7 +126,7 @@ bool keeper_hurries(const struct node *node);
 void keeper_tick(struct node *node);
 uint64_t keeper_deadline_ns(const struct node *node);
 
-/* -- keeper_host.c -- */
+/* -- keeper_leader.c -- */
 /* Start or poll a request. OK: accepted or already done; see the list. BUSY: another is pending.
  * Otherwise it is refused, or has failed since the last call, and *reason says why. */
 MUST_CHECK enum status keeper_ask(struct node *node, const struct keeper_request *request,

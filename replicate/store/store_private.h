@@ -38,8 +38,8 @@
 #include "replicate/store/map.h"
 #include "replicate/store/slots.h"
 #include "replicate/store/store_inspect.h"
-#include "replicate/store/store_moments.h"
 #include "replicate/store/store_repair.h"
+#include "replicate/store/store_restore_points.h"
 
 enum store_phase {
     PHASE_IDLE,

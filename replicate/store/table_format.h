@@ -7,7 +7,7 @@
 #define EIDOLON_REPLICATE_TABLE_FORMAT_H
 
 #include "include/disk_format.h"
-#include "replicate/world/moment_list.h"
+#include "replicate/world/restore_point_list.h"
 
 enum { TABLE_BLOCKS = 3, TABLE_REFERENCES_OFFSET = 2048 };
 

@@ -11,7 +11,7 @@
 #ifndef EIDOLON_REPLICATE_CRASH_POINTS_H
 #define EIDOLON_REPLICATE_CRASH_POINTS_H
 
-#include "replicate/world/moment_list.h"
+#include "replicate/world/restore_point_list.h"
 
 /* With those of the schedule they fit into the list. */
 enum { CRASH_POINTS_MAX = 6 };

@@ -1,4 +1,4 @@
-/* What the files of the image share: image.c (content, leader), image_standby.c (deltas),
+/* What the files of the image share: image.c (content, leader), image_follower.c (deltas),
  * image_cache.c (entries, eviction), image_paging.c (source, checkpoints) and image_check.c. */
 #ifndef EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 #define EIDOLON_REPLICATE_IMAGE_PRIVATE_H

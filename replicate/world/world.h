@@ -4,7 +4,7 @@
  * (through the gate), NO-TEAR (resumes only at the end of an epoch; pages and record change together), BOUND (at most EPOCHS_IN_FLIGHT_MAX
  * epochs in flight; past it the world waits), IDLE (nothing dirty: no epoch), RING (what the world says is checked, and at worst stops it).
  * Called by replicate/node from the event loop only. Files: world.c standby side and life; world_epoch.c freeze to commit; world_call.c calls,
- * faults, frames; world_defects.c undo and reports; world_birth.c the fresh world. */
+ * faults, frames; world_defects.c undo and reports; world_first_boot.c the fresh world. */
 #ifndef EIDOLON_REPLICATE_WORLD_H
 #define EIDOLON_REPLICATE_WORLD_H
 
@@ -22,7 +22,7 @@
 #include "include/status.h"
 #include "replicate/world/clocks.h"
 #include "replicate/world/image.h"
-#include "replicate/world/moment_list.h"
+#include "replicate/world/restore_point_list.h"
 #include "replicate/world/world_record.h"
 
 struct world;

@@ -9,7 +9,7 @@
 #include "include/check.h"
 #include "replicate/world/crash_points.h"
 #include "replicate/world/dry_run.h"
-#include "replicate/world/moment_list.h"
+#include "replicate/world/restore_point_list.h"
 #include "replicate/world/world_code.h"
 #include "replicate/world/world_internal.h"
 

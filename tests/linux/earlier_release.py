@@ -5,7 +5,7 @@ import unittest
 
 import earlier_releases
 from linux_world import LinuxWorld
-from test_renewal import SAME, WAITS, Renewing
+from test_live_update import SAME, WAITS, Renewing
 
 FIRST = "b8a91c5"  # the first release with Linux programs; its state has form 1
 

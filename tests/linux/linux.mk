@@ -1,13 +1,13 @@
 # Tests of the Linux layer: its parts without a world, and programs in a world.
 
-sftp_fuzzed := $(call objects_of,fuzz,$(addprefix objects/programs/file_server/,command_line.c facts.c scp.c sftp.c system.c))
+sftp_fuzzed := $(call objects_of,fuzz,$(addprefix objects/programs/file_server/,command_line.c attrs.c scp.c sftp.c system.c))
 # Beside the host's C library Linux's headers leave the modes of files out.
 $(sftp_fuzzed): private own_flags += '-DS_ISLNK(mode)=((mode) >> 12 == 012)'
 $(build)/fuzz/tests/fuzz/fuzz_sftp: $(sftp_fuzzed) $(call objects_of,fuzz,objects/ssh/wire.c)
 
 # --- Tests of parts: the file tree without a world -------------------------------------------------
 
-tree_sources := $(addprefix objects/linux/files/,acl.c xattr.c directory.c node.c pages.c tree.c) \
+tree_sources := $(addprefix objects/linux/files/,acl.c xattr.c directory.c inode.c pages.c tree.c) \
 	$(addprefix objects/world/tar/,tar_format.c tar_members.c tar_reader.c) \
 	objects/linux/mounts/mount.c objects/linux/mounts/volume.c
 # The host's C library has the modes of files in a header of its own.

@@ -27,7 +27,7 @@ def runner_of(some_world):
 
 def digest():
     """Of all that RECORDED follows from."""
-    files = [*TYPED, *FILES, COMMAND / "legacy" / "renewal_out.py"]
+    files = [*TYPED, *FILES, COMMAND / "legacy" / "migration_out.py"]
     return hashlib.sha256(b"".join(file.read_bytes() for file in files)).hexdigest()
 
 
@@ -43,7 +43,7 @@ def tell(run, sessions):
     """The lines of all objects: `root`, the names of these sessions, and what hangs from them."""
     known = run("help('modules')").partition("Plus any")[0].replace("/", ".").split()
     known = {name.removesuffix(".__init__") for name in known} - {"__main__"}
-    run((COMMAND / "legacy" / "renewal_out.py").read_text())
+    run((COMMAND / "legacy" / "migration_out.py").read_text())
     run(f"for_cpython = True\nknown = {known}")
     keys = [run("print('%x' % id(root))").strip()]
     for session in sessions:

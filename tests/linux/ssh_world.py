@@ -9,7 +9,7 @@ import ssh_clients
 import world
 from linux_world import LinuxWorld
 from system_files import programs
-from way_client import Run
+from port_client import Run
 
 TOOLS = "cat chmod chown env id ln mkdir rm sleep stat stty seq".split()
 USERS = {

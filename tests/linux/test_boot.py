@@ -8,7 +8,7 @@ import struct
 import world
 from container_images import member
 from test_services import System, unit
-from way_client import Run
+from port_client import Run
 
 BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
 ORPHAN = "sh -c 'sleep 100000 >/dev/null 2>&1 & echo $!'"

@@ -9,7 +9,7 @@ import tempfile
 
 import world
 from ssh_world import SshTest
-from way_client import Run
+from port_client import Run
 
 SERVER = "/dev/eidolon/file-server"
 

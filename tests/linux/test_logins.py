@@ -8,7 +8,7 @@ import world
 from session_client import begin_session, end_session
 from ssh_world import SshTest
 from system_files import PYTHON
-from way_client import Run
+from port_client import Run
 
 REFUSED = 255
 

@@ -6,7 +6,7 @@ import world
 from linux_world import LinuxWorld
 from session_client import ask, begin_session, end_session, sessions
 from system_files import programs
-from way_client import Run
+from port_client import Run
 
 # Placed text in colour on the other screen; then more than a session keeps as it was said.
 FULL_SCREEN = (r"printf '\033[?1049h\033[5;10H\033[31mred\033[m'; i=0; while [ $i -lt 3000 ]; do "

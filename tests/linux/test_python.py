@@ -3,7 +3,7 @@ the others. Sessions as such are tested in tests/world."""
 
 from python_world import PythonTest, PythonWorld, ending_of
 from session_client import begin_session
-from test_renewal import Renewing
+from test_live_update import Renewing
 from world import wait_until
 
 WAITS = ("time.sleep(1000)", "threading.Event().wait()", "queue.Queue().get()",

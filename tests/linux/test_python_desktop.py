@@ -8,8 +8,8 @@ import tarfile
 
 import world
 from browser_clients import BINARY, TEXT, Browser
-from test_renewal import Renewing
-from way_client import Run
+from test_live_update import Renewing
+from port_client import Run
 from with_python import DESKTOP_PORT, Client, PythonTest, new_world
 
 PYTHON = "/usr/lib/eidolon/python/bin/python3"

@@ -3,7 +3,7 @@
 from container_images import member
 from test_service_users import Starting
 from test_services import unit
-from way_client import Run
+from port_client import Run
 
 COPY = "Type=oneshot", "ExecStart=cp /proc/self/environ /environ"
 # What follows the `=`, and the value (systemd.exec(5)).

@@ -6,9 +6,9 @@ import subprocess
 
 import earlier_releases
 import world
-from test_renewal import SAME, Renewing
+from test_live_update import SAME, Renewing
 from test_services import System, unit
-from way_client import Run
+from port_client import Run
 
 PROGRAM = "/usr/lib/eidolon/systemctl"
 RELEASE_0_2 = "81bb865"

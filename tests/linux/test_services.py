@@ -7,7 +7,7 @@ import unittest
 import world
 from container_images import link, member, tar
 from linux_world import LinuxWorld
-from way_client import Run
+from port_client import Run
 
 UNITS = "etc/systemd/system/"
 LOG_BYTES = 256 << 10

@@ -7,12 +7,12 @@ import tempfile
 from concurrent import futures
 
 import ssh_clients
-import test_renewal
+import test_live_update
 import world
 from ssh_world import SshTest
 
 
-class Forwarding(test_renewal.Renewing, SshTest):
+class Forwarding(test_live_update.Renewing, SshTest):
     more_programs = ("/bin/bash", "/usr/bin/ssh-add")
 
     def setUp(self):

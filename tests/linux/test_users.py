@@ -4,7 +4,7 @@ import unittest
 
 from linux_world import LinuxWorld
 from system_files import programs
-from way_client import Run
+from port_client import Run
 
 USERS = {
     "/etc/passwd": b"root:x:0:0::/:/bin/sh\nodd:x::0::/:/bin/sh\nann:x:1000:100:A:/srv:/bin/sh",

@@ -6,7 +6,7 @@ import unittest
 from browser_clients import TEXT, Browser
 from linux_world import LinuxWorld
 from system_files import programs
-from way_client import Run
+from port_client import Run
 
 DESKTOP_PORT = 7080
 TOOLS = "cat chmod chown cp ln ls mkdir mkfifo mv rm rmdir sleep stat".split()

@@ -127,7 +127,7 @@ DEFECTS = [
         "    checkpoint->record = store->checkpoint.record;\n"
         "    checkpoint->digest += world_record_hash(&checkpoint->record) -\n"
         "                          world_record_hash(&load->checkpoint.record);\n", "moments"),
-    own("clock_goes_back_with_the_world", "replicate/world/moment_list.c",
+    own("clock_goes_back_with_the_world", "replicate/world/restore_point_list.c",
         "    record->clock_ns = later(record->clock_ns, rewind->clock_ns);\n", "", "moments"),
     own("rewind_begins_no_history", "replicate/world/world.c", "    info->history = rewound.history;\n", "",
         "moments"),

@@ -1,6 +1,6 @@
 /* The agent of a node on a host of its own: `eidolon node run`, in the foreground or as a service.
  *
- * It works in the node's folder (node_folder.h) and owns the node's QEMU: starts it, and starts it
+ * It works in the node's folder (node_directory.h) and owns the node's QEMU: starts it, and starts it
  * again whenever it ends, until the cluster's owner says that it shall be down. It holds the node's
  * management port and log, and answers the owner over the network (include/agent.h). One thread,
  * one loop; nothing waits for a client.
@@ -87,7 +87,7 @@ void agent_say(enum event_level level, const char *format, ...)
 void agent_report_events(struct agent *agent);
 const char *agent_list_events(const struct agent *agent, const char *since);
 
-/* agent_pieces.c: what follows `agent kernel ` and `agent bundle `. Return the answer. */
+/* agent_upload.c: what follows `agent kernel ` and `agent bundle `. Return the answer. */
 const char *agent_take_kernel(const struct agent *agent, const char *text);
 const char *agent_take_bundle(struct agent *agent, const char *text);
 

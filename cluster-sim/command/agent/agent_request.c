@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/agent/agent.h"
-#include "cluster-sim/command/agent/node_folder.h"
+#include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/nodes/create.h"

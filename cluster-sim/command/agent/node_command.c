@@ -7,7 +7,7 @@
 #include "cluster-sim/command/agent/agent.h"
 #include "cluster-sim/command/agent/host_wire.h"
 #include "cluster-sim/command/agent/install.h"
-#include "cluster-sim/command/agent/node_folder.h"
+#include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 

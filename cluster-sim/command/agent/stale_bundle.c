@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster-sim/command/agent/node_folder.h"
+#include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/hash64.h"

@@ -23,7 +23,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/remote.h"
-#include "cluster-sim/command/client/run_folder.h"
+#include "cluster-sim/command/client/run_directory.h"
 #include "cluster-sim/command/client/run_linux.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/client/run_folder.h"
+#include "cluster-sim/command/client/run_directory.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/tar_write.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "cluster-sim/command/client/run_folder.h"
+#include "cluster-sim/command/client/run_directory.h"
 #include "cluster-sim/command/client/system.h"
 #include "include/check.h"
 

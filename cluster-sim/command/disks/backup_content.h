@@ -1,4 +1,4 @@
-/* What stands in a backup, below its seal (sealed_file.h): all that a new cluster needs to go on.
+/* What stands in a backup, below its seal (encrypted_file.h): all that a new cluster needs to go on.
  *
  *   struct backup_facts
  *   struct world_record         of the epoch that ended then
@@ -10,7 +10,7 @@
  *
  * So its length is that of the pages that the world has used, whatever the disks hold. A restored
  * cluster draws a sealing key and identities of its own; those of the first one are there for who has
- * lost its folder while it runs on (restore_folder.h). Little-endian, no gaps.
+ * lost its folder while it runs on (restore_directory.h). Little-endian, no gaps.
  * New fields come where zeros stand, and zero means what was meant before. */
 #ifndef EIDOLON_COMMAND_BACKUP_CONTENT_H
 #define EIDOLON_COMMAND_BACKUP_CONTENT_H

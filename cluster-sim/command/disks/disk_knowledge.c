@@ -6,7 +6,7 @@
 #include "consensus/message.h"
 #include "replicate/limits.h"
 #include "replicate/node/node.h"
-#include "replicate/store/store_moments.h"
+#include "replicate/store/store_restore_points.h"
 #include "replicate/world/delta.h"
 
 static enum status open_log(struct disk_knowledge *out, const struct disk_superblock *superblock,

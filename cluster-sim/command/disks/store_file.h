@@ -13,7 +13,7 @@
 #include "crypto/seal.h"
 #include "include/boot_config.h"
 #include "include/disk_format.h"
-#include "replicate/store/store_moments.h"
+#include "replicate/store/store_restore_points.h"
 
 struct store_file;
 

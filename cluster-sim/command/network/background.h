@@ -30,10 +30,10 @@
 #include "cluster-sim/command/network/background_hosts.h"
 #include "cluster-sim/command/network/capture.h"
 #include "cluster-sim/command/network/gateway.h"
-#include "cluster-sim/command/network/keeper.h"
+#include "cluster-sim/command/network/state_writer.h"
 #include "cluster-sim/command/network/management.h"
 #include "cluster-sim/command/network/switch.h"
-#include "cluster-sim/command/network/way_in.h"
+#include "cluster-sim/command/network/port_forward.h"
 #include "cluster-sim/command/state/cluster.h"
 
 struct background_client {

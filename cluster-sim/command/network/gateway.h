@@ -1,4 +1,4 @@
-/* The way out: libslirp as the network's gateway (10.77.0.2). The way in has the same address (way_in.h). For IPv6 it is a router that
+/* The way out: libslirp as the network's gateway (10.77.0.2). The way in has the same address (port_forward.h). For IPv6 it is a router that
  * advertises fd77::/64 when it is asked, and only then; fd77::2 is this machine's ::1.
  *
  * Promises: needs no privileges and changes nothing on the host's network. A program in the world can open connections outwards, as under

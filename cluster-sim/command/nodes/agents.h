@@ -40,7 +40,7 @@ MUST_CHECK enum status agents_check_sizes(const struct cluster *cluster, unsigne
 MUST_CHECK enum outcome agents_give_kernel(const struct cluster *cluster, unsigned node,
                                            const char *path);
 
-/* The way of another world to hosts whose nodes are down (renewal_hosts.h): each gets its bundle of
+/* The way of another world to hosts whose nodes are down (migration_hosts.h): each gets its bundle of
  * the cluster in `folder`, which waits there; but those of the nodes that `absent` names, unless it is
  * NULL. Until it is taken the node does not start: whoever
  * starts it has the host take it, if the node is not known yet (bundle.h), or drop it. FAILED,

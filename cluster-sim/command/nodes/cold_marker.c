@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/nodes/moment_request.h"
+#include "cluster-sim/command/nodes/restore_point_request.h"
 #include "cluster-sim/command/nodes/status.h"
 
 bool cold_marker_find(unsigned leader, struct cold_marker *marker)

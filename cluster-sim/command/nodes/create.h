@@ -8,7 +8,7 @@
 
 struct cluster_secrets;
 
-/* What a new cluster takes over from another one (restore.c, restore_folder.c). Both work in its folder and return 0, or
+/* What a new cluster takes over from another one (restore.c, restore_directory.c). Both work in its folder and return 0, or
  * an errno value; ECANCELED: said already. */
 struct create_heritage {
     /* Before anything is written: set what `secrets` has for the world; who is to be the same

@@ -16,10 +16,10 @@
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/host_disk.h"
-#include "cluster-sim/command/nodes/moment_hold.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/state/disk.h"
-#include "replicate/store/store_moments.h"
+#include "replicate/store/store_restore_points.h"
 
 /* --- One disk --- */
 

@@ -17,7 +17,7 @@
 #include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/boot_config.h"
-#include "replicate/world/moment_list.h"
+#include "replicate/world/restore_point_list.h"
 #include "replicate/world/world_record.h"
 
 struct world_source {

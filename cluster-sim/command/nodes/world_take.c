@@ -5,8 +5,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/nodes/moment_hold.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/nodes/status.h"
 
 /* --- One node --- */

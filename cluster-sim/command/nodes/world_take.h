@@ -1,6 +1,6 @@
 /* A cluster's world, of now or of a moment, for who reads all of it while nodes run and die.
  *
- * The present is kept as a temporary restore point (moment_hold.h), which is then read here, block
+ * The present is kept as a temporary restore point (restore_point_hold.h), which is then read here, block
  * by block, each verified by its seal. A follower's disk is read first, to spare the leader; if that
  * fails, the next. Where no restore point can be kept, one node is asked to keep a checkpoint
  * instead. A stopped cluster stays stopped: its disks are read.

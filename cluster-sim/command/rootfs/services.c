@@ -13,7 +13,7 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/rootfs/limits.h"
-#include "cluster-sim/command/rootfs/system_bring.h"
+#include "cluster-sim/command/rootfs/upload.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/files.h"
 #include "include/boot_config.h"

@@ -21,7 +21,7 @@ MUST_CHECK enum outcome swap_to_new(const struct cluster *cluster);
 /* The other way round: the kept world comes back, and the newer one is kept. */
 MUST_CHECK enum outcome swap_back(const struct cluster *cluster);
 
-/* The same for a cluster on hosts, for which MIGRATION_NEXT has all (renewal_hosts.h). */
+/* The same for a cluster on hosts, for which MIGRATION_NEXT has all (migration_hosts.h). */
 MUST_CHECK enum outcome swap_on_hosts(const struct cluster *cluster);
 
 /* The same without anything that is kept, for a cluster that has lost its majority (recover.h). */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/json.h"
-#include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/status/status_health.h"
 
 enum { ADVICE_BYTES = 512, EXPANDED_BYTES = 8 * PATH_MAX };

@@ -4,7 +4,7 @@
 
 #include "cluster-sim/command/base/amount.h"
 #include "cluster-sim/command/base/json.h"
-#include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/timestamp.h"
 
 enum { WAITING_PERCENT_ADVICE = 25 };
 

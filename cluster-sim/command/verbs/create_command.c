@@ -6,8 +6,8 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/kernel.h"
-#include "cluster-sim/command/rootfs/boot/birth.h"
-#include "cluster-sim/command/rootfs/bring.h"
+#include "cluster-sim/command/rootfs/boot/first_boot.h"
+#include "cluster-sim/command/rootfs/prepare.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/host_space.h"
 

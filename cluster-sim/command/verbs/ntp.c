@@ -4,11 +4,11 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/nodes/moment_request.h"
 #include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/restore_point_request.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"

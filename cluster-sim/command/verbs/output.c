@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/disks/sealed_file.h"
+#include "cluster-sim/command/disks/encrypted_file.h"
 #include "cluster-sim/command/state/files.h"
 
 /* By its first bytes alone, so that a damaged one or one of another release counts. */

@@ -6,7 +6,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status.h"
-#include "cluster-sim/command/rootfs/system_bring.h"
+#include "cluster-sim/command/rootfs/upload.h"
 #include "cluster-sim/command/verbs/history/history.h"
 
 static struct background_call call;

@@ -10,7 +10,7 @@
 #define START_WHILE_PROGRESS UINT_MAX
 
 /* What is done with a cluster of an earlier release that has no world, as this release cannot
- * create one of that kind (legacy/renewal.h). Returns as start_cluster. */
+ * create one of that kind (legacy/migration.h). Returns as start_cluster. */
 typedef enum outcome start_without_world(struct cluster *cluster);
 
 /* Start the background process and the nodes that do not run, and wait until the world answers.

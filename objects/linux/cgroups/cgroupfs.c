@@ -9,7 +9,7 @@
 #include "objects/linux/cgroups/limits.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/volume.h"

@@ -20,7 +20,7 @@
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/volume.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 #include "objects/linux/process/shortage.h"
 
 #define NAME_ALIGNED(bytes) (((bytes) + 15) & ~(size_t)15)

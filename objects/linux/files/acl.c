@@ -8,7 +8,7 @@
 
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 
 #define NO_ID UINT32_MAX
 /* Entries stand in the order of their tags, from ACL_USER_OBJ to ACL_OTHER. */

@@ -4,7 +4,7 @@
  *    writer gets its frame from inode_page, which copies it first.
  * 2. No mapping of a file shows a frame that only other files have (memory/rmap.h).
  * 3. Cloning and shrinking read no content, which may be paged out. So the last page may have stale
- *    bytes after the end of the file. node.c clears them before the file grows or that page is
+ *    bytes after the end of the file. inode.c clears them before the file grows or that page is
  *    mapped; if they are zeros already, the frame stays shared. */
 #ifndef OBJECTS_LINUX_FILES_FICLONE_H
 #define OBJECTS_LINUX_FILES_FICLONE_H

@@ -6,7 +6,7 @@
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 

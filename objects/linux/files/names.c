@@ -7,11 +7,11 @@
 
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/calls.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/mounts/attach.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 
 /* --- Going ------------------------------------------------------------------------------------ */
 

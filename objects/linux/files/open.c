@@ -11,13 +11,13 @@
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/leases.h"
-#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 
 #define KEPT_FLAGS                                                                                \
     (O_ACCMODE | O_NONBLOCK | O_APPEND | O_SYNC | O_DIRECT | O_NOATIME | O_DIRECTORY | O_NOCTTY | \

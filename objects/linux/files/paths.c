@@ -11,13 +11,13 @@
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/context.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 
 /* --- Finding ---------------------------------------------------------------------------------- */
 

@@ -10,14 +10,14 @@
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 #include "objects/linux/time/clock.h"
 
 #define NS_PER_S 1000000000ull

@@ -8,11 +8,11 @@
 #include <string.h>
 
 #include "objects/linux/files/acl.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/paging/paging.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 
 static struct inode root;
 

@@ -46,7 +46,7 @@ struct inode {
     uint32_t entries, directories;  /* ... how many there are, and folders among them */
     const struct file_operations *device;
     void *bound;        /* the socket that listens at this name; the pipe behind it; a terminal */
-    uint16_t generator; /* selects its operations (node_operations.h); 0: a stored node */
+    uint16_t generator; /* selects its operations (inode_operations.h); 0: a stored node */
     int owner, item;    /* if generated: a process, and one of its tasks or open files */
     struct volume *volume; /* NULL: the first one */
     struct mount *mounts;  /* that stand on it */
@@ -165,7 +165,7 @@ struct inode *directory_add(struct inode *dir, const char *name, uint32_t mode);
 /* With all that is in it. */
 void directory_remove(struct inode *dir, const char *name);
 
-/* -- node.c: files, whatever their names -- */
+/* -- inode.c: files, whatever their names -- */
 
 /* One that no path leads to, with one use. NULL: there is no memory. */
 struct inode *inode_new(uint32_t mode);

@@ -15,7 +15,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/capabilities.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 
 static bool begins_with(const char *name, const char *word)
 {

@@ -6,7 +6,7 @@
 
 #include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/ipc_namespace.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 
 #define PLACE_BITS 15 /* of a number, as on Linux */
 #define MODE_BITS 16

@@ -5,8 +5,8 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/ipc/calls.h"
+#include "objects/linux/ipc/ipc_message.h"
 #include "objects/linux/ipc/keys.h"
-#include "objects/linux/ipc/letters.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"

@@ -4,7 +4,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/pause.h"
-#include "objects/linux/memory/shelves.h"
+#include "objects/linux/memory/region_slab.h"
 #include "objects/linux/memory/space_internal.h"
 
 /* The part of a region from `at` up to `end`. */

@@ -5,7 +5,7 @@
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/pause.h"
-#include "objects/linux/memory/shelves.h"
+#include "objects/linux/memory/region_slab.h"
 #include "objects/linux/memory/space_internal.h"
 
 const struct region *space_region(const struct space *space, uint64_t at)

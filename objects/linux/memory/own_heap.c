@@ -9,7 +9,7 @@
 #include "objects/core/console.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/limits.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 #include "objects/linux/process/shortage.h"
 
 /* Weak, for tests that link this file beside another allocator. */

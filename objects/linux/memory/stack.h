@@ -4,8 +4,8 @@
 
 #include <stdint.h>
 
+#include "objects/linux/memory/argv.h"
 #include "objects/linux/memory/image.h"
-#include "objects/linux/memory/texts.h"
 
 struct process;
 struct region;

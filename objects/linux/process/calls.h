@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* identity.c */
+/* credentials.c */
 int64_t linux_setresuid(uint32_t real, uint32_t effective, uint32_t saved);
 int64_t linux_setreuid(uint32_t real, uint32_t effective);
 int64_t linux_setuid(uint32_t user);
@@ -129,7 +129,7 @@ int64_t pidfd_process(int number);
 int64_t linux_pidfd_open(int id, uint32_t flags);
 int64_t linux_pidfd_getfd(int number, int wanted, uint32_t flags);
 
-/* others.c */
+/* process_vm.c */
 int64_t linux_process_vm_readv(int id, uint64_t own, uint64_t own_count, uint64_t other,
                                uint64_t other_count, uint64_t flags);
 int64_t linux_process_vm_writev(int id, uint64_t own, uint64_t own_count, uint64_t other,

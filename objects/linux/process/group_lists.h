@@ -1,4 +1,4 @@
-/* The table of long lists of supplementary groups. identity.h reads them. */
+/* The table of long lists of supplementary groups. credentials.h reads them. */
 #ifndef OBJECTS_LINUX_PROCESS_GROUP_LISTS_H
 #define OBJECTS_LINUX_PROCESS_GROUP_LISTS_H
 

@@ -2,7 +2,7 @@
 #include <asm-generic/errno.h>
 
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/calls.h"

@@ -10,7 +10,7 @@
 
 #include "objects/linux/files/fdtable.h"
 #include "objects/linux/mounts/mount.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 #include "objects/linux/process/limits.h"
 #include "objects/linux/process/scheduling.h"
 #include "objects/linux/process/signals.h"

@@ -3,7 +3,7 @@
 #include <stddef.h>
 
 #include "objects/linux/namespaces/pid_namespace.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 
 /* A shortage ends 1/32 of the limit below the users' share, so that it does not come and go with
  * each call of a program that keeps trying. */

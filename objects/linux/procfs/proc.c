@@ -9,8 +9,8 @@
 
 #include "objects/core/gates.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/kmsg.h"
-#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/memory/frames.h"

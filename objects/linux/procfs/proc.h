@@ -2,7 +2,7 @@
  *
  * What a node of /proc is stands in a table, and the node has its number there: so a newer release
  * finds its own functions for it. Each file below has tables for a part. Lines are added at their
- * ends and never move. Other folders see only files/node_operations.h. */
+ * ends and never move. Other folders see only files/inode_operations.h. */
 #ifndef OBJECTS_LINUX_PROCFS_PROC_H
 #define OBJECTS_LINUX_PROCFS_PROC_H
 

@@ -7,7 +7,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/sockets/defaults.h"
 #include "objects/linux/sockets/net_namespace.h"

@@ -13,8 +13,8 @@
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/linux/sockets/net_namespace.h"
+#include "objects/network/datagram.h"
 #include "objects/network/groups.h"
-#include "objects/network/mailbox.h"
 
 unsigned proc_netns(const struct inode *inode)
 {

@@ -15,7 +15,7 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/own_heap.h"
-#include "objects/linux/memory/shelves.h"
+#include "objects/linux/memory/region_slab.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/census.h"

@@ -11,7 +11,7 @@
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/udp.h"
-#include "objects/network/screen.h"
+#include "objects/network/filter.h"
 #include "objects/network/stream.h"
 
 struct socket_filter {

@@ -1,7 +1,7 @@
 /* Connects the core of the Linux layer to the folders above it. */
 #include "objects/linux/entry/subsystems.h"
 #include "objects/linux/cgroups/cgroupfs.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/calls.h"
 #include "objects/linux/ipc/ipc_namespace.h"

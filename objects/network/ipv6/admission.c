@@ -23,7 +23,7 @@ static ip_addr_t address_at(const uint8_t *bytes)
     return address;
 }
 
-/* As pieces.h has it. lwIP relies on pieces that have some bytes, and on their sum. */
+/* As fragments.h has it. lwIP relies on pieces that have some bytes, and on their sum. */
 static bool admit_fragment(const struct heads *heads)
 {
     const uint8_t *piece = heads->content;

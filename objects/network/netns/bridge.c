@@ -8,10 +8,10 @@
 #include "objects/core/console.h"
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
+#include "objects/network/datagram_private.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/heads.h"
 #include "objects/network/ipv6.h"
-#include "objects/network/mailbox_inside.h"
 #include "objects/network/netns/udp_nat.h"
 #include "objects/network/network.h"
 

@@ -6,7 +6,7 @@
 #include "objects/network/chain.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/network.h"
-#include "objects/network/stream/inside.h"
+#include "objects/network/stream/private.h"
 #include "objects/network/tcp_index.h"
 #include "objects/network/tunables.h"
 #include "objects/network/window.h"

@@ -1,7 +1,7 @@
 /* CUBIC congestion control (RFC 9438), without the optional fast convergence. Slow start and the
  * detection of losses are lwIP's. C is 0.4 and beta 0.7, which makes alpha 9/17. */
 #include "objects/network/network.h"
-#include "objects/network/stream/inside.h"
+#include "objects/network/stream/private.h"
 
 #define US_PER_MS 1000
 #define NS_PER_US 1000u

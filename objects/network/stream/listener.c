@@ -5,7 +5,7 @@
 #include "objects/network/netns/publish.h"
 #include "objects/network/network.h"
 #include "objects/network/ports.h"
-#include "objects/network/stream/inside.h"
+#include "objects/network/stream/private.h"
 #include "objects/network/tcp_index.h"
 #include "objects/network/window.h"
 

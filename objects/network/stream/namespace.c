@@ -3,7 +3,7 @@
 #include "include/container_network.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/netns/bridge.h"
-#include "objects/network/stream/inside.h"
+#include "objects/network/stream/private.h"
 #include "objects/network/tcp_index.h"
 
 void stream_set_netns(struct stream *stream, unsigned netns)

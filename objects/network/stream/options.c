@@ -4,7 +4,7 @@
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/network.h"
 #include "objects/network/ports.h"
-#include "objects/network/stream/inside.h"
+#include "objects/network/stream/private.h"
 
 struct stream_extras *stream_extras(const struct stream *stream)
 {

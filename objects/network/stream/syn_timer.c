@@ -9,7 +9,7 @@
  *
  * Each interval starts with its SYN: a world that pauses for long loses one interval, not all. */
 #include "objects/core/abi_calls.h"
-#include "objects/network/stream/inside.h"
+#include "objects/network/stream/private.h"
 #include "objects/network/tcp_index.h"
 
 #define NS_PER_MS 1000000ull

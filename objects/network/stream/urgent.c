@@ -1,5 +1,5 @@
 /* Urgent data, which lwIP lacks. The pointer names the byte behind the urgent one (RFC 6093). */
-#include "objects/network/stream/inside.h"
+#include "objects/network/stream/private.h"
 
 enum network_status stream_write_urgent(struct stream *stream, const void *byte, size_t *taken)
 {

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "objects/core/limits.h"
-#include "objects/programs/file_server/facts.h"
+#include "objects/programs/file_server/attrs.h"
 #include "objects/programs/file_server/sftp_numbers.h"
 #include "objects/world/login/limits.h"
 

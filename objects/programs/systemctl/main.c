@@ -9,11 +9,11 @@
 #include "objects/programs/systemctl/crontab.h"
 #include "objects/programs/systemctl/init.h"
 #include "objects/programs/systemctl/jobs.h"
-#include "objects/programs/systemctl/keeper.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/links.h"
 #include "objects/programs/systemctl/record.h"
-#include "objects/programs/systemctl/tell.h"
+#include "objects/programs/systemctl/report.h"
+#include "objects/programs/systemctl/supervisor.h"
 #include "objects/programs/systemctl/words.h"
 #include "objects/world/services/places.h"
 

@@ -12,8 +12,8 @@
 
 #include "objects/programs/systemctl/boot_files.h"
 #include "objects/programs/systemctl/launch.h"
+#include "objects/programs/systemctl/report.h"
 #include "objects/programs/systemctl/systemd_generator.h"
-#include "objects/programs/systemctl/tell.h"
 #include "objects/world/services/places.h"
 
 #define UNIT_GENERATOR "/run/systemd/system-generators/" GENERATOR_OF_UNITS

@@ -19,7 +19,7 @@
 #include "objects/ssh/authorized.h"
 #include "objects/ssh/authorized_line.h"
 #include "objects/ssh/owner.h"
-#include "objects/world/login/ssh_ways.h"
+#include "objects/world/login/ssh_handlers.h"
 #include "objects/world/run/text_file.h"
 #include "objects/world/run/users.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "objects/linux/files/tree.h"
-#include "objects/linux/process/identity.h"
+#include "objects/linux/process/credentials.h"
 #include "objects/world/run/text_file.h"
 #include "objects/world/services/own_text.h"
 #include "objects/world/services/text_form.h"

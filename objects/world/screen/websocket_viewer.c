@@ -4,7 +4,7 @@
 
 #include "objects/core/gates.h"
 #include "objects/core/limits.h"
-#include "objects/web/ways.h"
+#include "objects/web/handlers.h"
 #include "objects/world/screen/relay.h"
 
 struct websocket_viewer {

@@ -9,7 +9,7 @@
 #include "objects/core/console.h"
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/frames.h"

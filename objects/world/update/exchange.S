@@ -1,4 +1,4 @@
-/* Where old code gives way to new code, and back (renewal.h).
+/* Where old code gives way to new code, and back (live_update.h).
  *
  * int64_t live_update_exchange(uint64_t buffer): 0: the new code was there and has refused; else an error
  * of the kernel. It keeps what the calling convention says is kept. If the new code stays, it never

@@ -13,7 +13,7 @@ import threading
 
 from linux_world import LinuxWorld
 from node_world import NodeWorld
-from way_client import Run
+from port_client import Run
 
 ENVIRONMENT = ("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root",
                "USER=root", "LOGNAME=root", "LANG=C.UTF-8")  # as programs of a world have it

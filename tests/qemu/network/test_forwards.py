@@ -11,7 +11,7 @@ import lab
 import wire
 from lab import FAILED, NOT_FOUND, OK, USAGE
 from test_lab import kill_switch
-from test_way_in import GATEWAY_MAC, WORLD
+from test_port_forward import GATEWAY_MAC, WORLD
 
 
 class Forwards(fakes.FakeTestCase):

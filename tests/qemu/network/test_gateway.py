@@ -14,7 +14,7 @@ import wire
 from lab import OK, wait_until
 from privileges import needs_root
 from test_lab import alive, kill_switch, switch_pid
-from test_way_in import GATEWAY_MAC, NOBODY, REFUSED, WORLD, answer_to
+from test_port_forward import GATEWAY_MAC, NOBODY, REFUSED, WORLD, answer_to
 from wire import Tap
 
 NO_WORLDS = b"eidolon: programs of a world may not use a cluster's terminal\r\n"

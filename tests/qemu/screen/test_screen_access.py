@@ -13,7 +13,7 @@ from lab import FAILED, USAGE
 from privileges import needs_root
 from scenario import Scenario, covers
 from ssh_clients import make_key, public_text
-from test_way_in import NOBODY, REFUSED, answer_to
+from test_port_forward import NOBODY, REFUSED, answer_to
 
 STRANGER, NO_SCREEN = 4401, 4404
 

@@ -12,7 +12,7 @@
 #include "objects/linux/files/clone_counts.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/rmap.h"

@@ -7,7 +7,7 @@
 
 #include <stdint.h>
 
-#include "replicate/store/store_moments.h"
+#include "replicate/store/store_restore_points.h"
 #include "replicate/world/image.h"
 #include "tests/unit/support/store_fill.h"
 #include "tests/unit/support/store_survey.h"

@@ -2,7 +2,7 @@
 #ifndef EIDOLON_TESTS_STORE_PAST_H
 #define EIDOLON_TESTS_STORE_PAST_H
 
-#include "replicate/store/store_moments.h"
+#include "replicate/store/store_restore_points.h"
 #include "tests/unit/support/store_bench.h"
 
 /* The image as it is enters `list`, and the store is told: its next checkpoint is that moment. */

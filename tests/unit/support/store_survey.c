@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "replicate/store/store_moments.h"
+#include "replicate/store/store_restore_points.h"
 #include "replicate/store/substitute.h"
 
 /* Stores take the lowest free slots, and no test fills more. */

@@ -6,7 +6,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/legacy/carry/limits.h"
-#include "cluster-sim/command/legacy/renewal_words.h"
+#include "cluster-sim/command/legacy/migration_words.h"
 #include "cluster-sim/command/rootfs/limits.h"
 
 /* The name and the source of each module, each with a zero behind it; then an empty name. */

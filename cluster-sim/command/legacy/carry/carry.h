@@ -1,4 +1,4 @@
-/* The objects of a world without a system (renewal_objects.h), into one with the small system
+/* The objects of a world without a system (migration_objects.h), into one with the small system
  * and CPython: `eidolon world renew`.
  *
  * The package in world/ does the work there. It is data of this command, and is in the new world only
@@ -7,7 +7,7 @@
 #ifndef EIDOLON_COMMAND_CARRY_H
 #define EIDOLON_COMMAND_CARRY_H
 
-#include "cluster-sim/command/legacy/renewal_objects.h"
+#include "cluster-sim/command/legacy/migration_objects.h"
 
 /* The size of the new world, for one of `old_mib` with these objects. `named_mib`: what the user
  * wants; 0: enough for the objects, and as much room as there was. Says it if that is more. */

@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/legacy/renewal_cluster.h"
-#include "cluster-sim/command/rootfs/boot/birth.h"
-#include "cluster-sim/command/rootfs/bring.h"
+#include "cluster-sim/command/legacy/migration_cluster.h"
+#include "cluster-sim/command/rootfs/boot/first_boot.h"
+#include "cluster-sim/command/rootfs/prepare.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"

@@ -1,5 +1,5 @@
 /* The worlds with the small system that a renewal makes, in the folder MIGRATION_NEW
- * (renewal_cluster.h). All functions work in the folder of `cluster`, and start nothing that
+ * (migration_cluster.h). All functions work in the folder of `cluster`, and start nothing that
  * stays. FAILED: said. */
 #ifndef EIDOLON_COMMAND_CARRY_NEW_WORLD_H
 #define EIDOLON_COMMAND_CARRY_NEW_WORLD_H

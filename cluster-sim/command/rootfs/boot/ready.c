@@ -11,7 +11,7 @@
 #include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/qemu.h"
-#include "cluster-sim/command/rootfs/boot/cradle.h"
+#include "cluster-sim/command/rootfs/boot/bootstrap.h"
 #include "cluster-sim/command/rootfs/boot/ready_cache.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/files.h"

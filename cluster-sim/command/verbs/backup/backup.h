@@ -20,7 +20,7 @@ struct restore_options {
 };
 
 /* Make a cluster, all or nothing, whose world goes on from the moment of the backup. It has as many
- * nodes as there are hosts, or as the first one had. With `directory_only` as restore_folder.h says. */
+ * nodes as there are hosts, or as the first one had. With `directory_only` as restore_directory.h says. */
 MUST_CHECK enum outcome restore_cluster(const struct restore_options *options);
 
 extern const struct command_option passphrase_file_option;

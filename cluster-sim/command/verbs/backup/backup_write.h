@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_BACKUP_WRITE_H
 #define EIDOLON_COMMAND_BACKUP_WRITE_H
 
-#include "cluster-sim/command/disks/sealed_file.h"
+#include "cluster-sim/command/disks/encrypted_file.h"
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/cluster.h"
 

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/disks/sealed_file.h"
+#include "cluster-sim/command/disks/encrypted_file.h"
 
 /* Into `passphrase`, ended by zero; wipe it. `file` NULL: ask at the terminal, without an echo;
  * `twice`: a new one, which must be typed twice alike. FAILED, USAGE: said. */

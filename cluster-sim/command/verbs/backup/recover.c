@@ -8,7 +8,7 @@
 
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/agents.h"

@@ -18,7 +18,7 @@
  * under a node joins anew (NO-AMNESIA).
  *
  * All or nothing: old disks stay as they are until the new ones are whole, here or on their hosts,
- * and DIR/renewal.switch says so (renewal_cluster.h). Whoever dies before: `recover` begins anew,
+ * and DIR/renewal.switch says so (migration_cluster.h). Whoever dies before: `recover` begins anew,
  * and `start` leaves all as it was. Whoever dies later: either of them finishes it. */
 #ifndef EIDOLON_COMMAND_RECOVER_H
 #define EIDOLON_COMMAND_RECOVER_H

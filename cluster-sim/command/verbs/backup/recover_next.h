@@ -13,7 +13,7 @@ struct recovery {
     bool absent[COMMAND_NODES_MAX + 1]; /* [node]: its host does not answer */
 };
 
-/* Make MIGRATION_NEXT (renewal_cluster.h): what takes the place of its like in the cluster's folder,
+/* Make MIGRATION_NEXT (migration_cluster.h): what takes the place of its like in the cluster's folder,
  * where we work. On hosts these are the bundles, too. FAILED: said. */
 MUST_CHECK enum outcome recover_make_next(const struct cluster *cluster, struct recovery *recovery);
 

@@ -10,17 +10,17 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/disks/backup_content.h"
+#include "cluster-sim/command/disks/encrypted_file.h"
 #include "cluster-sim/command/disks/first_world.h"
-#include "cluster-sim/command/disks/sealed_file.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/verbs/backup/backup.h"
 #include "cluster-sim/command/verbs/backup/passphrase.h"
-#include "cluster-sim/command/verbs/backup/restore_folder.h"
+#include "cluster-sim/command/verbs/backup/restore_directory.h"
 
 struct heir {
     const struct restore_options *options;

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
 
 /* With the cluster's id: a restored world must not take the new cluster's numbers for its own. */

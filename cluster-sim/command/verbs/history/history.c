@@ -7,7 +7,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
-#include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/sizes.h"

@@ -3,7 +3,7 @@
 #ifndef EIDOLON_COMMAND_PAST_NODES_H
 #define EIDOLON_COMMAND_PAST_NODES_H
 
-#include "cluster-sim/command/nodes/moment_request.h"
+#include "cluster-sim/command/nodes/restore_point_request.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/history/past.h"

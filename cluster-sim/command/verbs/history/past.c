@@ -5,7 +5,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/limits.h"
-#include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/when.h"
 #include "replicate/world/crash_points.h"
 

@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "include/status.h"
-#include "replicate/world/moment_list.h"
+#include "replicate/world/restore_point_list.h"
 
 struct restore_point {
     uint64_t number;

@@ -1,0 +1,72 @@
+#include "cluster-sim/command/client/run_directory.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Disks and keys of a cluster are no part of a program that stands beside them. */
+static bool is_cluster(const char *path)
+{
+    char node[PATH_MAX];
+    return snprintf(node, sizeof node, "%s/node1/boot.conf", path) < (int)sizeof node &&
+           access(node, F_OK) == 0;
+}
+
+bool run_comes_along(const char *path, const char *name, bool directory)
+{
+    return name[0] != '.' && !(directory && (strcmp(name, "__pycache__") == 0 || is_cluster(path)));
+}
+
+bool run_is_source(const char *path, const char *name, bool directory)
+{
+    char initial[PATH_MAX];
+    size_t bytes = strlen(name);
+    if (!run_comes_along(path, name, directory)) {
+        return false;
+    }
+    if (!directory) {
+        return bytes > 3 && strcmp(name + bytes - 3, ".py") == 0;
+    }
+    return snprintf(initial, sizeof initial, "%s/__init__.py", path) < (int)sizeof initial &&
+           access(initial, F_OK) == 0;
+}
+
+uint64_t run_mix(uint64_t mark, uint64_t value)
+{
+    return (mark ^ value) * 0x100000001b3; /* FNV-1a */
+}
+
+void run_measure(struct run_extent *extent, const char *path, unsigned depth)
+{
+    DIR *directory = depth > RUN_DEPTH_MAX ? NULL : opendir(path);
+    const struct dirent *entry;
+    while (directory != NULL && extent->files <= RUN_FILES_MAX &&
+           (entry = readdir(directory)) != NULL) {
+        char inside[PATH_MAX];
+        struct stat facts = {0};
+        if (snprintf(inside, sizeof inside, "%s/%s", path, entry->d_name) >= (int)sizeof inside ||
+            stat(inside, &facts) != 0 ||
+            !extent->filter(inside, entry->d_name, S_ISDIR(facts.st_mode))) {
+            continue;
+        }
+        if (S_ISDIR(facts.st_mode)) {
+            run_measure(extent, inside, depth + 1);
+            continue;
+        }
+        uint64_t own = 0xcbf29ce484222325;
+        for (const char *at = inside; *at != 0; at++) {
+            own = run_mix(own, (unsigned char)*at);
+        }
+        own = run_mix(own, (uint64_t)facts.st_mtim.tv_sec);
+        own = run_mix(own, (uint64_t)facts.st_mtim.tv_nsec);
+        extent->mark += run_mix(own, (uint64_t)facts.st_size); /* in whatever order they are read */
+        extent->files++;
+        extent->bytes += (uint64_t)facts.st_size;
+    }
+    if (directory != NULL) {
+        closedir(directory);
+    }
+}

@@ -1,0 +1,10 @@
+/* `get --at --to` for a MicroPython world (verbs/history/item.h). */
+#ifndef EIDOLON_COMMAND_LEGACY_ITEM_OBJECT_H
+#define EIDOLON_COMMAND_LEGACY_ITEM_OBJECT_H
+
+#include "cluster-sim/command/verbs/history/item.h"
+
+/* Begins in the directory of `way->then`. Every failure is reported. */
+MUST_CHECK enum outcome item_carry_object(const struct item_transfer *transfer);
+
+#endif

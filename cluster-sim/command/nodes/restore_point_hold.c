@@ -1,0 +1,101 @@
+#include "cluster-sim/command/nodes/restore_point_hold.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/nodes/restore_point_request.h"
+#include "include/check.h"
+#include "include/management.h"
+
+enum { RENEW_MS = 60000 };
+
+static struct hold {
+    uint32_t number; /* 0: there is none */
+    unsigned nodes;
+    unsigned long long token;
+    uint64_t renew_ms;
+    int directory;
+    bool is_temporary;
+} hold;
+
+static struct background_call calls[COMMAND_NODES_MAX];
+
+/* `verb`: hold or release. All nodes are asked at once, so that silent ones cost one timeout. */
+static void report_nodes(const char *verb)
+{
+    for (unsigned node = 1; node <= hold.nodes; node++) {
+        char request[MANAGEMENT_LINE_BYTES_MAX];
+        (void)snprintf(request, sizeof request, "manage %u %d moments %s %llu %u", node,
+                       COMMAND_STATUS_DEADLINE_MS, verb, hold.token, (unsigned)hold.number);
+        background_call_start(&calls[node - 1], request);
+    }
+    background_calls_wait(calls, hold.nodes,
+                          clock_ms() + COMMAND_STATUS_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
+    hold.renew_ms = clock_ms() + RENEW_MS;
+}
+
+void restore_point_hold_begin(const struct cluster *cluster, uint32_t number)
+{
+    CHECK(hold.number == 0);
+    hold = (struct hold){.number = number,
+                         .nodes = cluster->nodes,
+                         .token = nodes_generate_token(),
+                         .directory = open(".", O_PATH | O_CLOEXEC)};
+    report_nodes("hold");
+}
+
+uint32_t restore_point_hold_present(const struct cluster *cluster, unsigned leader)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX];
+    unsigned number = 0;
+    /* Releasing what nobody holds shows whether the leader knows holds. */
+    (void)snprintf(line, sizeof line, "moments release %llu 1", nodes_generate_token());
+    if (nodes_ask(leader, line, calls) == STATUS_INVALID) {
+        return 0;
+    }
+    (void)snprintf(line, sizeof line, "moments keep %llu +", nodes_generate_token());
+    if (nodes_change(cluster, line, calls) != STATUS_OK ||
+        sscanf(calls[0].text, "kept 1 number %9u", &number) != 1) {
+        return 0;
+    }
+    restore_point_hold_begin(cluster, number);
+    hold.is_temporary = true;
+    return number;
+}
+
+void restore_point_hold_renew(void)
+{
+    if (hold.number == 0 || clock_ms() < hold.renew_ms) {
+        return;
+    }
+    const int before = folder_visit(hold.directory);
+    if (before >= 0) {
+        report_nodes("hold");
+        const bool has_returned = folder_return(before);
+        CHECK(has_returned);
+    }
+}
+
+void restore_point_hold_end(const struct cluster *cluster)
+{
+    unsigned answers = 0;
+    bool is_read = false;
+    report_nodes("release");
+    for (unsigned at = 0; at < hold.nodes; at++) {
+        answers += calls[at].status == STATUS_OK;
+        is_read |= calls[at].status == STATUS_OK && strncmp(calls[at].text, "readers 0", 9) != 0;
+    }
+    if (hold.is_temporary && !is_read && answers > hold.nodes / 2) {
+        char line[MANAGEMENT_LINE_BYTES_MAX];
+        (void)snprintf(line, sizeof line, "moments drop %u", (unsigned)hold.number);
+        const enum status status = nodes_change(cluster, line, calls);
+        (void)status; /* otherwise it ages */
+    }
+    if (hold.directory >= 0) {
+        close(hold.directory);
+    }
+    hold.number = 0;
+}

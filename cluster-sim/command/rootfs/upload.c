@@ -1,0 +1,81 @@
+#include "cluster-sim/command/rootfs/upload.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/prepare.h"
+#include "cluster-sim/command/state/defaults.h"
+#include "cluster-sim/command/state/files.h"
+
+static enum outcome fail_system(const struct cluster *cluster, int error)
+{
+    return outcome_fail(
+        OUTCOME_FAILED,
+        "the world has no system yet, and %s/%s, which has its files, cannot be read: "
+        "%s; put a tar of a root file system there, then: %s start %s",
+        cluster->shown, SYSTEM_FILE, strerror(error), command_name(), cluster->shown);
+}
+
+/* `own`: has the settings of a folder without any. */
+static enum outcome send_system(const struct cluster *cluster, const char *path,
+                                const struct create_options *own)
+{
+    static struct remote remote;
+    char line[REMOTE_LINE_BYTES_MAX], first[64];
+    struct stat facts = {.st_size = 0};
+    int file = open(path, O_RDONLY | O_CLOEXEC), error = file < 0 ? errno : 0;
+    if (error == 0 && fstat(file, &facts) != 0) {
+        error = errno;
+    }
+    char *kept = NULL;
+    size_t settings_bytes = own->settings_bytes;
+    if (error == 0 && access(SETTINGS_FILE, F_OK) == 0) { /* older and restored folders have none */
+        error = file_load(SETTINGS_FILE, ROOTFS_SETTINGS_BYTES_MAX, &kept, &settings_bytes);
+    }
+    const char *settings = kept != NULL ? kept : own->settings;
+    (void)snprintf(first, sizeof first, "system %llu\n",
+                   (unsigned long long)facts.st_size + settings_bytes);
+    enum outcome outcome = remote_greet(&remote, cluster, "start", first, "p 1", "p ", line);
+    if (outcome == OUTCOME_OK) {
+        outcome = remote_read_line(&remote, line); /* `h 1`: it has one */
+    }
+    if (outcome == OUTCOME_OK && strcmp(line, "h 1") != 0) {
+        if (error != 0 || facts.st_size == 0) {
+            outcome = fail_system(cluster, error == 0 ? EINVAL : error);
+        } else {
+            progress("bringing the system's files into the world: %llu MiB",
+                     (unsigned long long)facts.st_size >> 20);
+            outcome = remote_send(&remote, settings, settings_bytes);
+            outcome = outcome == OUTCOME_OK
+                          ? system_send(&remote, file, (uint64_t)facts.st_size, NULL)
+                          : outcome;
+        }
+    }
+    free(kept);
+    remote_close(&remote);
+    if (file >= 0) {
+        close(file);
+    }
+    return outcome;
+}
+
+enum outcome rootfs_upload(const struct cluster *cluster)
+{
+    struct create_options own = {.directory = cluster->directory, .system = SYSTEM_FILE};
+    bool is_own = defaults_of(cluster)->has_own_system && access(SYSTEM_FILE, F_OK) != 0;
+    if (is_own) {
+        TRY(rootfs_prepare_small(&own));
+    }
+    return send_system(cluster, own.system, &own);
+}

@@ -1,0 +1,101 @@
+#include "cluster-sim/command/verbs/backup/restore_directory.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/ssh_keys.h"
+#include "crypto/identity.h"
+
+struct former {
+    const struct backup_content *content;
+    struct cluster cluster;
+};
+
+/* All that `create` has drawn for a new cluster becomes that of the one that runs. */
+static int take_identity(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
+{
+    const struct former *former = context;
+    const struct backup_directory *directory = &former->content->directory;
+    memcpy(cluster->id, former->cluster.id, sizeof cluster->id);
+    memcpy(secrets->sealing_key, directory->sealing_key, sizeof secrets->sealing_key);
+    for (unsigned at = 0; at < cluster->nodes; at++) {
+        struct identity identity;
+        memcpy(secrets->identity_seeds[at], directory->identity_seeds[at],
+               sizeof secrets->identity_seeds[at]);
+        identity_from_seed(&identity, directory->identity_seeds[at]);
+        memcpy(secrets->identities[at], identity.public_key, sizeof secrets->identities[at]);
+        identity_wipe(&identity);
+    }
+    secrets->network.history = directory->history;
+    secrets->ssh = former->content->facts.ssh;
+    return ssh_keys_take(cluster, &secrets->ssh, former->content->owner, former->content->public);
+}
+
+/* The nodes were seen: their disks are made, and a bundle must not make another first one. */
+static int remove_first_disks(void *context, const struct cluster *cluster,
+                              const struct cluster_secrets *secrets)
+{
+    char path[NODE_PATH_BYTES];
+    (void)context;
+    (void)secrets;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (unlink(node_path(path, node, "first-disk")) != 0) {
+            return errno;
+        }
+    }
+    return 0;
+}
+
+enum outcome restore_directory(const char *file, const char *directory,
+                               const struct backup_content *content)
+{
+    static struct former former;
+    char text[BACKUP_KEY_BYTES_MAX + 1], shown[PATH_MAX];
+    const struct backup_facts *facts = &content->facts;
+    text_shell_word(shown, sizeof shown, file);
+    if (content->lines == NULL) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s has no directory to bring back: an older release wrote it, or all "
+                            "nodes of its cluster ran on one machine, with their disks in that "
+                            "directory; take another backup, or a copy of the directory",
+                            shown);
+    }
+    former.content = content;
+    text_copy(text, sizeof text, content->lines);
+    if (!cluster_parse(&former.cluster, text) || !placement_of(&former.cluster)->has_agents) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the directory in %s is of a later release; restore it with that one",
+                            shown);
+    }
+    const struct create_heritage heritage = {
+        .keys = take_identity, .disks = remove_first_disks, .context = &former};
+    const struct create_options options = {
+        .directory = directory,
+        .nodes = former.cluster.nodes,
+        .memory_mib = former.cluster.memory_mib,
+        .program_mib = former.cluster.program_mib,
+        .world_memory_mib = former.cluster.world_memory_mib,
+        .disk_mib = former.cluster.disk_mib,
+        .heartbeat_ms = facts->heartbeat_ms,
+        .election_timeout_ms = facts->election_timeout_ms,
+        .timers_fixed = facts->timers_fixed != 0,
+        .accel = former.cluster.accel,
+        .world_program = former.cluster.world_program,
+        .protection_keys = former.cluster.protection_keys,
+        .cpu_level = former.cluster.cpu_level,
+        .profile = former.cluster.profile,
+        .hosts = former.cluster.hosts,
+        .heritage = &heritage,
+    };
+    TRY(create_cluster(&options));
+    text_shell_word(shown, sizeof shown, directory);
+    progress("the directory is back, and its cluster runs on as it was; check it: %s status %s",
+             command_name(), shown);
+    return OUTCOME_OK;
+}

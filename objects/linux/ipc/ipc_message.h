@@ -1,0 +1,31 @@
+/* Messages that wait in a queue of either kind. All together stay within MESSAGES_ALL_BYTES_MAX. */
+#ifndef OBJECTS_LINUX_IPC_IPC_MESSAGE_H
+#define OBJECTS_LINUX_IPC_IPC_MESSAGE_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct ipc_message {
+    struct ipc_message *next;
+    int64_t mark; /* its type, or its priority */
+    size_t bytes;
+    char data[];
+};
+
+/* Zeros: it is empty. */
+struct ipc_messages {
+    struct ipc_message *first, *last;
+    uint64_t count, bytes;
+};
+
+/* Of the program's memory; returned. 0, -EFAULT or -ENOMEM. */
+int64_t ipc_message_new(uint64_t from, size_t bytes, int64_t mark, struct ipc_message **message);
+void ipc_message_free(struct ipc_message *message);
+/* `before`: the one behind which it stands; NULL: it is the first. The first takes it, the second
+ * returns it. */
+void ipc_messages_insert(struct ipc_messages *messages, struct ipc_message *before,
+                         struct ipc_message *message);
+struct ipc_message *ipc_messages_remove(struct ipc_messages *messages, struct ipc_message *before);
+void ipc_messages_clear(struct ipc_messages *messages);
+
+#endif
