@@ -312,7 +312,7 @@ static enum status find_shape(struct disk_shape *shape)
 {
     issue(ATA_IDENTIFY, 0, platform_physical(identity), sizeof identity, 0);
     if (!wait_for(port, PORT_ISSUED, 1, 0, DISK_DEADLINE_MS)) {
-        return refuse("it does not say what it is", STATUS_IO_ERROR);
+        return refuse("it does not identify itself", STATUS_IO_ERROR);
     }
     __atomic_thread_fence(__ATOMIC_ACQUIRE);
     if ((identity[IDENTITY_COMMANDS] & IDENTITY_48_BIT_AND_FLUSH) != IDENTITY_48_BIT_AND_FLUSH) {
@@ -330,7 +330,7 @@ static enum status find_shape(struct disk_shape *shape)
         return refuse("its sectors have neither 512 nor 4096 bytes", STATUS_UNSUPPORTED);
     }
     if (sectors == 0 || sectors >> 48 != 0) {
-        return refuse("it tells a size that no disk has", STATUS_INVALID);
+        return refuse("it reports a size that no disk has", STATUS_INVALID);
     }
     *shape = (struct disk_shape){.bytes = sectors * sector_bytes,
                                  .transfers_max = 1,

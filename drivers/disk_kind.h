@@ -49,6 +49,6 @@ extern const struct disk_kind virtio_blk_kind, nvme_kind, ahci_kind;
 
 /* The restart reason when a disk requests a reset. */
 static const char disk_wants_reset[] =
-    "the disk asks for a reset, and what it holds must be read anew";
+    "the disk asks for a reset, and what it holds must be read again";
 
 #endif

@@ -289,8 +289,8 @@ static void look_whether_stuck(void)
     }
     sent_at_ns = now_ns;
     if (has_link()) {
-        platform_log(LOG_WARNING, "net: the card sends nothing; it is reset, and what was on its "
-                                  "way is lost");
+        platform_log(LOG_WARNING,
+                     "net: the card sends nothing; it is reset, and queued frames are lost");
         if (start(number) != STATUS_OK) {
             platform_restart(card_stays_broken);
         }

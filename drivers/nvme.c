@@ -262,7 +262,7 @@ static enum status create_queues(void)
 static enum status find_shape(struct disk_shape *shape)
 {
     if (identify(IDENTIFY_CONTROLLER, 0) != STATUS_OK) {
-        return refuse("it does not say what it is", STATUS_IO_ERROR);
+        return refuse("it does not identify itself", STATUS_IO_ERROR);
     }
     unsigned transfer_shift = identity[CONTROLLER_TRANSFER_MAX];
     size_t transfer_bytes_max = MACHINE_REQUEST_BYTES_MAX;

@@ -88,7 +88,7 @@ static enum status start(unsigned n, struct disk_shape *shape)
     }
     uint64_t sectors = virtio_config_read64(&device, CONFIG_CAPACITY);
     if (sectors > UINT64_MAX / MACHINE_SECTOR_BYTES) {
-        return refuse("it tells a size that no disk has", STATUS_INVALID);
+        return refuse("it reports a size that no disk has", STATUS_INVALID);
     }
     *shape = (struct disk_shape){.bytes = sectors * MACHINE_SECTOR_BYTES,
                                  .transfers_max = BLOCK_REQUESTS_MAX,

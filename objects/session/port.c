@@ -43,7 +43,7 @@ static bool starved;    /* TCP had no memory for output: to be tried again */
 static_assert(SESSION_REPLAY_BYTES + FAILURES_SESSION_MAX * (FAILURE_BYTES_MAX + 100) +
                       THREADS_PROGRAM_SESSION_MAX * (THREAD_RUNS_BYTES_MAX + 100) <
                   TCP_SND_BUF,
-              "all that port_sessions.c tells of a session fits");
+              "all that port_sessions.c reports of a session fits");
 
 #define CONNECTIONS_END (connections + VIEWERS_MAX)
 

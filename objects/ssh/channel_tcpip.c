@@ -44,7 +44,7 @@ static void begin(struct ssh_channel *channel, const char *host, size_t bytes)
     struct handler *handler = ssh_channel_state(channel);
     struct endpoint port = {.port = (uint16_t)ssh_channel_port(channel)};
     if (!own_address(host, bytes, port.address) || port.port != ssh_channel_port(channel)) {
-        ssh_channel_refuse(channel, "ways lead to the world's own ports only: localhost:PORT");
+        ssh_channel_refuse(channel, "only the world's own ports can be forwarded: localhost:PORT");
         return;
     }
     handler->stream = stream_new();

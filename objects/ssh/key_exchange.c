@@ -150,7 +150,7 @@ void exchange_take_proposal(struct ssh *ssh, struct wire_text payload)
     if (ssh->exchange == EXCHANGE_NONE)
         exchange_begin(ssh);
     if (ssh->exchange != EXCHANGE_ASKED || payload.bytes < 17) {
-        ssh_fail(ssh, "an exchange of keys began amid another one");
+        ssh_fail(ssh, "a key exchange began during another one");
         return;
     }
     struct wire_reader reader = wire_reader(payload.at + 17, payload.bytes - 17);

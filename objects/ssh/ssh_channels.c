@@ -80,7 +80,8 @@ void channels_take_open(struct ssh *ssh, struct wire_reader *reader)
         return;
     }
     if (is_forwarding && !forwarding_is_permitted(&ssh->grant, SSH_PERMIT_OPEN, host, port)) {
-        refuse_open(ssh, peer, FAILURE_PROHIBITED, "your key opens no way to this port");
+        refuse_open(ssh, peer, FAILURE_PROHIBITED,
+                    "your key does not permit forwarding to this port");
         return;
     }
     struct ssh_channel *channel = new_channel(ssh, 0);
@@ -295,7 +296,7 @@ void channels_take_message(struct ssh *ssh, enum message message, struct wire_re
     } else if (message == MESSAGE_CHANNEL_CLOSE) {
         take_close(channel);
     } else {
-        ssh_fail(ssh, "a client has no errors to tell");
+        ssh_fail(ssh, "a client must not send extended data");
     }
 }
 

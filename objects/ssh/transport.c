@@ -142,7 +142,7 @@ static bool may_be_held(uint8_t message)
 static void hold(struct ssh *ssh, const uint8_t *payload, size_t bytes)
 {
     if (bytes + 2 > SSH_HELD_BYTES - ssh->held_bytes) {
-        ssh_fail(ssh, "too many requests came amid an exchange of keys");
+        ssh_fail(ssh, "too many requests during a key exchange");
         return;
     }
     uint8_t *at = ssh->held + ssh->held_bytes;
@@ -263,7 +263,7 @@ static bool take_transport_message(struct ssh *ssh, enum message message, struct
     case MESSAGE_UNIMPLEMENTED:
     case MESSAGE_DEBUG:
         if (first && ssh->strict)
-            ssh_fail(ssh, "something else came amid the first exchange of keys");
+            ssh_fail(ssh, "unexpected message during the first key exchange");
         return true;
     case MESSAGE_KEXINIT:
         exchange_take_proposal(ssh, payload);
@@ -287,7 +287,7 @@ static void take_message(struct ssh *ssh, struct wire_text payload)
         return;
     if (ssh->in.cipher.kind == CIPHER_NONE || ssh->exchange == EXCHANGE_AGREED ||
         ssh->exchange == EXCHANGE_REPLIED) {
-        ssh_fail(ssh, "something else came amid an exchange of keys");
+        ssh_fail(ssh, "unexpected message during a key exchange");
     } else if (message == MESSAGE_EXT_INFO) {
         return; /* nothing in it concerns a server */
     } else if (message == MESSAGE_SERVICE_REQUEST) {
@@ -320,7 +320,7 @@ static void open_packet(struct ssh *ssh)
     uint8_t *packet = packet_of(ssh);
     size_t bytes = ssh->packet_bytes;
     if (!cipher_open(&in->cipher, in->sequence, packet, 4 + bytes)) {
-        ssh_fail(ssh, "a packet was altered on its way");
+        ssh_fail(ssh, "a packet was altered in transit");
         return;
     }
     size_t padding = packet[4];

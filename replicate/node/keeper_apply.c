@@ -97,14 +97,16 @@ static void ask_for_rescue(struct node *node)
 static void lack(struct node *node, uint32_t number)
 {
     if (node->boot->node_count == 1) {
-        node_stand_aside(node, STORE_DISK_CORRUPT,
-                         "the world is to go back to moment %u, which cannot be read any more",
-                         (unsigned)number);
+        node_stand_aside(
+            node, STORE_DISK_CORRUPT,
+            "the world is to be rewound to restore point %u, which cannot be read any more",
+            (unsigned)number);
         return;
     }
-    node_log(node, LOG_WARNING,
-             "the world goes back to moment %u, which this node lacks: it takes a checkpoint",
-             (unsigned)number);
+    node_log(
+        node, LOG_WARNING,
+        "the world is rewound to restore point %u, which this node lacks: it takes a checkpoint",
+        (unsigned)number);
     node->keeper.back = BACK_LACKING;
     group_stuck(node->group);
 }
@@ -150,7 +152,8 @@ static enum status go_back(struct node *node, const struct checkpoint *place)
     }
     if (node->leading) {
         node_event(node, LOG_WARNING, EVENT_WORLD,
-                   "the world goes back to moment %u, as somebody asked; moment %u is how it was",
+                   "the world is rewound to restore point %u, on request; restore point %u has the "
+                   "state before",
                    (unsigned)rewind->number, (unsigned)rewind->present);
     }
     keeper_host_end(node);

@@ -211,7 +211,7 @@ static void check_step(struct node *node)
     struct keeper *keeper = &node->keeper;
     uint32_t number = keeper->request.number;
     if (keeper_holders(node, number) == 0 && keeper->keeping != number) {
-        fail(node, STATUS_REFUSED, "no node that runs has this moment on its disk");
+        fail(node, STATUS_REFUSED, "no node that runs has this restore point on its disk");
         return;
     }
     if (!most_hold(node, number) || !store_moment_held(node->store, number)) {
@@ -305,17 +305,17 @@ static enum status judge(const struct node *node, const struct keeper_request *r
     const struct moment_list *list = &node->keeper.list;
     bool named = request->kind == REQUEST_KEEP && request->moment.kind == MOMENT_NAMED;
     if (request->kind == REQUEST_REWIND && moment_list_find(list, request->number) == NULL) {
-        *reason = "there is no such moment";
+        *reason = "there is no such restore point";
         return STATUS_NOT_FOUND;
     }
     if (request->kind == REQUEST_KEEP && !all_know_restore_points(node)) {
         *reason = keeper_older_node(node) != 0
-                      ? "a node runs a release that knows no moments: upgrade it first"
-                      : "the first moment needs all nodes, and one is away: start it first";
+                      ? "a node runs a release that knows no restore points: upgrade it first"
+                      : "the first restore point needs all nodes, and one is away: start it first";
         return STATUS_UNSUPPORTED;
     }
     if (named && moment_list_named(list) == MOMENTS_NAMED_MAX) {
-        *reason = "no more moments can have a name: drop one first";
+        *reason = "no more restore points can have a name: drop one first";
         return STATUS_FULL;
     }
     *reason = NULL;
@@ -323,10 +323,10 @@ static enum status judge(const struct node *node, const struct keeper_request *r
         world_committed_record(node->world)->life == WORLD_LIFE_NONE) {
         *reason = "there is no world yet";
     } else if (named && moment_list_find_name(list, request->moment.name) != NULL) {
-        *reason = "a moment has this name already: drop it, or choose another name";
+        *reason = "a restore point has this name already: drop it, or choose another name";
     } else if (request->kind == REQUEST_DROP && request->number == 0 &&
                moment_list_named(list) > 0) {
-        *reason = "some moments have names: drop each of these first";
+        *reason = "some restore points have names: drop each of these first";
     }
     return *reason != NULL ? STATUS_REFUSED : STATUS_OK;
 }
@@ -345,7 +345,7 @@ enum status keeper_ask(struct node *node, const struct keeper_request *request, 
         return STATUS_OK;
     }
     if (own->token != 0) {
-        *reason = "another moment is being kept, or the world goes back";
+        *reason = "another restore point or a rewind is in progress";
         return STATUS_BUSY;
     }
     if (keeper->submitted) {

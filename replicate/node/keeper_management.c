@@ -133,12 +133,12 @@ static void command_keep(struct node *node, const struct node_answer *answer,
     if (keeper->list.asked_token != request->token) {
         ask(node, answer, request, "kept 0");
     } else if (moment_list_find(&keeper->list, number) == NULL) {
-        node_fail(answer, STATUS_NOT_FOUND, "the moment was kept, and is dropped already");
+        node_fail(answer, STATUS_NOT_FOUND, "the restore point was kept, and is dropped already");
     } else if (holders > node->boot->node_count / 2) {
         node_say(answer, "kept 1 number %u", (unsigned)number);
         node_say(answer, "ok");
     } else if (holders == 0 && keeper->unkept == number) {
-        node_fail(answer, STATUS_NO_SPACE, "the host's disk could not keep the moment");
+        node_fail(answer, STATUS_NO_SPACE, "the leader's disk could not keep the restore point");
     } else {
         ask(node, answer, NULL, "kept 0");
     }

@@ -100,7 +100,7 @@ static bool has_started(const struct node *node)
 static void judge(struct node *node)
 {
     static const char *const sentences[] = {
-        [DISK_HEALTH_OK] = "is well again",
+        [DISK_HEALTH_OK] = "is healthy again",
         [DISK_HEALTH_SLOW] = "is far slower than the others'",
         [DISK_HEALTH_SILENT] = "does not answer",
         [DISK_HEALTH_REFUSING] = "reports errors; where it is a file, is the host's disk full?",

@@ -199,9 +199,8 @@ void node_events_start(struct node *node)
     node->events.majority_ns = node->started_ns;
     node->events.started_ms = time_of_day(node, NULL) / MS;
     if (node->last_words[0] != '\0') {
-        node_event(node, LOG_ERROR, EVENT_START,
-                   "node %u starts anew, release %s; it ended with: %s", self, RELEASE_TEXT,
-                   node->last_words);
+        node_event(node, LOG_ERROR, EVENT_START, "node %u restarts, release %s; it ended with: %s",
+                   self, RELEASE_TEXT, node->last_words);
     } else {
         node_event(node, LOG_INFO, EVENT_START, "node %u starts, release %s", self, RELEASE_TEXT);
     }

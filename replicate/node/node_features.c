@@ -205,7 +205,8 @@ void node_features_accept(struct node *node)
     char names[NAMES_BYTES];
     const uint64_t missing = find_missing(node);
     if (missing != 0) {
-        node_event(node, LOG_WARNING, EVENT_NODE, "node %u is told to run the world without %s",
+        node_event(node, LOG_WARNING, EVENT_NODE,
+                   "node %u is configured to run the world without %s",
                    (unsigned)node->boot->node_number, name_features(missing, names));
         set_accepting(node, node_now_ns(node) + ACCEPT_MS * MS_NS);
     }

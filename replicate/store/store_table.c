@@ -70,8 +70,9 @@ void store_moment_forget(struct store *store, uint32_t number)
 
 void table_lose(struct store *store, uint32_t number, enum status status)
 {
-    machine_log(store->machine, LOG_WARNING, "moment %u cannot be read from this node's disk: %s",
-                (unsigned)number, status_sentence(status));
+    machine_log(store->machine, LOG_WARNING,
+                "restore point %u cannot be read from this node's disk: %s", (unsigned)number,
+                status_sentence(status));
     store_moment_forget(store, number);
 }
 
@@ -209,7 +210,7 @@ enum status table_load(struct store *store, char reason[REASON_BYTES_MAX])
         status = STATUS_INVALID;
     }
     if (status != STATUS_OK) {
-        (void)snprintf(reason, REASON_BYTES_MAX, "page store: table of moments: %s",
+        (void)snprintf(reason, REASON_BYTES_MAX, "page store: table of restore points: %s",
                        status_sentence(status));
         return status == STATUS_INVALID ? STATUS_CORRUPT : status;
     }

@@ -64,7 +64,7 @@ struct moment_list {
     struct moment moments[MOMENTS_MAX]; /* oldest first; zeros behind `count` */
 };
 
-static_assert(sizeof(struct moment) == 64, "moment layout");
+static_assert(sizeof(struct moment) == 64, "restore point layout");
 static_assert(sizeof(struct moment_list) == 4096, "a list is a block");
 
 /* The restore points that are in use. Not stored. 0 means none. */

@@ -196,7 +196,7 @@ class Keys(SshTest):
         self.allow()
         self.assertEqual(self.enter("ann").stdout, b"ann\n")
         for name in ("root", "bob", "main"):
-            self.assert_refused(name, "No key of yours")
+            self.assert_refused(name, "None of your keys")
         begin_session(self.world, "ann", "cat")
         self.assert_refused("ann", "a session has the same name")
         end_session(self.world, "ann")
@@ -225,7 +225,7 @@ class Keys(SshTest):
         of_it = [f"/proc/{int(running.output)}/{name}" for name in ("fd/0", "cwd", "exe", "mem")]
         for odd in ("/proc/self/fd/0", "/proc/thread-self", "/dev/zero", "authorized_keys", *of_it):
             self.as_root(f"ln -sfn {odd} /home/ann/.ssh/authorized_keys")
-            self.assert_refused("ann", "No key of yours")
+            self.assert_refused("ann", "None of your keys")
 
     def test_a_key_with_an_option_that_is_not_enforced_opens_nothing(self):
         self.allow('from="10.1.1.1"')

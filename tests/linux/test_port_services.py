@@ -129,7 +129,7 @@ class Programs(unittest.TestCase):
             run.until(b"begun\n")
             run.send(line)
             run.end()
-            self.assertIn("no meaning", run.refusal or "", line)
+            self.assertIn("invalid request", run.refusal or "", line)
 
     def test_many_at_once(self):
         runs = [Run(self.world, "/bin/sh", "-c", f"read line; echo {i}", input=None)

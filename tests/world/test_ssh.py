@@ -194,7 +194,7 @@ class SshTest(WorldTest):
     def test_way_elsewhere_is_refused_in_words(self):
         status, _, errors = self.ssh("-Wexample.com:80")
         self.assertEqual(status, 255)
-        self.assertIn("own ports only", errors)
+        self.assertIn("own ports can be forwarded", errors)
         status, _, errors = self.ssh("-Wlocalhost:8001")
         self.assertEqual(status, 255)
         self.assertIn("nobody listens", errors)
@@ -216,13 +216,13 @@ class SshTest(WorldTest):
         other = ssh_clients.make_key(self.path("other"))
         status, output, errors = self.ssh("1", key=other)
         self.assertEqual((status, output), (255, ""))
-        self.assertIn("No key of yours may enter", errors)
+        self.assertIn("None of your keys is authorized", errors)
         self.assertIn("Permission denied", errors)
 
     def test_no_key_is_refused_in_words(self):
         status, _, errors = self.ssh("1", key="none")
         self.assertEqual(status, 255)
-        self.assertIn("No key of yours may enter", errors)
+        self.assertIn("None of your keys is authorized", errors)
 
     def test_too_many_keys_are_refused_in_words(self):
         others = [ssh_clients.make_key(self.path(f"other{i}")) for i in range(TRIES_MAX)]

@@ -203,7 +203,7 @@ static void pass_raw(struct agent *agent, uint64_t ticket, const char *text, uin
     if (sodium_base642bin(bytes, sizeof bytes, text, strlen(text), NULL, &count, NULL,
                           sodium_base64_VARIANT_ORIGINAL) != 0 ||
         management_submit_raw(&agent->link, bytes, count, deadline_ms, ticket) != STATUS_OK) {
-        answer(agent, ticket, "error INVALID no base64, too long, or too much under way\n");
+        answer(agent, ticket, "error INVALID no base64, too long, or too much in progress\n");
     }
 }
 

@@ -24,10 +24,10 @@ enum { LOG_TAIL_BYTES = 1 << 18 };
 static const struct {
     const char *line, *does;
 } turns[] = {
-    {" info boot: node ", "it stands by"},
+    {" info boot: node ", "it is a follower"},
     {" info this node leads in term ", "it leads, and takes up the world"},
     {" info this node hosts the world ", "it runs the world"},
-    {" info this node no longer leads", "it stands by"},
+    {" info this node no longer leads", "it is a follower"},
     {" takes no part: ", "it takes no part: "}, /* and why */
 };
 
@@ -116,9 +116,9 @@ static void print_all(const struct cluster *cluster, unsigned node,
     } else {
         printf("the world: %s\n", status->world_reason);
     }
-    printf("here: what happened to it: %s events %s   (all that it said: %s log %s %u)\n",
+    printf("here: what happened to it: %s events %s   (its whole log: %s log %s %u)\n",
            command_name(), cluster->shown, command_name(), cluster->shown, node);
-    printf("on the machine that made the cluster, with its folder: all nodes, and what to do: "
+    printf("on the machine that made the cluster, with its directory: all nodes, and what to do: "
            "eidolon status DIR%s",
            status->nodes[node].pid != 0 ? "\n" : "; ");
     if (status->nodes[node].pid == 0) {

@@ -267,7 +267,7 @@ static enum outcome read_answer(struct exec_request *request, int descriptor, ui
         }
     }
     if (answer.broken) {
-        return outcome_fail(OUTCOME_FAILED, "%s failed: the world said: %s", request->what,
+        return outcome_fail(OUTCOME_FAILED, "%s failed: the world reported: %s", request->what,
                             answer.strange);
     }
     if (!put_out(&answer)) {

@@ -22,8 +22,8 @@ static enum outcome fail_ended(struct remote *remote, int error)
 {
     remote->over = true;
     return outcome_fail(OUTCOME_FAILED,
-                        "%s failed: the connection to the world ended%s%s; what was under way is "
-                        "not done; look at: %s status %s",
+                        "%s failed: the connection to the world ended%s%s; the operation in "
+                        "progress did not complete; look at: %s status %s",
                         remote->what, error == 0 ? "" : ": ", error == 0 ? "" : strerror(error),
                         command_name(), remote->cluster->shown);
 }
@@ -208,7 +208,7 @@ static enum outcome fail_refused(struct remote *remote, const char *head)
     TRY(remote_read(remote, sentence, (size_t)bytes));
     return strstr(sentence, "has no Python prompt") != NULL
                ? shell_fail_older(remote->cluster, remote->what)
-               : outcome_fail(OUTCOME_FAILED, "%s failed: the world said: %s", remote->what,
+               : outcome_fail(OUTCOME_FAILED, "%s failed: the world reported: %s", remote->what,
                               sentence);
 }
 
@@ -227,7 +227,7 @@ enum outcome remote_open(struct remote *remote, const struct cluster *cluster, c
         bool refused = line[0] == 'o' && remote_read_line(remote, line) == OUTCOME_OK &&
                        strstr(line, "session's name") == NULL;
         outcome =
-            refused ? outcome_fail(OUTCOME_FAILED, "%s failed: the world said: %s", what, line)
+            refused ? outcome_fail(OUTCOME_FAILED, "%s failed: the world reported: %s", what, line)
                     : outcome_fail(OUTCOME_FAILED,
                                    "%s failed: this cluster's world was made by an older release "
                                    "and keeps its own "

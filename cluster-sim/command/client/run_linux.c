@@ -21,7 +21,7 @@ enum outcome run_linux_bring(const struct run_linux *program)
     if (snprintf(place, sizeof place, RUN_LINUX_HOME "%s", program->place) >= PATH_MAX ||
         snprintf(name, sizeof name, RUN_LINUX_HOME "%s/%s", program->place, program->name) >=
             PATH_MAX) {
-        return outcome_fail(OUTCOME_FAILED, "`%s` cannot be brought into the world: %s",
+        return outcome_fail(OUTCOME_FAILED, "`%s` cannot be copied into the world: %s",
                             program->file, strerror(ENAMETOOLONG));
     }
     run_measure(&extent, program->directory, 1);

@@ -353,7 +353,7 @@ static int tell_end(const struct run *run, bool connected)
 {
     const struct cluster *cluster = run->program->cluster;
     if (run->sentence[0] != 0) {
-        (void)outcome_fail(OUTCOME_FAILED, "%s failed: the world said: %s", run->program->what,
+        (void)outcome_fail(OUTCOME_FAILED, "%s failed: the world reported: %s", run->program->what,
                            run->sentence);
         return SHELL_FAILED;
     }

@@ -31,7 +31,7 @@ struct getting {
 
 static void report(struct getting *getting, const char *object, const char *why)
 {
-    getting->outcome = outcome_fail(OUTCOME_FAILED, "%s%s was not brought: %s",
+    getting->outcome = outcome_fail(OUTCOME_FAILED, "%s%s was not copied: %s",
                                     remote_top(getting->remote->cluster), object, why);
 }
 

@@ -38,7 +38,7 @@ static bool can_read(const struct getting *getting)
 static bool refuse(struct getting *getting, const char *why)
 {
     if (can_read(getting)) {
-        (void)outcome_fail(OUTCOME_FAILED, "%s was not brought: %s",
+        (void)outcome_fail(OUTCOME_FAILED, "%s was not copied: %s",
                            stored_path_shown(getting->source), why);
     }
     getting->has_failed = true;

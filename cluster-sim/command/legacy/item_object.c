@@ -46,7 +46,7 @@ static enum outcome run_with_path(const struct cluster *cluster, const char *pat
     (void)snprintf(all, sizeof all,
                    "names = __import__('binascii').unhexlify('%s').decode().split('/')\n%s", hex,
                    source);
-    return migration_ask(cluster, MIGRATION_SESSION, all, "get failed: the world said");
+    return migration_ask(cluster, MIGRATION_SESSION, all, "get failed: the world reported");
 }
 
 /* The session that does it is one of its own, and leaves no name in another. */
@@ -54,7 +54,7 @@ static enum outcome tidy_up(const struct cluster *cluster)
 {
     char source[sizeof tidy + 32];
     (void)snprintf(source, sizeof source, "exec(r'''%s''', {})", tidy);
-    return migration_ask(cluster, "main", source, "get failed: the world said");
+    return migration_ask(cluster, "main", source, "get failed: the world reported");
 }
 
 static enum outcome write_now(const struct item_transfer *transfer,

@@ -55,7 +55,7 @@ static const char forget_source[] =
     "if hasattr(eidolon, 'stop') and '" MIGRATION_SESSION "' in eidolon.sessions():\n"
     "    eidolon.stop('" MIGRATION_SESSION "')\n";
 
-static const char refused[] = "the world said";
+static const char refused[] = "the world reported";
 
 /* --- The way of the objects --- */
 
@@ -132,7 +132,7 @@ static enum outcome carry(const struct cluster *cluster, const struct wish *wish
         outcome = inner_cluster_remove(cluster, MIGRATION_OLD);
     }
     if (outcome == OUTCOME_OK) {
-        progress("a new world takes over %u objects", objects.count - objects.left_out);
+        progress("migrating %u objects to a new world", objects.count - objects.left_out);
         outcome =
             new_world_make(cluster, wish->system,
                            carry_world_mib(cluster->world_memory_mib, wish->world_mib, &objects));
@@ -345,7 +345,7 @@ enum outcome migration_command(struct cluster *cluster, unsigned world_mib, enum
     outcome = migrate(cluster, &wish);
     close(lock);
     if (outcome != OUTCOME_OK) {
-        progress("the old world goes on");
+        progress("the old world continues");
     }
     enum outcome started = start_again(cluster);
     if (started != OUTCOME_OK && started != OUTCOME_DEGRADED) {

@@ -269,7 +269,7 @@ static void receive(struct agent_link *link, uint64_t now_ms)
     if (status != STATUS_OK && proving) {
         fail(link, STATUS_REFUSED,
              "what answers at port %s of host %s is not the agent of node %u of this cluster, or "
-             "does not take this folder's key for its owner's",
+             "does not take this directory's key for its owner's",
              link->port, link->host, link->node);
     } else if (status != STATUS_OK) {
         fail(link, STATUS_CLOSED, "the agent on host %s ended the connection", link->host);

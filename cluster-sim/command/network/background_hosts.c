@@ -25,8 +25,8 @@ static enum outcome read_keys(struct background_hosts *hosts, const struct clust
         }
         return error == 0 ? OUTCOME_OK
                           : outcome_fail(OUTCOME_FAILED,
-                                         "%s/" MONITOR_FILE " cannot be used: %s; copy the folder "
-                                         "again",
+                                         "%s/" MONITOR_FILE
+                                         " cannot be used: %s; copy the directory again",
                                          cluster->shown, strerror(error));
     }
     if (error == 0) {

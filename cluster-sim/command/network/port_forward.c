@@ -69,7 +69,7 @@ static const char *const refusals[] = {
     [ADMISSION_OTHER_USER] = "only the owner of this cluster and root may use its terminal",
     [ADMISSION_WORLD] = "programs of a world may not use a cluster's terminal",
     [ADMISSION_HIDDEN] =
-        "your user runs a cluster whose gateway cannot be told from you; connect as "
+        "your user runs a cluster whose gateway cannot be distinguished from you; connect as "
         "the owner of this cluster",
     [ADMISSION_UNKNOWN] = "this host does not say who you are: neither sock_diag (the modules "
                           "inet_diag and tcp_diag) nor /proc can be read",
@@ -89,9 +89,9 @@ static bool may_enter(struct way_in *way_in, int client)
         now_ms >= way_in->refusal_reported_ms + COMMAND_REFUSAL_LOG_MS) {
         way_in->refusal_reported_ms = now_ms;
         if (admission == ADMISSION_OTHER_USER) {
-            fprintf(stderr, "way in: user %u was refused at the terminal\n", (unsigned)user);
+            fprintf(stderr, "port forward: user %u was refused at the terminal\n", (unsigned)user);
         } else {
-            fprintf(stderr, "way in: refused at the terminal: %s\n", refusals[admission]);
+            fprintf(stderr, "port forward: refused at the terminal: %s\n", refusals[admission]);
         }
     }
     char sentence[256];

@@ -26,7 +26,7 @@ static uint64_t next_tick_ms;
 
 void stack_assert_failed(const char *what, const char *file, int line)
 {
-    fprintf(stderr, "way in: lwIP failed at %s:%d: %s\n", file, line, what);
+    fprintf(stderr, "port forward: lwIP failed at %s:%d: %s\n", file, line, what);
     abort();
 }
 

@@ -36,7 +36,7 @@ static void take_state(struct node_status *node, const char *text)
     if (line == NULL ||
         sscanf(line, "qemu state %31s pid %ld reason %n", state, &pid, &used) != 2 || used == 0) {
         text_copy(node->absence, sizeof node->absence,
-                  "its agent said what this release cannot read");
+                  "its agent sent a reply that this release cannot read");
         return;
     }
     node->pid = strcmp(state, "running") == 0 ? (pid_t)pid : 0;

@@ -104,7 +104,7 @@ static enum outcome move(const struct cluster *cluster, unsigned node, bool acce
     }
     if (status.host == 0) {
         return outcome_fail(OUTCOME_FAILED,
-                            "move failed: no node runs the world at this moment; try again, or "
+                            "move failed: no node runs the world right now; try again, or "
                             "look at: %s status %s",
                             command_name(), cluster->shown);
     }

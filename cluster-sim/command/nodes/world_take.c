@@ -111,7 +111,7 @@ static enum outcome take_from_nodes(const struct cluster *cluster, const struct 
         }
         if (status.blind && next_node(cluster, &status, 0) == 0) {
             return outcome_fail(OUTCOME_FAILED,
-                                "%s failed: the world is taken from a node by way of its "
+                                "%s failed: the world is taken from a node through its "
                                 "host's agent, and none answers; look at: %s status %s",
                                 taker->what, command_name(), cluster->shown);
         }
@@ -127,7 +127,7 @@ static enum outcome take_from_nodes(const struct cluster *cluster, const struct 
         if (all_unknown && status.host != 0) {
             return outcome_fail(OUTCOME_FAILED,
                                 "%s failed: the nodes of %s run a release that cannot do it "
-                                "yet; bring them to this one first: %s upgrade %s",
+                                "yet; upgrade them first: %s upgrade %s",
                                 taker->what, cluster->shown, command_name(), cluster->shown);
         }
         sleep_ms(COMMAND_BACKUP_ASK_MS);

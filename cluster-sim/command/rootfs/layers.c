@@ -232,7 +232,7 @@ const char *layers_need_directory(struct layers *layers, const char *path)
     unsigned links = 0;
     return find_directory(layers, &layers->root, path, LOOKUP_CREATE, &links) != NULL
                ? NULL
-               : fault("it needs the folder %.200s, where none can be", path);
+               : fault("it needs the directory %.200s, where none can be", path);
 }
 
 /* --- One layer --- */

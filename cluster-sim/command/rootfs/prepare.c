@@ -40,8 +40,8 @@ const struct command_option create_world_memory_option = {
 const struct command_option create_disk_option = {
     "--disk", "MIB", .help = "size of each node's disk, a sparse file", .fallback = "512"};
 
-#define KINDS                                                                                \
-    "--system takes `debian`, `desktop`, `small`, a root file system as a folder or a tar, " \
+#define KINDS                                                                                   \
+    "--system takes `debian`, `desktop`, `small`, a root file system as a directory or a tar, " \
     "what `docker save` writes, or docker://IMAGE"
 
 enum source { SOURCE_NAMED, SOURCE_DEBIAN, SOURCE_DESKTOP, SOURCE_SMALL };
@@ -108,8 +108,8 @@ static const char *open_named(const char *path, struct stretch *tar)
     if (!S_ISDIR(facts.st_mode) || !directory_may_be_system(path)) {
         return fault("%s; " KINDS,
                      S_ISDIR(facts.st_mode)
-                         ? "it has no folder that a system's root has, such as usr or bin"
-                         : "it is neither a file nor a folder");
+                         ? "it has no directory of a root file system, such as usr or bin"
+                         : "it is neither a file nor a directory");
     }
     close(tar->file);
     const char *wrong = scratch_new(tar);

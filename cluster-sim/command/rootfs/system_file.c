@@ -118,7 +118,7 @@ const char *system_file_check(struct stretch tar, uint64_t *bytes)
         return survey.next == 0 ? "it is no tar archive" : "it ends too early";
     }
     return survey.of_root ? NULL
-                          : "it has no folder that a system's root has, such as usr or bin; "
+                          : "it has no directory of a root file system, such as usr or bin; "
                             "make it inside that root, as in: tar -C ROOT -cf FILE .";
 }
 

@@ -86,7 +86,7 @@ static const char *why_unsafe(void)
     static char text[128];
     if (file_read("/sys/devices/system/cpu/vulnerabilities/meltdown", text, sizeof text, NULL) !=
         0) {
-        return "this system does not tell whether its processor has the fault Meltdown";
+        return "this system does not report whether its processor is vulnerable to Meltdown";
     }
     return strncmp(text, "Not affected", 12) == 0 ? NULL
                                                   : "this processor has the fault Meltdown, by "

@@ -100,7 +100,7 @@ void status_print_control(const struct cluster *cluster, const struct node_statu
         }
     }
     if (has_more(host)) {
-        printf("and more tasks than are told here\n");
+        printf("and more tasks than are listed here\n");
     }
     unsigned long forced = count(host, "forced"), alarms = count(host, "alarms");
     if (forced > 0) {

@@ -135,8 +135,7 @@ static void print_past(const struct cluster_status *status)
                            status->nodes[node].past.up_since_ms);
         }
     }
-    metric("eidolon_takeovers_total", "counter",
-           "Takeovers of the world by this node since it started, from a node that fell silent.");
+    metric("eidolon_takeovers_total", "counter", "Failovers to this node since it started.");
     for (unsigned node = 1; node <= about->nodes; node++) {
         if (status->nodes[node].past.reported) {
             sample("eidolon_takeovers_total", node, status->nodes[node].past.takeovers);
@@ -145,10 +144,10 @@ static void print_past(const struct cluster_status *status)
     if (last != 0) {
         const struct node_past *past = &status->nodes[last].past;
         metric("eidolon_last_takeover_timestamp_seconds", "gauge",
-               "When the last takeover was, since 1970.");
+               "Time of the last failover, since 1970.");
         sample_seconds("eidolon_last_takeover_timestamp_seconds", 0, past->takeover_ms);
         metric("eidolon_last_takeover_wait_seconds", "gauge",
-               "How long clients waited at the last takeover.");
+               "How long clients waited at the last failover.");
         sample_seconds("eidolon_last_takeover_wait_seconds", 0, past->takeover_waited_ms);
     }
     if (status->backup_ms != 0) {

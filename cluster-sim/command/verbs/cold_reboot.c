@@ -196,7 +196,7 @@ static enum outcome mark(struct reboot *reboot)
     reboot->has_old_world = true;
     TRY(drop_marker(reboot));
     TRY(keep(cluster, "-", &marker->undo));
-    progress("the %s is kept as moment %u",
+    progress("the %s is kept as restore point %u",
              reboot->before_halt != 0 ? "halted world" : "world as it is now", marker->undo);
     (void)snprintf(name, sizeof name, COLD_MARKER_PREFIX "%u", marker->undo);
     return keep(cluster, name, &marker->number);
@@ -267,7 +267,7 @@ static enum outcome shut_down(struct reboot *reboot, const struct system_look *l
     if (!at_once && look->boots != 0 && look->has_services &&
         strcmp(look->boot_state, "halted") != 0) {
         TRY(keep(cluster, "-", &reboot->before_halt));
-        progress("the world as it is now is kept as moment %u", reboot->before_halt);
+        progress("the world as it is now is kept as restore point %u", reboot->before_halt);
         halt(cluster);
     }
     return suspend(cluster);
@@ -394,7 +394,7 @@ static enum outcome replace_world(struct reboot *reboot, bool at_once)
                             command_name(), cluster->shown);
     }
     if (look.state == SYSTEM_MISSING || (marker->number != 0 && look.cold_point == marker->undo)) {
-        progress("finishing the cold reboot that began at moment %u", marker->undo);
+        progress("finishing the cold reboot that began at restore point %u", marker->undo);
         return look.state == SYSTEM_MISSING ? carry_files(reboot) : outcome;
     }
     if (outcome == OUTCOME_OK) {

@@ -30,7 +30,7 @@ static enum outcome take_since(const char *text, uint64_t *since_ms)
     struct when since = {.first = 0};
     if (text != NULL && !when_parse(text, time(NULL), &since)) {
         return outcome_fail(OUTCOME_USAGE,
-                            "--since takes how long ago, as 90m, 12h or 7d, or a moment, as "
+                            "--since takes how long ago, as 90m, 12h or 7d, or a time, as "
                             "2026-01-31 or '2026-01-31 22:00'; not `%s`",
                             text);
     }

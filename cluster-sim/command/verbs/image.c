@@ -227,7 +227,7 @@ static enum outcome run_maker(const struct workshop *workshop)
     char why[256];
     file_last_line(inside(path, workshop, "log"), why, sizeof why);
     return outcome_fail(OUTCOME_FAILED, MAKER " could not make the ISO: %s",
-                        why[0] != 0 ? why : "it said nothing");
+                        why[0] != 0 ? why : "it printed nothing");
 }
 
 static int remove_one(const char *path, const struct stat *about, int kind, struct FTW *place)

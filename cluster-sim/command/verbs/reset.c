@@ -62,8 +62,8 @@ enum outcome command_world_reset(const struct cluster *cluster, start_without_wo
     if (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d reset",
                            leader, COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED,
-                            "world reset failed: node %u said: %s; look at: %s status %s", leader,
-                            call.sentence, command_name(), cluster->shown);
+                            "world reset failed: node %u reported: %s; look at: %s status %s",
+                            leader, call.sentence, command_name(), cluster->shown);
     }
     TRY(wait_for_fresh_world(cluster, migrate));
     return cluster->world_program == BOOT_WORLD_LINUX ? rootfs_upload(cluster) : OUTCOME_OK;

@@ -79,7 +79,7 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
     if (sentence[0] != 0) {
         printf("the world keeps its own code, not this release's: %s\n", sentence);
     } else if (strcmp(line, "x 0") == 0) {
-        printf("the world runs this release's code, too; its programs went on\n");
+        printf("the world runs this release's code, too; its programs kept running\n");
     }
     TRY(system_ask(cluster, "upgrade", &look));
     system_look_warn(cluster, &look);

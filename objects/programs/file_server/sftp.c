@@ -19,7 +19,7 @@ enum { PIPE_BYTES = 16384 }; /* of the output, which is replicated once for each
 
 static_assert(2 * DIRECTORY_PIECE_BYTES + DIRECTORY_NAMES_MAX * (ATTRS_LINE_BYTES_MORE + 48) <
                   DATA_BYTES_MAX,
-              "a piece of a folder fits into an answer");
+              "a chunk of a directory fits into an answer");
 
 static uint8_t request[LOGIN_PACKET_BYTES_MAX], answer[LOGIN_PACKET_BYTES_MAX];
 static struct wire_reader in;

@@ -144,7 +144,7 @@ static int start_service(const struct unit *unit)
         (void)complain("warning: %s", warnings.items[i]);
     if (!record_read(unit->name).failed)
         return 0;
-    (void)complain("%s has failed; the last that it said:", unit->name);
+    (void)complain("%s has failed; its last output:", unit->name);
     (void)log_print(unit->name, STATUS_LINES, STDERR_FILENO);
     return 1;
 }
@@ -284,7 +284,7 @@ static int reload_service(const struct unit *unit)
                                     .report = report};
         pid_t process = launch_command(&wish);
         if (process == 0 || (!ends_well(process) && !launch_may_fail(lines.items[i])))
-            return complain("%s could not reload, and goes on as it was", unit->name);
+            return complain("%s could not reload, and continues unchanged", unit->name);
     }
     return 0;
 }

@@ -207,7 +207,7 @@ int report_log(const char *name, size_t lines)
     if (log_print(unit.name, lines, STDOUT_FILENO))
         return 0;
     if (unit.load != UNIT_NOT_FOUND) {
-        (void)fprintf(stderr, "%s has said nothing%s\n", unit.name,
+        (void)fprintf(stderr, "%s has logged nothing%s\n", unit.name,
                       geteuid() == 0 ? " yet" : " that others than root may read");
         return 0;
     }

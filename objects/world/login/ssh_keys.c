@@ -39,8 +39,8 @@ struct key_search {
 static char why_not[AUTHORIZED_SENTENCE_BYTES_MAX];
 
 const char authorized_how[] =
-    "No key of yours may enter under this name, and there are no passwords. `eidolon ssh DIR "
-    "--config` names\r\nthe key of the cluster's owner; further ones stand in " WORLD_KEYS
+    "None of your keys is authorized for this name, and there are no passwords. `eidolon ssh DIR "
+    "--config` names\r\nthe key of the cluster's owner; further ones go into " WORLD_KEYS
     ", those of a user\r\nin ~" USER_KEYS ", one a line.\r\n";
 
 static const struct inode *inode_at(const char *path)
@@ -91,7 +91,7 @@ static bool has_key(struct key_search *search, const char *path, uint32_t user, 
             return true;
         }
         if (status == STATUS_OK)
-            why = "others own the file or a folder above it, or may write there (chmod go-w)";
+            why = "others own the file or a directory above it, or may write there (chmod go-w)";
         (void)snprintf(why_not, sizeof why_not, "line %u of %s does not count: %s", file.line,
                        grant == NULL ? path : "~" USER_KEYS, why);
         if (status == STATUS_OK)

@@ -162,8 +162,7 @@ static void take_frames(struct connection *connection, struct request *request)
         if (end == NULL && bytes < sizeof line)
             return;
         if (end == NULL || !take_line(request, words_of(line, (size_t)(end - line)))) {
-            connection_refuse(connection,
-                              "the program's client said something that has no meaning");
+            connection_refuse(connection, "the program's client sent an invalid request");
             return;
         }
         connection_take(connection, (size_t)(end - line) + 1);

@@ -52,7 +52,7 @@ struct python {
 
 static struct python *python; /* from malloc; NULL: the world has no interpreter */
 
-static_assert(sizeof(struct python_session) <= LANGUAGE_SESSION_BYTES, "it stands in its session");
+static_assert(sizeof(struct python_session) <= LANGUAGE_SESSION_BYTES, "it fits into its session");
 
 #define JOBS_END (python->jobs + PYTHON_JOBS_MAX)
 

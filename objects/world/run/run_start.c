@@ -189,7 +189,7 @@ static const char *sentence_of(int64_t error)
     case -ENOENT:
         return "the interpreter or loader that it names is not in this world's system";
     case -ENOTDIR:
-        return "the folder where it shall begin is not there";
+        return "its working directory does not exist";
     case -ENOMEM:
         return "the world's memory is full, or it has fixed addresses above 256 MiB (link it as "
                "PIE)";

@@ -33,7 +33,7 @@ struct program {
     uint64_t reserved[8];
 };
 
-static_assert(sizeof(struct program) <= LANGUAGE_SESSION_BYTES, "it stands in its session");
+static_assert(sizeof(struct program) <= LANGUAGE_SESSION_BYTES, "it fits into its session");
 
 static struct program *program_of(struct session *session)
 {

@@ -31,13 +31,13 @@ void tar_show_path(const char *path, char *text, size_t bytes_max)
 
 static void report(const char *path, enum outcome outcome, struct tar_count *count)
 {
-    static const char *const reasons[] = {[ABOVE_ROOT] = "its name has `..` in it",
-                                          [NO_PLACE] = "no path leads there",
-                                          [OWN] = "the world itself says what is there",
-                                          [FULL_DIRECTORY] = "a folder with files has that name",
-                                          [NO_TARGET] =
-                                              "the file is missing of which it is one more name",
-                                          [UNKNOWN] = "it is of a kind that no file here is of"};
+    static const char *const reasons[] = {
+        [ABOVE_ROOT] = "its name has `..` in it",
+        [NO_PLACE] = "no path leads there",
+        [OWN] = "the world generates that path itself",
+        [FULL_DIRECTORY] = "a directory that is not empty has that name",
+        [NO_TARGET] = "the file is missing of which it is one more name",
+        [UNKNOWN] = "it is of a kind that no file here is of"};
     char line[200], shown[120];
     count->left_out++;
     if (++count->lines > TAR_LINES_MAX + 1)

@@ -347,11 +347,11 @@ static void report_wrong(const struct tar_reader *reader, char *text, size_t byt
 {
     static const char *const reasons[] = {
         [TAR_NOT_ONE] = "it does not begin as one: make it with `tar -c`",
-        [TAR_DAMAGED] = "something else stands where a member should begin: it is damaged",
+        [TAR_DAMAGED] = "a member's header is invalid: it is damaged",
         [TAR_NUMBER] = "a number of a member's head is none: it is damaged",
         [TAR_RECORDS] = "a member's records are damaged",
         [TAR_SIZES] = "sizes of a member contradict each other: it is damaged",
-        [TAR_TOO_LONG] = "a name, or what is told of a member, is longer than any that Linux takes",
+        [TAR_TOO_LONG] = "a name, or an extended header, is longer than any that Linux takes",
         [TAR_CUT_OFF] = "it ends too early: send all of it again",
         [TAR_MEMORY] = "there is no memory left: give the world more, or leave something out"};
     char path[120];
@@ -379,7 +379,7 @@ void tar_reader_report(const struct tar_reader *reader, char *text, size_t bytes
         (void)snprintf(left_out, sizeof left_out, ", %llu left out (see the log)",
                        (unsigned long long)count->left_out);
     if (count->attributes > 0)
-        (void)snprintf(attributes, sizeof attributes, ", without %llu lists of rights",
+        (void)snprintf(attributes, sizeof attributes, ", without %llu access control lists",
                        (unsigned long long)count->attributes);
     (void)snprintf(text, bytes_max, "%llu files%s%s%s", (unsigned long long)count->made, left_out,
                    attributes, reader->continues ? ", and nothing of what follows its end" : "");

@@ -151,8 +151,7 @@ static void end_with(enum live_update_result result, const char *why)
         (void)snprintf(reason, sizeof reason, "%s", why);
     if (result == LIVE_UPDATE_REFUSED) {
         char line[REASON_BYTES + 80];
-        (void)snprintf(line, sizeof line, "newer code was not taken, the older one goes on: %s",
-                       why);
+        (void)snprintf(line, sizeof line, "live update refused, the old code continues: %s", why);
         console_log(line);
     }
 }
@@ -266,7 +265,7 @@ __attribute__((no_stack_protector)) void live_update_take_over(uint64_t buffer)
     take_up_threads();
     frames_release(buffer, ABI_CODE_BYTES / PAGE_BYTES + 1);
     generated_inodes_update();
-    console_log("newer code has taken over; all programs go on");
+    console_log("live update complete; all programs continue");
     end_with(LIVE_UPDATE_DONE, "");
     const volatile struct abi_info *info = abi_info();
     __asm__ volatile("movq %0, %%rsp\n\txorl %%ebp, %%ebp\n\tcall threads_run"

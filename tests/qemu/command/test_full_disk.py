@@ -203,7 +203,7 @@ class Migration(OwnFileSystem):
         cluster.start()
         self.leave_free(64 * MIB)
         self.assertExit(cluster.try_command("world", "renew", "--yes"), FAILED,
-                        "the old world goes on")
+                        "the old world continues")
         self.assert_kept(cluster)
         self.assertEqual(list(self.place.glob("c/renewal-*")), [])
         self.make_room()

@@ -66,7 +66,7 @@ class Command(OnHosts):
             result = host.run(EIDOLON, "status", self.files(host))
             self.assertExit(result, lab.OK)
             self.assertIn(f"the world answers at {self.world}", result.stdout)
-            does = "it runs the world" if host is self.host_of_world() else "it stands by"
+            does = "it runs the world" if host is self.host_of_world() else "it is a follower"
             self.assertIn(does, result.stdout)
 
     def test_all_that_asks_the_world_works(self):

@@ -106,7 +106,7 @@ class Faults(RenewalOnHosts):
         # The command is killed: the old world comes back by `start`.
         ticks = int(self.text_of("print(ticks)"))
         command = self.begin_renewal()
-        self.said(command, "a new world takes over")
+        self.said(command, "objects to a new world")
         command.send_signal(signal.SIGKILL)
         command.wait()
         self.done("start", self.directory)

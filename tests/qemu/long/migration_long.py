@@ -78,7 +78,7 @@ class OneNode(Stored):
     def test_what_does_not_fit_leaves_the_old_world_and_fits_a_world_that_grows(self):
         self.cluster.execute("root.many = [list(range(at, at + 1000)) for at in range(700)]")
         self.renew(*SMALL, "--memory", 128, "--yes", code=FAILED,
-                   words=("MemoryError", "--memory", "the old world goes on"))
+                   words=("MemoryError", "--memory", "the old world continues"))
         self.assertNoLeftovers()
         self.assertIn("micropython", self.cluster.execute("import sys; print(sys.implementation)"))
         self.renew(*SMALL, "--yes")

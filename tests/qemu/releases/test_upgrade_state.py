@@ -49,7 +49,7 @@ class UpgradeState(TestCase):
         self.assertEqual(cluster.status()["worlds"][0]["isolation"], "on")
         stray = "import ctypes; ctypes.string_at(0x10400000, 1)"
         self.assertExit(cluster.try_command("shell", "--", "python3", "-c", stray), 139)
-        self.assertIn("newer code has taken over", cluster.log(1))
+        self.assertIn("live update complete", cluster.log(1))
         # What a session runs, and since when, are members of struct thread that have moved.
         self.assertEqual(self.sessions(cluster)["echo"], before)
         connection.send("after\n")

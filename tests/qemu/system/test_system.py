@@ -88,7 +88,7 @@ class System(TestCase):
         self.assertEqual(cluster.command("shell", "--", "hello"), "hello\n")
         cluster.command("get", "/usr/local", os.path.join(place, "back"))
         self.assertEqual(subprocess.check_output([f"{place}/back/bin/hello"]), b"hello\n")
-        self.assertExit(cluster.try_command("get", "/none", "-"), FAILED, "/none was not brought")
+        self.assertExit(cluster.try_command("get", "/none", "-"), FAILED, "/none was not copied")
 
     def terminal(self, *command):
         terminal = ssh_clients.Terminal(command)
@@ -207,7 +207,7 @@ class System(TestCase):
         terminals = self.log_in(cluster)
         newer = os.path.join(ROOT, "build", "tests", "linux_moved_kernel.elf")
         said = cluster.command("upgrade", "--to", newer)
-        self.assertIn("the world runs this release's code, too; its programs went on", said)
+        self.assertIn("the world runs this release's code, too; its programs kept running", said)
         connection.send(b"b\n")
         connection.wait_for(b"2 b\n")
         cluster.kill(cluster.wait_host())
@@ -220,7 +220,7 @@ class System(TestCase):
         no_root = system_files.archive({"/a": b"b"})
         whole = system_files.archive({"/bin/sh": "/bin/sh"})
         for content, reason in ((b"no tar" * 200, "no tar archive"), (b"", "no tar archive"),
-                                (no_root, "no folder that a system's root has"),
+                                (no_root, "no directory of a root file system"),
                                 (whole[:5000], "ends too early")):
             with open(file, "wb") as made:
                 made.write(content)

@@ -73,7 +73,7 @@ class Sources(TestCase):
                                             "again": b"content", "out": "/etc"})
         self.assertEqual((self.facts["again"].mode, self.facts["again"].uid), (0o4711, 0))
         self.assertTrue(self.facts["again"].islnk() != self.facts["usr/größe"].islnk())
-        self.refuses(os.path.join(root, "usr"), "no folder that a system's root has")
+        self.refuses(os.path.join(root, "usr"), "no directory of a root file system")
 
     def test_layers_lie_one_upon_the_other(self):
         layers = [

@@ -53,7 +53,7 @@ static void test_first_exchange_with_anything_amid_it_ends(void **state)
     struct wire_writer writer = begin_message(MESSAGE_IGNORE);
     wire_put_word(&writer, "");
     send_message(&writer);
-    expect_end("amid the first exchange");
+    expect_end("during the first key exchange");
 }
 
 static void test_first_exchange_behind_anything_ends(void **state)

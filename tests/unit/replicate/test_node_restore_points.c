@@ -901,7 +901,7 @@ static void test_first_moment_waits_for_all_nodes_and_their_release(void **state
     nodes_power_on(node);
     node->node->release.capabilities &= ~(uint32_t)CAPABILITY_MOMENTS;
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
-    assert_says(request("moments keep 2 a"), "knows no moments");
+    assert_says(request("moments keep 2 a"), "knows no restore points");
     assert_string_equal(ask(nodes_host(nodes), "moments every 100"), "ok\n");
     work(300);
     assert_says(ask(nodes_host(nodes), "moments"), "moments count 0 ");

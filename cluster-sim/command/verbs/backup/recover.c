@@ -361,7 +361,7 @@ static enum outcome start(struct cluster *cluster, start_without_world *migrate)
     if (outcome != OUTCOME_OK && outcome != OUTCOME_DEGRADED) {
         return outcome;
     }
-    printf("the world of %s goes on\n", cluster->shown);
+    printf("the world of %s has resumed\n", cluster->shown);
     report_next(cluster);
     return has_loss ? outcome_fail(OUTCOME_DEGRADED,
                                    "the recovery is incomplete because of the damage named above; "

@@ -162,7 +162,7 @@ static void report(const struct heir *heir)
                  : "it has the first cluster's keys for ssh; if that one still runs, restore with "
                    "--clone instead");
     progress(hosts == 0 ? "start it with: %s start %s"
-                        : "bring it to its hosts, where it starts: %s deploy %s",
+                        : "deploy it to its hosts, where it starts: %s deploy %s",
              command_name(), shown);
 }
 

@@ -168,8 +168,8 @@ enum outcome runtime_prepare(const struct cluster *cluster, json_t **report)
             report);
     if (code == 0 && !json_is_object(json_object_get(*report, "projects"))) {
         return outcome_fail(OUTCOME_FAILED, CONTAINER_STORE
-                            "/projects is damaged in the world, so `up` cannot "
-                            "tell whose data it has; `get --at` can fetch it from a restore point");
+                            "/projects is damaged in the world, so `up` cannot determine whose "
+                            "data it has; `get --at` can fetch it from a restore point");
     }
     return code != CONTAINER_WORLD_IS_OLD
                ? judge("up", code)

@@ -208,7 +208,7 @@ enum outcome copy_clone(struct cluster *cluster, const struct restore_point *poi
     progress("its programs resume from that point when it starts, without their connections; it "
              "has keys of its own, so both may run");
     progress(hosts == 0 ? "start it with: %s start %s"
-                        : "bring it to its hosts, where it starts: %s deploy %s",
+                        : "deploy it to its hosts, where it starts: %s deploy %s",
              command_name(), shown);
     return making.has_loss ? outcome_fail(OUTCOME_DEGRADED, "the clone is incomplete: it has zeros "
                                                             "in place of the pages named above")

@@ -58,9 +58,8 @@ static void print_notes(const struct cluster *cluster)
                command_name(), cluster->shown, sizes_next_disk_mib(cluster));
     }
     if (past.older != 0) {
-        printf(
-            "node %u runs a release that keeps no moments; bring it to this one: %s upgrade %s\n",
-            past.older, command_name(), cluster->shown);
+        printf("node %u runs a release that keeps no restore points; upgrade it: %s upgrade %s\n",
+               past.older, command_name(), cluster->shown);
     }
 }
 
@@ -74,7 +73,7 @@ static void print_table(const struct cluster *cluster)
         print_notes(cluster);
         return;
     }
-    printf("%6s  %-36s  %10s  %s\n", "moment", "time", "takes", "name");
+    printf("%6s  %-36s  %10s  %s\n", "number", "time", "takes", "name");
     for (unsigned at = 0; at < past.count; at++) {
         print_row(cluster, &past.points[at]);
     }
@@ -185,7 +184,7 @@ unsigned history_keep_undo(const struct cluster *cluster, const char *what)
     (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_generate_token());
     const enum status result = nodes_change(cluster, line, &call);
     if (result == STATUS_OK && sscanf(call.text, "kept 1 number %9u", &number) == 1) {
-        progress("the world as it is now is kept as moment %u", number);
+        progress("the world as it is now is kept as restore point %u", number);
         return number;
     }
     const char *reason = strstr(call.sentence, "reason ");
@@ -214,7 +213,7 @@ static enum outcome history_keep(struct cluster *cluster, const struct arguments
         return nodes_fail(cluster, "history keep", result, &call);
     }
     if (sscanf(call.text, "kept 1 number %u", &number) == 1) {
-        printf("the present is kept as moment %u, %s\n", number, name);
+        printf("the present is kept as restore point %u, %s\n", number, name);
     }
     return OUTCOME_OK;
 }
@@ -268,7 +267,7 @@ const struct command cmd_history = {
     .form = "DIR [OPTIONS]",
     .summary = "list the restore points",
     .details = "While the world changes, one is taken every ten minutes, and before each `rewind` "
-               "and `upgrade`. The output and JSON call them moments. They are on the nodes' "
+               "and `upgrade`. The JSON calls them `moments`. They are on the nodes' "
                "disks, so they do not replace a backup.",
     .options = {&output_option},
     .example = "history demo",

@@ -33,7 +33,7 @@ static enum outcome pack(const struct item_transfer *transfer, struct stretch *p
     }
     return outcome_fail(
         OUTCOME_FAILED,
-        "/%s was not brought, and nothing was changed: %s; without --to files come to this "
+        "/%s was not copied, and nothing was changed: %s; without --to files come to this "
         "machine, and `put` stores them; other restore points: %s history %s",
         transfer->from,
         result == 126 || result == 127 ? "the system had no `tar` at that restore point"
@@ -124,7 +124,7 @@ enum outcome item_carry_files(const struct item_transfer *transfer)
         wrong = rename_all(transfer, &packed, &renamed);
     }
     if (wrong != NULL) {
-        outcome = outcome_fail(OUTCOME_FAILED, "/%s was not brought, and nothing was changed: %s",
+        outcome = outcome_fail(OUTCOME_FAILED, "/%s was not copied, and nothing was changed: %s",
                                transfer->from, wrong);
     }
     outcome = outcome == OUTCOME_OK ? copy_turn_to(transfer->now) : outcome;

@@ -57,7 +57,7 @@ static const char *last_line(char *text)
 static enum outcome fail(const struct passage *passage, const char *why)
 {
     return outcome_fail(OUTCOME_FAILED,
-                        "/%s was not brought, and nothing was changed: %.400s; look at it in a "
+                        "/%s was not copied, and nothing was changed: %.400s; look at it in a "
                         "clone: %s restore %s NEW_DIR --at MOMENT",
                         passage->transfer->from, why, command_name(),
                         passage->transfer->now->shown);

@@ -12,8 +12,8 @@
 static enum outcome fail_older(const struct cluster *cluster, const char *what)
 {
     return outcome_fail(OUTCOME_FAILED,
-                        "%s failed: nodes of %s run a release that keeps no moments; bring them to "
-                        "this one first: %s upgrade %s",
+                        "%s failed: nodes of %s run a release that keeps no restore points; "
+                        "upgrade them first: %s upgrade %s",
                         what, cluster->shown, command_name(), cluster->shown);
 }
 
@@ -130,8 +130,8 @@ enum outcome nodes_fail(const struct cluster *cluster, const char *what, enum st
         status_collect(cluster, &now);
         if (nodes_look(cluster, &now, &past) == STATUS_OK && past.older != 0) {
             return outcome_fail(OUTCOME_FAILED,
-                                "%s failed: node %u runs a release that keeps no moments; bring it "
-                                "to this one first: %s upgrade %s",
+                                "%s failed: node %u runs a release that keeps no restore points; "
+                                "upgrade it first: %s upgrade %s",
                                 what, past.older, command_name(), cluster->shown);
         }
     }

@@ -169,7 +169,7 @@ const char *restore_point_text(const struct restore_point *point, char text[PAST
 {
     char when[TIMESTAMP_BYTES];
     const char *label = restore_point_label(point);
-    (void)snprintf(text, PAST_TEXT_BYTES, "moment %llu%s%s%s of %s",
+    (void)snprintf(text, PAST_TEXT_BYTES, "restore point %llu%s%s%s of %s",
                    (unsigned long long)point->number, *label != 0 ? " (" : "", label,
                    *label != 0 ? ")" : "", timestamp_text(point->time_ms / 1000, when));
     return text;

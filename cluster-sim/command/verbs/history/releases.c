@@ -38,13 +38,14 @@ static enum outcome check_names(const struct cluster *cluster)
                                       bytes > 0 ? ", " : "", past.points[at].name);
         }
     }
-    return bytes == 0 ? OUTCOME_OK
-                      : outcome_fail(OUTCOME_FAILED,
-                                     "upgrade refused: that release keeps no moments, and these "
-                                     "have names: %s; nothing was changed; save what you need with "
-                                     "`%s backup %s FILE --at NAME`, then: %s history drop %s NAME",
-                                     names, command_name(), cluster->shown, command_name(),
-                                     cluster->shown);
+    return bytes == 0
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "upgrade refused: that release keeps no restore points, and these "
+                              "have names: %s; nothing was changed; save what you need with "
+                              "`%s backup %s FILE --at NAME`, then: %s history drop %s NAME",
+                              names, command_name(), cluster->shown, command_name(),
+                              cluster->shown);
 }
 
 static enum outcome drop_all(const struct cluster *cluster, const struct cluster_status *status)
@@ -62,7 +63,7 @@ static enum outcome drop_all(const struct cluster *cluster, const struct cluster
         if (status->nodes[node].state != NODE_UP) {
             outcome =
                 outcome_fail(OUTCOME_DEGRADED,
-                             "upgrade refused: that release keeps no moments, and node %u "
+                             "upgrade refused: that release keeps no restore points, and node %u "
                              "cannot clear its disk of them: %s; nothing was changed; look "
                              "at: %s status %s",
                              node, status->nodes[node].reason, command_name(), cluster->shown);
@@ -75,7 +76,7 @@ static enum outcome drop_all(const struct cluster *cluster, const struct cluster
     if (result != STATUS_OK) {
         return nodes_fail(cluster, "upgrade", result, &call);
     }
-    progress("that release keeps no moments: %u %s dropped", past.count,
+    progress("that release keeps no restore points: %u %s dropped", past.count,
              past.count == 1 ? "is" : "are");
     return OUTCOME_OK;
 }
