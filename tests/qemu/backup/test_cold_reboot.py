@@ -104,6 +104,7 @@ class OneNode(TestCase):
         self.assertEqual(cluster.execute("rate += 1; print(root.price(), root.recipe, root.batch)",
                                          session="shop"), "8 {'flour': 2} [7]\n")
         self.assertEqual([point for point in cluster.moments() if point["name"]], [])
+        self.assertIn("cold reboot", cluster.command("history"))
 
         cluster.command("rewind", undo_point(result), "--yes")
         self.assertEqual(shell(cluster, "pidof sleep >/dev/null; cat /root/diary"), "start\n")
@@ -151,6 +152,34 @@ class OneNode(TestCase):
             cluster.command("history", "keep", f"name{number}")
         self.assertExit(reboot(cluster, "--force"), FAILED, "drop one", "old world is unchanged")
         self.assertEqual(shell(cluster, "pidof sleep >/dev/null; cat /root/diary"), "start\n")
+
+    def test_full_world_is_reported_and_its_cold_reboot_is_refused(self):
+        cluster = self.cluster(nodes=1, system="small", disk=385)
+        cluster.execute("pass")  # the interpreter takes memory, too
+
+        def metric(name, label):
+            def find():
+                text = cluster.command("status", "-o", "prometheus")
+                return re.search(rf'{name}{{.*="{label}"}} (\d+)', text)
+            return int(wait_until(find, f"the metric {name}")[1])
+        pages = metric("eidolon_world_table_used", "file_pages")
+        self.assertFalse(metric("eidolon_condition", "world-full"))
+        size = cluster.status()["worlds"][0]["memory_free"] - (14 << 20)
+        fill = f"with open('/full', 'wb') as f: f.writelines([b'x' * 4096] * {size // 4096})"
+        cluster.execute(fill)
+        self.assertGreaterEqual(metric("eidolon_world_table_used", "file_pages"),
+                                pages + size // 4096)
+        wait_until(lambda: metric("eidolon_condition", "world-full"), "the condition")
+        self.assertIn("warnings:\n  the world is nearly full", cluster.command("status"))
+        wait_until(lambda: "the world is nearly full" in cluster.command("events"), "the event")
+        for number in range(24):  # restore points fill the disk
+            if cluster.node(1)["free_bytes"] < self.files_bytes(cluster) + (32 << 20):
+                break
+            cluster.execute(fill.replace("b'x'", f"bytes([{number + 1}])"))
+            cluster.command("history", "keep", f"name{number}")
+        self.assertExit(reboot(cluster), FAILED, "for a second copy of the files", "--disk")
+        self.assertEqual(int(shell(cluster, "stat -c %s /full; rm /full")), size)
+        wait_until(lambda: not metric("eidolon_condition", "world-full"), "the condition ends")
 
 
 class ThreeNodes(TestCase):
