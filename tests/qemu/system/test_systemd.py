@@ -95,6 +95,14 @@ class Systemd(lab.TestCase):
         self.assertIn("Welcome to nginx", self.sh("curl -sS localhost"))
         self.assertEqual(self.debian.execute("print(kept)").strip(), "42")
 
+    def test_packages_and_services_survive_a_cold_reboot(self):
+        self.sh("echo kept >/root/kept; touch /run/stale")
+        self.debian.wait_ok(DEADLINE_S)
+        self.debian.command("world", "reboot", "--cold", timeout_s=DEADLINE_S)
+        self.assert_running()
+        self.assertEqual(self.sh("test ! -e /run/stale && cat /root/kept"), "kept")
+        self.assertIn("Welcome to nginx", self.sh("curl -sS localhost"))
+
     def test_a_server_without_a_restart_line_comes_back(self):
         first = self.nginx()
         self.sh(f"kill -KILL {first}")
