@@ -22,18 +22,23 @@ SKIPS = re.compile("skipp(ed|ing.* stress)|not implemented")
 NO_OPERATION = "metrc: [^ ]+ [^ ]+ +0 "
 OPERATIONS = 100
 SLOW_S = 300  # for a stressor that has not finished one operation in a second
-LIMIT_S = 900  # ends a stressor that hangs; one operation of madvise takes a busy machine minutes
+# Seconds and operations of the first try, where they differ. vm-segv fails if it is cut short, and
+# fpunch always sleeps until its timeout.
+FIRST_TRIES = {"vm-segv": (SLOW_S, 5), "fpunch": (10, OPERATIONS)}
+LIMIT_S = 900  # ends a stressor that hangs; madvise reads /proc for minutes on a busy machine
 
 
 def function():
     """For sh: `try NAME` runs a stressor."""
     sizes = "".join(f"{name}) size='--{name}-{size}';; " for name, size in SIZES.items())
+    firsts = "".join(f"{name}) s={s} ops={ops};; " for name, (s, ops) in FIRST_TRIES.items())
     return f"""try() {{
+    case $1 in {firsts}*) s=1 ops={OPERATIONS};; esac
     case $1 in {sizes}*) size=;; esac
     case $1 in {"|".join(REFUSE_ROOT)}) as='setpriv --reuid=65534';; *) as=;; esac
     echo "begins $1"
     case $1 in {"|".join(LEFT_OUT)}) return;; esac
-    for limit in '1 --'$1'-ops {OPERATIONS}' '{SLOW_S} --'$1'-ops 1'; do
+    for limit in "$s --$1-ops $ops" "{SLOW_S} --$1-ops 1"; do
         timeout -s KILL {LIMIT_S} $as stress-ng --verify --metrics-brief --$1 1 $size \\
             --timeout $limit >output 2>&1
         status=$?
