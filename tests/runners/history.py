@@ -18,7 +18,7 @@ def git(*arguments):
     """Its output; None if it fails, or if these sources are not a clone."""
     if not os.path.exists(os.path.join(ROOT, ".git")):
         return None
-    done = subprocess.run(["git", "-C", ROOT, *arguments], capture_output=True, text=True)
+    done = subprocess.run(["git", "-C", ROOT, *arguments], capture_output=True, errors="replace")
     return done.stdout if done.returncode == 0 else None
 
 
@@ -47,15 +47,19 @@ def changed_since(commit):
     return (set(changed.split("\0")) | new_files()) - {"", LAST_FULL_RUN}
 
 
+def patch_since(commit, *paths):
+    """The lines of a diff without context. `<` and `>` mark changed lines, as a line of C may begin
+    like a diff's header."""
+    return git("-c", "core.quotePath=false", "diff", "--no-ext-diff", "--no-color", "--no-prefix",
+               "--unified=0", "--find-renames", "-l0", "--output-indicator-old=<",
+               "--output-indicator-new=>", commit, "--", *paths).split("\n")
+
+
 def code_changed_since(commit):
     """The C files in which more has changed than their path, #include lines, include guards and
     blank lines. git must know the commit."""
-    # Its own marks for changed lines, as a line of C may begin like a diff's header.
-    patch = git("-c", "core.quotePath=false", "diff", "--no-ext-diff", "--no-color", "--no-prefix",
-                "--unified=0", "--find-renames", "-l0", "--output-indicator-old=<",
-                "--output-indicator-new=>", commit, "--", "*.c", "*.h")
     changed = {name for name in new_files() if name.endswith((".c", ".h"))}
-    for line in patch.split("\n"):
+    for line in patch_since(commit, "*.c", "*.h"):
         if line.startswith("+++ "):
             name = line.removeprefix("+++ ")
         elif line.startswith(("<", ">")) and not NO_CODE.fullmatch(line[1:]):
