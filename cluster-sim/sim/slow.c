@@ -5,6 +5,7 @@
 #include "replicate/node/node_internal.h"
 
 enum { SLOW_FAILOVER_MS = 60000 }; /* split votes can repeat */
+enum { UNMEASURED_CABLE_MS = 150 };
 
 static void fail_over(struct sim *sim)
 {
@@ -17,6 +18,33 @@ static void fail_over(struct sim *sim)
            (unsigned long long)(4 * former->site.cable_ns / SIM_MS),
            (unsigned long long)((sim->now_ns - begun_ns) / SIM_MS),
            (unsigned long long)(sim->term_newest - term));
+    sim_return(former);
+    script_await_health(sim);
+}
+
+/* Discards the measured round trips, as if the peers ran a release that echoes no reports. */
+static bool runs_without_round_trips(struct sim *sim)
+{
+    for (unsigned number = 1; number <= sim->node_count; number++) {
+        if (sim_serving(&sim->nodes[number])) {
+            group_expect_delays(sim->nodes[number].node->group, 0, 0);
+        }
+    }
+    return script_world_runs(sim);
+}
+
+/* Only the backoff of the election timeout can end this election. */
+static void fail_over_unmeasured(struct sim *sim)
+{
+    struct sim_node *former = script_leader(sim);
+    for (unsigned number = 1; number <= sim->node_count; number++) {
+        sim->nodes[number].site.cable_ns = UNMEASURED_CABLE_MS * SIM_MS;
+    }
+    sim_power_off(former);
+    script_await(sim, runs_without_round_trips, 2 * SLOW_FAILOVER_MS, "elections back off");
+    for (unsigned number = 1; number <= sim->node_count; number++) {
+        sim->nodes[number].site.cable_ns = 0;
+    }
     sim_return(former);
     script_await_health(sim);
 }
@@ -46,4 +74,7 @@ void sim_slow_run(struct sim *sim)
             script_await_health(sim);
         }
     } while (sim->failed == 0 && sim->now_ns < sim->end_ns);
+    if (sim->node_count > 1 && sim->seed % 15 == 0) { /* nothing else is slow */
+        fail_over_unmeasured(sim);
+    }
 }
