@@ -2,7 +2,9 @@
 
 EIDOLON_FAULTS is the number of kills. Screenshots go to the directory of the tests' results."""
 
+import base64
 import os
+import random
 import time
 import unittest
 
@@ -145,6 +147,18 @@ class Session(Scenario, TestCase):
         wait_until(is_pasted, "the pasted text", PROGRAM_S, 1)
         self.assert_file("keys.txt", text)
         self.assert_copies(page, text)
+
+    def test_a_large_paste_arrives_whole(self):
+        """Compressed, it just overflows the third of noVNC's output buffers of 100 KiB."""
+        page = self.editor("large.txt")
+        page.devtools("Emulation.setFocusEmulationEnabled", enabled=True)
+        text = base64.encodebytes(random.Random(1).randbytes(290 << 10)).decode()
+        page.js("return navigator.clipboard.writeText(arguments[0])", text)
+        page.type("Control+v")
+        self.cluster.wait_window("*")  # the title of a changed file
+        page.type("Control+s")
+        self.assert_file("large.txt", text)
+        self.assertEqual(page.js("return sockets"), 1)
 
     def test_a_screen_that_is_not_in_use_cannot_write_the_clipboard(self):
         user = self.editor("copy.txt")
