@@ -1,4 +1,4 @@
-/* New processes and threads: clone and its like. */
+/* Creates processes and threads: clone(2), fork(2) and vfork(2). */
 #include <asm-generic/errno.h>
 #include <asm/signal.h>
 #include <linux/sched.h>
@@ -22,7 +22,7 @@
 
 #define FLAGS_MAX 0x3ffffffffull
 
-/* What is wanted; `parent_id`, `child_id`, `pidfd`: where in the program's memory they are told. */
+/* `parent_id`, `child_id` and `pidfd` are user addresses that receive the results. */
 struct clone_request {
     uint64_t flags;
     int exit_signal, cgroup;
@@ -78,7 +78,7 @@ static struct process *make_process(struct process *from, const struct clone_req
     return process;
 }
 
-/* As Linux does, nobody is told of an address that is none. */
+/* Bad addresses are ignored, as on Linux. */
 static void notify_of_child(const struct task *child, const struct clone_request *request)
 {
     const int for_parent = pid_of(child->id), for_child = pid_seen_by(child->process, child->id);
@@ -118,7 +118,7 @@ static struct task *make_task(struct process *process, const struct clone_reques
     return child;
 }
 
-/* The number of a file for the new process, told to the program before there is a way back no more. */
+/* Stores the child's pidfd in user memory, while the clone can still be undone. */
 static int64_t notify_pidfd(const struct process *process, uint64_t at)
 {
     int64_t number = pidfd_number(process->id, 0);
@@ -137,8 +137,7 @@ const void *vfork_awaited(int child)
     return process->is_vfork_child ? process : NULL;
 }
 
-/* Who lent its memory, to a new process or to a new thread of its own, waits until it has it back. A
- * call that is made again goes on with that. */
+/* CLONE_VFORK: waits until the child releases the memory. A restarted call resumes here. */
 static int64_t wait_for_memory(int id)
 {
     const int pid = pid_of(id);

@@ -1,5 +1,4 @@
-/* Who a task is: its users and groups, and the capabilities of root that it has. What that lets it
- * do with files is decided here. */
+/* A task's user ids, group ids and capabilities (credentials(7)), and permission checks. */
 #ifndef OBJECTS_LINUX_PROCESS_CREDENTIALS_H
 #define OBJECTS_LINUX_PROCESS_CREDENTIALS_H
 
@@ -14,19 +13,18 @@
 
 enum { MAY_EXEC = 1, MAY_WRITE = 2, MAY_READ = 4 };
 
-/* Of users and groups: the real one, that which counts, the saved one, and that for files. */
+/* Indexes of `uids` and `gids`. */
 enum { REAL, EFFECTIVE, SAVED, FILE_SYSTEM, IDS };
 
 struct credentials {
     uint32_t uids[IDS], gids[IDS];
-    uint32_t supplementary[GROUPS_MAX],
-        supplementary_count; /* the first ones: see credentials_groups */
-    uint32_t group_list;     /* all of them (group_lists.c); 0: there are no others */
+    uint32_t supplementary[GROUPS_MAX], supplementary_count; /* see credentials_groups */
+    uint32_t group_list; /* the full list (group_lists.c); 0: all fit in `supplementary` */
     uint64_t effective, permitted, inheritable, bounding, ambient; /* capabilities */
-    bool not_dumpable;   /* its memory from others of the same user */
-    bool no_new_privs;   /* as prctl sets it */
-    bool has_gained;     /* capabilities by its program's file */
-    uint8_t secure_bits; /* capabilities.h */
+    bool not_dumpable;                                             /* inverse of PR_SET_DUMPABLE */
+    bool no_new_privs;
+    bool has_gained;     /* execve(2) granted file capabilities */
+    uint8_t secure_bits; /* SECBIT_... */
 };
 
 struct group_ids {
@@ -38,13 +36,13 @@ struct inode;
 
 extern const struct credentials credentials_root;
 
-/* Of the current task; root's while the personality works for itself. */
+/* The current task's credentials; root's when the Linux layer acts on its own behalf. */
 const struct credentials *credentials_current(void);
 bool credentials_capable(const struct credentials *cred, int capability);
 /* Its supplementary groups. They are borrowed until the caller waits. */
 struct group_ids credentials_groups(const struct credentials *cred);
 bool credentials_has_group(const struct credentials *cred, uint32_t group);
-/* 0 or -EACCES. */
+/* Checks the MAY_... bits in `wanted`, like Linux's inode_permission. 0 or -EACCES. */
 int64_t credentials_permit(const struct credentials *cred, const struct inode *inode,
                            unsigned wanted);
 bool credentials_own_inode(const struct inode *inode);
@@ -52,10 +50,10 @@ bool credentials_own_inode(const struct inode *inode);
 bool credentials_may_ptrace(const struct credentials *other, unsigned by);
 /* Whether all real, effective and saved ids of `other` are the current task's ids `by`. */
 bool credentials_is_same_user(const struct credentials *other, unsigned by);
-/* The current task has changed its own: that of a process's first is what others see. Returns 0. */
+/* Call after changing the current task's: a process shows those of its first task. Returns 0. */
 int64_t credentials_changed(void);
-/* A program of this file begins: it may bring another user, if its mount `lends` rights.
- * `traced`, by a tracer without CAP_SYS_PTRACE: it gains no ids and no capabilities (execve(2)). */
+/* Applies execve(2)'s rules. `lends`: the mount honours set-ID bits. `traced`: the tracer lacks
+ * CAP_SYS_PTRACE, so no ids or capabilities are gained. */
 void credentials_exec(struct credentials *cred, const struct inode *program, bool lends,
                       bool traced);
 void credentials_become(struct credentials *cred, uint32_t user, uint32_t group);

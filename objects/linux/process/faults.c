@@ -1,4 +1,4 @@
-/* Faults: of programs, which become signals unless a page was just missing, and of the personality. */
+/* Handles CPU faults of programs (demand paging, or a signal) and of the Linux layer. */
 #include <stdio.h>
 
 #include "include/abi_defects.h"

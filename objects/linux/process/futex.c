@@ -1,4 +1,4 @@
-/* Words in memory that threads wait for, and locks that stand in them. */
+/* futex(2), with priority-inheritance and robust futexes. */
 #include <asm-generic/errno.h>
 #include <linux/futex.h>
 
@@ -297,7 +297,7 @@ static void leave_lock(const struct task *task, uint64_t word, bool has_heir, bo
         wake_one(word);
 }
 
-/* The C library keeps a list of locks that a thread holds; the lowest bit of an address tells a kind. */
+/* Walks the C library's robust list. Bit 0 of an address marks a PI futex. */
 static void leave_locks(const struct task *task)
 {
     struct robust {

@@ -14,7 +14,7 @@ struct futex_key {
     bool private;
 };
 
-/* The task ends, or leaves its memory: locks that it held are told, and who waits for its end. */
+/* At exit or exec: releases robust futexes, and wakes the waiter on `clear_child_tid`. */
 void futexes_leave(struct task *task);
 
 #endif

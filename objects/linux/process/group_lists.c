@@ -1,8 +1,8 @@
 /* Supplementary groups.
  *
- * An identity holds the first GROUPS_MAX itself. A longer list stands in a table and never changes.
- * Identities are copied by value, so lists have no reference count: those that no task or process
- * names are freed when the next one is made. */
+ * Credentials hold the first GROUPS_MAX inline. A longer list is immutable and kept in a table.
+ * Credentials are copied by value, so lists have no reference count: unused ones are freed when the
+ * next is made. */
 #include "objects/linux/process/group_lists.h"
 
 #include <asm-generic/errno.h>

@@ -1,4 +1,4 @@
-/* Handlers of signals: the frame on a program's stack by which they run, and the way back from them. */
+/* Signal frames on the user stack, and sigreturn(2). */
 #include <asm-generic/errno.h>
 #include <linux/signal.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* Programs that send signals. */
+/* kill(2) and the other system calls that send signals. */
 #include <asm-generic/errno.h>
 
 #include "objects/linux/files/file.h"
@@ -110,7 +110,7 @@ int64_t linux_tkill(int id, int number)
     return send_to_task(-1, id, &info);
 }
 
-/* A program may tell others only what cannot be taken for the kernel's word. */
+/* A program may not send others a siginfo that appears to come from the kernel. */
 static bool may_tell(const struct signal_info *info, int id)
 {
     return (info->code < 0 && info->code != SI_TKILL) || id == pid_of(process_current()->id);

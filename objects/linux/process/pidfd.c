@@ -1,4 +1,4 @@
-/* Processes and threads as files: who waits for such a file waits for the end. */
+/* pidfds, which become readable when their process or thread exits. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
@@ -16,7 +16,7 @@ static struct process *find(int id, uint32_t flags)
     return task != NULL ? task->process : process_of(id);
 }
 
-/* `state` has the process's time of birth, as its id may be used again; 0: it is not known. */
+/* `state` holds the process's start time, as its id may be reused; 0: unknown. */
 static struct process *process_at(const struct file *file)
 {
     struct process *process = find((int)file->position, file->flags);

@@ -1,4 +1,4 @@
-/* What a task says of itself, and of name spaces. */
+/* prctl(2), and small system calls on the current task, such as getpid and exit. */
 #include <asm-generic/errno.h>
 #include <asm/prctl.h>
 #include <linux/prctl.h>

@@ -1,4 +1,4 @@
-/* Where tasks compute: there is one processor. */
+/* CPU affinity, getcpu(2) and membarrier(2). There is one CPU. */
 #include <asm-generic/errno.h>
 #include <linux/membarrier.h>
 

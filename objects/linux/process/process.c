@@ -1,4 +1,4 @@
-/* Processes: their births, stops and ends, and what their parents are told of those. */
+/* Process creation, stop and exit, and notification of the parent. */
 #include <asm-generic/errno.h>
 #include <asm/siginfo.h>
 #include <asm/signal.h>
@@ -86,7 +86,7 @@ uint64_t process_limit(const struct process *process, unsigned which)
     return process->rlimits[which][0];
 }
 
-/* --- Births ----------------------------------------------------------------------------------- */
+/* --- Creation --------------------------------------------------------------------------------- */
 
 /* Also groups and sessions keep their numbers while somebody is in them. */
 static bool is_used(int id)
@@ -283,7 +283,7 @@ void process_drop(struct process *process)
     census_note_free_process();
 }
 
-/* --- What parents are told -------------------------------------------------------------------- */
+/* --- Notifying the parent --------------------------------------------------------------------- */
 
 const void *processes_events(void)
 {

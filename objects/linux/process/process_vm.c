@@ -1,4 +1,4 @@
-/* What a process may learn of others: their memory, and what they share. */
+/* Access to other processes: process_vm_readv(2), process_vm_writev(2) and kcmp(2). */
 #include <asm-generic/errno.h>
 #include <linux/kcmp.h>
 #include <string.h>
@@ -178,7 +178,7 @@ int64_t linux_kcmp(int id, int other_id, int what, uint64_t number, uint64_t oth
     if (what == KCMP_FS)
         return order_of(first == NULL ? one : (const void *)first->fs_number,
                         second == NULL ? other : (const void *)second->fs_number);
-    if (what == KCMP_IO || what == KCMP_SYSVSEM) /* no process has such a thing of its own */
+    if (what == KCMP_IO || what == KCMP_SYSVSEM) /* no process has its own */
         return 0;
     return what < 0 || what >= KCMP_EPOLL_TFD ? -EINVAL : order_of(one, other);
 }

@@ -1,4 +1,4 @@
-/* Limits of what a process may use. */
+/* Resource limits (getrlimit(2)). */
 #include <asm-generic/errno.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
-/* How each task wants to be scheduled: its niceness and its class. Both are kept, told and handed on
- * to children as on Linux, and nice.h applies them. Classes that would come before all others are
- * refused, as in a container. */
+/* Nice values and scheduling policies, stored, reported and inherited as on Linux; nice.h applies
+ * them. Real-time policies are refused, as in a container. */
 #include <asm-generic/errno.h>
 #include <linux/ioprio.h>
 #include <linux/resource.h>
@@ -264,7 +263,7 @@ int64_t linux_sched_getattr(int id, uint64_t user_at, uint32_t bytes, uint32_t f
     return program_give(user_at, &now, sizeof now) ? 0 : -EFAULT;
 }
 
-/* A program may know more members, which are to be zeros then. Else it is told how many are known. */
+/* Unknown trailing members must be zero. Otherwise the supported size is written back. */
 static int64_t take_attributes(struct attributes *wanted, uint64_t from)
 {
     const uint32_t known = sizeof *wanted + SHARES_BYTES;

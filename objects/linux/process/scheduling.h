@@ -10,11 +10,11 @@ struct credentials;
 struct scheduling {
     int16_t nice;
     uint8_t policy;
-    bool resets_on_fork; /* its children have no advantage of it */
+    bool resets_on_fork;
 };
 
 struct scheduling scheduling_of_child(const struct scheduling *parent);
-/* Whether the current task may change how a task of this identity is scheduled. */
+/* Whether the current task may change the scheduling of a task with these credentials. */
 bool scheduling_may_change(const struct credentials *theirs);
 
 #endif

@@ -1,4 +1,4 @@
-/* Calls by which programs say what they do with signals, and wait for them. */
+/* System calls that set signal actions and masks, and wait for signals. */
 #include <asm-generic/errno.h>
 
 #include "objects/core/abi_calls.h"

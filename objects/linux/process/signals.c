@@ -1,4 +1,4 @@
-/* Signals that wait, and who takes them. */
+/* Pending signals and their delivery. */
 #include <asm-generic/errno.h>
 #include <stdlib.h>
 
@@ -70,8 +70,7 @@ static bool has_room(const struct process *process, const struct signals *signal
     return shortage_admits(SHORTAGE_SIGNALS, STATE(queued_count), SIGNALS_ALL_MAX);
 }
 
-/* False: there is no room. Then it comes all the same, and tells nothing, unless sigqueue(3) sent
- * it. */
+/* False: no room. The signal is still delivered, without siginfo, unless sigqueue(3) sent it. */
 static bool queue(const struct process *process, struct signals *signals,
                   const struct signal_info *info)
 {

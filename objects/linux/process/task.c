@@ -1,4 +1,4 @@
-/* Tasks: their turns, what they wait for, their beginnings and ends. */
+/* Task creation, context switches, sleep and exit. */
 #include "objects/linux/process/task.h"
 
 #include <asm-generic/errno.h>

@@ -37,7 +37,7 @@ void turns_poll(uint64_t now_ns)
     threads_let_others_lead(turns.others_lead);
 }
 
-/* The kernel would close it at any moment, and the world stands still for that. */
+/* Otherwise the kernel would close it at an arbitrary time, pausing the world. */
 static void close_epoch_in_pause(uint64_t now_ns, uint64_t due_ns)
 {
     if (computed_ns < TURN_EPOCH_NS || due_ns == ABI_NEVER || due_ns < now_ns + TURN_PAUSE_NS)

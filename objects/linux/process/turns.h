@@ -1,12 +1,10 @@
-/* How long a task has the processor, where some come first (objects/core/threads.h).
+/* Time slices ("turns"), and priority threads, which "come first" (objects/core/threads.h).
  *
- * Promises:
- * - One that comes first runs at its deadline, or at the end of the call that wakes it: the turn of
- *   who computes ends then.
- * - Others keep an eighth of the time, and take it only once the first ones have computed for long.
- * - While others compute, epochs are closed right after the first ones have run.
- * - Where none comes first, is throttled or waits for a page, turns are TURN_NS, and need no call
- *   of the kernel. */
+ * - A priority thread preempts others at its deadline, or at the end of the call that wakes it.
+ * - Others keep an eighth of the time, taken only after priority threads have run for long.
+ * - While others compute, epochs are closed right after the priority threads have run.
+ * - If no thread has priority, is throttled or waits for a page, a slice is TURN_NS and needs no
+ *   kernel call. */
 #ifndef OBJECTS_LINUX_PROCESS_TURNS_H
 #define OBJECTS_LINUX_PROCESS_TURNS_H
 
@@ -15,7 +13,7 @@
 
 struct thread;
 
-/* The kernel learns where ticks lead: at birth, and with new code. */
+/* Registers the tick handler with the kernel, at first boot and after a live update. */
 void turns_init(void);
 
 /* In each round of the scheduler, before it chooses. */
@@ -26,8 +24,8 @@ void turns_poll(uint64_t now_ns);
 void turns_begin(const struct thread *thread, uint64_t now_ns, bool is_brief);
 void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns);
 
-/* The running task goes on computing. If no other thread can run, it gets no tick before the next
- * deadline or frame, for at most TURN_ALONE_NS. */
+/* The running task continues. If no other thread can run, it gets no tick before the next deadline
+ * or frame, for at most TURN_ALONE_NS. */
 void turns_omit_ticks(void);
 
 /* Since the running task's turn began (task.c). */

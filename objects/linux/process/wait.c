@@ -62,7 +62,7 @@ static bool is_meant(const struct process *process, int id, unsigned options)
            ((options & __WNOTHREAD) == 0 || process->parent_task == task_current()->id);
 }
 
-/* What there is to tell of it, as wait4 has it; -1: nothing. */
+/* The wait status to report; -1: none. */
 static int status_of(const struct process *process, unsigned options)
 {
     bool goes_on = process->stop_status == STATUS_CONTINUED;
@@ -171,7 +171,7 @@ static int64_t child_meant(int kind, int id, unsigned *options, int *meant)
     *meant = (int)process;
     if ((file_of(id)->flags & O_NONBLOCK) != 0 && (*options & WNOHANG) == 0) {
         *options |= WNOHANG;
-        return -EAGAIN; /* if there is nothing to tell */
+        return -EAGAIN; /* if there is nothing to report */
     }
     return 0;
 }
