@@ -31,7 +31,7 @@ struct ring_head {
 
 _Static_assert(sizeof(struct ring_head) == sizeof(struct io_event), "it takes one place");
 
-static uint32_t results_wanted; /* by all contexts; each has its part in node->item */
+static uint32_t results_wanted; /* by all contexts; each has its part in inode->item */
 
 static void ring_end(struct inode *ring)
 {

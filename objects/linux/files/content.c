@@ -1,4 +1,4 @@
-/* Files with content, and calls that know of positions in them. */
+/* I/O on regular files, and system calls that take file offsets. */
 #include <asm-generic/errno.h>
 #include <asm/ioctls.h>
 #include <asm/signal.h>

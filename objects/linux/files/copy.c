@@ -1,4 +1,4 @@
-/* Bytes from a file with content to another file, without a way through the program. */
+/* sendfile(2) and copy_file_range(2). */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 
@@ -75,7 +75,7 @@ static int64_t copy(struct file *target, const uint64_t *to_position, struct fil
     return moved < 0 ? task_part(written, moved) : written;
 }
 
-/* Where to begin: as the program tells it, or at the file's own position. */
+/* Reads the starting offset from user memory, or uses the file's own. */
 static int64_t take_position(uint64_t at, const struct file *file, uint64_t *position)
 {
     *position = file->position;
@@ -84,7 +84,7 @@ static int64_t take_position(uint64_t at, const struct file *file, uint64_t *pos
     return (int64_t)*position < 0 ? -EINVAL : 0;
 }
 
-/* Where it ended. What was moved is told, though the program cannot be told where. */
+/* Stores the final offset. The call returns its byte count even if this fails. */
 static void give_position(uint64_t at, struct file *file, uint64_t position)
 {
     if (at != 0)

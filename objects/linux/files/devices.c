@@ -16,7 +16,7 @@
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 
-/* Who waits for it goes on at once. */
+/* Always ready. */
 static unsigned ready(struct file *file)
 {
     (void)file;

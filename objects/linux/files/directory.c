@@ -1,9 +1,8 @@
-/* Names in a folder.
+/* The dentries of a directory.
  *
- * They stand in a list in the order of their birth, and in an index: a tree in which an entry's way
- * is told by the bits of its name's hash, from the lowest on. So it is as deep as the entries need to
- * differ, some 20 steps for 100,000 names, and is never built anew. Any entry below another one could
- * stand in its place, too: one that goes is replaced by one without entries below it. */
+ * They are in a list in creation order, and in a digital search tree keyed by the name's hash,
+ * lowest bit first. It is about 20 deep for 100,000 names and is never rebuilt. Any descendant can
+ * take a dentry's place, so a removed one is replaced by a leaf. */
 #include <linux/stat.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +13,7 @@
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/paging/paging.h"
 
-#define HASH_BITS 32 /* where names agree in all of them, the way begins anew */
+#define HASH_BITS 32 /* reused from the lowest if hashes collide */
 
 static uint32_t hash_of(const char *name)
 {

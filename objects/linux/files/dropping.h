@@ -19,8 +19,8 @@ bool dropping_is_due(void);
  * deferred, so that its next call finds the memory free. A live update leaves that to the scheduler. */
 void dropping_finish(void);
 
-/* These pause, and the caller holds `node`. Each does all but the last piece of the work: of
- * shrinking the file to `bytes`, and of making holes of the pages from `first` to before `end`. */
+/* Shrink the file to `bytes`, or punch out pages [first, end), leaving the last chunk to the
+ * caller. Both yield, so the caller must hold `inode`. */
 void dropping_shrink(struct inode *inode, uint64_t bytes);
 void dropping_punch(struct inode *inode, uint64_t first, uint64_t end);
 

@@ -417,7 +417,7 @@ static int64_t write_once(struct file *file, const void *own, uint64_t from, siz
     return taken;
 }
 
-/* How much of these bytes the call had written before it was taken back: it goes on behind them. */
+/* How many of these bytes the call wrote before it was restarted; it skips them. */
 static size_t written_before(size_t bytes)
 {
     struct call_record *record = &task_current()->record;

@@ -1,7 +1,5 @@
-/* Open files: what a program's numbers stand for, whatever is behind them.
- *
- * A kind's `read` and `write` never wait. Where they return -EAGAIN, the caller waits for
- * `awaited`, unless the program does not want that. */
+/* Open file descriptions and their operations, like Linux's struct file. `read` and `write` never
+ * block: on -EAGAIN the caller sleeps on `awaited`, unless the file is non-blocking. */
 #ifndef OBJECTS_LINUX_FILES_FILE_H
 #define OBJECTS_LINUX_FILES_FILE_H
 
@@ -17,22 +15,22 @@ struct inode;
 struct text;
 
 struct file_operations {
-    const char *name; /* as /proc tells it, where there is no node; NULL: as its type */
-    bool seeks;       /* it has positions */
+    const char *name; /* shown in /proc if there is no inode; NULL: use the type */
+    bool seeks;       /* it is seekable */
     bool has_no_end;  /* lseek(2) refuses SEEK_END */
-    int64_t (*open)(struct file *file); /* of a node with this kind; NULL: nothing is to be done */
-    uint32_t mode;                      /* as stat tells it, where there is no node */
+    int64_t (*open)(struct file *file); /* optional */
+    uint32_t mode;                      /* st_mode if there is no inode */
     int64_t (*read)(struct file *file, void *buffer, size_t bytes);
     int64_t (*write)(struct file *file, const void *data, size_t bytes);
-    /* POLLIN, POLLOUT, ... NULL: always for both, and no epoll can watch it */
+    /* Returns POLLIN, POLLOUT, ... NULL: always ready, and epoll refuses the file. */
     unsigned (*poll)(struct file *file);
     uint64_t (*due_ns)(const struct file *file); /* when it becomes ready by itself; NULL: never */
-    /* ioctl, with its argument as the program gave it; NULL: there are none */
+    /* Optional. `argument` is the program's raw value. */
     int64_t (*ioctl)(struct file *file, uint64_t request, uint64_t argument);
     void (*close)(struct file *file);
-    void (*flush)(struct file *file, const struct process *process); /* it closes a number of it */
-    void (*evict)(struct inode *inode); /* a node with this kind is freed */
-    void (*show_fdinfo)(const struct file *file, struct text *text); /* more lines of fdinfo */
+    void (*flush)(struct file *file, const struct process *process); /* on each close(2) */
+    void (*evict)(struct inode *inode);                              /* the inode is being freed */
+    void (*show_fdinfo)(const struct file *file, struct text *text);
 
     /* The rest may be NULL, and may wait. These replace the generic read(2), and (both or neither)
      * readv(2) and writev(2). Addresses are the program's. */
@@ -49,45 +47,43 @@ struct file {
     unsigned references;
     uint32_t flags; /* O_ACCMODE, O_NONBLOCK, O_APPEND */
     uint64_t position;
-    struct inode *inode; /* NULL: it has no name */
-    void *state;         /* the kind's */
-    const void *awaited; /* who waits for the file is parked for this, */
-    const void
-        *awaited_too; /* ... or, to write, for this, if it is not NULL: file_await sets both */
+    struct inode *inode;     /* NULL: an anonymous file */
+    void *state;             /* Linux's private_data */
+    const void *awaited;     /* wait channel; file_await sets both */
+    const void *awaited_too; /* wait channel for writers, if not NULL */
     struct observer *observers;
-    uint64_t reported;           /* the last event of which they heard, of an epoll */
-    struct awaiting awaiting[2]; /* where it stands by them while it is observed */
-    uint64_t read_timeout_ns, write_timeout_ns; /* of those who wait; 0: they wait for ever */
-    bool no_sigpipe;           /* who writes when nobody reads any more gets no signal */
-    struct listener *listener; /* gets a signal when something changes; NULL: nobody */
+    uint64_t reported;                          /* epoll: the last event reported to observers */
+    struct awaiting awaiting[2];                /* links it to both channels while it is observed */
+    uint64_t read_timeout_ns, write_timeout_ns; /* 0: no timeout */
+    bool no_sigpipe;
+    struct listener *listener; /* for signal-driven I/O; may be NULL */
     struct mount *mount;       /* by which it was opened; NULL: by none */
     uint64_t due_search;       /* of an epoll: the last search for its due time, */
     uint64_t found_due_ns;     /* ... and what that found */
 };
 
-/* A part of a program's memory, as calls with several name it (struct iovec). */
 struct user_iovec {
     uint64_t base, bytes;
 };
 
 extern const struct file_operations file_regular, file_directory, file_terminal, file_pipe;
 
-/* NULL: there is no memory. `state` is what is awaited, too. */
+/* `state` is also the wait channel. NULL: out of memory. */
 struct file *file_new(const struct file_operations *kind, uint32_t flags, void *state);
 void file_release(struct file *file);
-/* NULL: there is none, or (the first) it is but a name, opened with O_PATH. */
+/* Look up a file descriptor. NULL: not open, or (file_of only) opened with O_PATH. */
 struct file *file_of(int number);
 struct file *file_or_path_of(int number);
 bool file_is_path(const struct file *file);
 /* By its access mode. Mode 3 allows neither reading nor writing. */
 bool file_allows(const struct file *file, bool writes);
-/* It counts among its node's `writers`. */
+/* Whether it counts in its inode's `writers`. */
 bool file_is_writer(const struct file *file);
-/* Its node; one without a name gets one. NULL: there is no memory. */
+/* Returns the inode, creating one for an anonymous file. NULL: out of memory. */
 struct inode *file_inode(struct file *file);
-/* Likewise, with its mount. 0, -ENOMEM, or -EBADF: `file` is NULL. */
+/* As file_inode, with the mount. 0, -ENOMEM, or -EBADF: `file` is NULL. */
 int64_t file_location(struct file *file, struct path *location);
-/* The lowest free number from `least` on, -EMFILE or -ENFILE; takes the reference. */
+/* Returns the lowest free descriptor >= `least`, -EMFILE or -ENFILE. Takes the reference. */
 int64_t file_install_fd(struct file *file, int least, bool cloexec);
 /* The process gives up a descriptor of it, and with that its record locks. */
 void file_leave(struct file *file, const struct process *process);
@@ -96,14 +92,14 @@ void files_close_for_exec(struct process *process);
 /* From a task that ends. If it is its process's last, the files are closed while others run. */
 void files_close_for_exit(void);
 
-/* To and from the program's memory. They wait as the file has it. */
+/* Transfer to and from user memory, blocking if the file's flags allow it. */
 int64_t file_read(struct file *file, uint64_t to, size_t bytes);
 int64_t file_write(struct file *file, uint64_t from, size_t bytes);
-/* Likewise from the personality's own memory, which must stay as it is while the call waits. */
+/* Writes from the Linux layer's memory, which must not change while the call blocks. */
 int64_t file_write_own(struct file *file, const void *data, size_t bytes);
-/* The program's list of pieces, which belongs to the call. As Linux has it there are 1,024 at most. */
+/* Copies at most 1,024 iovecs from user memory. The copy lasts until the system call ends. */
 int64_t iovecs_import(uint64_t at, int64_t count, struct user_iovec **iovecs);
-/* A number as the answer to an ioctl: 0 or -EFAULT. */
+/* Stores an ioctl's result in user memory. 0 or -EFAULT. */
 int64_t ioctl_put_int(uint64_t argument, int32_t value);
 /* Keeps the file open until the call ends, whoever closes it. A call can hold two files. */
 void file_hold(struct file *file);
@@ -112,7 +108,7 @@ void file_hold(struct file *file);
 bool file_pause(struct file *file, uint64_t done, uint64_t moved);
 /* Wait for an event while others may close the file. 0, or a negative error number. */
 int64_t file_wait(struct file *file, const void *what, uint64_t deadline_ns);
-/* Wait until the file's observers are told of a change. */
+/* Waits until the file's observers are notified of a change. */
 int64_t file_wait_for_change(struct file *file, uint64_t deadline_ns);
 /* The call has ended: files that it waited for may be closed. */
 void files_release_held(struct task *task);
@@ -124,21 +120,20 @@ uint64_t file_due_ns(const struct file *file);
 size_t file_limit_write(uint64_t position, size_t bytes);
 /* The content has changed: sets the times, and clears set-ID bits and file capabilities. */
 void file_note_write(struct inode *inode);
-/* Another length of a file with content. */
 int64_t file_truncate(struct inode *inode, uint64_t bytes);
 /* F_ADD_SEALS and F_GET_SEALS. */
 int64_t file_control_seals(const struct file *file, bool adds, uint32_t seals);
-/* A number for it, whatever its rights; the second for one that no path has led to. */
+/* Open without a permission check and return a descriptor. inode_open needs no mount. */
 int64_t path_open(struct path location, uint32_t flags);
 int64_t inode_open(struct inode *inode, uint32_t flags);
 
-/* To the eventfd with this number, if it has room. 0, -EBADF, or -EINVAL: it is none. */
+/* Adds to an eventfd's counter, if it has room. 0, -EBADF, or -EINVAL: not an eventfd. */
 int64_t eventfd_add(int number, uint64_t more);
 
-/* Whether it is the ring of an AIO context. `node` may be NULL. */
+/* Whether it is the ring of an AIO context. `inode` may be NULL. */
 bool aio_is_ring(const struct inode *inode);
 
-/* Devices, into the tree. */
+/* Creates the device files. */
 void devices_init(void);
 const struct file_operations *device_of(uint32_t number);
 

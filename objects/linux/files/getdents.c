@@ -1,4 +1,4 @@
-/* What is in a folder, as programs list it. */
+/* Directory listing (getdents(2)). */
 #include <asm-generic/errno.h>
 #include <linux/stat.h>
 #include <string.h>
@@ -35,7 +35,7 @@ struct list {
     int64_t error; /* why there was no more: 0, or that there is no room, or no memory */
 };
 
-/* `next`: where a listing goes on behind it. */
+/* `next` is d_off: the offset of the following entry. */
 static bool put(struct list *list, const struct inode *inode, const char *name, uint64_t next)
 {
     struct listed listed = {.number = inode->ino, .next = next};
@@ -57,7 +57,7 @@ static bool put(struct list *list, const struct inode *inode, const char *name, 
     return list->error == 0;
 }
 
-/* The positions before the first entry's number are those of the folder itself and of its parent. */
+/* The offsets before the first dentry's number belong to `.` and `..`. */
 static void put_all(struct list *list, struct file *file)
 {
     struct inode *dir = file->inode;

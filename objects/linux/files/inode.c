@@ -1,4 +1,4 @@
-/* Files, whatever their names: their birth and end, their bytes. */
+/* Inode lifetime and content. */
 #include <asm-generic/errno.h>
 #include <linux/stat.h>
 #include <stdlib.h>

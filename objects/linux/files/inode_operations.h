@@ -1,6 +1,6 @@
-/* Operations of nodes in procfs and cgroupfs, like Linux's inode_operations.
+/* Operations of inodes in procfs and cgroupfs.
  *
- * A node does not point to them, because state that outlives a live update must hold no pointer
+ * An inode does not point to them, because state that outlives a live update must hold no pointer
  * to code. syscalls/subsystems.c, which knows all file systems, defines inode_operations_of. */
 #ifndef OBJECTS_LINUX_FILES_INODE_OPERATIONS_H
 #define OBJECTS_LINUX_FILES_INODE_OPERATIONS_H
@@ -13,19 +13,19 @@ struct inode;
 struct path_lookup;
 struct path;
 
-/* A member is NULL where the node behaves like a stored one. */
+/* A NULL member selects the behaviour of an ordinary inode. */
 struct inode_operations {
     /* Brings the entries of a directory up to date. Nobody else adds any. */
     void (*list)(struct inode *dir);
     /* Comes with `list`, and does that at least for one name. */
     void (*lookup)(struct inode *dir, const char *name);
-    /* What open(2) gives, unless the node has a `device`. */
+    /* What open(2) gives, unless the inode has a `device`. */
     const struct file_operations *kind;
     /* The text of a symbolic link. Returns its bytes, or a negative error number. */
     int64_t (*read_link)(const struct inode *link, char *text, size_t bytes_max);
     /* Where a magic link leads. Returns 0, or a negative error number. */
     int64_t (*follow)(const struct inode *link, struct path *target);
-    /* The process that the node stands for in pidfd_send_signal(2); 0: none. */
+    /* The process that the inode represents in pidfd_send_signal(2); 0: none. */
     int (*process_id)(const struct inode *inode);
     /* These replace mkdir(2) and rmdir(2) in this directory. 0, or a negative error number. */
     int64_t (*mkdir)(const struct path_lookup *place, uint32_t mode);

@@ -17,8 +17,8 @@ void lease_drop(const struct file *file);
 /* From leases_break: the caller has waited, and must look up its path again. No call returns it. */
 #define LEASE_RETRY INT64_MIN
 
-/* Before the node is opened or truncated. 0: no lease conflicts. Otherwise the holders are
- * told, and it returns -EAGAIN, or, if it `waits`, LEASE_RETRY or -ERESTARTSYS. */
+/* Call before an open or truncate. 0: no lease conflicts. Otherwise it signals the holders and
+ * returns -EAGAIN, or, if it `waits`, LEASE_RETRY or -ERESTARTSYS. */
 int64_t leases_break(struct inode *inode, bool writes, bool waits);
 
 struct table_use table_use_leases(void);

@@ -2,10 +2,9 @@
 #ifndef OBJECTS_LINUX_FILES_LIMITS_H
 #define OBJECTS_LINUX_FILES_LIMITS_H
 
-#define PATH_BYTES_MAX 4096 /* with its zero, as Linux has it */
-#define NAME_BYTES_MAX 255  /* likewise, without a zero */
-#define LINKS_FOLLOWED_MAX \
-    40 /* on the way of one path, as Linux has it: links may lead in a circle */
+#define PATH_BYTES_MAX 4096   /* PATH_MAX, with the NUL */
+#define NAME_BYTES_MAX 255    /* NAME_MAX, without the NUL */
+#define LINKS_FOLLOWED_MAX 40 /* per lookup: Linux's MAXSYMLINKS */
 /* A path walk cannot pause. Each directory on it costs WALK_STEP_COST and the bytes of its extended
  * attributes, which its permission check may read: 32,768 plain directories at most. */
 #define WALK_COST_MAX (2u << 20)
@@ -17,7 +16,7 @@
 #define ATTRIBUTES_BYTES_MAX 131072u /* ... and of all of a file, with their names */
 #define LEASES_MAX 256               /* of all files: each open and close searches them */
 #define LOCKS_MAX 65536              /* of all files: a server's with many clients */
-#define CIRCLE_MAX 10 /* processes that wait for each other's locks; Linux looks as far */
+#define CIRCLE_MAX 10                /* depth of deadlock detection, as on Linux */
 
 /* Of FICLONE. A page that has so many clones is copied instead, so no count overflows. */
 #define PAGE_CLONES_MAX 65535u
@@ -26,17 +25,17 @@
 
 /* Of open files; processes have their numbers in process/limits.h. */
 #define CALL_BYTES_MAX 0x7ffff000u     /* that one call reads or writes, as on Linux */
-#define IOVECS_MAX 1024                /* of memory that one call names, likewise */
+#define IOVECS_MAX 1024                /* Linux's UIO_MAXIOV */
 #define READ_CHUNK_BYTES (1u << 20)    /* between two of them others run; a pipe has no more */
 #define DROP_CHUNK_PAGES 1024u         /* of a file, that are given back before others may run */
 #define DROP_RETRY_NS 10000000ull      /* ... when no task does it, and writers are throttled */
 #define LISTED_BYTES_MAX (128u << 10)  /* of a directory, that one call returns */
 #define CLOSES_AT_ONCE 64              /* of descriptors, before others may run */
-#define PIPE_BYTES 65536u              /* as Linux has it, */
-#define PIPE_BYTES_MAX 1048576u        /* ... and so much for who has no special right */
+#define PIPE_BYTES 65536u              /* default capacity, as on Linux */
+#define PIPE_BYTES_MAX 1048576u        /* without privilege */
 #define PIPE_BYTES_ALLOWED (32u << 20) /* as fs.pipe-max-size: the ring is a block of the heap */
 #define PIPE_PACKETS_MAX 256u          /* each takes a page of PIPE_BYTES_MAX */
-#define PIPE_WHOLE_BYTES 4096u         /* what others write never stands within so much */
+#define PIPE_WHOLE_BYTES 4096u         /* PIPE_BUF: the largest atomic write */
 #define AIO_RESULTS_MAX 65536u         /* of one context of io_setup, and by default of all */
 
 #define RANDOM_CHUNK_BYTES (128u << 10) /* that getrandom makes before others run */

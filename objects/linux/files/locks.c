@@ -1,5 +1,5 @@
-/* A file's locks stand in a list of its node, those of one owner disjoint and as few as can be. Who
- * waits for one waits for the node's list. */
+/* An inode's locks form a list, which is also the wait channel. One owner's locks are disjoint, and
+ * merged where possible. */
 #include "objects/linux/files/locks.h"
 
 #include <asm-generic/errno.h>
@@ -52,7 +52,7 @@ struct locked_inode {
 /* Without those for which there was no memory, or that an earlier release has locked. */
 STATE_VARIABLE(struct locked_inode *[BUCKETS], locked_inodes);
 
-/* The node's locks have changed. The caller has it open. */
+/* The inode's locks have changed. The caller has it open. */
 static void note_change(struct inode *inode)
 {
     struct locked_inode **link = &STATE(locked_inodes)[(uintptr_t)inode % BUCKETS];
@@ -144,7 +144,7 @@ static bool splits(const struct inode *inode, const struct lock *wanted)
     return lock != NULL;
 }
 
-/* Behind the owner's lower ones: who asks is told of the lowest, as on Linux. */
+/* Inserts after the owner's lower locks: F_GETLK reports the lowest, as on Linux. */
 static void add(struct inode *inode, struct lock *lock, const struct lock *what)
 {
     struct lock **link = &inode->locks;
@@ -157,8 +157,8 @@ static void add(struct inode *inode, struct lock *lock, const struct lock *what)
     *link = lock;
 }
 
-/* The owner's locks end where `wanted` begins. One that goes on behind it needs *rest, which is NULL
- * then. Those of the same kind that touch it become a part of it, unless it unlocks. */
+/* Cuts `wanted` out of the owner's locks. Splitting one consumes *rest and sets it to NULL.
+ * Adjacent locks of the same type merge into `wanted`, unless it unlocks. */
 static void cut(struct inode *inode, struct lock *wanted, bool unlocks, struct lock **rest)
 {
     for (struct lock **link = &inode->locks; *link != NULL;) {
@@ -282,7 +282,7 @@ static int64_t range_of(const struct file *file, const struct flock *reported, s
     lock->end = END;
     if (reported->l_len != 0 && __builtin_add_overflow(lock->first, reported->l_len, &lock->end))
         return reported->l_len < 0 ? -EINVAL : -EOVERFLOW;
-    if (reported->l_len < 0) { /* it tells what stands before */
+    if (reported->l_len < 0) { /* the range precedes l_start */
         int64_t end = lock->first;
         lock->first = lock->end;
         lock->end = end;

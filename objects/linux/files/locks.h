@@ -1,4 +1,4 @@
-/* Locks of files: of a process (fcntl), and of an open file (flock, and fcntl's newer ones). */
+/* File locks: POSIX record locks, open file description locks and flock(2). */
 #ifndef OBJECTS_LINUX_FILES_LOCKS_H
 #define OBJECTS_LINUX_FILES_LOCKS_H
 
@@ -8,7 +8,7 @@ struct file;
 struct inode;
 struct text;
 
-/* What `owner`, a process or an open file, has locked of the node is locked no more. */
+/* Releases the locks that `owner`, a process or an open file, has on the inode. */
 void locks_drop(struct inode *inode, const void *owner);
 
 /* A command of fcntl, with its struct flock at the program's address `at`. */

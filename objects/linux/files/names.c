@@ -1,4 +1,4 @@
-/* Names that go, and names that move. */
+/* unlink(2), rmdir(2) and rename(2). */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/fs.h>

@@ -143,7 +143,7 @@ int64_t inode_open(struct inode *inode, uint32_t flags)
     return path_open((struct path){NULL, inode}, flags);
 }
 
-/* Of a new node, which ends if it cannot be opened. */
+/* Opens a new inode, which is freed on failure. */
 static int64_t open_new(struct path location, uint32_t flags)
 {
     location.inode->open_count++;
@@ -153,7 +153,7 @@ static int64_t open_new(struct path location, uint32_t flags)
     return number;
 }
 
-/* A file in that folder which gets a name later, or never. */
+/* O_TMPFILE. */
 static int64_t open_unnamed(const struct path_lookup *lookup, uint32_t flags, uint32_t mode)
 {
     const struct inode *dir = lookup->inode;

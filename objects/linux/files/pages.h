@@ -1,9 +1,8 @@
-/* The bytes of a file: pages by their number in it.
+/* A file's content: a radix tree of page frames, 512 per table, as deep as the last page needs.
  *
- * A page is a frame. Only compaction moves it, and not while it is mapped. So a file grows without a
- * copy, and whoever has mapped it goes on. A page that nobody wrote to is a hole: it costs nothing and
- * reads as zeros. Tables of 512 frames stand above the pages, as many levels as the last one needs.
- * Cloned pages share a frame until one of them is written (ficlone.h). */
+ * Only compaction moves a frame, and not while it is mapped, so growth copies nothing and keeps
+ * mappings valid. An unwritten page is a hole: it costs nothing and reads as zeros. Cloned pages
+ * share a frame until one of them is written (ficlone.h). */
 #ifndef OBJECTS_LINUX_FILES_PAGES_H
 #define OBJECTS_LINUX_FILES_PAGES_H
 
@@ -28,7 +27,7 @@ struct pages {
 
 /* The frame with this page; 0: it is a hole. */
 uint64_t pages_find(const struct pages *pages, uint64_t number);
-/* Likewise, but 0 also if a table on the way is not resident (paging/paging.h). */
+/* As pages_find, but also 0 if a table on the way is not resident (paging/paging.h). */
 uint64_t pages_find_resident(const struct pages *pages, uint64_t number, struct probe *probe);
 /* As pages_find, but a hole gets a page of zeros. 0: there is no memory. */
 uint64_t pages_take(struct pages *pages, uint64_t number);
@@ -43,7 +42,7 @@ uint32_t pages_mapping_count(const struct pages *pages, uint64_t frame);
 uint64_t pages_unshare(struct pages *pages, uint64_t number);
 /* Pages from `first` to before `end` become holes; `end` PAGES_NONE: all behind `first`. */
 void pages_drop(struct pages *pages, uint64_t first, uint64_t end);
-/* Likewise one page that is neither a hole nor cloned. The tables above it stay. */
+/* Drops one page that is neither a hole nor cloned. The tables above it stay. */
 void pages_drop_one(struct pages *pages, uint64_t number);
 /* The first page from `number` on that is there. PAGES_NONE: there is none. */
 uint64_t pages_next(const struct pages *pages, uint64_t number);

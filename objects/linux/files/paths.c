@@ -1,4 +1,4 @@
-/* Where programs' paths lead, the current folder, and new names. */
+/* Path arguments, the working directory, and calls that create names. */
 #include "objects/linux/files/paths.h"
 
 #include <asm-generic/errno.h>
@@ -116,7 +116,7 @@ static int64_t may_change(const struct path_lookup *lookup, bool removes)
         return -EROFS;
     const struct volume *volume = volume_of(dir);
     if (!volume_is_for_programs(volume) && !(removes && volume->type == VOLUME_QUEUES))
-        return -EACCES; /* the personality decides what is there */
+        return -EACCES; /* only the Linux layer creates files here */
     return credentials_permit(credentials_current(), dir, MAY_WRITE | MAY_EXEC);
 }
 
@@ -135,7 +135,7 @@ uint32_t directory_mode_for_new(const struct inode *dir, uint32_t mode)
     return has_list ? mode : mode & ~*process_umask(process_current());
 }
 
-/* In a folder for all only who owns it, or the file, takes a name away. */
+/* In a sticky directory, only its owner or the file's may remove a name. */
 int64_t lookup_may_remove(const struct path_lookup *lookup)
 {
     int64_t error = may_change(lookup, true);
@@ -152,7 +152,7 @@ static int64_t may_add(const struct path_lookup *lookup, bool is_directory)
     return lookup->slash && !is_directory ? -ENOENT : lookup_may_change(lookup);
 }
 
-/* Where something new is to be that is no folder. */
+/* Resolves the name for a new non-directory. */
 static int64_t find_new(int from, uint64_t path, struct path_lookup *lookup)
 {
     int64_t error = path_resolve_name(from, path, lookup);
@@ -168,7 +168,7 @@ static int64_t add(const struct path_lookup *lookup, uint32_t mode, struct inode
     return 0;
 }
 
-/* --- The current folder, and the root ------------------------------------------------------------- */
+/* --- The working and root directories --------------------------------------------------------- */
 
 int64_t linux_getcwd(uint64_t to, size_t bytes)
 {

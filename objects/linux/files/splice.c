@@ -22,7 +22,7 @@ static int64_t check(const struct file *from, const struct file *to, unsigned fl
     return (flags & ~(unsigned)SPLICE_F_ALL) != 0 ? -EINVAL : 0;
 }
 
-/* The file with another position, where the program told one. */
+/* Copies the file with the program's offset, if one was given. */
 static int64_t at_offset(const struct file *file, uint64_t offset, size_t bytes, struct file *at)
 {
     uint64_t position;
@@ -39,7 +39,7 @@ static int64_t at_offset(const struct file *file, uint64_t offset, size_t bytes,
     return 0;
 }
 
-/* Where the program goes on, by what was moved. */
+/* Advances the program's offset by `moved`. */
 static void report_offset(uint64_t offset, int64_t moved)
 {
     uint64_t position;
@@ -56,7 +56,7 @@ static int64_t wait(struct file *file, const void *what, unsigned flags)
     return file_wait(file, what, ABI_NEVER);
 }
 
-/* What the pipe has goes on; what the other one does not take stays. */
+/* Bytes that the target does not accept stay in the pipe. */
 static int64_t from_pipe(struct file *from, struct file *to, struct file *at, size_t bytes,
                          unsigned flags)
 {

@@ -1,4 +1,4 @@
-/* Where paths lead, and what changes there. */
+/* Path lookup, and changes to the directory tree. */
 #include "objects/linux/files/tree.h"
 
 #include <asm-generic/errno.h>
@@ -61,7 +61,7 @@ static bool is_at_end(const struct walk *walk)
     return *walk->rests[depth] == 0;
 }
 
-/* The path goes on there. */
+/* Continues the walk at `location`. */
 static int64_t arrive(const struct walk *walk, struct path location, struct path_lookup *lookup)
 {
     if (location.mount != lookup->mount && (walk->search->resolve_flags & RESOLVE_NO_XDEV) != 0)
@@ -114,7 +114,7 @@ static int64_t go_down(const struct walk *walk, struct path_lookup *lookup)
     return arrive(walk, path_follow_mounts(lookup_location(lookup)), lookup);
 }
 
-/* By a magic link, which leads to a node, not to a path. */
+/* Follows a magic link, which leads to an inode, not to a path. */
 static int64_t jump(const struct walk *walk, struct path_lookup *lookup)
 {
     uint32_t bounds = walk->search->resolve_flags;
@@ -250,7 +250,7 @@ bool lookup_is_mount_point(const struct path_lookup *lookup)
 
 /* --- Changing --------------------------------------------------------------------------------- */
 
-/* NULL: there is no memory, or no room in the folder's index. */
+/* NULL: out of memory, or no room in the directory's index. */
 static struct dentry *entry_for(const struct path_lookup *lookup)
 {
     bool has_room = lookup->inode != NULL || directory_has_room(lookup->dir, lookup->name);
@@ -281,7 +281,7 @@ struct inode *tree_add_unnamed(const struct inode *dir, uint32_t mode)
     if (inode == NULL)
         return NULL;
     volume_join(inode, dir);
-    if ((dir->mode & S_ISGID) != 0) { /* the folder gives its group */
+    if ((dir->mode & S_ISGID) != 0) { /* inherit the directory's group */
         inode->gid = dir->gid;
         inode->mode |= S_ISDIR(mode) ? S_ISGID : 0;
     }
@@ -391,7 +391,7 @@ static const struct dentry *name_of(const struct inode *inode)
     return inode->aliases != NULL ? inode->aliases : inode->unlinked_dentry;
 }
 
-/* One step towards the top: to what its mount covers, or to its folder. False: there is none. */
+/* Steps up to the mount point or the parent directory. False: there is none. */
 static bool step_up(struct path *location, const struct dentry **name)
 {
     *name = location->inode == location->mount->root ? NULL : name_of(location->inode);

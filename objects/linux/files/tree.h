@@ -1,7 +1,5 @@
-/* The file tree: folders, files, links and devices in the world's memory.
- *
- * A node is a file of any kind, an entry is a name of it in a folder. Nodes live as long as they have
- * a name or are open. What can fail for want of memory says so and has changed nothing. */
+/* The in-memory file system: inodes, dentries and path lookup. An inode lives while it has a link
+ * or a reference. An operation that runs out of memory fails without effect. */
 #ifndef OBJECTS_LINUX_FILES_TREE_H
 #define OBJECTS_LINUX_FILES_TREE_H
 
@@ -22,61 +20,60 @@ struct volume;
 struct watch;
 
 struct inode {
-    uint32_t mode; /* as stat has it: type and rights */
+    uint32_t mode;
     uint32_t uid, gid;
     uint32_t rdev;
-    uint64_t ino;                          /* as stat has it; 0: it is the personality's own */
-    uint32_t nlink, open_count;            /* freed when both are 0 */
-    uint64_t size;                         /* of a file's content, or a link's text */
-    uint64_t mtime_ns, atime_ns, ctime_ns; /* the last: of what is known of the file */
-    struct pages pages;                    /* of a file */
-    char *target;                          /* of a link, or what a memfd is called */
-    struct dentry *aliases; /* all that lead to it; first the one that was made or opened last */
-    struct inode *parent;   /* of a folder; of others, where they were named last */
-    struct dentry *unlinked_dentry; /* the last one, if it has none any more and is still open */
-    struct attribute *xattrs;       /* xattr.c */
-    struct lock *locks;             /* locks.c */
-    struct watch *watches;          /* inotify.c */
-    struct dentry *first;           /* of a folder, in the order of their birth; */
-    struct dentry *last;            /* ... */
-    struct dentry *index;           /* ... by their names */
-    struct dentry *listed;          /* ... where a listing stopped, as the next one goes on there */
-    bool is_linkable;               /* a file that never had a name */
-    uint64_t dentries_created;      /* ... how many there ever were */
-    uint32_t entries, directories;  /* ... how many there are, and folders among them */
+    uint64_t ino;               /* 0: internal to the Linux layer */
+    uint32_t nlink, open_count; /* freed when both are 0 */
+    uint64_t size;
+    uint64_t mtime_ns, atime_ns, ctime_ns;
+    struct pages pages;             /* a regular file's content */
+    char *target;                   /* a symlink's target, or a memfd's name */
+    struct dentry *aliases;         /* its hard links, the last created or opened first */
+    struct inode *parent;           /* for a non-directory, where it was last linked */
+    struct dentry *unlinked_dentry; /* its last name, while deleted but open */
+    struct attribute *xattrs;
+    struct lock *locks;
+    struct watch *watches; /* inotify.c */
+    struct dentry *first;  /* a directory's dentries, in creation order */
+    struct dentry *last;
+    struct dentry *index;  /* root of their search tree */
+    struct dentry *listed; /* where the last getdents(2) stopped */
+    bool is_linkable;      /* O_TMPFILE without O_EXCL, not yet linked */
+    uint64_t dentries_created;
+    uint32_t entries, directories; /* counts of dentries and of subdirectories */
     const struct file_operations *device;
-    void *bound;        /* the socket that listens at this name; the pipe behind it; a terminal */
-    uint16_t generator; /* selects its operations (inode_operations.h); 0: a stored node */
-    int owner, item;    /* if generated: a process, and one of its tasks or open files */
+    void *bound;           /* the socket, pipe or terminal attached to it */
+    uint16_t generator;    /* selects its inode_operations; 0: an ordinary inode */
+    int owner, item;       /* if generated: a process, and one of its tasks or open files */
     struct volume *volume; /* NULL: the first one */
-    struct mount *mounts;  /* that stand on it */
+    struct mount *mounts;  /* those mounted on it */
     uint64_t btime_ns;
-    uint32_t writers,
-        exec_count; /* files open for that, processes whose program it is: never both */
-    uint16_t seals; /* F_SEAL_...; only a memfd gets any */
+    uint32_t writers, exec_count; /* opens for writing; processes running it: never both */
+    uint16_t seals;               /* F_SEAL_...; only a memfd gets any */
     bool takes_seals;
     struct pipe_packets *packets; /* of the pipe in `bound`; NULL: it never had any */
     uint64_t reserved[2];
 };
 
 struct dentry {
-    struct dentry *next, *previous; /* in its folder */
-    struct dentry *children[2];     /* in the folder's index */
-    struct dentry *next_alias;      /* of the same node */
+    struct dentry *next, *previous; /* in its directory */
+    struct dentry *children[2];     /* in the directory's index */
+    struct dentry *next_alias;      /* of the same inode */
     struct inode *dir, *inode;
-    uint64_t number; /* the later, the higher: a folder can be read while it changes */
+    uint64_t number; /* rises with creation: a stable offset for getdents(2) */
     uint32_t hash;
     bool hidden; /* it is found, but not listed */
     char name[];
 };
 
-/* Where a path leads. */
+/* The result of a path lookup. */
 struct path_lookup {
-    struct inode *dir;               /* NULL: the root itself, or what no path leads to */
-    struct inode *inode;             /* NULL: nothing has this name there yet */
-    struct mount *dir_mount, *mount; /* by which they were reached */
-    bool is_dot;                     /* the last name is `.` or `..` */
-    bool slash;                      /* behind the last name: only a folder can be meant */
+    struct inode *dir;   /* the parent; NULL for the root or an anonymous inode */
+    struct inode *inode; /* NULL: the last component does not exist */
+    struct mount *dir_mount, *mount;
+    bool is_dot; /* the last name is `.` or `..` */
+    bool slash;  /* a trailing slash requires a directory */
     char name[NAME_BYTES_MAX + 1];
 };
 
@@ -85,12 +82,11 @@ static inline struct path lookup_location(const struct path_lookup *lookup)
     return (struct path){lookup->mount, lookup->inode};
 }
 
-/* Where a path begins, and what it may lead through. */
+/* The parameters of a path lookup, like Linux's nameidata. */
 struct search {
     struct path root, from;
-    bool follow; /* a last link */
-    uint32_t
-        resolve_flags; /* RESOLVE_..., as openat2 has them; with BENEATH or IN_ROOT `root` is `from` */
+    bool follow;            /* follow a final symlink */
+    uint32_t resolve_flags; /* openat2's RESOLVE_...; with BENEATH or IN_ROOT `root` is `from` */
     /* If set, the search changes nothing, and fails at what is generated or not resident. */
     struct probe *probe;
 };
@@ -102,86 +98,83 @@ struct inode *tree_root(void);
 
 /* 0, or a negative error number. */
 int64_t tree_search(const struct search *search, const char *path, struct path_lookup *lookup);
-/* For the personality itself, whose root is the world's. */
+/* A lookup for the Linux layer itself, under the world's root. */
 int64_t tree_find(struct inode *from, const char *path, bool follow, struct path_lookup *lookup);
 
-/* A new node at a place where there is none yet. NULL: there is no memory, or its volume is full. */
+/* Creates an inode under an unused name. NULL: out of memory, or the volume is full. */
 struct inode *tree_add(const struct path_lookup *lookup, uint32_t mode);
-/* Likewise without a name, as if it were made in that folder. */
+/* Creates an unlinked inode as if in `dir` (O_TMPFILE). */
 struct inode *tree_add_unnamed(const struct inode *dir, uint32_t mode);
-/* A mount of the same namespace stands on the name, which has to stay. */
+/* Only mounts of the same namespace count. Such a name cannot be removed. */
 bool lookup_is_mount_point(const struct path_lookup *lookup);
-/* One more name. 0, -EMLINK or -ENOSPC. */
+/* Adds a hard link. 0, -EMLINK or -ENOSPC. */
 int64_t tree_link(const struct path_lookup *lookup, struct inode *inode);
 void tree_unlink(const struct path_lookup *lookup);
-/* The name `old` becomes `new`, whose own node, if any, loses that name. 0 or -ENOSPC. */
+/* Renames `old` to `new`, replacing any file there. 0 or -ENOSPC. */
 int64_t tree_move(const struct path_lookup *old, const struct path_lookup *new);
-/* Each gets the other's name. */
+/* RENAME_EXCHANGE. */
 void tree_exchange(const struct path_lookup *one, const struct path_lookup *other);
 
-/* The folders on the way to the last name. 0, or a negative error number: -EACCES where only the
- * personality makes files. */
+/* Creates the parents of `path`. 0 or -errno: -EACCES where only the Linux layer makes files. */
 int64_t tree_make_directories(const char *path);
-/* For the personality's own files: folders on the way are made, what is there gives way, but for a
- * folder that is wanted. NULL: there is no memory, or it cannot be there. */
+/* Creates a file and its parents for the Linux layer. Replaces what exists, unless both are
+ * directories. NULL: out of memory, or an impossible path. */
 struct inode *tree_make(const char *path, uint32_t mode, const void *data, size_t bytes);
 
-/* The path from `root`, or from the topmost folder if it is not within that; of a node that has lost
- * its name but is open, with `(deleted)` behind it. Returns its bytes, without the zero. 0: there is
- * none, or it is longer. */
+/* Writes the path from `root`, or from the top if outside it, like d_path; an unlinked file gets
+ * `(deleted)`. Returns the length without the NUL; 0: no path, or too long. */
 size_t path_format(struct path root, struct path location, char *path, size_t bytes_max);
 /* From the world's root, by the oldest mount that leads there. */
 size_t inode_path(const struct inode *inode, char *path, size_t bytes_max);
-/* Also of `top` itself. The second knows nothing of mounts. */
+/* True for `top` itself too. inode_is_within ignores mounts. */
 bool path_is_within(struct path location, struct path top);
 bool inode_is_within(const struct inode *inode, const struct inode *top);
 
-/* -- directory.c: names in one folder, found in a time that hardly grows with their number -- */
+/* -- directory.c: the dentries of one directory, with lookup in logarithmic time -- */
 
-/* In no folder yet. Returned; NULL: there is no memory. */
+/* The caller owns the result. NULL: out of memory. */
 struct dentry *dentry_new(const char *name);
-/* Takes the entry, whose name is not there yet. */
+/* Takes ownership of `dentry`, whose name must be unused. */
 void directory_insert(struct inode *dir, struct dentry *dentry, struct inode *inode);
 struct dentry *directory_lookup(const struct inode *dir, const char *name);
-/* Probes (paging/paging.h): of an entry with its name; of the way to a name, with its node. */
+/* Probe (paging/paging.h) a dentry and its name; the index path to a name, and its inode. */
 bool dentry_is_resident(const struct dentry *dentry, struct probe *probe);
 bool directory_is_resident(const struct inode *dir, const char *name, struct probe *probe);
 /* False: too many of its names have the hash of this new one. */
 bool directory_has_room(const struct inode *dir, const char *name);
-/* Of several names of a node it is opened by this one: its watches and its path tell that. */
+/* Records which hard link was opened, for inotify and path_format. */
 void directory_note_name(const struct inode *dir, const char *name, struct inode *inode);
-/* The first one with a higher number. */
+/* Returns the first dentry with a higher number. */
 struct dentry *directory_after(struct inode *dir, uint64_t number);
 /* The next one of its volume in preorder that is not below it. NULL: there is none. */
 struct dentry *dentry_after_subtree(const struct dentry *dentry);
 /* Where compaction's walk continues. It moves on when that entry is removed. */
 struct dentry **directory_cursor(void);
-/* Ends the entry, and its node if nothing else has it. */
+/* Frees the dentry, and its inode if that is now unused. */
 void dentry_remove(struct dentry *dentry);
-/* Each gets the other's node. */
+/* Swaps their inodes. */
 void dentries_exchange(struct dentry *one, struct dentry *other);
-/* For the personality's own files, right in this folder. */
+/* Creates a file of the Linux layer directly in `dir`. */
 struct inode *directory_add(struct inode *dir, const char *name, uint32_t mode);
-/* With all that is in it. */
+/* Removes recursively. */
 void directory_remove(struct inode *dir, const char *name);
 
-/* -- inode.c: files, whatever their names -- */
+/* -- inode.c: inodes and their content -- */
 
-/* One that no path leads to, with one use. NULL: there is no memory. */
+/* Creates an anonymous inode with one reference. NULL: out of memory. */
 struct inode *inode_new(uint32_t mode);
 /* Frees it if it has no use any more. */
 void inode_release(struct inode *inode);
-void inode_touch(struct inode *inode); /* it changes now */
-/* A program reads it now. As on Linux only the first time after a change counts, and once a day. */
+void inode_touch(struct inode *inode); /* marks it as modified now */
+/* Updates atime by the relatime rule: on the first read after a change, and once a day. */
 void inode_note_access(struct inode *inode);
-uint64_t inode_now_ns(void); /* as files have it (stat.c) */
+uint64_t inode_now_ns(void); /* the clock for file timestamps (stat.c) */
 
-/* Copies what there is from `at` on. Returns its bytes: less than wanted at the end only. */
+/* Returns the bytes read, which are short only at end of file. */
 size_t inode_read(const struct inode *inode, uint64_t at, void *to, size_t bytes);
-/* The file grows if it has to. Returns what was written: less if memory ends. */
+/* Extends the file as needed. Returns the bytes written, which are short if memory runs out. */
 size_t inode_write(struct inode *inode, uint64_t at, const void *from, size_t bytes);
-/* What is new reads as zeros and costs nothing. False: no file is so long, or inode_clear_tail has
- * failed. Shrinking never fails. */
+/* Growth adds a hole. False: too large, or inode_clear_tail failed. Shrinking never fails. */
 bool inode_resize(struct inode *inode, uint64_t bytes);
 /* Clears stale bytes after the end of a cloned file (ficlone.h). False: there is no memory. */
 bool inode_clear_tail(struct inode *inode);
@@ -191,12 +184,12 @@ uint64_t inode_page(struct inode *inode, uint64_t number, bool make);
 /* That page is a hole, and its volume has no room for it. */
 bool inode_lacks_room(const struct inode *inode, uint64_t number);
 
-/* Pages from `first` to before `end` become holes; who has mapped them sees that. */
+/* Punches a hole over pages [first, end), in mappings too. */
 void inode_drop_pages(struct inode *inode, uint64_t first, uint64_t end);
 
-/* The text of a link. False: there is no memory, and it is as it was. */
+/* Sets a symlink's target. False: out of memory, and it is unchanged. */
 bool inode_set_target(struct inode *link, const char *text, size_t bytes);
-/* The text as it is now. 0, or a negative error number. */
+/* Updates a generated symlink's target. 0 or -errno. */
 int64_t inode_refresh(struct inode *link);
 
 #endif

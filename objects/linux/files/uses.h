@@ -1,4 +1,4 @@
-/* Who uses files. Nobody counts that: these look at all processes, for calls that are rare. */
+/* Checks whether files are in use. Each function scans all processes, so is for rare calls. */
 #ifndef OBJECTS_LINUX_FILES_USES_H
 #define OBJECTS_LINUX_FILES_USES_H
 

@@ -1,12 +1,10 @@
-/* Extended attributes of files: names with values that programs give them. */
+/* Storage of extended attributes (xattr(7)). */
 #ifndef OBJECTS_LINUX_FILES_XATTR_H
 #define OBJECTS_LINUX_FILES_XATTR_H
 
 #include <linux/xattr.h>
 #include <stdbool.h>
 #include <stddef.h>
-
-/* What lets a program do more than its user; it goes when the file changes. */
 
 /* A list begins as NULL. */
 struct attribute {
@@ -17,12 +15,12 @@ struct attribute {
 };
 
 struct attribute *attributes_find(struct attribute *list, const char *name);
-/* In place of a former value. False: there is no memory, and nothing has changed. */
+/* Adds or replaces a value. False: out of memory, and nothing has changed. */
 bool attributes_set(struct attribute **list, const char *name, const void *value, size_t bytes);
 /* False: there is none of that name. */
 bool attributes_drop(struct attribute **list, const char *name);
 void attributes_free(struct attribute **list);
-/* Names, each with a zero, and values. */
+/* The total size of the names, with their NULs, and the values. */
 size_t attributes_bytes(const struct attribute *list);
 
 #endif

@@ -1,4 +1,4 @@
-/* Extended attributes as programs set and read them. The first word of a name says who may. */
+/* System calls for extended attributes. A name's namespace prefix decides the permissions. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/stat.h>
@@ -159,7 +159,7 @@ static int64_t find_file(int fd, struct path *location)
     return file_location(file_of(fd), location);
 }
 
-/* `found`: the error of finding the node. */
+/* `found`: the result of the path lookup. */
 static int64_t set_of(int64_t found, struct path location, uint64_t at, uint64_t from, size_t bytes,
                       int flags)
 {
