@@ -1,6 +1,5 @@
-/* How the world's memory is divided: stacks of threads, the personality's own heap, and frames for
- * files and programs. A world may be given more while it runs (include/abi.h); that becomes
- * frames, of which the other parts take what they need. */
+/* Divides the world's memory into thread stacks, the Linux layer's heap, and frames for files and
+ * programs. Memory added at run time (include/abi.h) becomes frames, which all parts draw on. */
 #ifndef OBJECTS_LINUX_MEMORY_BUDGET_H
 #define OBJECTS_LINUX_MEMORY_BUDGET_H
 
@@ -11,13 +10,13 @@
 struct thread;
 struct threads_hooks;
 
-/* At birth, before any thread or malloc. Stops a world that is too small. */
+/* Called at first boot, before any thread or malloc. Stops a world that is too small. */
 void budget_init(const struct threads_hooks *hooks);
 /* From the scheduler: takes what the world has grown by, and what only lost sockets hold. */
 void budget_poll(void);
 /* Whole pages of zeros for the world's own use, never released. NULL: there is no memory. */
 void *budget_take(uint64_t bytes);
-/* Sessions get their threads, where the world was born without them and has the size for them. */
+/* Adds stacks for sessions, if the world was created without them and is large enough. */
 void budget_add_session_stacks(void);
 /* How many processes, and threads of programs, the world's size allows. */
 unsigned budget_processes_max(void);

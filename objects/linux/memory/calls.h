@@ -1,5 +1,4 @@
-/* The calls of Linux that this room answers, in the order of the files that have them. Each returns
- * as the call does: a result, or a negative error number. Addresses of programs are numbers. */
+/* Memory system calls, grouped by source file. Each returns a result or -errno. */
 #ifndef OBJECTS_LINUX_MEMORY_CALLS_H
 #define OBJECTS_LINUX_MEMORY_CALLS_H
 

@@ -30,7 +30,7 @@
 struct loading {
     struct start start;
     struct inode *inode, *loader;
-    struct path image;            /* `node` with its mount, which stays while the call waits */
+    struct path image;            /* `inode` with its mount, held while the call waits */
     char path[PATH_BYTES_MAX];    /* as it was named */
     char program[PATH_BYTES_MAX]; /* that runs: of a script, what its first line names */
 };

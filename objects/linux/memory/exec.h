@@ -1,4 +1,4 @@
-/* Programs take the place of what a process runs. */
+/* Replaces a process's program, as execve(2) does. */
 #ifndef OBJECTS_LINUX_MEMORY_EXEC_H
 #define OBJECTS_LINUX_MEMORY_EXEC_H
 
@@ -8,9 +8,8 @@ struct inode;
 struct process;
 struct registers;
 
-/* For the personality itself: the program of `path`, or of `node` if it is not NULL; `registers` are
- * those that it begins with. 0, or a negative error number: then the process is as it was, or it
- * ends. */
+/* An exec by the Linux layer itself: loads `inode`, or `path` if that is NULL, and sets the initial
+ * `registers`. Returns 0 or -errno; after an error the process is unchanged or exiting. */
 int64_t exec_load(struct process *process, struct inode *inode, const char *path,
                   const char *const *arguments, const char *const *environment,
                   struct registers *registers);

@@ -159,7 +159,7 @@ static void note_relief(void)
     shortage_set(SHORTAGE_HEAP, false);
 }
 
-/* --- Birth and growth ------------------------------------------------------------------------- */
+/* --- Initialization and growth ---------------------------------------------------------------- */
 
 static void grow_further_zones(uint64_t end)
 {

@@ -1,11 +1,9 @@
-/* Pages of the world's heap, for files, page tables and programs.
+/* The page frame allocator, for files, page tables and programs. A frame is named by its address in
+ * the world's memory, and has a reference count ("users"): its mappings and its file.
  *
- * A frame stands in the world's own memory at the address that is its name here. It may have
- * several users: programs that share it, and the file that it belongs to.
- *
- * The last frames of the first 4 GiB are root's reserve (process/shortage.h), which root takes only
- * when the others do not serve. It is a place, not a number, so that no other user can break it
- * into pieces. No function's cost grows with the world beyond those 4 GiB. */
+ * The last frames of the first 4 GiB are root's reserve (process/shortage.h), used only when the
+ * others do not serve. It is a fixed range, so that other users cannot fragment it. No function's
+ * cost grows with the world beyond those 4 GiB. */
 #ifndef OBJECTS_LINUX_MEMORY_FRAMES_H
 #define OBJECTS_LINUX_MEMORY_FRAMES_H
 
@@ -21,25 +19,25 @@ void frames_init(uint64_t base, uint64_t end);
 /* Up to `end` from now on. False: that is too little more to be used; nothing has changed. */
 bool frames_grow(uint64_t end);
 
-/* So many in a row for a file, which read as zero and have one user each. 0: there is no such room;
- * the last ones are kept for programs' pages. Other pages may move for a run (compaction.h). */
+/* Allocates contiguous zeroed frames for a file, with one reference each. 0: no room; the last
+ * frames are kept for programs. May move other pages (compaction.h). */
 uint64_t frames_take(uint64_t count);
-/* Likewise, never in the far window: for stacks, and for buffers of kernel calls. */
+/* As frames_take, but never in the far window: for stacks and buffers of kernel calls. */
 uint64_t frames_take_near(uint64_t count);
-/* Likewise one that can never move. It comes from the top, so that it splits no run. */
+/* Allocates an unmovable frame. It comes from the top, so that it splits no run. */
 uint64_t frames_take_pinned(void);
-/* Likewise one for the content of a file that has `file_pages`. If possible it follows `previous`,
- * the frame of the page before (0: none), so that the file is sequential on the nodes' disks. */
+/* Allocates a frame for a file that has `file_pages`. If possible it follows `previous`, the frame
+ * of the page before (0: none), so that the file is sequential on the nodes' disks. */
 uint64_t frames_take_content(uint64_t previous, uint64_t file_pages);
-/* Likewise for a program, up to *count, which becomes how many there are. 0: none is left. */
+/* Allocates up to *count frames for a program, and updates *count. 0: none is left. */
 uint64_t frames_take_some(uint64_t *count);
 void frame_share(uint64_t frame);
 bool frame_is_shared(uint64_t frame);
 uint32_t frame_user_count(uint64_t frame);
-/* Where that count stands, for a probe. */
+/* The address of the reference count, for a probe. */
 const void *frame_count_address(uint64_t frame);
 bool frame_is_reserved(uint64_t frame);
-/* One user less of each. */
+/* Drops one reference to each. */
 void frames_release(uint64_t first, uint64_t count);
 
 /* For compaction: addresses of frames. Each range is within frames_compactable(), and begins and ends

@@ -1,14 +1,13 @@
-/* What programs' memory asks of the kernel (include/abi.h). Functions, so that a test can stand in
- * for the kernel. */
+/* Wrappers of the kernel's memory calls (include/abi.h), which tests can replace. */
 #ifndef OBJECTS_LINUX_MEMORY_KERNEL_CALLS_H
 #define OBJECTS_LINUX_MEMORY_KERNEL_CALLS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* What stands outside of the world's own memory is looked up in the tables of `root`; 0: nothing. */
+/* Selects the page tables for addresses outside the world's own memory; 0: none. */
 void kernel_use_space(uint64_t root);
-/* Entries of the space in use, for these whole pages, have changed. */
+/* Invalidates these pages of the current space after their entries change, like a TLB flush. */
 void kernel_forget(uint64_t at, uint64_t bytes);
 /* These pages of the heap read as zero and hold no memory. Returns how many bytes of them were done:
  * the kernel takes them in steps. 0: it cannot. */

@@ -1,4 +1,4 @@
-/* Bounds of programs' memory, with their reasons. Included by this room only. */
+/* Limits of memory management, with their reasons. */
 #ifndef OBJECTS_LINUX_MEMORY_LIMITS_H
 #define OBJECTS_LINUX_MEMORY_LIMITS_H
 
@@ -9,7 +9,7 @@
 
 #define REGIONS_ALL_MAX (1u << 20) /* of all spaces: truncating a file goes through them */
 
-#define PAGES_AHEAD 16       /* come with one that is missing: most programs touch them soon */
+#define PAGES_AHEAD 16       /* mapped per fault: most programs touch them soon */
 #define DISCARD_PAGES_MIN 64 /* in a row, that are worth a call: few are soon taken again */
 #define FRAMES_KEPT_SHARE 16 /* 1/16 of all frames is for programs' pages: full files end none */
 
@@ -62,16 +62,16 @@
 
 #define ARGUMENTS_BYTES_MAX (2u << 20)  /* with a pointer each: a quarter of the stack */
 #define ARGUMENT_BYTES_MAX (128u << 10) /* of one, as on Linux */
-#define SCRIPTS_MAX 5                   /* that name each other as their programs, as on Linux */
-#define SCRIPT_LINE_BYTES_MAX 255       /* the first one, as on Linux */
+#define SCRIPTS_MAX 5                   /* nested #! interpreters, as on Linux */
+#define SCRIPT_LINE_BYTES_MAX 255       /* of the #! line, as on Linux */
 
 static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_ALL_MAX, "each tree fits its height");
 
 /* How a world's heap is divided (budget.h). What is not used costs its nodes nothing. */
-#define OWN_HEAP_SHARE 8 /* for the personality itself: names of files, pipes, sockets */
+#define OWN_HEAP_SHARE 8                  /* for the Linux layer: dentries, pipes, sockets */
 #define OWN_HEAP_BYTES_MAX (256ull << 20) /* of its arena; it grows on in frames */
 #define OTHER_BYTES_MIN (48ull << 20)     /* beside the threads' stacks */
-#define OTHER_BYTES_AMPLE (320ull << 20)  /* ... from which all stacks are set aside at birth */
+#define OTHER_BYTES_AMPLE (320ull << 20)  /* ... from which first boot reserves all stacks */
 #define HEAP_BYTES_MIN (16ull << 20)      /* of one that has no room for all of these */
 #define FEW_THREAD_BYTES (512u << 10)     /* ... for each thread that it has room for */
 #define SESSIONS_HEAP_BYTES_MIN \

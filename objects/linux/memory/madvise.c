@@ -1,5 +1,4 @@
-/* Calls that say, or ask, how a program uses its memory. The node decides what it evicts, so
- * most of them only check what they are told. */
+/* madvise(2) and related calls. The node decides what to evict, so most only check arguments. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/mman.h>

@@ -1,8 +1,8 @@
-/* What programs are told of memory: by sysinfo(2), /proc/meminfo and their like.
+/* Memory statistics for sysinfo(2), /proc/meminfo and similar files.
  *
  * A world that fits in its node's RAM is a machine of its own size, with its files in a tmpfs. For
  * a larger one, memory is the node's cache, files are on a disk, and the rest of what programs may
- * use is swap. The node tells only how many pages are resident; those of programs count first. */
+ * use is swap. The node reports only a total of resident pages; programs' count first. */
 #ifndef OBJECTS_LINUX_MEMORY_MEMINFO_H
 #define OBJECTS_LINUX_MEMORY_MEMINFO_H
 

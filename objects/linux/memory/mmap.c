@@ -1,4 +1,4 @@
-/* Calls that say what stands where in a program's memory. */
+/* mmap(2) and the other system calls that change mappings. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/mman.h>
@@ -126,7 +126,7 @@ static int64_t replace_range(struct space *space, uint64_t first, uint64_t end,
     return result < 0 ? result : 0;
 }
 
-/* As space_map. The caller holds the node: the range may have had the last use of it. */
+/* As space_map. The caller holds the inode: the range may have had its last reference. */
 static int64_t map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
                    const struct region *what)
 {
@@ -194,7 +194,7 @@ static uint16_t region_flags(const struct space *space, unsigned map_flags)
                       ((map_flags & MAP_GROWSDOWN) != 0 ? REGION_GROWS_DOWN : 0));
 }
 
-/* Its node: the file's, one of its own for memory that is shared, or none. */
+/* The backing inode: the file's, a new one for shared anonymous memory, or none. */
 static int64_t choose_inode(struct region *what, const struct file *file, uint64_t bytes)
 {
     if (file != NULL && file->kind == &file_regular)

@@ -175,7 +175,7 @@ static bool kill_victim(const struct process *victim, const struct cgroup *domai
     const struct process *current = process_current();
     if (space == wanting || (current != NULL && current->space == space))
         return false;
-    space_clear(space); /* none of its tasks goes on as a program */
+    space_clear(space); /* none of its tasks returns to user mode */
     return true;
 }
 

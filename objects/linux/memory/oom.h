@@ -25,7 +25,7 @@ int oom_score(const struct process *process);
  * False: it is the current one, or of `wanting`, which needs a page, or nobody uses any: that page
  * cannot be had. */
 bool oom_kill_one(const struct space *wanting, bool for_file);
-/* Likewise, for a control group that has reached its memory.max. False if `group` is NULL. */
+/* As oom_kill_one, in a control group that has reached memory.max. False if `group` is NULL. */
 bool oom_kill_within(struct cgroup *group, const struct space *wanting);
 
 #endif

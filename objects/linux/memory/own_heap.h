@@ -1,8 +1,8 @@
-/* The Linux layer's own heap. The linker leads malloc, calloc, realloc and free here.
+/* The Linux layer's own heap. The linker redirects malloc, calloc, realloc and free here.
  *
- * A block comes from the C library's arena, which is set aside at birth (budget.h). When that is
- * full, it comes from free frames, which are given back with their last block. Root has a reserve
- * of both: the end of the arena, and the last frames (frames.h). */
+ * A block comes from the C library's arena, reserved at first boot (budget.h). When that is full,
+ * it comes from free frames, which are released with their last block. Root has a reserve of both:
+ * the end of the arena, and the last frames (frames.h). */
 #ifndef OBJECTS_LINUX_MEMORY_OWN_HEAP_H
 #define OBJECTS_LINUX_MEMORY_OWN_HEAP_H
 

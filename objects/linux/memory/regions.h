@@ -1,7 +1,5 @@
-/* The regions of an address space: stretches of addresses with one kind of content and rights.
- *
- * They never overlap. They stand in a list, by their addresses, and in a balanced tree over it, so
- * that finding one, or room for one, takes some twenty steps however many there are. */
+/* The regions of an address space, like Linux's vm_area_struct. They never overlap, and are kept in
+ * a sorted list and a balanced tree, so finding a region or a gap takes logarithmic time. */
 #ifndef OBJECTS_LINUX_MEMORY_REGIONS_H
 #define OBJECTS_LINUX_MEMORY_REGIONS_H
 
@@ -26,13 +24,13 @@ struct region {
     struct region *next;
     uint64_t first, end;
     unsigned prot;
-    bool shared; /* what is written is the file's, and others see it */
+    bool shared; /* MAP_SHARED */
     uint16_t flags;
-    struct inode *inode; /* NULL: zeros */
+    struct inode *inode; /* NULL: anonymous memory */
     uint64_t offset;     /* in the file, of `first`; 0 if there is none */
-    unsigned refused;    /* rights that it cannot get: those of the file as it was opened */
+    unsigned refused;    /* PROT_... bits that the file's open mode forbids */
     enum at_fork at_fork;
-    /* The tree's: parts below and above, and of this with both: extent, and largest gap within. */
+    /* The tree: children, then the subtree's extent and largest gap. */
     struct region *below, *above;
     uint64_t lowest, highest, gap;
     uint64_t height;
@@ -50,7 +48,7 @@ struct region *regions_before(const struct regions *regions, uint64_t at);
 /* The lowest address from `from` on where so many bytes are free. Says nothing of any upper end. */
 uint64_t regions_find_gap(const struct regions *regions, uint64_t from, uint64_t bytes);
 
-/* Its addresses are free. */
+/* The region's range must be free. */
 void regions_add(struct regions *regions, struct region *region);
 void regions_remove(struct regions *regions, struct region *region);
 /* A lower beginning, down to the previous region. */
@@ -58,7 +56,7 @@ void regions_set_first(struct regions *regions, struct region *region, uint64_t 
 /* Another end, up to the next region. */
 void regions_set_end(struct regions *regions, struct region *region, uint64_t end);
 
-/* Every promise above, for tests. */
+/* Checks the invariants, for tests. */
 void regions_check(const struct regions *regions);
 
 #endif

@@ -116,8 +116,8 @@ void space_release(struct space *space)
     free(space);
 }
 
-/* Who shares the file looks at it again; copies of what is behind its end go, too. The kernel is
- * told once for the regions from `region` on that begin below `end`. Returns the next one. */
+/* Does spaces_forget_file for the regions from `region` on that begin below `end`, with one
+ * invalidation in the kernel. Returns the next region. */
 static const struct region *forget_file(struct space *space, const struct region *region,
                                         uint64_t end, const struct inode *inode)
 {

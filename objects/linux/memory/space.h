@@ -1,12 +1,8 @@
-/* Address spaces of programs: what stands where, and the page tables that say so to the kernel
+/* Address spaces, like Linux's mm_struct: regions, and page tables that the kernel reads
  * (ABI_CALL_SPACE). Both are in the world's memory.
  *
- * A region is a stretch of addresses with one kind of content and rights. Its pages come when they
- * are first touched: zeros, a file's own frames, or a copy of one that others use, too, before it
- * is written to. So a file is there once for all who map it, and a fork copies nothing.
- *
- * The personality reads and writes a program's memory by program_memory.h, in the space of the task
- * that it works for; what is missing comes then, too. */
+ * Pages are faulted in on demand: zeros, a file's own frames, or a copy on write. So all mappings
+ * of a file share its frames, and fork copies no data. System calls use program_memory.h. */
 #ifndef OBJECTS_LINUX_MEMORY_SPACE_H
 #define OBJECTS_LINUX_MEMORY_SPACE_H
 
@@ -27,8 +23,8 @@ void space_release(struct space *space);
 /* From the last task of a process, before it releases its space: empties a large one that no other
  * process has, while others run. The release would do it in one turn. */
 void space_drain(struct space *space);
-/* For the OOM killer: none of its tasks goes on as a program. It is emptied, a large one in part;
- * each call frees more. */
+/* For the OOM killer: empties a space whose tasks never return to user mode. A large one takes
+ * several calls. */
 void space_clear(struct space *space);
 bool space_was_cleared(const struct space *space);
 
@@ -36,20 +32,20 @@ bool space_was_cleared(const struct space *space);
  * one piece at a time, and lets others run in between (pause.h). Returns where the piece ends that
  * begins at `at`, which is below `end`. */
 uint64_t space_chunk(const struct space *space, uint64_t at, uint64_t end);
-/* Likewise for a range whose pages were dropped. It ends with a region, or at `end`. */
+/* As space_chunk, for a range whose pages were dropped. It ends with a region, or at `end`. */
 uint64_t space_chunk_of_regions(const struct space *space, uint64_t at, uint64_t end);
 /* space_forget_pages, piece by piece. */
 void space_forget_in_chunks(struct space *space, uint64_t at, uint64_t end);
 /* space_reach for each page, piece by piece. False: one failed, or the task is to end. */
 bool space_populate(struct space *space, uint64_t at, uint64_t end, bool writes);
 
-/* The personality, and the programs that run next, see this space; NULL: as before. */
+/* Switches to this address space; NULL: no change. */
 void space_enter(struct space *space);
 struct space *space_entered(void);
 struct space *spaces_next(const struct space *previous);
 
-/* `at` 0: anywhere; else there if that is free, or, if `fixed`, in place of what is there. Takes
- * one use of the region's node. An address, or -ENOMEM. */
+/* As mmap(2): `at` is a hint (0: none) unless `fixed`. Takes one reference to the region's inode.
+ * Returns the address, or -ENOMEM. */
 int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
                   const struct region *what);
 /* 0, or -ENOMEM: there would be too many regions. */
@@ -64,7 +60,7 @@ struct region_change {
     bool sets_at_fork;
     enum at_fork at_fork;
 };
-/* Likewise, piece by piece. */
+/* As space_protect, but applies `change`, in chunks. */
 int64_t space_change(struct space *space, uint64_t at, uint64_t end, struct region_change change);
 /* The REGION_LOCKS of mappings to come (MCL_FUTURE). A fork does not inherit them. */
 unsigned space_future_locks(const struct space *space);
@@ -75,11 +71,10 @@ void space_forget_pages(struct space *space, uint64_t at, uint64_t bytes);
  * the pieces of a large one. False: there is no memory for that, or one of them changed a region. */
 bool space_move(struct space *space, uint64_t from, uint64_t bytes, uint64_t to);
 
-/* A page is missing, or may not be used so yet. False: it must not, or memory has ended and the
- * program of this space with it (oom.h). */
+/* Handles a page fault. False: access is denied, or the OOM killer chose this program (oom.h). */
 bool space_fault(struct space *space, uint64_t address, bool writes, bool executes);
 
-/* The page of this address can be read, or written, now: it is brought if it is missing. */
+/* Faults the page in if needed. Returns whether it can now be read, or written. */
 bool space_reach(struct space *space, uint64_t address, bool writes);
 /* It is there, whether it was brought or not. */
 bool space_holds(const struct space *space, uint64_t address);
@@ -97,19 +92,19 @@ bool space_is_beyond(const struct region *region, uint64_t address);
  * Forks inherit that. On a node that does not allow it, none of its pages can be reached. */
 void space_let_overlap(struct space *space);
 bool spaces_overlap(void);
-/* Whether its program may stand there. */
+/* Whether the program may map this range. */
 bool space_is_for_programs(const struct space *space, uint64_t at, uint64_t bytes);
-/* Likewise, and none does. */
+/* Whether it may, and the range is unmapped. */
 bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes);
 /* The region at `at`, or the next one. */
 const struct region *space_region(const struct space *space, uint64_t at);
-/* The file has lost pages: who shares it looks again, and nobody keeps what was behind its end. */
+/* After the file has lost pages: shared mappings fault again; pages past its end are dropped. */
 void spaces_forget_file(const struct inode *inode);
-/* That are mapped, whether there or not. */
+/* The virtual size. */
 uint64_t space_bytes(const struct space *space);
 uint64_t space_pages(const struct space *space);
 const struct tables *space_tables(const struct space *space);
-/* That it uses, with those for its tables and regions. */
+/* The frames in use, including those for page tables and regions. */
 uint64_t space_frames(const struct space *space);
 
 #endif

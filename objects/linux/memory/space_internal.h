@@ -6,8 +6,8 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 
-/* Programs that stand at fixed addresses stand below the world's own memory or overlap it, all
- * others above where it may reach one day. */
+/* Fixed-address programs lie below the world's own memory or overlap it. All others lie above the
+ * highest address that it can grow to. */
 #define LOWEST 0x10000ull
 #define ANYWHERE ABI_OWN_END
 #define HIGHEST 0x3fff00000000ull

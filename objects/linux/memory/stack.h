@@ -17,8 +17,8 @@ struct start {
     struct elf_image program, loader;
 };
 
-/* Maps a stack into the process's space, which was entered, fills it and tells the process where its
- * texts stand there. The address that the stack begins with, or -ENOMEM. */
+/* Maps and fills the initial stack in the process's space, which must be entered, and records where
+ * the strings are. Returns the stack pointer, or -ENOMEM. */
 int64_t stack_make(struct process *process, const struct start *start, bool is_executable);
 
 /* Whether the current task extends `stack` down to `page` by touching that. `below` is the region

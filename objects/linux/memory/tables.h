@@ -40,7 +40,7 @@ bool tables_overlap(const struct tables *tables);
 void tables_use(const struct tables *tables);
 
 /* The entry of an address; those behind it follow, up to the next multiple of TABLE_COVERS. NULL:
- * there is none; with `make`: there is no memory for it. */
+ * there is none; from tables_make_entry: out of memory. */
 uint64_t *tables_entry(const struct tables *tables, uint64_t at);
 uint64_t *tables_make_entry(struct tables *tables, uint64_t at);
 /* The value of that entry. It is not PRESENT if a table on the way is missing or not resident. */
@@ -63,7 +63,7 @@ bool tables_visit(const struct tables *tables, uint64_t *at, frame_visitor *visi
 /* Entries of pages that were PRESENT have changed. */
 void tables_forget(const struct tables *tables, uint64_t first, uint64_t end);
 void tables_drop(struct tables *tables, uint64_t first, uint64_t end);
-/* Likewise, but the caller calls tables_forget, for [*lowest, *highest), which this widens. */
+/* As tables_drop, but only widens [*lowest, *highest); the caller calls tables_forget. */
 void tables_drop_quietly(struct tables *tables, uint64_t first, uint64_t end, uint64_t *lowest,
                          uint64_t *highest);
 void tables_protect(struct tables *tables, uint64_t first, uint64_t end, unsigned rights);

@@ -31,7 +31,7 @@ uint64_t zone_find_lowest(const struct zone *zone);
 uint64_t zone_find_highest(const struct zone *zone);
 /* The first of `count` free ones in a row, from `number` on. */
 uint64_t zone_find_run(const struct zone *zone, uint64_t number, uint64_t count);
-/* Likewise in empty groups alone. It reads no counts of users. */
+/* As zone_find_run, in empty groups only. It reads no reference counts. */
 uint64_t zone_find_groups(const struct zone *zone, uint64_t count);
 
 /* How many frames the longest free run has. */
