@@ -1,4 +1,4 @@
-/* The system calls of this folder. Each returns a result, or a negative error number. */
+/* Mount system calls. Each returns a result or -errno. */
 #ifndef OBJECTS_LINUX_MOUNTS_CALLS_H
 #define OBJECTS_LINUX_MOUNTS_CALLS_H
 

@@ -1,8 +1,8 @@
-/* Mounts: where a part of a volume is seen, and what may be done with it there.
+/* Mounts: each attaches a subtree of a volume at a mount point, with flags.
  *
- * Each mount namespace is a tree of mounts, which attach.h changes. A node knows the mounts that
- * stand on it, in any namespace, so a path pays for them only where it meets one.
- * A mount that is taken off lives on until its last user has gone. */
+ * A mount namespace is a tree of mounts (attach.h). An inode lists the mounts on it, of any
+ * namespace, so lookups pay only at mount points. A detached mount lives until its last user
+ * goes. */
 #ifndef OBJECTS_LINUX_MOUNTS_MOUNT_H
 #define OBJECTS_LINUX_MOUNTS_MOUNT_H
 
@@ -11,13 +11,13 @@
 
 struct inode;
 
-/* A node, and the mount by which it was reached. NULL: by none, as a pipe. */
+/* An inode and the mount it was reached through, which is NULL for a pipe, for example. */
 struct path {
     struct mount *mount;
     struct inode *inode;
 };
 
-/* As statfs tells them. */
+/* The flags of statfs(2). */
 enum {
     ST_RDONLY = 1,
     ST_NOSUID = 2,
@@ -30,15 +30,14 @@ enum {
 };
 
 struct mount {
-    struct mount *next;      /* of its namespace: each stands behind its parent */
-    struct mount *next_here; /* of those on the same node */
+    struct mount *next;      /* in its namespace; parents come first */
+    struct mount *next_here; /* on the same inode */
     struct mount *copy;      /* scratch of attach.c; otherwise NULL */
     struct path point;       /* what it covers; zeros: it is a namespace's root, or was taken off */
     struct inode *root;
     struct volume *volume;
     uint32_t number, flags;
-    uint32_t
-        users; /* open files, and folders of processes; of the first one they are not counted */
+    uint32_t users; /* open files, processes' directories; not counted for the first mount */
     bool unbindable;
     char *source;
     struct mount_namespace *namespace; /* NULL: the first one, or it was taken off */
@@ -48,7 +47,7 @@ struct mount {
     uint8_t reserved[7];
 };
 
-/* NULL stands for the first one. */
+/* A NULL pointer means the initial namespace. */
 struct mount_namespace {
     struct mount *root;
     uint64_t reserved[3];
@@ -62,13 +61,13 @@ struct mount *mount_root_of(const struct mount_namespace *namespace);
 bool mount_is_attached(const struct mount *mount);
 /* Also of `top` itself. */
 bool mount_is_below(const struct mount *mount, const struct mount *top);
-/* The oldest one of the first namespace by which the node can be reached. NULL: there is none. */
+/* The oldest mount of the initial namespace that reaches the inode, or NULL. */
 struct mount *mount_of(const struct inode *inode);
 /* NULL has no flags. A volume that is read-only makes its mounts so. */
 bool mount_has(const struct mount *mount, uint32_t flags);
 /* 0 or -EROFS. */
 int64_t mount_may_write(const struct mount *mount);
-/* NULL is none. */
+/* Both accept NULL. */
 void mount_hold(struct mount *mount);
 void mount_release(struct mount *mount);
 
@@ -79,7 +78,7 @@ static inline bool path_equal(struct path one, struct path other)
 
 /* What is seen there: the root of the last mount on it, or itself. */
 struct path path_follow_mounts(struct path location);
-/* Who keeps a spot uses its node and its mount; zeros are none. */
+/* Take references to the inode and the mount. A zeroed path is allowed. */
 void path_hold(struct path location);
 void path_set(struct path *kept, struct path location);
 

@@ -1,4 +1,4 @@
-/* Programs mount, and take off: what they may, and Linux's errors in its order. */
+/* mount(2) and umount(2): permission checks, and errors in Linux's order. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/mount.h>
@@ -292,7 +292,7 @@ int64_t linux_umount2(uint64_t target, int flags)
     return 0;
 }
 
-/* *folder is held. */
+/* *dir is held. */
 static int64_t find_directory(uint64_t path, struct path *dir)
 {
     struct path_lookup lookup;
@@ -368,7 +368,7 @@ void mounts_add_usual(void)
         enum volume_type type = usual[i].type;
         struct inode *dir = tree_make(usual[i].path, S_IFDIR | 0755, NULL, 0);
         if (dir != NULL && (type == VOLUME_MEMORY || type == VOLUME_QUEUES))
-            dir->mode = S_IFDIR | 01777; /* an archive tells of the folder below the mount */
+            dir->mode = S_IFDIR | 01777; /* an archive describes the directory below the mount */
         if (dir == NULL || dir == volume_of(dir)->root)
             continue;
         struct path point = {mount_of(dir), dir};

@@ -13,9 +13,9 @@ struct volume_options {
     bool is_new_instance; /* of devpts */
 };
 
-/* What a tmpfs gets of which nothing is said: half of the world's memory. */
+/* The default size of a tmpfs: half of the world's memory. */
 uint64_t options_usual_pages(void);
-/* Changes what the text names, and the text. 0, or -EINVAL: that type has no such option. */
+/* Parses `text`, modifying it. 0, or -EINVAL: that type has no such option. */
 int64_t options_take(char *text, enum volume_type type, struct volume_options *options);
 /* A number, perhaps with k, m, g and so on behind it; or a percentage of `whole`, unless that is 0.
  * False: it is none. */

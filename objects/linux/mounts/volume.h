@@ -1,8 +1,8 @@
-/* Volumes, which Linux calls file systems: trees of nodes with a device number, and perhaps a bound.
+/* Volumes (Linux's super_block): inode trees with a device number and optional limits.
  *
- * The first one has the system, and all nodes without a name; its nodes name no volume and are not
- * counted, so they cost nothing more for there being others. Of each type there is one that
- * stays for ever. Any other loses its files with its last mount, and ends with its last node. */
+ * The first has the root file system and all anonymous inodes; these have a NULL `volume` and are
+ * not counted. One volume of each type is permanent. Any other loses its files with its last mount,
+ * and is freed with its last inode. */
 #ifndef OBJECTS_LINUX_MOUNTS_VOLUME_H
 #define OBJECTS_LINUX_MOUNTS_VOLUME_H
 
@@ -19,7 +19,7 @@ enum volume_type {
     VOLUME_SYSTEM,
     VOLUME_TERMINALS,
     VOLUME_QUEUES,
-    VOLUME_TYPES, /* those above are made at birth, the others on first use */
+    VOLUME_TYPES, /* those above are made at first boot, the others on first use */
     VOLUME_CGROUPS = VOLUME_TYPES
 };
 
@@ -27,7 +27,7 @@ enum volume_type {
 
 struct volume {
     enum volume_type type;
-    uint32_t number; /* as stat has it */
+    uint32_t number; /* st_dev */
     struct inode *root;
     uint32_t mounts;
     bool read_only;
@@ -43,25 +43,25 @@ void volumes_init(struct inode *root);
 /* The one of that type; of VOLUME_MEMORY the first. */
 struct volume *volume_of_type(enum volume_type type);
 struct volume *volume_of(const struct inode *inode);
-/* The PID namespace whose processes the proc of this node shows. */
+/* The PID namespace that this inode's procfs shows. */
 const struct pid_namespace *volume_pid_namespace(const struct inode *inode);
 /* As `mount -t` has it. */
 const char *volume_type_name(enum volume_type type);
-/* Whether programs make names there, or only the personality does. */
+/* Whether programs may create files there, and not only the Linux layer. */
 bool volume_is_for_programs(const struct volume *volume);
 
 /* An empty tmpfs without bounds, which the caller mounts or clears. NULL: there is no memory. */
 struct volume *volume_new(void);
-/* Likewise of another type, whose files the caller adds. */
+/* As volume_new, for another type. The caller adds the files. */
 struct volume *volume_new_of_type(enum volume_type type);
 /* Adds one of an earlier release to that list. Others are left alone. */
 void volume_enlist(struct volume *volume);
 /* It has no mount any more. */
 void volume_clear(struct volume *volume);
 
-/* A node that has no volume yet belongs to that of the folder, with its pages. */
+/* Charges a new inode and its pages to the volume of `dir`. */
 void volume_join(struct inode *inode, const struct inode *dir);
-/* A node without pages ends. */
+/* Uncharges an inode, which has no pages left. */
 void volume_leave(struct inode *inode);
 /* One more would be beyond its bound. NULL is the first volume. */
 bool volume_lacks_pages(const struct volume *volume);
