@@ -1,4 +1,4 @@
-/* The way from a Linux program to the personality and back (registers.h). */
+/* The way from a Linux program to the Linux layer and back (registers.h). */
 #include "include/abi_isolation.h"
 
 #define XSAVE_PARTS 0xe7 /* x87, SSE, AVX, AVX-512 */
@@ -16,13 +16,13 @@
 #define RSP 144
 #define AREA_BYTES 2784  /* ENTRY_AREA_BYTES: for them; with the 160 of struct registers a multiple of 64 */
 
-/* rcx: where the program goes on; r11: its flags. Of what is pushed for rcx and r11 the caller says. */
+/* rcx: the return address; r11: the flags. The caller chooses what is pushed for rcx and r11. */
     .macro enter rcx, r11, whole, handler, own
     movq %rsp, program_rsp
     .ifb \own
     movq entry_stack, %rsp
     .else
-    leaq -2*RED_ZONE(%rsp), %rsp /* the personality itself: on the stack that it runs on */
+    leaq -2*RED_ZONE(%rsp), %rsp /* the Linux layer itself: on the stack that it runs on */
     andq $-64, %rsp
     .endif
     pushq $0

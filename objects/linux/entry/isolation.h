@@ -10,7 +10,7 @@
 
 /* All of these are called while no thread runs. */
 
-/* At birth, and when new code has taken over. */
+/* Called at first boot and after a live update. */
 void isolation_start(void);
 /* In each round of the scheduler: asks the kernel again if the node may be another one. */
 void isolation_poll(void);

@@ -1,9 +1,8 @@
-/* The registers of a Linux program while the personality works for it, and the way in and out.
+/* Saved user registers (Linux's pt_regs), and entry to and exit from the Linux layer.
  *
- * A program's `syscall` instruction arrives at entry_call, an interruption by the kernel's
- * tick at entry_tick, a fault at entry_fault. Each switches to the running thread's
- * own stack, keeps all registers there and calls one of the three functions below; then the program
- * goes on with the registers as they stand. */
+ * `syscall` arrives at entry_call, a timer tick at entry_tick, a fault at entry_fault. Each saves
+ * the registers on the thread's own stack, calls entry_on_..., and resumes the program from
+ * them. */
 #ifndef OBJECTS_LINUX_ENTRY_REGISTERS_H
 #define OBJECTS_LINUX_ENTRY_REGISTERS_H
 
@@ -20,12 +19,12 @@
 #define FLAGS_OF_PROGRAMS 0x40dd5ull /* that a signal handler or a tracer may change */
 #define FLAGS_ALWAYS 0x202ull
 
-#define CALLS 512 /* numbers from here on are none of Linux's */
+#define CALLS 512 /* above every system call number */
 
 /* In the order in which entry.S pops them. */
 struct registers {
     uint64_t r15, r14, r13, r12, rbp, rbx, r11, r10, r9, r8, rax, rcx, rdx, rsi, rdi;
-    uint64_t whole; /* 0: it goes on behind a call, where rcx and r11 may be anything */
+    uint64_t whole; /* 0: returning from a system call, which may clobber rcx and r11 */
     uint64_t rip, flags, rsp, reserved;
 };
 
@@ -33,14 +32,14 @@ static_assert(offsetof(struct registers, rax) == offsetof(struct abi_program, ra
                   offsetof(struct registers, rsp) == offsetof(struct abi_program, rsp),
               "the kernel can load them");
 
-/* What the kernel tells of a tick, rcx and r11, and of a fault (include/abi.h). Who handles a fault
- * takes it first (fault_take): until then another one stops the world. */
+/* The kernel stores rcx and r11 at a tick, and the details of a fault (include/abi.h). A fault
+ * handler calls fault_take first: until then, a second fault stops the world. */
 extern uint64_t entry_tick_words[2];
 extern struct abi_fault entry_fault_words;
 
 extern const char entry_call, entry_tick, entry_fault;
-/* Where a task is taken up whose call, or whose turn, is to go on in new code: rbx is its registers,
- * r12 one of the functions below, and rsp stands ENTRY_AREA_BYTES below the registers. */
+/* Resumes a task after a live update: rbx points to its registers, r12 to one of the functions
+ * below, and rsp is ENTRY_AREA_BYTES below the registers. */
 extern const char entry_again;
 #define ENTRY_AREA_BYTES 2784
 extern const char world_code_first, world_code_end;
@@ -76,14 +75,14 @@ static inline void entry_note_progress(void)
     entry_watch.quiet_until_ns = 0;
 }
 
-/* Go on as a program with these registers, of a stack that is not needed any more. */
+/* Enters user mode with these registers, abandoning the current stack. */
 _Noreturn void entry_go(struct registers *registers);
 
 /* Called by entry.S. */
 void entry_on_call(struct registers *registers);
 void entry_on_tick(struct registers *registers);
 void entry_on_fault(struct registers *registers);
-/* A fault of the personality itself, or the watchdog. */
+/* A fault in the Linux layer itself, or the watchdog. */
 void entry_on_own_fault(struct registers *registers);
 
 #endif

@@ -1,7 +1,7 @@
-/* What the core of the Linux layer needs from the folders above it.
+/* What the core of the Linux layer needs from the subsystems above it.
  *
- * syscalls/subsystems.c sets every member. Like hooks.h, it is a constant and not registered at
- * run time. Operations of single objects are in struct file_operations and struct inode_operations. */
+ * syscalls/subsystems.c sets every member. Like hooks.h, it is a constant, not registered at run
+ * time. Per-object operations are in struct file_operations and struct inode_operations. */
 #ifndef OBJECTS_LINUX_ENTRY_SUBSYSTEMS_H
 #define OBJECTS_LINUX_ENTRY_SUBSYSTEMS_H
 
