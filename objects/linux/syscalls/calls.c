@@ -1,4 +1,4 @@
-/* A program's call: found by its number, answered, counted. */
+/* Dispatches and counts system calls. */
 #include "objects/linux/syscalls/calls.h"
 
 #include <asm-generic/errno.h>

@@ -1,4 +1,4 @@
-/* All calls of Linux that the personality answers: each room has its own, table.c their numbers. */
+/* The system call table (table.c) and its dispatcher. Each subsystem declares its handlers. */
 #ifndef OBJECTS_LINUX_SYSCALLS_CALLS_H
 #define OBJECTS_LINUX_SYSCALLS_CALLS_H
 

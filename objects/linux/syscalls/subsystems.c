@@ -1,4 +1,4 @@
-/* Connects the core of the Linux layer to the folders above it. */
+/* Connects the core of the Linux layer to the subsystems above it. */
 #include "objects/linux/entry/subsystems.h"
 #include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/files/inode_operations.h"
@@ -10,7 +10,7 @@
 #include "objects/linux/syscalls/calls.h"
 #include "objects/linux/terminals/terminal.h"
 
-/* Runs for each component of a path. The test of `bound` saves ordinary nodes a call. */
+/* Runs for each component of a path. The test of `bound` saves ordinary inodes a call. */
 const struct inode_operations *inode_operations_of(const struct inode *inode)
 {
     static const struct inode_operations stored = {0};
