@@ -18,7 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* At birth, and when new code has taken over: the kernel passes on all faults, and watches. */
+/* Enable the kernel's fault forwarding and watchdog, at first boot and after a live update. */
 void defects_start(void);
 /* First in each round of the scheduler. */
 void defects_poll(void);

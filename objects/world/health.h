@@ -1,7 +1,5 @@
-/* What `status` says of the world itself: isolation, exhausted resources, throttling and damage.
- *
- * It stands in struct abi_notices, which the kernel reads. So it is also known of a world that does
- * not answer. */
+/* The world's health for `status`: isolation, exhausted resources, throttling and damage. The
+ * kernel reads it from struct abi_notices, so it is available even if the world hangs. */
 #ifndef OBJECTS_WORLD_HEALTH_H
 #define OBJECTS_WORLD_HEALTH_H
 

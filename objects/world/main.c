@@ -1,4 +1,4 @@
-/* A world that runs Linux programs, at its birth. */
+/* The world's first boot and the scheduler's poll loop. */
 #include <assert.h>
 #include <stddef.h>
 #include <stdio.h>

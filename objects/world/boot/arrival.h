@@ -1,7 +1,5 @@
-/* A system becomes this world's own: it gets its names and boots (boot.h).
- *
- * All that follows from the settings that come with it (include/system_settings.h). A system that
- * comes without any is left as it is, and nothing of it starts. */
+/* Configures an uploaded root file system (include/system_settings.h) and boots it (boot.h). One
+ * without settings is left unchanged and is not booted. */
 #ifndef OBJECTS_WORLD_BOOT_ARRIVAL_H
 #define OBJECTS_WORLD_BOOT_ARRIVAL_H
 
@@ -9,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A system has come whole, or more files for it. */
+/* Call when an upload of the root file system, or of more files, is complete. */
 void arrival_take_settings(void);
 
 /* In each round of the scheduler, before programs run. If the world is to be an image for many
@@ -28,7 +26,7 @@ uint64_t arrival_cold_point(void);
  * Does nothing if it has that already, or never got one. False: it keeps the older one. */
 bool arrival_upgrade(void);
 
-/* The moment from which the world goes on, since 1970; 0: it has only left the place of its birth. */
+/* Unix time of the restore point that the world resumed from; 0: none but its initial image. */
 uint64_t arrival_restored_ns(void);
 
 /* The ports that its image names, with blanks between them. NULL: the system has no settings, or

@@ -1,4 +1,4 @@
-/* Whether the world has a system: the files of one come by port 7000 (port_archive.c). */
+/* Whether the root file system has been uploaded through port 7000 (port_archive.c). */
 #ifndef OBJECTS_WORLD_BOOT_SYSTEM_H
 #define OBJECTS_WORLD_BOOT_SYSTEM_H
 

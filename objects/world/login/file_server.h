@@ -1,13 +1,11 @@
-/* The world's own server of files, for sftp, scp, `eidolon put` and `get` in any system.
+/* The built-in file server for sftp, scp, `eidolon put` and `get`. It is an embedded Linux program
+ * (objects/programs/file_server), so it has only its user's permissions, sees what other programs
+ * see, and survives a live update.
  *
- * It is a Linux program (objects/programs/file_server), which the personality has among its
- * constants. So it has the rights of its user and no more, sees all that programs see, and goes on
- * when new code takes over.
- *
- *   file-server sftp     sftp.c
- *   file-server scp      scp.c
- *   file-server -c LINE  one of these two, where no shell splits the line
- *   file-server files    files.c */
+ *   file-server sftp      sftp.c
+ *   file-server scp       scp.c
+ *   file-server -c LINE   one of these two, where no shell splits the line
+ *   file-server files     files.c */
 #ifndef OBJECTS_WORLD_LOGIN_FILE_SERVER_H
 #define OBJECTS_WORLD_LOGIN_FILE_SERVER_H
 
@@ -16,7 +14,7 @@
 
 #define FILE_SERVER_PATH "/dev/eidolon/file-server"
 
-/* See that this release's stands at its path. False: there is no memory. */
+/* Install this release's binary at FILE_SERVER_PATH. False: out of memory. */
 bool file_server_provide(void);
 
 /* Is the command what an scp client runs at the remote end: `scp`, and -t or -f among its options? */

@@ -6,9 +6,9 @@
 
 /* Of a request or an answer of sftp, as OpenSSH has it. What is not used costs nothing. */
 #define LOGIN_PACKET_BYTES_MAX SFTP_PACKET_BYTES_MAX
-/* Of /etc/passwd and /etc/group, for names in sftp's listings: who stands behind has a number there. */
+/* Read from /etc/passwd and /etc/group for sftp's listings; later entries appear as numbers. */
 #define LOGIN_NAMES_BYTES_MAX 131072u
-/* Of a file that does not tell its length, as those of /proc, for `eidolon get`. */
+/* For `eidolon get` of a file that reports no size, as in /proc. */
 #define LOGIN_UNTOLD_BYTES_MAX (1u << 20)
 /* Directories within each other in one scp; each takes 9 KiB of the file server's stack. */
 #define LOGIN_SCP_DEPTH_MAX 64

@@ -97,7 +97,7 @@ struct wishing {
     size_t bytes;
 };
 
-/* A text of the wish, in two parts. It has room. */
+/* Append `head` and `text` as one string of the launch request, which has room. */
 static void add_part(struct wishing *wishing, const char *head, const char *text, size_t bytes)
 {
     memcpy(wishing->launch_request + wishing->bytes, head, strlen(head));
@@ -240,7 +240,7 @@ static void begin(struct ssh_channel *channel, enum asked asked, const char *com
     struct login *login = login_of(channel);
     struct user user;
     const char *refusal = find_user(channel, &user);
-    if (memchr(command, 0, bytes) != NULL) /* what stands behind it would be more of the wish */
+    if (memchr(command, 0, bytes) != NULL) /* a NUL would inject strings into the launch request */
         refusal = "a command has no zero byte in it";
     if (refusal != NULL) {
         ssh_channel_refuse(channel, refusal);
@@ -260,7 +260,7 @@ static void begin(struct ssh_channel *channel, enum asked asked, const char *com
     port_ssh_keep(channel, true);
 }
 
-/* --- What the channel tells ------------------------------------------------------------------- */
+/* --- Channel callbacks --- */
 
 static void begin_shell(struct ssh_channel *channel, const char *text, size_t bytes)
 {

@@ -50,7 +50,7 @@ static const struct inode *inode_at(const char *path)
                                                                                : NULL;
 }
 
-/* The file and the folders above where it really is, up to `top` or the root. */
+/* Checks the file and its real parent directories, up to `top` or the root. */
 static bool is_guarded(const struct inode *inode, uint32_t user, const char *top)
 {
     char path[PATH_BYTES_MAX];

@@ -1,10 +1,10 @@
-/* What clients of port 7000 are told by the ways that speak in lines of one letter and a number. */
+/* Replies shared by the line-based services of port 7000. */
 #ifndef OBJECTS_WORLD_PORT_ANSWER_H
 #define OBJECTS_WORLD_PORT_ANSWER_H
 
 struct connection;
 
-/* `r BYTES`, and a sentence of so many bytes why not; at most PORT_SENTENCE_BYTES_MAX. */
+/* Send `r BYTES` and the reason, of at most PORT_SENTENCE_BYTES_MAX. */
 void service_refuse(struct connection *connection, const char *sentence);
 
 #endif

@@ -54,7 +54,7 @@ static void say_line(struct connection *connection, const char *form, uint64_t n
     (void)connection_write_whole(connection, line, (size_t)bytes);
 }
 
-/* What has come of a system that is not whole; the world's own folders stay. */
+/* Remove an incomplete upload; the world's own directories stay. */
 static void remove_system(void)
 {
     const struct dentry *dentry = tree_root()->first;

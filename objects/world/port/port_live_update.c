@@ -1,9 +1,7 @@
-/* `renew`: newer code for this world, from the kernel of its host (../update/live_update.h).
+/* `renew`: live update to the code in the leader's kernel (../update/live_update.h). Replies `p 1`
+ * (protocol version), then `x 0` (updated), `x 1` (already current), or `r BYTES` and a reason.
  *
- * The world says `p 1`, the number of these rules, and at last `x 0`: newer code has taken over, `x 1`: it
- * had this code already, or `r BYTES` with a sentence why the older one goes on.
- *
- * `renew warned`: the owner has read the warning of files/random.h. The answer ends with `x 1`. */
+ * `renew warned` acknowledges the warning of files/random.h. The reply ends with `x 1`. */
 #include "objects/world/port/port_live_update.h"
 #include "objects/core/gates.h"
 #include "objects/linux/files/random.h"
@@ -12,7 +10,7 @@
 #include "objects/world/port/answer.h"
 #include "objects/world/update/live_update.h"
 
-static struct connection *client; /* who is told; NULL: nobody asks */
+static struct connection *client; /* awaits the result; may be NULL */
 
 void live_update_reply(void)
 {

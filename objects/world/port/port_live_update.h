@@ -1,4 +1,4 @@
-/* Who asked for newer code is told how that ended (port_live_update.c). */
+/* Reports the result of a live update to the client that requested it. */
 #ifndef OBJECTS_WORLD_PORT_PORT_LIVE_UPDATE_H
 #define OBJECTS_WORLD_PORT_PORT_LIVE_UPDATE_H
 

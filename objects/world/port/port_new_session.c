@@ -1,10 +1,8 @@
-/* What `eidolon shell --session` says to the world before it comes as a viewer.
+/* Creates the session for `eidolon shell --session`, before that attaches as a viewer.
  *
- * The first line is `exec /sessions/begin/NAME BYTES`, and BYTES of a wish
- * (objects/world/run/run.h) follow. With `/sessions/anew/` a session whose program has ended gives
- * way; one of Python that nobody uses, as `main` at first, always does. The world says `sessions
- * 1`, then answers as objects/session/answer.h has it: `begun`, or `found` if there is one
- * already. */
+ * The client sends `exec /sessions/begin/NAME BYTES` and a launch request (../run/run.h).
+ * `/sessions/anew/` replaces a session whose program has ended; an unused Python session is always
+ * replaced. The reply is `sessions 1`, then `begun` or `found` (objects/session/answer.h). */
 #include <stdlib.h>
 #include <string.h>
 

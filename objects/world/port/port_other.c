@@ -1,5 +1,4 @@
-/* What is said to clients who want something that a world without Python does not have: a prompt,
- * `exec`. And for tests: `calls`, `trace`. */
+/* Refuses a prompt or `exec` in a world without Python. Serves `calls` and `trace` for tests. */
 #include <stdio.h>
 #include <string.h>
 

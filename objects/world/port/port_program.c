@@ -1,21 +1,19 @@
-/* Programs for a client that is a command: `eidolon shell`, `eidolon run`.
+/* The protocol of `eidolon shell` and `eidolon run`.
  *
- * The first line is `program BYTES`, and BYTES of a wish (run.h) follow. The world says `p 1`, the
- * number of these rules, then frames: each is a line, some with as many bytes behind it as it says:
+ * The client sends `program BYTES` and a launch request (run.h). The world replies `p 1` (protocol
+ * version), then frames: a line, followed by BYTES of payload if it has any.
  *
- *   o BYTES    output            i MOST     the program wants input: one answer, of at most so much
- *   e BYTES    errors            x STATUS   it has ended, with this exit status
- *                                k SIGNAL   ... or by this signal
- *   r BYTES    a sentence: it was refused, or is given up
+ *   o BYTES    stdout            i MOST     requests one input frame of at most MOST bytes
+ *   e BYTES    stderr            x STATUS   the program exited
+ *   r BYTES    error message     k SIGNAL   the program was killed
  *
- * The client says:
+ * The client sends:
  *
- *   i BYTES    input that was asked for; 0: there is none any more
- *   s SIGNAL   for the program and its group
- *   w COLSxROWS   its terminal has this size now
+ *   i BYTES       requested input; 0: end of file
+ *   s SIGNAL      for the program and its group
+ *   w COLSxROWS   new terminal size
  *
- * It never sends more input than was asked for, so that a signal is heard at once. When it closes its
- * end, it has gone. */
+ * It sends only requested input, so signals are never delayed. Closing its end disconnects it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +35,7 @@ struct request {
     size_t input_bytes; /* that come next */
 };
 
-/* --- What the client is told ------------------------------------------------------------------ */
+/* --- Frames to the client --- */
 
 static bool say_frame(struct connection *connection, char kind, const char *text, size_t bytes)
 {

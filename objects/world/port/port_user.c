@@ -1,6 +1,4 @@
-/* `user NAME`: would ssh let this name in as a user of the system?
- *
- * The world says `p 1`, the number of these rules, and `u 1` or `u 0`. */
+/* `user NAME`: would ssh admit this user? Replies `p 1` (protocol version), then `u 1` or `u 0`. */
 #include <stdio.h>
 
 #include "objects/core/gates.h"

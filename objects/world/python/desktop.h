@@ -17,7 +17,7 @@
 
 struct thread;
 
-/* Files have come. */
+/* Call after an upload of files. */
 void desktop_look_for_page(void);
 /* Is WEB_PORT the desktop's? */
 bool desktop_listens(void);

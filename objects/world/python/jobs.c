@@ -1,5 +1,5 @@
-/* A job is posted, then taken by the interpreter, joined by one of its threads, and done. All that the
- * thread knows that posted it stands in the job, so new code begins that thread again. */
+/* A job is posted, taken by the interpreter, joined by one of its threads, and completed. It holds
+ * all the posting thread's state, so a live update can restart that thread. */
 #include "objects/world/python/jobs.h"
 
 #include <asm-generic/errno.h>
@@ -156,7 +156,7 @@ void jobs_lose_interpreter(const struct process *process)
         struct python_session *own = python_session_of(session);
         if (!holds(process, session))
             continue;
-        if (!is_shared && job_of(session_thread(session)) == NULL) { /* nobody would be told */
+        if (!is_shared && job_of(session_thread(session)) == NULL) { /* nobody would be notified */
             failure_keep(session_thread(session), sentence, strlen(sentence));
             session_print(session, sentence, strlen(sentence));
         }
@@ -457,7 +457,7 @@ static int run(struct session *session, char *source, size_t bytes)
     return wait_until_done(job, job).status;
 }
 
-/* A prompt that has failed is tried again when somebody types anew, not for what stands there. */
+/* A failed prompt is retried only on new input, not on buffered input. */
 static void wait_for_new_input(struct session *session)
 {
     char keys[256];

@@ -1,4 +1,4 @@
-/* Within this room: jobs, and what is kept for a session that speaks Python. */
+/* The interpreters' job queue and the state of each Python session. Private to this directory. */
 #ifndef OBJECTS_WORLD_PYTHON_JOBS_H
 #define OBJECTS_WORLD_PYTHON_JOBS_H
 
@@ -13,7 +13,7 @@ struct session;
 
 struct python_session {
     struct path cwd;   /* of its threads in the interpreter; zeros until the first one comes */
-    uint64_t stall_ns; /* until when viewers that take nothing are waited for; 0: none is */
+    uint64_t stall_ns; /* deadline for viewers that accept no output; 0: none */
     uint64_t charge;   /* bytes by which its threads have let the interpreter grow */
     bool has_names;
     bool is_known; /* to the shared interpreter */
@@ -40,17 +40,17 @@ struct process *jobs_start_interpreter(char *reason);
 void jobs_lose_interpreter(const struct process *process);
 /* The current task never continues: its job fails as if the interpreter had ended with `status`. */
 void jobs_abandon_own(int status);
-/* Other jobs of the current task's session are posted anew: those that have not begun, and a prompt
- * that waits. -EBUSY: something else of it runs. */
+/* Requeue the other jobs of the caller's session: unstarted ones and an idle prompt. -EBUSY: the
+ * session is running something else. */
 int64_t jobs_call_others_back(void);
-/* So is its own, without its source. */
+/* Requeue the caller's own job, without its source. */
 void jobs_call_own_back(void);
 /* Interpreters look for jobs again. */
 void jobs_note_news(void);
 /* Is it the interpreter that sessions share? */
 bool jobs_is_shared(const struct process *process);
 
-/* 1 + VIEWER_LINE_BYTES_MAX, for whoever does not wait. */
+/* A scratch buffer of 1 + VIEWER_LINE_BYTES_MAX bytes, valid until the caller blocks. */
 char *jobs_room_for_typed(void);
 
 /* A session's stall_ns was set. */

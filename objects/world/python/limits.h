@@ -5,7 +5,7 @@
 #include "objects/core/limits.h"
 
 #define PYTHON_JOBS_MAX (THREADS_SESSION_MAX + THREADS_EXEC_MAX + THREADS_EXEC_MORE_MAX)
-#define PYTHON_PIECE_BYTES 1024u      /* that are said to a screen at once */
+#define PYTHON_PIECE_BYTES 1024u      /* written to a screen at a time */
 #define PYTHON_BEGIN_BYTES_MAX 32768u /* of a program that the desktop begins: a path in quotes */
 
 #define PYTHON_SENTENCE_BYTES 400 /* why an interpreter has ended, or cannot start */
@@ -22,8 +22,8 @@
 #define PYTHON_REVIVAL_TIMEOUT_MS 10000u
 #define PYTHON_REVIVAL_WATCH_MS 60000u /* as long as the command waits for a copy's Python */
 
-#define PYTHON_PLANTS_MAX SESSIONS_MAX /* memory ends before */
-/* For its tasks' safe values, and for its objects to end: then its process does. Who ends a session
+#define PYTHON_PLANTS_MAX SESSIONS_MAX /* memory runs out first */
+/* Time to write safe values and finalize objects before the process is killed. Ending a session
  * waits twice as long. */
 #define PYTHON_PLANT_END_MS 5000u
 
@@ -31,10 +31,8 @@
 #define PYTHON_RESERVE_SHARE 8
 #define PYTHON_RESERVE_BYTES_MAX (32ull << 20)
 #define PYTHON_SESSION_SHARE 3           /* a session may take a third of that: asyncio fits */
-#define PYTHON_LAST_BYTES (768ull << 10) /* are never promised: stacks and tables need them */
-#define PYTHON_CALLS_BYTES (16ull << 10) /* a piece of its stack of calls: it cannot do without */
-#define PYTHON_ARENA_BYTES \
-    (1ull << 20) /* of the interpreter: too much to come from the reserve,
-                                           * as whoever takes all could fill it */
+#define PYTHON_LAST_BYTES (768ull << 10) /* kept for stacks and page tables */
+#define PYTHON_CALLS_BYTES (16ull << 10) /* a chunk of CPython's frame stack: essential */
+#define PYTHON_ARENA_BYTES (1ull << 20)  /* never from the reserve: one session could fill it */
 
 #endif

@@ -115,7 +115,7 @@ uint64_t loss_poll(uint64_t now_ns)
         return revival_poll(now_ns);
     if (now_ns < LOSS->due_ns)
         return LOSS->due_ns;
-    /* A culprit that has lost its turn since the end began would miss a revival, and go on. */
+    /* A culprit preempted since the exit began would miss a revival, and continue. */
     if (LOSS->stage == LOSS_AWAITS_POINT)
         ask_for_point();
     else if (LOSS->is_caught && revival_begin(process_of(LOSS->process)))

@@ -27,7 +27,7 @@ bool loss_hold_task(void);
 
 /* In each round of the scheduler. Returns when something is due next. */
 uint64_t loss_poll(uint64_t now_ns);
-/* The world lives a second time. */
+/* Call when the world starts a new history (objects/core/history.h). */
 void loss_begin_history(void);
 
 /* An interpreter has ended, the shared one or a plant's. Logs that, and writes a sentence for its

@@ -1,16 +1,15 @@
-/* Within this room: interpreters that serve one session each, so that no other session's C code
- * holds up its scans. A session gets one in these steps:
+/* Dedicated interpreters for sessions that run a control loop (a plant), so that other sessions' C
+ * code cannot delay its scans. A session moves to one in these stages:
  *
- *   stage    begins with                          its jobs
- *   PARTS    PART, by one of its jobs             wait, but for that one
- *   STARTS   PLANT, by the same: a new process    ...
- *   READY    that one's first TAKE                ...
- *   SERVES   PLANT returns                        go to the new process; that one anew, too
- *   LEAVES   the session's end, or STAY           -
+ *   stage    begins with                        the session's jobs
+ *   PARTS    PART, from one of its jobs         wait, except that job
+ *   STARTS   PLANT, which starts a process      wait
+ *   READY    that process's first TAKE          wait
+ *   SERVES   PLANT returns                      go to the new process, including that job
+ *   LEAVES   the session's end, or STAY         -
  *
- * Promises:
- * - Before SERVES the session loses nothing: after STAY the shared interpreter has it as before.
- * - A plant's process outlives the shared interpreter, and the other way round. */
+ * Before SERVES, STAY returns the session to the shared interpreter without loss. Dedicated and
+ * shared interpreters survive each other's exit. */
 #ifndef OBJECTS_WORLD_PYTHON_PLANTS_H
 #define OBJECTS_WORLD_PYTHON_PLANTS_H
 
@@ -37,7 +36,7 @@ unsigned plants_count(void);
 /* The current process, a plant's, asks for a job. True: `news` has one that is not joined. */
 bool plants_take_news(struct python_job *news);
 
-/* Somebody wants the session to end, again and again: at last its process is ended. */
+/* Called repeatedly while the session is being ended; eventually kills its process. */
 void plants_press(const struct session *session);
 /* The session has ended, or the interpreter from which it was about to part. */
 void plants_forget(const struct session *session);

@@ -1,22 +1,21 @@
-/* The world's Python, as the personality sees it: one process, the interpreter, whose threads do what
- * sessions ask for. To the library it is a language (objects/core/language.h).
+/* Python as a session language (objects/core/language.h). One process, the interpreter, runs the
+ * sessions' jobs in its threads.
  *
- *   jobs.c      the language: a session's thread posts a job and waits until it is done
- *   plants.c    a session that steers a plant gets an interpreter of its own
- *   seats.c     which session a task works for; interrupts; memory
- *   streams.c   what such a task says and reads
- *   desktop.c   the server for browsers, and what the desktop's program asks; page.c: its files
- *   ahead.c     a start before the world has a cluster of its own
- *   loss.c      a restore point before the interpreter ends; revival.c: a start from there
- *   answers.c   all else that the interpreter asks (requests.h)
+ *   jobs.c     a session's thread posts a job and waits for its completion
+ *   plants.c   dedicated interpreters for control loops
+ *   seats.c    which session a task works for; interrupts; memory accounting
+ *   streams.c  standard input and output of such tasks
+ *   desktop.c  the web server and the desktop's requests; page.c: its files
+ *   ahead.c    prestart, before the world has its own cluster
+ *   loss.c     a restore point before the interpreter exits; revival.c resumes from it
+ *   answers.c  the interpreter's other requests (requests.h)
  *
- * Promises:
- * - The interpreter starts ahead or with the first job, and anew with the next one if it has ended.
- * - Clients never wait for the interpreter's lock to be let in, be shown a screen, or interrupt.
- * - The interpreter is promised no memory that is not there, and is never ended for want of it.
+ * Guarantees:
+ * - The interpreter is prestarted, or is started by the first job that finds none.
+ * - Clients never wait for the GIL to connect, see a screen, or interrupt.
+ * - The interpreter's memory is not overcommitted, and the OOM killer spares it.
  *
- * Interpreters are the processes that have `is_builtin` set (objects/linux/entry/hooks.h).
- * Bounds: limits.h. */
+ * Interpreters are the processes with `is_builtin` set (objects/linux/entry/hooks.h). */
 #ifndef OBJECTS_WORLD_PYTHON_PYTHON_H
 #define OBJECTS_WORLD_PYTHON_PYTHON_H
 
@@ -26,22 +25,21 @@
 struct file;
 struct task;
 
-/* Files have come: if the interpreter is among them, sessions speak Python from now on. */
+/* Call after an upload: enables Python sessions if the interpreter is now installed. */
 void python_look_for_interpreter(void);
 bool python_is_there(void);
 /* Has the system a `python3` of another version, whose packages ours does not see? */
 bool python_has_rival(void);
 
-/* The interpreter starts now, and waits before it takes a job
- * (objects/python/ahead.h). */
+/* Prestart the interpreter; it waits before taking a job (objects/python/ahead.h). */
 void python_start_ahead(void);
 bool python_is_ahead(void);
-/* Has it neither come so far nor ended? */
+/* Whether the prestarted interpreter is still initializing. */
 bool python_starts_ahead(void);
-/* It goes on. */
+/* Let the prestarted interpreter continue. */
 void python_end_ahead(void);
 
-/* The world lives a second time (objects/core/history.h). */
+/* Call when the world starts a new history (objects/core/history.h). */
 void python_begin_history(void);
 
 /* In each round of the scheduler. Returns when something is due next. */
@@ -52,11 +50,11 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
 
 /* The current task has made `child`, which works for the same session. */
 void seats_hand_on(struct task *child);
-/* The current task, of an interpreter, closes it. If it is a socket, waits of others for it end. */
+/* An interpreter's task closes `file`. If it is a socket, tasks blocked on it stop waiting. */
 void seats_note_close(const struct file *file);
-/* May the current task of the interpreter have so much more memory? Then its session is charged. */
+/* Charge `bytes` to the current task's session. False: the allocation is refused. */
 bool seats_may_take(uint64_t bytes);
-/* It has given so much back. */
+/* Uncharge freed memory. */
 void seats_give_back(uint64_t bytes);
 
 #endif

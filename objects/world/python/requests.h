@@ -1,13 +1,12 @@
-/* What the world's interpreter (objects/python) asks of the personality:
+/* Requests from the interpreter (objects/python) to the Linux layer, for root only:
  *
- *     prctl(PYTHON_CONTROL, request, number, buffer, bytes)
+ *   prctl(PYTHON_CONTROL, request, number, buffer, bytes)
  *
- * An interpreter stays in its world while newer personalities come. So a request keeps its number
- * and its meaning, and new ones stand at the end. Only root may ask.
+ * Interpreters survive live updates, so numbers and meanings are fixed. Append new requests.
  *
- * A thread has a *seat* when it works for a session: it has joined a job, or one that has a seat made
- * it. Its files 0, 1 and 2 lead to that session or to the job's client, and in the interpreter it has
- * the session's working folder. What is about "its session" fails with ENXIO without a seat. */
+ * A thread has a *seat* when it works for a session: it joined a job, or its creator had a seat.
+ * Its descriptors 0 to 2 lead to the session or the job's client; in the interpreter it uses the
+ * session's working directory. Requests about "its session" fail with ENXIO without a seat. */
 #ifndef OBJECTS_WORLD_PYTHON_REQUESTS_H
 #define OBJECTS_WORLD_PYTHON_REQUESTS_H
 
@@ -17,16 +16,16 @@
 #define PYTHON_VERSION "3.11"
 #define PYTHON_PLACE "/usr/lib/eidolon/python"
 #define PYTHON_PROGRAM PYTHON_PLACE "/bin/python3"
-#define PYTHON_SERVES "--serve-sessions" /* its only argument when the personality starts it */
+#define PYTHON_SERVES "--serve-sessions" /* its only argument when the world starts it */
 
-/* Sent to a thread: Ctrl-C; and the same at every step until its program is through. */
+/* Thread-directed signals: Ctrl-C once, and Ctrl-C at every step until the program ends. */
 #define PYTHON_SIGNAL_INTERRUPT 62
 #define PYTHON_SIGNAL_END 63
-/* ... its wait ends, and nothing else. */
+/* Only interrupts a wait. */
 #define PYTHON_SIGNAL_WAKE 61
-/* ... it takes no further step, ever, and leaves the lock to those that begin later. */
+/* Parks the thread for ever before its next step, releasing the GIL. */
 #define PYTHON_SIGNAL_STAND 59
-/* ... likewise, but at once. The personality brings the handler (revival.h). */
+/* Parks it immediately. The Linux layer supplies the handler (revival.h). */
 #define PYTHON_SIGNAL_ABANDON 58
 
 #define PYTHON_REQUESTS(X)                                                                         \
@@ -41,9 +40,9 @@
     X(SHOW)       /* as WRITE, but to the session's screen and with line ends as they are */       \
     X(BUSY)       /* the prompt runs a line (1), or waits for one (0) */                           \
     X(RUNS)       /* the first words of what the caller runs */                                    \
-    X(EXPOSED)    /* the caller runs a user's code (1), or reads, compiles or tells (0) */         \
-    X(HAS_NAMES)  /* somebody would miss the session's names */                                    \
-    X(FAILURE)    /* the exception that the caller tells, for those who look later */              \
+    X(EXPOSED)    /* the caller runs user code (1), or reads, compiles or prints (0) */            \
+    X(HAS_NAMES)  /* the session has variables worth keeping */                                    \
+    X(FAILURE)    /* records the caller's exception for later viewers */                           \
     X(FACT)       /* returns the one of PYTHON_FACTS with this number */                           \
     X(NAME)       /* of the caller's session */                                                    \
     X(SESSIONS)   /* a line for each: the number of its first thread, its name */                  \
@@ -55,13 +54,13 @@
     X(RUN_NEXT)   /* of those that do not, its process's thread with the native id `number` */     \
     X(NOTICE)     /* a struct python_notice and its text, for the session `number` */              \
     X(STATUS)     /* a struct abi_status */                                                        \
-    X(COMMITTED)  /* is the epoch `number`? */                                                     \
+    X(COMMITTED)  /* whether epoch `number` is committed */                                        \
     X(COMMIT)     /* waits until it is */                                                          \
     X(MOVE)       /* asks for node `number`; returns 1 if the world is there */                    \
     X(RESUME)     /* waits until RESUMED is not `number`, `bytes` milliseconds at most */          \
-    X(RELEASE)    /* of the personality, as a text */                                              \
+    X(RELEASE)    /* the Linux layer's release, as text */                                         \
     X(MOMENT)     /* a struct abi_moment, that at the place `number`; ENOENT behind the last */    \
-    X(LINK)       /* the key of a new one to the desktop. EADDRINUSE: a program has its port */    \
+    X(LINK)       /* the key of a new desktop link. EADDRINUSE: a program has the port */          \
     X(RECEIVE)    /* waits for browsers: struct python_browsers, and room for a message */         \
     X(SEND)       /* a message to the browser `number`; returns 0 if it takes none now */          \
     X(POKE)       /* RECEIVE returns */                                                            \
@@ -79,13 +78,13 @@
     X(SESSION) /* its session's: that of the session's first thread */                        \
     X(COLUMNS) /* of its session */                                                           \
     X(ROWS)                                                                                   \
-    X(HAS_TERMINAL) /* one watches it */                                                      \
+    X(HAS_TERMINAL) /* a terminal is attached */                                              \
     X(TYPED_AHEAD)  /* TYPED would not wait */                                                \
     X(READS_CLIENT) /* standard input is a client's, not the viewers' */                      \
-    X(RESUMED)      /* how often the world went on on a node */                               \
+    X(RESUMED)      /* how often the world has resumed on a node */                           \
     X(EPOCH)        /* the one that holds all that was done until now */                      \
     X(OFF_NS)       /* in which no node was on */                                             \
-    X(RESTORED_NS)  /* since 1970, of the moment from which the world goes on; 0: of none */  \
+    X(RESTORED_NS)  /* Unix time of the restore point resumed from; 0: none */                \
     X(MEMORY)       /* bytes for files and programs, */                                       \
     X(MEMORY_USED)                                                                            \
     X(RESERVE) /* ... of them for sessions that have taken little */                          \
@@ -126,10 +125,10 @@ enum python_beginning {
 /* RECEIVE returns the bytes of the message. */
 struct python_browsers {
     int32_t pause_ms;   /* as objects/web/browsers.h has it; negative: for ever */
-    int32_t changes;    /* a file: it is news when that can be read; negative: none */
-    uint32_t heeds_all; /* it is news when any program runs, not only one of a session */
-    uint32_t kind;      /* told: enum browser_event_kind, */
-    uint32_t number;    /* ... of which browser */
+    int32_t changes;    /* return when this descriptor is readable; negative: none */
+    uint32_t heeds_all; /* return when any program runs, not only a session's */
+    uint32_t kind;      /* output: enum browser_event_kind */
+    uint32_t number;    /* output: the browser */
     uint32_t reserved[3];
 };
 

@@ -1,7 +1,7 @@
-/* Within this room: which session a task works for (requests.h), and what follows from that.
+/* Tracks the session that a task works for: its seat (requests.h). Private to this directory.
  *
- * A task's *face* is the thread by which the library knows what it does: that which posted its job;
- * its own, if a program started it in the interpreter; that of its maker, in other processes. */
+ * A task's *face* is the struct thread that represents it to objects/core: the poster of its job;
+ * its own, if a program started it in the interpreter; its creator's, in other processes. */
 #ifndef OBJECTS_WORLD_PYTHON_SEATS_H
 #define OBJECTS_WORLD_PYTHON_SEATS_H
 
@@ -15,9 +15,8 @@ struct thread;
 
 /* The current task does the job that `face` has posted. */
 void seats_take(struct thread *face);
-/* It works for nobody any more. */
 void seats_leave(struct task *task);
-/* The session ends: nobody works for it any more. */
+/* Detach all tasks from a session that ends. */
 void seats_clear(const struct session *session);
 
 /* Of the current task. NULL: it has no seat, or that has ended. */
@@ -29,13 +28,13 @@ struct thread *seats_find_face(uint64_t number);
 /* The session whose first thread has this number; NULL: there is none. */
 struct session *seats_find_session(uint64_t number);
 
-/* Ctrl-C for who has this face: its thread in the interpreter, and processes that it started. */
+/* Send Ctrl-C to this face's interpreter thread and to the processes that it started. */
 void seats_interrupt(struct thread *face);
 /* All processes that the session started end, but for those that left its group. */
 void seats_end_processes(const struct session *session);
 
-/* The world is a copy that is only read, and its programs are about to be held where they are. Those
- * of interpreters stop by themselves: one of them has the lock that new ones need. */
+/* Call before the programs of a read-only copy are frozen. Interpreter threads stop themselves,
+ * because one holds the GIL, which new threads need. */
 void seats_pause(void);
 
 /* One of the facts about memory. */

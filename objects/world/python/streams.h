@@ -1,6 +1,5 @@
-/* Within this room: what a task with a seat says and reads. It goes to the client of its job while
- * there is one, else to its session. Without a seat output goes to the node's log, and input is at
- * its end. */
+/* Standard streams of a task with a seat. They lead to its job's client, if any, else to its
+ * session. Without a seat, output goes to the node's log and input is at end of file. */
 #ifndef OBJECTS_WORLD_PYTHON_STREAMS_H
 #define OBJECTS_WORLD_PYTHON_STREAMS_H
 

@@ -7,11 +7,10 @@
 #include "objects/core/limits.h"
 
 #define PORT_RUNS_MAX \
-    (VIEWERS_MAX + SESSIONS_MAX + 80) /* programs: of connections, sessions, and that stay */
+    (VIEWERS_MAX + SESSIONS_MAX + 80) /* for connections, for sessions, and detached */
 #define PORT_WORDS_MAX 4096u          /* arguments and variables of a program */
 #define PORT_PIECE_BYTES 4096u        /* of output in one frame */
-/* That a client is asked for at once: less than an empty pipe takes, so that a signal never waits
- * behind input. */
+/* Input requested at a time. It fits an empty pipe, so a signal never queues behind input. */
 #define PORT_INPUT_BYTES 16384u
 
 /* From SIGHUP to SIGKILL when a session is ended: an editor saves what it has. */

@@ -28,7 +28,7 @@ struct run {
     struct file *ends[3]; /* the other ends: of its input, output, errors; NULL: closed, or none */
     int process;          /* 0: it has not begun, or has ended */
     int signal;           /* came before it began; 0: none */
-    int status;           /* as wait4 tells it, when it is over */
+    int status;           /* as from wait4(2) */
     bool used;
     bool stays;    /* without its client, too */
     bool over;     /* the client is to hear the status, when it has all output */
@@ -67,7 +67,7 @@ static void forget(struct run *run)
         runs_used--;
 }
 
-/* The process may go on without a client: then nobody waits for its end any more. */
+/* The process may outlive its client; nobody waits for it then. */
 static void let_go(struct run *run)
 {
     struct process *process = process_of(run->process);

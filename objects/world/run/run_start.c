@@ -37,13 +37,13 @@ struct launch_request {
     char own[OWN][PORT_USER_PATH_BYTES_MAX + 16], shell_name[PORT_USER_PATH_BYTES_MAX + 1];
 };
 
-/* The next text of a wish, from `at` on; NULL: there is none, or it has no end. */
+/* The next string of a launch request; NULL: none, or unterminated. */
 static const char *next_text(const char *at, const char *end)
 {
     return at < end && memchr(at, 0, (size_t)(end - at)) != NULL ? at : NULL;
 }
 
-/* The first text with this letter; NULL: there is none. */
+/* The first string with this tag, or NULL. */
 static const char *find_text(const char *launch_request, size_t bytes, char letter)
 {
     const char *end = launch_request + bytes, *text = next_text(launch_request, end);
@@ -106,7 +106,7 @@ static void take_shell(struct launch_request *launch_request, const char *comman
     launch_request->arguments[SHELL_ARGUMENTS] = NULL;
 }
 
-/* `wish` has its user. False: there is no memory, or it is too much. */
+/* The user must be set already. False: out of memory, or too large. */
 static bool read_request(const char *text, const char *end, const struct inode *terminal,
                          struct launch_request *launch_request, const char **fault)
 {

@@ -1,4 +1,4 @@
-/* From what a client wishes to a process that runs it. */
+/* Creates a process from a launch request (run.h). */
 #ifndef OBJECTS_WORLD_RUN_RUN_START_H
 #define OBJECTS_WORLD_RUN_RUN_START_H
 
@@ -8,15 +8,15 @@
 struct file;
 struct process;
 
-/* The size of the terminal that `wish` (run.h) asks for. False: none. */
+/* Get the requested terminal size. False: no terminal is requested. */
 bool request_terminal(const char *launch_request, size_t bytes, unsigned *columns, unsigned *rows);
 
-/* Is there a text with this letter? */
+/* Whether the request has a string with this tag. */
 bool request_has(const char *launch_request, size_t bytes, char letter);
 
-/* The program with these open files (NULL: the one before), whose references are taken, also if it
- * cannot be: then NULL, a line in `reason`, and the exit status for it. If it runs, `reason` is empty
- * or a line that warns its user. Only from a thread. */
+/* Start the program with `files` as descriptors 0 to 2 (NULL repeats the previous one); their
+ * references are always consumed. On failure, returns NULL and sets `reason` and the exit `status`.
+ * On success, `reason` is empty or a warning. Call only from a thread. */
 struct process *run_start(const char *launch_request, size_t bytes, struct file *const files[3],
                           char *reason, size_t reason_bytes, int *status);
 

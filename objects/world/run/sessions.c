@@ -1,5 +1,5 @@
-/* Output is brought on by runs_poll. The session's thread types the keys and keeps the times; all that it
- * knows stands in the session, so new code begins it again. */
+/* runs_poll forwards output. The session's thread delivers keys and handles timeouts. Its state is
+ * all in the session, so a live update can restart it. */
 #include "objects/world/run/sessions.h"
 
 #include <stdio.h>
@@ -28,7 +28,7 @@ struct program {
     uint64_t stall_ns; /* until when viewers that take nothing are waited for; 0: none is */
     uint64_t kill_ns;  /* when what has not heeded SIGHUP is killed; 0: nothing is */
     int groups[2];     /* that got it */
-    int status;        /* as shells tell it */
+    int status;        /* as a shell's $? */
     bool is_stopped;   /* somebody ends the session */
     uint64_t reserved[8];
 };

@@ -1,6 +1,4 @@
-/* Files of the system that the personality itself reads, line by line: users, groups, keys.
- *
- * Nothing here waits. Bounds: of a file the first PORT_TEXT_FILE_BYTES_MAX are read. */
+/* Reads files of users, groups and keys by line, up to PORT_TEXT_FILE_BYTES_MAX. Never blocks. */
 #ifndef OBJECTS_WORLD_RUN_TEXT_FILE_H
 #define OBJECTS_WORLD_RUN_TEXT_FILE_H
 
@@ -19,8 +17,8 @@ struct text_file {
 
 struct text_file text_file_open(const char *path);
 
-/* The next line, with a zero in place of its newline. One that has no room is empty, as a part of it
- * might mean something else. False: that was all. */
+/* Read the next line, without its newline. An overlong line is returned empty, because truncation
+ * could change its meaning. False: end of file. */
 bool text_file_take_line(struct text_file *file, char *line, size_t bytes_max);
 
 #endif

@@ -1,7 +1,5 @@
-/* The users of the world's system, as /etc/passwd and /etc/group have them at the moment.
- *
- * There is always a user root: in a system that names none it has /root and /bin/sh. Nothing here
- * waits. Bounds: limits.h; a line that exceeds them names nobody. */
+/* Looks up users in /etc/passwd and /etc/group, without blocking. Root always exists, by default
+ * with /root and /bin/sh. Lines that exceed limits.h are ignored. */
 #ifndef OBJECTS_WORLD_RUN_USERS_H
 #define OBJECTS_WORLD_RUN_USERS_H
 
@@ -18,7 +16,6 @@ struct user {
     char home[PORT_USER_PATH_BYTES_MAX + 1], shell[PORT_USER_PATH_BYTES_MAX + 1];
 };
 
-/* False: there is none of that name. */
 bool user_find(const char *name, struct user *user);
 
 /* Has the user a login shell: a program that is there, and neither `nologin` nor `false`? Root's
@@ -31,7 +28,7 @@ bool user_may_log_in(const struct user *user);
  * NULL: it is open. The text is a constant: do not keep it. */
 const char *user_why_closed(const struct user *user);
 
-/* Root's identity becomes the user's, with the first GROUPS_MAX groups that name the user. */
+/* Change root's credentials to the user's, with its first GROUPS_MAX supplementary groups. */
 void user_become(const struct user *user, struct credentials *cred);
 
 #endif

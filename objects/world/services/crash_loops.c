@@ -101,7 +101,7 @@ static void update(struct crash_suspect *suspect, const struct inode *file, bool
     suspect->mtime_ns = STATE(crash_loops).scanned_ns;
 }
 
-/* Between two runs, systemd reports a unit as failed and as inactive for a moment. */
+/* Between two runs, systemd briefly reports a unit as failed and as inactive. */
 static bool has_settled(uint64_t since_ns)
 {
     return STATE(crash_loops).scanned_ns - since_ns >= CRASH_WATCH_S * NS_PER_S;

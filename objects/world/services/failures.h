@@ -7,7 +7,7 @@
 struct text;
 
 /* Add `f UNIT` for the first FAILURES_NAMED_MAX, then `F COUNT` for all. `F -`: the list is being
- * renewed, so ask again. No line: it is not known. */
+ * refreshed, so ask again. No line: unknown. */
 void failures_report(struct text *text, bool of_systemd);
 
 #endif

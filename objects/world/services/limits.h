@@ -1,11 +1,11 @@
-/* Bounds of what the personality does for a system's names and services, each with its reason. */
+/* Limits of this directory, each with its reason. */
 #ifndef OBJECTS_WORLD_SERVICES_LIMITS_H
 #define OBJECTS_WORLD_SERVICES_LIMITS_H
 
 #define OWN_TEXT_BYTES_MAX (1u << 20) /* of a file that is read whole: a longer one is left alone */
 
 #define SYSLOG_MESSAGE_BYTES_MAX 8192 /* the rest is dropped, as by rsyslog */
-#define SYSLOG_ANCESTORS_MAX 32       /* of a sender, among which its keeper is looked for */
+#define SYSLOG_ANCESTORS_MAX 32       /* searched for a sender's supervisor */
 
 #define FAILURES_NAMED_MAX 16 /* with the next: `status` reads an answer of 4 KiB */
 #define FAILURE_NAME_BYTES_MAX 127

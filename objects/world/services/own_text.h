@@ -1,4 +1,4 @@
-/* Small files of the system, as the personality reads and writes them for itself. Nothing waits. */
+/* Reads and writes small files on the world's own behalf. Never blocks. */
 #ifndef OBJECTS_WORLD_SERVICES_OWN_TEXT_H
 #define OBJECTS_WORLD_SERVICES_OWN_TEXT_H
 
@@ -7,22 +7,21 @@
 
 struct inode;
 
-/* What has this name; of a link what it leads to, if `follow`. NULL: nothing. */
+/* Look up `path`; `follow` resolves a final symbolic link. NULL: not found. */
 struct inode *own_inode(const char *path, bool follow);
 
-/* With a zero behind it, from malloc. `bytes` may be NULL. NULL: it is no file, it is longer than
- * OWN_TEXT_BYTES_MAX, or there is no memory. */
+/* Returns the NUL-terminated content, from malloc. `bytes` may be NULL. NULL: not a file, longer
+ * than OWN_TEXT_BYTES_MAX, or out of memory. */
 char *own_text_read(const char *path, size_t *bytes);
 
-/* Is it a regular file with exactly these bytes? `node` may be NULL. */
+/* Is it a regular file with exactly these bytes? `inode` may be NULL. */
 bool own_has_content(const struct inode *inode, const void *content, size_t bytes);
 
-/* A file that all may read, or a link, in place of what has that name. What cannot be is told in
- * the log. */
+/* Replace `path` with a file that all may read, or a symbolic link. Failures are logged. */
 void own_text_write(const char *path, const char *text, size_t bytes);
 void own_link(const char *path, const char *to);
 
-/* With all that is in it, if it is there. */
+/* Remove recursively, if it exists. */
 void own_remove(const char *path);
 
 #endif

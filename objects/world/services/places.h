@@ -1,4 +1,4 @@
-/* Where the files of services stand in a world: the personality and `systemctl` agree on it. */
+/* Paths and constants shared by the world and `systemctl`. */
 #ifndef OBJECTS_WORLD_SERVICES_PLACES_H
 #define OBJECTS_WORLD_SERVICES_PLACES_H
 
@@ -7,15 +7,15 @@
 #define SERVICES_UNITS "/etc/systemd/system"
 #define SERVICES_MAIN "main.service" /* an image's program */
 #define SERVICES_STATE "/run/eidolon"
-#define SERVICES_STARTING SERVICES_STATE "/starting" /* there until those of the birth are up */
+#define SERVICES_STARTING SERVICES_STATE "/starting" /* exists until boot's services are up */
 #define SERVICES_LOGS "/var/log/services"
 
 #define SERVICES_RUNTIME_UNITS "/run/systemd/system"
-#define SERVICES_SUPERVISOR "service-keeper"         /* the program's name as a service's keeper */
-#define SERVICES_SIGN "Services of an Eidolon world" /* stands in the program of every release */
-#define SERVICES_LOCK "lock" /* SERVICES_STATE/UNIT.lock is locked while the unit has a keeper */
+#define SERVICES_SUPERVISOR "service-keeper"         /* the program's name as a supervisor */
+#define SERVICES_SIGN "Services of an Eidolon world" /* in every release's binary */
+#define SERVICES_LOCK "lock" /* SERVICES_STATE/UNIT.lock is locked while it has a supervisor */
 
-/* Which number in SERVICES_STATE/UNIT.state, from 0, is the keeper's process id. */
+/* Index, from 0, of the supervisor's process id in SERVICES_STATE/UNIT.state. */
 #define SERVICES_SUPERVISOR_FIELD 5
 #define SERVICES_LOG_BYTES (256u << 10) /* of NAME.log, which then becomes NAME.log.1 */
 #define SERVICES_OTHERS_LOG "messages"  /* the NAME for syslog messages from outside services */
@@ -37,15 +37,15 @@
  * programs keep these numbers. */
 #define SERVICES_CONTROL 0x45494e49
 enum services_request {
-    SERVICES_REBOOT,        /* stop all programs in order, and boot */
+    SERVICES_REBOOT,        /* stop all programs gracefully, and boot */
     SERVICES_HALT,          /* ... and do not boot */
     SERVICES_COUNT_REBOOTS, /* returns 0 during the first boot */
     SERVICES_PREPARED,      /* /run is that of this boot: clients' programs may start */
     SERVICES_FORK_INIT,     /* the caller's next child is an image's program, and process 1 */
 };
 
-/* A drop-in below SERVICES_RUNTIME_UNITS, last in the order of names: the unit's keeper runs a
- * program that has been replaced (systemctl/handover.h). */
+/* A drop-in below SERVICES_RUNTIME_UNITS that sorts last: the unit's supervisor runs a replaced
+ * binary (systemctl/handover.h). */
 #define SERVICES_HANDOVER "~eidolon-upgrade.conf"
 #define SERVICES_HANDOVER_OPTION "--take-over"
 

@@ -10,10 +10,9 @@
 /* No program of the system runs: install it, with the links by which it is found. */
 void program_prepare_boot(bool for_systemd);
 
-/* Install it unless it is there, and let each running keeper pass its service to the new program
- * before that starts again (systemctl/handover.h). A file that is no release's `systemctl` is kept
- * as SERVICES_PROGRAM.saved. The outcome goes to the log. False: there is no room, or a directory
- * or a mount is in the way; what was there stays. */
+/* Install it unless it is current. Each running supervisor hands its service to the new binary
+ * before the next start (systemctl/handover.h). A foreign file is kept as SERVICES_PROGRAM.saved.
+ * Logs the outcome. False, with no change: no space, or a directory or mount is in the way. */
 bool program_upgrade(void);
 
 #endif

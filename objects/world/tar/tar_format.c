@@ -161,13 +161,13 @@ static enum tar_status take_stretches(const struct stretch *stretches, size_t co
     return status;
 }
 
-/* The kind, where several letters mean the same. */
+/* Normalize equivalent typeflags. */
 static enum tar_kind kind_of(const struct head *head, const struct tar_member *member)
 {
     size_t bytes = strlen(member->path);
     switch (head->kind) {
     case '0':
-    case 0: /* before POSIX a folder was but a name with a slash */
+    case 0: /* before POSIX, a trailing slash marked a directory */
         return bytes > 0 && member->path[bytes - 1] == '/' ? TAR_DIRECTORY : TAR_FILE;
     case '7': /* in one piece on its disk */
         return TAR_FILE;
@@ -201,7 +201,7 @@ enum tar_status tar_take_head(const uint8_t *block, struct tar_member *member)
     if ((metadata->present & HAS_SIZE) != 0 && !tar_kind_is_extension(member->kind))
         member->bytes = metadata->bytes;
     if (member->kind == TAR_NAME)
-        member->bytes = 0; /* some tools tell the file's length there */
+        member->bytes = 0; /* some tools store the file's size there */
     if ((metadata->present & HAS_MTIME) == 0)
         metadata->mtime_ns = (changed_s < SECONDS_MAX ? changed_s : SECONDS_MAX) * NS_PER_S;
     if ((metadata->present & HAS_ATIME) == 0)

@@ -62,7 +62,7 @@ static bool clean_path(const char *present, char path[PATH_BYTES_MAX + 1])
         if (bytes == 2 && memcmp(present, "..", 2) == 0)
             return false;
         if (bytes != 1 || *present != '.') {
-            path[filled++] = '/'; /* one more than was told, at most */
+            path[filled++] = '/'; /* at most one byte more than the input */
             memcpy(path + filled, present, bytes);
             filled += bytes;
         }
@@ -88,14 +88,14 @@ static void set_metadata(struct inode *inode, struct tar_member *member)
     member->metadata.attributes += acl_drop_invalid(inode);
 }
 
-/* A folder that is there stays, and so does a link to one: a system's `/lib` may be such. */
+/* An existing directory stays, as does a symbolic link to one, such as `/lib`. */
 static bool is_directory_there(struct tar_member *member, const char *path)
 {
     struct path_lookup lookup;
     if (member->kind != TAR_DIRECTORY || tree_find(tree_root(), path, true, &lookup) != 0 ||
         lookup.inode == NULL || !S_ISDIR(lookup.inode->mode))
         return false;
-    /* Of a mount point it tells what the mount covers: there /dev/shm is for root alone. */
+    /* The archive describes the directory under a mount point, where /dev/shm is root's only. */
     bool is_mounted = lookup.inode->volume != NULL && lookup.inode == lookup.inode->volume->root;
     if (inode_operations_of(lookup.inode)->list == NULL && !is_mounted)
         set_metadata(lookup.inode, member);
@@ -143,7 +143,7 @@ static enum outcome find_inode(struct tar_member *member, struct inode *content,
     return MADE;
 }
 
-/* What the archive made or set before keeps the time that it told. */
+/* Preserves timestamps that the archive has already set. */
 static enum outcome put_name(const struct path_lookup *lookup, struct inode *inode,
                              const struct tar_count *count)
 {

@@ -1,4 +1,4 @@
-/* From an archive's member to a file in the tree. */
+/* Creates files from tar members. */
 #ifndef OBJECTS_WORLD_TAR_TAR_MEMBERS_H
 #define OBJECTS_WORLD_TAR_TAR_MEMBERS_H
 
@@ -15,11 +15,11 @@ struct tar_count {
     uint32_t lines, reserved; /* in the log, of what was left out */
 };
 
-/* Make what the member says; `content`, of a file, has its bytes. What cannot be there is left out,
- * with a line in the log. The member's attributes may be taken. False: there is no memory. */
+/* Create the member; `content` holds a regular file's data. One that cannot be created is skipped
+ * and logged. May take ownership of its attributes. False: out of memory. */
 bool tar_put_member(struct tar_member *member, struct inode *content, struct tar_count *count);
 
-/* A member's path for people, with what would break a line replaced, and cut where it is too long. */
+/* Sanitize and truncate a path for a one-line message. */
 void tar_show_path(const char *path, char *text, size_t bytes_max);
 
 #endif

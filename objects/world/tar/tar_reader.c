@@ -91,7 +91,7 @@ static enum tar_status begin_text(struct tar_reader *reader)
     return reader->text == NULL ? TAR_MEMORY : TAR_OK;
 }
 
-/* All that tells of the member has come: its bytes follow. */
+/* The member's metadata is complete; its data follows. */
 static enum tar_status begin_data(struct tar_reader *reader)
 {
     const struct tar_member *member = &reader->member;
