@@ -33,7 +33,7 @@ struct cgroup {
     bool is_removed;
     bool is_frozen; /* `freeze` is set here or above */
     uint64_t freeze, depth_max, descendants_max, descendants;
-    struct cgroup_times times; /* of members when they left, less theirs when they came */
+    struct cgroup_times times; /* members' times on leaving, minus those on joining */
     struct cgroup_pids pids;
     struct cgroup_memory memory;
     uint64_t reserved[8];
@@ -46,12 +46,12 @@ struct cgroup *cgroup_root(void);
 struct cgroup *cgroup_at(uint32_t number);
 /* All but the root, in no order; begin with NULL. */
 struct cgroup *cgroups_next(const struct cgroup *previous);
-/* Also of `top` itself. */
+/* True for `top` itself, too. */
 bool cgroup_is_within(const struct cgroup *group, const struct cgroup *top);
 /* Those that its parent has enabled. */
 uint32_t cgroup_controllers(const struct cgroup *group);
 
-/* A child, which takes a use of `folder`. 0; -EAGAIN: a limit is reached; -ENOMEM. */
+/* Create a child, which takes a reference to `dir`. 0; -EAGAIN: a limit is reached; -ENOMEM. */
 int64_t cgroup_new(struct cgroup *parent, struct inode *dir, struct cgroup **made);
 /* It has no living process and no child. */
 void cgroup_remove(struct cgroup *group);
@@ -69,20 +69,20 @@ struct process *cgroup_next_process(const struct cgroup *top, const struct proce
 void cgroup_note_fork(const struct process *process);
 void cgroup_note_exit(const struct process *process);
 void cgroup_note_reap(const struct process *process);
-/* A living process, whatever the limits. */
+/* Migrate a live process, ignoring limits. */
 void cgroup_move(struct process *process, struct cgroup *to);
 
 /* Threads and zombies in and below it. O(processes). */
 uint64_t cgroup_count_tasks(const struct cgroup *group);
 /* Whether pids.max allows one more, here and above. A refusal is counted. */
 bool cgroup_admits_task(struct cgroup *group);
-/* Used in and below it, ever. O(processes). */
+/* Cumulative CPU time of the subtree. O(processes). */
 struct cgroup_times cgroup_times_of(const struct cgroup *group);
 
 /* `freeze` has changed. It takes effect at once, as no other task is running. */
 void cgroup_apply_freeze(struct cgroup *top);
 
-/* Its tasks must not go on as programs; they are woken when that changes. */
+/* Whether its tasks must not return to user mode. Thawing wakes them. */
 static inline bool cgroup_freezes(const struct process *process)
 {
     return process->cgroup != NULL && process->cgroup->is_frozen;

@@ -8,10 +8,9 @@ struct text;
 
 /* What a new mount shows: the root of the caller's cgroup namespace. NULL: there is no memory. */
 struct inode *cgroupfs_root(void);
-/* The group of a directory. NULL: the node is NULL or something else, or the group was removed. */
+/* The group of a directory. NULL: `inode` is NULL or no cgroup, or the group was removed. */
 struct cgroup *cgroupfs_group(const struct inode *inode);
 
-/* Of the directory of a group. */
 extern const struct inode_operations cgroupfs_operations;
 /* For the fuzzer: moves all processes to the root group and removes all others. */
 void cgroupfs_reset(void);

@@ -32,7 +32,7 @@ struct cgroup_memory {
 uint64_t memcg_take_frames(uint64_t *count, enum charge charge);
 /* Whether the file's pages are charged. */
 bool memcg_counts(const struct inode *inode);
-/* As pages_take of the node's pages, within the caller's limits. */
+/* As pages_take on the inode's pages, within the caller's limits. */
 uint64_t memcg_take_page(struct inode *inode, uint64_t number);
 /* The charge of `from` moves to `to`, which has none. False: there is no memory. */
 bool memcg_migrate(uint64_t from, uint64_t to);

@@ -1,8 +1,5 @@
-/* Waiting for files by a list that is kept: epoll.
- *
- * What may be ready stands in a queue, in the order of the events, as on Linux: a client that said
- * something first is served first. A file leaves the queue when it is found not to be ready, and at
- * once when it is told of changes only (EPOLLET). */
+/* epoll(7). The ready list is in event order, as on Linux. A file leaves it when found not ready,
+ * or with EPOLLET as soon as it is reported. */
 #include "objects/linux/events/epoll.h"
 
 #include <asm-generic/errno.h>
@@ -33,7 +30,7 @@ struct watched {
     struct watched *next_queued, **queue_link;
     int number;
     bool queued;
-    bool off; /* it was told once, as the program wanted it */
+    bool off; /* disabled by EPOLLONESHOT */
     struct epoll_event event;
 };
 
@@ -100,7 +97,7 @@ static unsigned ready_of(const struct watched *watched)
     return watched->off ? 0 : file_ready(watched->observer.file) & (wanted | POLLERR | POLLHUP);
 }
 
-/* Tell the program of up to `count`. Files that become ready by themselves stay in the queue. */
+/* Report up to `count` events. Files that become ready by themselves stay in the queue. */
 static int64_t gather(struct epoll *epoll, uint64_t events, int count, uint64_t *due_ns)
 {
     int found = 0;

@@ -1,4 +1,4 @@
-/* Counters that are read like files: eventfd. */
+/* eventfd(2). */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>

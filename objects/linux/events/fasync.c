@@ -205,7 +205,7 @@ void listener_end_lease(struct file *file)
     file->listener->id = file->listener->signal = 0;
 }
 
-/* A signal may be an event, too: of a file that tells signals. */
+/* Sending the signal may itself cause an event, on a signalfd. */
 void listener_note_change(const struct observer *observer)
 {
     static bool reports;

@@ -1,4 +1,4 @@
-/* Who gets a signal when a file changes: O_ASYNC, F_SETOWN and their like. */
+/* Signal-driven I/O: O_ASYNC, F_SETOWN and related commands of fcntl(2). */
 #ifndef OBJECTS_LINUX_EVENTS_FASYNC_H
 #define OBJECTS_LINUX_EVENTS_FASYNC_H
 
@@ -8,10 +8,10 @@
 struct file;
 struct observer;
 
-/* The rest of fcntl's commands, and those of ioctl: -ENOTTY, it is none. */
+/* Handle those fcntl and ioctl commands. -ENOTTY: unknown request. */
 int64_t listener_control(struct file *file, int command, uint64_t argument);
 int64_t listener_ioctl(struct file *file, uint32_t request, uint64_t argument);
-/* On: events of the file send signals from now on, which tell `number`. */
+/* Set or clear O_ASYNC. Signals carry `number` as si_fd. */
 int64_t listener_switch(struct file *file, int number, bool on);
 void listener_forget(struct file *file);
 /* For leases.c. The caller becomes the file's owner, unless it has one. False: no memory. */

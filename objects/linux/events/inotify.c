@@ -1,4 +1,4 @@
-/* A watch stands in two lists: its node's, where what happens finds it, and its watcher's. */
+/* A watch is in two lists: its inode's, for event delivery, and its inotify instance's. */
 #include "objects/linux/events/inotify.h"
 
 #include <asm-generic/errno.h>
@@ -29,11 +29,11 @@
 struct queued_event {
     struct queued_event *next;
     size_t bytes;
-    uint32_t event[]; /* as large as told */
+    uint32_t event[]; /* variable length */
 };
 
 struct watch {
-    struct watch *next, **link; /* of the same node */
+    struct watch *next, **link; /* of the same inode */
     struct watch *next_of_watcher, **link_of_watcher;
     struct watcher *watcher;
     struct inode *inode;
@@ -45,7 +45,7 @@ struct watcher {
     struct watch *watches;
     int last_number;
     struct queued_event *first, *last;
-    struct queued_event *overflow; /* made with the watcher; NULL: it is told already */
+    struct queued_event *overflow; /* preallocated; NULL: already queued */
     unsigned count;
     size_t bytes;
     int last_free; /* the numbers after last_number are free up to it; 0: up to INT32_MAX */
@@ -75,7 +75,7 @@ static struct queued_event *reported_new(int number, uint32_t mask, uint32_t coo
     return reported;
 }
 
-/* Without room for it the program is told that it misses some, once until it has read that. */
+/* Without room, queues IN_Q_OVERFLOW, once until it has been read. */
 static void report(struct watcher *watcher, int number, uint32_t mask, uint32_t cookie,
                    const char *name)
 {
@@ -115,7 +115,7 @@ static void remove_watch(struct watch *watch)
     free(watch);
 }
 
-/* To the watches of `node`; `name`: what it happened to there. */
+/* `name` is the affected entry of `inode`. */
 static void notify_watches(const struct inode *inode, const char *name, const struct inode *subject,
                            uint32_t what, uint32_t cookie)
 {

@@ -1,4 +1,4 @@
-/* Who wants to know what happens to files: inotify. */
+/* inotify(7): the hooks by which file operations report events. */
 #ifndef OBJECTS_LINUX_EVENTS_INOTIFY_H
 #define OBJECTS_LINUX_EVENTS_INOTIFY_H
 
@@ -11,12 +11,12 @@ struct path_lookup;
 /* Our own flag beside IN_...: the event concerns the inode, and did not come by an open file. */
 enum { FILE_ITSELF = 0x10000000 };
 
-/* It happened to the node: its watches are told, and those of folders that have it. */
+/* Report an event to the watches of the inode and of its parent directories. */
 void inotify_notify(const struct inode *inode, uint32_t what);
-/* It happened to a name in a folder. `cookie` joins the two halves of a move. */
+/* Report an event on a directory entry. `cookie` pairs the two halves of a rename. */
 void inotify_notify_name(const struct inode *dir, const char *name, const struct inode *inode,
                          uint32_t what, uint32_t cookie);
-/* The node is no more. */
+/* The inode is being deleted. */
 void inotify_end_inode(const struct inode *inode);
 
 struct table_use table_use_inotify_instances(void);

@@ -88,8 +88,8 @@ void file_await(struct file *file, const void *what, const void *what_too)
         enter_rows(file);
 }
 
-/* Nobody who is told changes who observes: tasks run later. An epoll may watch another one, a few
- * deep (epoll.c); each is told once. */
+/* Notification cannot change the observer list, as tasks run later. Epolls may nest a few levels
+ * deep (epoll.c); each is notified once. */
 static void report(struct file *file)
 {
     for (struct observer *observer = file->observers; observer != NULL; observer = observer->next) {

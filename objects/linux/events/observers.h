@@ -1,7 +1,6 @@
-/* Who looks at an open file for its changes: tasks that poll, epolls, and who gets a signal.
- *
- * What changes has an address (task_event). An observed file is found by the addresses that it
- * awaits, so an event costs only what it concerns, however many files are watched. */
+/* Wait queues of open files, for polling tasks, epolls and O_ASYNC. An event is identified by an
+ * address (task_event). Files are indexed by the addresses that they await, so an event's cost does
+ * not depend on unrelated files. */
 #ifndef OBJECTS_LINUX_EVENTS_OBSERVERS_H
 #define OBJECTS_LINUX_EVENTS_OBSERVERS_H
 
@@ -17,7 +16,7 @@ struct observer {
     struct task *task; /* of the first kind: it is woken */
 };
 
-/* Where a file stands while it is observed. */
+/* An observed file's link in that index. */
 struct awaiting {
     struct awaiting *next, **link;
     struct file *file;
@@ -28,11 +27,11 @@ struct awaiting {
 void observer_join(struct observer *observer, struct file *file);
 void observer_leave(struct observer *observer);
 
-/* Those who wait for the file wait for this from now on, and to write for the second, if it is not
- * NULL. Call it whenever that changes: nobody is told of it. */
+/* Set the file's event address; `what_too`, unless NULL, is the one for writing. Call whenever they
+ * change. Notifies nobody. */
 void file_await(struct file *file, const void *what, const void *what_too);
 
-/* Tell the file's observers; or those of all files that await it. */
+/* Notify the observers of `file`, or of all files that await `what`. */
 void observers_note_change(struct file *file);
 void observers_note_event(const void *what);
 

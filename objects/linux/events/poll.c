@@ -1,4 +1,4 @@
-/* Waiting for files by a list that comes with each call: poll and select. */
+/* poll(2) and select(2). */
 #include "objects/linux/events/poll.h"
 
 #include <asm-generic/errno.h>
@@ -109,8 +109,7 @@ static int64_t poll_until(struct pollfd *polled, size_t count, uint64_t deadline
     }
 }
 
-/* How much of the time is left, for programs that asked by a time of their own. Who gave none, or
- * cannot be told, is not. */
+/* The remaining time, which is written back unless the timeout is absent or unwritable. */
 static struct linux_time left_until(uint64_t deadline_ns)
 {
     uint64_t now_ns = abi_clock();

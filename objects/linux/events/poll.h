@@ -1,14 +1,14 @@
-/* What all calls that wait for files have in common. */
+/* Helpers shared by poll, select and epoll. */
 #ifndef OBJECTS_LINUX_EVENTS_POLL_H
 #define OBJECTS_LINUX_EVENTS_POLL_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* Until the call has ended, this program's mask of blocked signals holds; 0: its own does. A handler
- * that ends the wait still finds it. */
+/* Use the signal mask at user address `mask` (0: no change) until the call ends. A handler that
+ * interrupts the wait still runs under it. */
 int64_t poll_block(uint64_t mask, size_t mask_bytes);
-/* Of the time that stands there; 0: ABI_NEVER. */
+/* Convert the timespec at user address `timeout` to a deadline; 0 gives ABI_NEVER. */
 int64_t poll_deadline(uint64_t timeout, uint64_t *deadline_ns);
 
 #endif

@@ -1,4 +1,4 @@
-/* Timers that are read like files: timerfd. */
+/* timerfd_create(2) and related calls. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
@@ -15,7 +15,7 @@
 #include "objects/linux/time/due.h"
 
 struct timer {
-    struct due due; /* on until those who wait were told */
+    struct due due; /* armed until waiters are notified */
     struct file *file;
     uint64_t next_ns, interval_ns; /* next 0: it is off */
     bool by_wall_clock;

@@ -1,5 +1,4 @@
-/* The calls of Linux that this room answers, and what /proc tells of it. Each call returns a result,
- * or a negative error number. */
+/* System V and POSIX IPC: system calls and /proc files. Errors are negative error numbers. */
 #ifndef OBJECTS_LINUX_IPC_CALLS_H
 #define OBJECTS_LINUX_IPC_CALLS_H
 

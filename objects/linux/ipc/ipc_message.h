@@ -1,4 +1,4 @@
-/* Messages that wait in a queue of either kind. All together stay within MESSAGES_ALL_BYTES_MAX. */
+/* Message lists of System V and POSIX queues, together limited to MESSAGES_ALL_BYTES_MAX. */
 #ifndef OBJECTS_LINUX_IPC_IPC_MESSAGE_H
 #define OBJECTS_LINUX_IPC_IPC_MESSAGE_H
 
@@ -18,11 +18,10 @@ struct ipc_messages {
     uint64_t count, bytes;
 };
 
-/* Of the program's memory; returned. 0, -EFAULT or -ENOMEM. */
+/* Copy a message from user memory; the caller owns it. 0, -EFAULT or -ENOMEM. */
 int64_t ipc_message_new(uint64_t from, size_t bytes, int64_t mark, struct ipc_message **message);
 void ipc_message_free(struct ipc_message *message);
-/* `before`: the one behind which it stands; NULL: it is the first. The first takes it, the second
- * returns it. */
+/* `before` is the predecessor, or NULL at the head. The list owns its messages. */
 void ipc_messages_insert(struct ipc_messages *messages, struct ipc_message *before,
                          struct ipc_message *message);
 struct ipc_message *ipc_messages_remove(struct ipc_messages *messages, struct ipc_message *before);

@@ -1,5 +1,5 @@
-/* IPC namespaces (ipc_namespaces(7)). The objects of System V stand in common tables, with common
- * bounds, and each is marked with the number of its namespace. */
+/* IPC namespaces (ipc_namespaces(7)). System V objects share global tables and limits; each is
+ * tagged with its namespace's number. */
 #ifndef OBJECTS_LINUX_IPC_IPC_NAMESPACE_H
 #define OBJECTS_LINUX_IPC_IPC_NAMESPACE_H
 

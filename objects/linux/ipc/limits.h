@@ -1,29 +1,28 @@
-/* Bounds of what processes share by keys and names, with their reasons. All of it but segments
- * stands in the personality's own memory, which others need, too. */
+/* IPC limits. Everything but shared memory segments uses the Linux layer's common heap. */
 #ifndef OBJECTS_LINUX_IPC_LIMITS_H
 #define OBJECTS_LINUX_IPC_LIMITS_H
 
 #define IPC_IDS_MAX 32000 /* of each kind, as on Linux; places that were never used cost nothing */
-#define SEGMENTS_MAX 4096 /* likewise */
-#define SEGMENT_BYTES_MAX (UINT64_MAX - (1u << 24)) /* as Linux tells it */
+#define SEGMENTS_MAX 4096 /* SHMMNI, as on Linux */
+#define SEGMENT_BYTES_MAX (UINT64_MAX - (1u << 24)) /* SHMMAX, as on Linux */
 #define IPC_IDS_PART_LINES 64 /* of a file in /proc/sysvipc that are made at a time */
 
 #define SEMAPHORES_MAX 32000         /* in a set, as Linux has it */
 #define SEMAPHORES_ALL_MAX 262144    /* 4 MiB; PostgreSQL takes one for each client */
 #define SEMAPHORE_OPERATIONS_MAX 500 /* in a call, as on Linux */
-#define SEMAPHORE_VALUE_MAX 32767    /* likewise */
+#define SEMAPHORE_VALUE_MAX 32767    /* SEMVMX, as on Linux */
 /* For SEM_UNDO, of all processes. The end of each process searches all records, so each counts as
  * so many bytes more than it has. */
 #define UNDO_ALL_BYTES_MAX (8u << 20)
 #define UNDO_RECORD_BYTES 128
 
 #define MESSAGE_BYTES_MAX 8192              /* of either kind of queue, as on Linux */
-#define MESSAGES_BYTES_USUAL 16384          /* that a queue with a key holds; root may raise it */
+#define MESSAGES_BYTES_USUAL 16384          /* MSGMNB; root may raise it */
 #define MESSAGES_ALL_BYTES_MAX (8u << 20)   /* in all queues: 512 full ones */
-#define QUEUES_MAX 256                      /* with a name, as on Linux; root may have more */
-#define QUEUE_MESSAGES_USUAL 10             /* likewise, and the most for others than root */
+#define QUEUES_MAX 256                      /* POSIX queues, as on Linux; root may have more */
+#define QUEUE_MESSAGES_USUAL 10             /* Linux's default, and the unprivileged limit */
 #define QUEUE_MESSAGES_MAX 65536            /* for root, as on Linux */
-#define QUEUE_MESSAGE_BYTES_MAX (16u << 20) /* likewise */
-#define QUEUE_PRIORITIES 32768              /* likewise */
+#define QUEUE_MESSAGE_BYTES_MAX (16u << 20) /* for root, as on Linux */
+#define QUEUE_PRIORITIES 32768              /* MQ_PRIO_MAX */
 
 #endif

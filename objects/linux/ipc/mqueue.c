@@ -1,4 +1,4 @@
-/* POSIX's queues of messages: mq_open and its like. Each is a node of the volume at /dev/mqueue. */
+/* POSIX message queues (mq_overview(7)). Each is an inode of the volume at /dev/mqueue. */
 #include <asm-generic/errno.h>
 #include <asm/siginfo.h>
 #include <linux/fcntl.h>
@@ -37,7 +37,7 @@ struct mqueue {
     struct ipc_messages ipc_messages;
     uint64_t count_max, message_bytes_max;
     unsigned receivers; /* that wait */
-    int noticed;        /* the process that is told of a message in the empty queue; 0: none */
+    int noticed;        /* the process registered by mq_notify; 0: none */
     struct notice notice;
     uint32_t noticed_program; /* `programs` of that process when it asked; 0: not known */
     uint64_t reserved[1];

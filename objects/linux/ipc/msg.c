@@ -1,4 +1,4 @@
-/* System V's queues of messages: msgget and its like. */
+/* System V message queues (sysvipc(7)). */
 #include <asm-generic/errno.h>
 #include <linux/msg.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Sets of semaphores that processes share by numbers: semget and its like. */
+/* System V semaphore sets (sysvipc(7)). */
 #include <asm-generic/errno.h>
 #include <linux/sem.h>
 #include <stdlib.h>

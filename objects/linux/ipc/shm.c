@@ -1,5 +1,4 @@
-/* Memory that processes share by numbers, as databases do: shmget and its like. A segment is a file
- * without a name, which ends when it is removed and nobody has it mapped. */
+/* System V shared memory. A segment is an unnamed file, freed once removed and unmapped. */
 #include <asm-generic/errno.h>
 #include <asm/shmbuf.h>
 #include <linux/ipc.h>

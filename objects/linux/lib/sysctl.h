@@ -52,7 +52,7 @@ enum sysctl {
 
 #define SYSCTLS_MAX 64
 
-/* procfs/ defines the table, because the defaults and ranges are limits of all other folders. */
+/* procfs/ defines the table, because it needs the limits of all other directories. */
 extern const struct sysctl_setting {
     const char *path;
     uint64_t initial, min, max; /* max 0: the initial value */

@@ -1,11 +1,11 @@
-/* What tasks share or have apart by the flags of clone(2) and unshare(2): namespaces, the table of
- * file descriptors (CLONE_FILES), and root, working directory and umask (CLONE_FS).
+/* What clone(2) and unshare(2) share or separate: namespaces, the file descriptor table
+ * (CLONE_FILES), and root, working directory and umask (CLONE_FS).
  *
- * Most processes have no context: they are in the first namespaces, their threads share everything,
- * and it all stands in struct process. Any other has a list of contexts. The first is for the
- * process, and each further one for a thread that differs. A lone thread has none of its own.
+ * Most processes have no context: they are in the initial namespaces, and their threads share
+ * everything in struct process. Others have a list: one context for the process, then one for each
+ * thread that differs. A lone thread has none of its own.
  *
- * Asked about a process, these functions answer for the calling thread if that belongs to it. */
+ * Given the caller's process, these functions answer for the calling thread. */
 #ifndef OBJECTS_LINUX_NAMESPACES_CONTEXT_H
 #define OBJECTS_LINUX_NAMESPACES_CONTEXT_H
 
@@ -57,7 +57,7 @@ struct context *context_unshare(uint64_t flags);
  * it needs none; of a thread's the caller sets `task`, or calls context_remove. 0 or -ENOMEM. */
 int64_t context_clone(struct process *process, uint64_t flags, struct context **made);
 void context_remove(struct process *process, struct context *context);
-/* Takes a use of `node`, which may be NULL. */
+/* Takes a reference to `inode`, which may be NULL. */
 void context_set_namespace(struct context *context, unsigned kind, struct inode *inode);
 
 /* The current task has left its process's list. */

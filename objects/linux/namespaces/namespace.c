@@ -42,7 +42,7 @@ STATE_VARIABLE(uint64_t, namespaces_made);
 
 /* --- One namespace ---------------------------------------------------------------------------- */
 
-/* Of a namespace's node, `item` is the kind and `bound` the content. */
+/* In a namespace's inode, `item` is the kind and `bound` the content. */
 static int64_t fill(struct inode *inode, const struct process *process)
 {
     switch (inode->item) {
@@ -252,7 +252,7 @@ int64_t linux_unshare(uint64_t flags)
     return error;
 }
 
-/* Into `node`, or if that is NULL, into the namespaces of `other`. */
+/* Enter the namespace `inode`, or if that is NULL, the namespaces of `other`. */
 static int64_t enter(uint32_t flags, struct inode *inode, const struct process *other)
 {
     bool changes_root = (flags & CLONE_NEWNS) != 0;

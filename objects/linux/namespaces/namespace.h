@@ -1,8 +1,8 @@
-/* Namespaces (namespaces(7)): which ones a process is in, and how long each lives.
+/* Membership and lifetime of namespaces (namespaces(7)).
  *
- * A namespace is the inode that its links in /proc/PID/ns lead to. So processes and open files keep
- * it alive in the same way, and it ends with the last of them. The first namespace of each kind
- * never ends, and what it contains stands in the variables of its owner. */
+ * A namespace is the inode behind its links in /proc/PID/ns; processes and open files hold
+ * references to it. The first (initial) namespace of each kind is never freed, and its content is
+ * in its subsystem's variables. */
 #ifndef OBJECTS_LINUX_NAMESPACES_NAMESPACE_H
 #define OBJECTS_LINUX_NAMESPACES_NAMESPACE_H
 
@@ -13,7 +13,7 @@ struct context;
 struct inode;
 struct process;
 
-/* Of user namespaces there is only the first. */
+/* Only the initial user namespace exists. */
 enum namespace_kind {
     NAMESPACE_MOUNT,
     NAMESPACE_UTS,
@@ -32,16 +32,15 @@ enum namespace_kind {
  * cgroup. NULL: it is the first of its kind, or `process` is NULL.
  * Of NAMESPACE_PID it is the struct pid_namespace for its children. */
 void *namespace_of(const struct process *process, enum namespace_kind kind);
-/* Likewise, of the caller. */
 void *namespace_current(enum namespace_kind kind);
 /* By its name in /proc/PID/ns. NULL: it is the user namespace, or a PID namespace that has never
  * had a process. */
 struct inode *namespace_inode(const struct process *process, const char *name);
-/* Makes a node that is never released the file of the user namespace. */
+/* Makes `inode`, which is never released, the file of the user namespace. */
 void namespace_describe_user(struct inode *inode);
 
-/* Whether the caller may make the namespaces that CLONE_NEW... in `flags` name: 0 or -EPERM. Absent
- * kinds are refused as in a container, where service managers warn and go on. */
+/* Whether the caller may create the namespaces in `flags`: 0 or -EPERM. Unsupported kinds are
+ * refused as in a container, where service managers warn and continue. */
 int64_t namespaces_check(uint64_t flags);
 /* Makes them from the caller's, and moves a context of the process there, which shares its root
  * with nobody if CLONE_NEWNS is named. 0, or -EINVAL, -ENOSPC or -ENOMEM with no change. */

@@ -23,7 +23,7 @@ struct pid_entry {
 
 struct pid_namespace {
     struct pid_namespace *next;   /* of all but the first */
-    struct pid_namespace *parent; /* its node is held */
+    struct pid_namespace *parent; /* its inode is held */
     struct inode *inode;          /* held by each process that is directly in it */
     uint32_t depth;               /* 1: a child of the first */
     uint32_t members;             /* processes, with those of the namespaces below */

@@ -22,7 +22,7 @@ struct text;
 
 /* 0: it is not visible there. O(log tasks). */
 int pid_in(const struct pid_namespace *pids, int id);
-/* Likewise, in the caller's namespace. */
+/* As pid_in, for the caller's namespace. */
 int pid_of(int id);
 /* What the caller means by `pid`, or ID_OF_NOBODY. O(tasks) outside the first namespace. */
 int pid_to_id(int pid);
@@ -40,8 +40,8 @@ static inline int pid_seen_by(const struct process *viewer, int id)
 
 /* --- Namespaces --- */
 
-/* Makes a child of the caller's namespace the content of `node`. 0; -EINVAL: the caller has chosen
- * another namespace for its children already; -ENOSPC: it would be too deep; or -ENOMEM. */
+/* Creates a child of the caller's namespace in `inode`. 0; -EINVAL: the caller has already chosen
+ * another namespace for its children; -ENOSPC: nested too deeply; or -ENOMEM. */
 int64_t pid_namespace_new(struct inode *inode);
 void pid_namespace_free(struct pid_namespace *pids);
 /* The one that the caller is a member of. */

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Tells the kernel what this code supports, once the fault handler is set. */
+/* Announces paging support to the kernel. The fault handler must be set. */
 void paging_start(void);
 /* Withdraws that, before other code takes over. */
 void paging_stop(void);
@@ -27,7 +27,7 @@ bool paging_is_throttled(void);
 bool paging_world_fits(void);
 /* The owner's bound for programs' memory; UINT64_MAX: none. */
 uint64_t paging_program_pages_max(void);
-/* Whether all of the world was resident a moment ago. Then nothing is worth probing. */
+/* Whether all of the world was resident at the last check. Then nothing is worth probing. */
 bool paging_is_whole(void);
 /* Whether the world has missed a page lately. Otherwise only file content is worth probing. */
 bool paging_is_active(void);
@@ -42,7 +42,7 @@ struct probe {
 /* Whether these bytes of the world's own memory, a page's worth at most, are resident. If not,
  * their read has begun. A hit costs no kernel call. */
 bool paging_probe(struct probe *probe, const void *at, size_t bytes);
-/* Likewise for `frame`, by the address at which the entered space has it present. */
+/* As paging_probe, for `frame`, which is mapped at `at` in the current address space. */
 bool paging_probe_mapped(struct probe *probe, uint64_t at, uint64_t frame);
 
 /* Collects consecutive frames for one kernel call. It begins as zeros. */
@@ -64,8 +64,7 @@ bool paging_wait_for(const struct probe *probe);
 /* Before the task writes so many more pages of a file: waits while bulk writers are throttled. */
 bool paging_admit_writes(uint64_t pages);
 
-/* A program's write to the resident `frame` was told as a miss. Lets that write pass, unless the
- * task is a bulk writer. */
+/* A write to the resident `frame` was reported as a miss. Allows it, except for a bulk writer. */
 bool paging_spare_write(uint64_t frame);
 
 #endif

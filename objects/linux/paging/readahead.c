@@ -7,7 +7,7 @@
 #include "objects/linux/paging/paging.h"
 
 struct readahead {
-    uint64_t file;       /* the address of its node, which may have ended; 0: none */
+    uint64_t file;       /* its inode's address, possibly stale; 0: none */
     uint64_t first, end; /* pages: where the last read began, and how far was fetched */
     uint64_t window;
 };

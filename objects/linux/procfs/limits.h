@@ -19,7 +19,7 @@
 #define PROC_LISTED_MAX 81920
 #define PROC_COST_OF_LISTING 16
 #define PROC_COST_OF_NEW_INODE 8
-/* Nodes of processes that have gone. What is left is not listed, and goes in later calls. */
+/* Inodes of exited processes removed per call. The rest are hidden until later calls. */
 #define PROC_REMOVED_MAX 16384
 #define PROC_COST_OF_CHECK 8 /* whether an entry is still needed */
 

@@ -78,7 +78,7 @@ struct task *proc_task(const struct inode *inode)
 
 struct filled {
     struct text text; /* first: `state` is both */
-    uint32_t changes; /* of which it has told */
+    uint32_t changes; /* the count last reported */
 };
 
 bool proc_may_ptrace(const struct inode *inode)
@@ -117,7 +117,7 @@ static int64_t fill_whole(struct text *text, const struct inode *inode)
     return more < 0 ? more : 0;
 }
 
-/* Anew at the beginning; then it stays, so that a program reads one state in several pieces. */
+/* Regenerates only at offset 0, so that successive reads see one snapshot. */
 static int64_t filled_read(struct file *file, void *buffer, size_t bytes)
 {
     struct text *text = file->state;
@@ -172,7 +172,7 @@ static int64_t changing_open(struct file *file)
     return error;
 }
 
-/* Who asks is told once, as on Linux. */
+/* Reports each change once, as on Linux. */
 static unsigned changing_ready(struct file *file)
 {
     struct filled *filled = file->state;
@@ -238,7 +238,7 @@ static int64_t parts_read(struct file *file, void *buffer, size_t bytes)
     return give_text(file, &parts->text, buffer, bytes);
 }
 
-/* At once: read(2) only lets others run before it goes on. */
+/* At once: read(2) only yields before it continues. */
 static uint64_t parts_due_ns(const struct file *file)
 {
     (void)file;
@@ -254,7 +254,7 @@ static const struct file_operations file_parts = {.seeks = true,
                                                   .due_ns = parts_due_ns,
                                                   .close = filled_close};
 
-/* --- Operations of nodes ---------------------------------------------------------------------- */
+/* --- Inode operations --- */
 
 static void note_listed(unsigned cost)
 {
@@ -347,7 +347,7 @@ const struct inode_operations *proc_inode_operations(const struct inode *inode)
     return file->list != NULL ? &dir : &stored;
 }
 
-/* --- Folders that are listed anew ------------------------------------------------------------- */
+/* --- Generated directories --- */
 
 /* Linux lets a process that is not dumpable into its own fd/, whoever owns that. */
 static bool is_owned_by_root(const struct process *process)

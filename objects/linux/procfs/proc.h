@@ -1,8 +1,7 @@
-/* /proc: what the world and its processes are like, as text that is made when it is read.
+/* procfs (proc(5)): files whose text is generated on read.
  *
- * What a node of /proc is stands in a table, and the node has its number there: so a newer release
- * finds its own functions for it. Each file below has tables for a part. Lines are added at their
- * ends and never move. Other folders see only files/inode_operations.h. */
+ * An inode stores an index into a table of struct proc_file, so it stays valid across live updates.
+ * Only append rows. Other directories see only files/inode_operations.h. */
 #ifndef OBJECTS_LINUX_PROCFS_PROC_H
 #define OBJECTS_LINUX_PROCFS_PROC_H
 
@@ -21,24 +20,24 @@ struct text;
 struct proc_file {
     const char *name; /* NULL: a number, or none */
     uint32_t mode;
-    /* Writes the content, or where a link leads. 0, or an error: then nothing is told. */
+    /* Generates the content or link target. 0, or an error, which discards the text. */
     int64_t (*fill)(struct text *text, const struct inode *inode);
     /* In place of `fill`, for a file that may be long: appends some lines. *next is 0 at first, and
      * then what the previous part has left there. 1: more may follow; 0: the end; or an error. */
     int64_t (*fill_part)(struct text *text, const struct inode *inode, uint64_t *next);
     /* Takes what is written to such a file. */
     int64_t (*store)(const struct inode *inode, const char *text, size_t bytes);
-    struct path (*target)(const struct inode *link); /* of a link that leads to no path */
-    void (*list)(struct inode *dir);                 /* makes the entries as they are now */
-    const struct file_operations *kind;              /* of one that is no text; NULL: it is */
-    const uint32_t *changes; /* counts them, and is an event: who polls such a file is told */
-    bool secret;             /* whatever its rights: only who may look into the process reads it */
+    struct path (*target)(const struct inode *link); /* resolves a magic link */
+    void (*list)(struct inode *dir);                 /* refreshes a directory's entries */
+    const struct file_operations *kind;              /* NULL for a text file */
+    const uint32_t *changes; /* change counter, and the event address for poll */
+    bool secret;             /* reading needs ptrace access, whatever the mode */
 };
 
-/* What makes this node; all zeros for one that stands by itself. Never NULL. */
+/* The inode's table row; all zeros if it is not generated. Never NULL. */
 const struct proc_file *proc_file_of(const struct inode *inode);
 
-/* The current task may look into the process that the node tells of. */
+/* Whether the current task has ptrace access to the inode's process. */
 bool proc_may_ptrace(const struct inode *inode);
 
 /* The user who owns the process's files: root, if it is not dumpable and not the current one. */
@@ -60,17 +59,17 @@ extern const struct file_operations file_changing; /* of those with `changes` */
 extern const struct proc_file proc_process_files[], proc_system_files[], proc_network_files[];
 extern const struct proc_file proc_sysctl_files[], proc_sysfs_files[], proc_net_sysctl_files[];
 
-/* Of PROC_DIRECTORIES: what stands for a number there. */
+/* Rows of PROC_DIRECTORIES: the kinds of entries with numeric names. */
 enum proc_numbered { PROC_A_PROCESS, PROC_A_TASK, PROC_A_FILE, PROC_A_FILE_STATE };
 
 /* Add the files `first` to before `end` of a table, for this process (0: for none) and this item.
  * Those that are there get the owner that the process has now. */
 void proc_add_files(struct inode *dir, enum proc_table table, unsigned first, unsigned end,
                     int owner, int item);
-/* The node at a path below `folder`, which is made with `mode` if it is missing, as are the
- * directories on the way. NULL: there is no memory, or `folder` is NULL. */
+/* Find or create `path` below `dir` with `mode`, and missing parent directories. NULL: out of
+ * memory, or `dir` is NULL. */
 struct inode *proc_make_path(struct inode *dir, const char *path, uint32_t mode);
-/* Likewise a generated file that belongs to no process. */
+/* As proc_make_path, for a generated file that belongs to no process. */
 void proc_add_path(struct inode *dir, const char *path, enum proc_table table, unsigned which,
                    int item);
 /* As proc_add_files, an entry that is a number. NULL: there is no memory. */
@@ -79,16 +78,16 @@ struct inode *proc_add_number(struct inode *dir, int number, enum proc_numbered 
 /* Entries that are numbers go if `exists` says no. `needed` of them were just added or found. */
 void proc_drop_gone(struct inode *dir, unsigned needed, bool (*exists)(const struct inode *inode));
 
-/* Of what a node tells; NULL: it has gone. Of a node for a whole process the task is its first. */
+/* The inode's process or task (a process's first task). NULL: it is gone. */
 struct process *proc_process(const struct inode *inode);
 struct task *proc_task(const struct inode *inode);
-/* An id as the proc of this node shows it; 0: it does not. */
+/* Translate `id` to the PID namespace of this procfs; 0: not visible. */
 int proc_pid(const struct inode *inode, int id);
 
 /* numbers.c */
 /* False: what was written is no number. */
 bool proc_parse_number(const char *text, size_t bytes, long *number);
-/* A line `NAME: N kB` for each word of `names`, which have 15 letters at most. NULL: zeros. */
+/* A line `NAME: N kB` for each word of `names`, of 15 characters at most. NULL: zeros. */
 void proc_add_sizes(struct text *text, const char *names, const uint64_t *bytes);
 
 /* proc_process.c */
@@ -107,12 +106,11 @@ struct path proc_target_name_space(const struct inode *link);
 void proc_list_files(struct inode *dir);
 void proc_list_file_states(struct inode *dir);
 
-/* proc_memory.c: a process's memory as a file, and what stands where. */
+/* proc_memory.c */
 extern const struct file_operations file_memory, file_pagemap;
 int64_t proc_fill_maps(struct text *text, const struct inode *inode, uint64_t *next);
 int64_t proc_fill_sizes(struct text *text, const struct inode *inode, uint64_t *next);
 int64_t proc_fill_rollup(struct text *text, const struct inode *inode, uint64_t *next);
-/* How soon it ends when memory does, and what it says to that (memory/oom.h). */
 int64_t proc_fill_oom_score(struct text *text, const struct inode *inode);
 int64_t proc_fill_oom_score_adj(struct text *text, const struct inode *inode);
 int64_t proc_store_oom_score_adj(const struct inode *inode, const char *text, size_t bytes);
@@ -150,9 +148,9 @@ int64_t proc_store_core_uses_pid(const struct inode *inode, const char *text, si
 int64_t proc_fill_coredump_filter(struct text *text, const struct inode *inode);
 int64_t proc_store_coredump_filter(const struct inode *inode, const char *text, size_t bytes);
 
-/* Of a node whose `made` is not 0. */
+/* Only for a generated inode. */
 const struct inode_operations *proc_inode_operations(const struct inode *inode);
-/* Adds the generated nodes to the tree, unless they are there. */
+/* Adds the generated inodes to the tree, unless they are there. */
 void generated_inodes_init(void);
 /* Adds those that a world of an earlier release lacks. */
 void generated_inodes_update(void);

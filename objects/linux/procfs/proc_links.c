@@ -1,4 +1,4 @@
-/* Links of /proc: to open files, folders, programs and name spaces of a process. */
+/* Magic links of /proc/PID: fd/, cwd, root, exe and ns/. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/stat.h>

@@ -1,4 +1,4 @@
-/* A process's memory, for others: as a file, and what stands where in it. */
+/* /proc/PID/mem, pagemap, maps, smaps and the OOM score. */
 #include <asm-generic/errno.h>
 #include <linux/oom.h>
 #include <linux/stat.h>
@@ -167,7 +167,7 @@ static uint64_t add_sizes(struct text *text, const struct space *space, const st
     return (uint64_t)(INT64_MAX - budget);
 }
 
-/* *next is the address up to which they were told. */
+/* *next is the address at which the listing resumes. */
 static int64_t add_regions(struct text *text, const struct inode *inode, uint64_t *next,
                            bool with_sizes)
 {

@@ -14,7 +14,7 @@
 
 #define LINE_BYTES 64
 
-/* A node's item is its tunable. */
+/* An inode's item is its tunable. */
 static const char *const paths[] = {
     [TUNABLE_SOMAXCONN] = "core/somaxconn",
     [TUNABLE_RMEM_DEFAULT] = "core/rmem_default",

@@ -45,7 +45,7 @@ static void add_unix(struct text *text, const struct socket *socket)
     text_add(text, "%s%s\n", name.bytes > 2 ? " " : "", path);
 }
 
-/* *next counts the sockets that were told, here and in fill_ip. */
+/* *next counts the sockets already listed, here and in fill_ip. */
 static int64_t fill_unix(struct text *text, const struct inode *inode, uint64_t *next)
 {
     const unsigned netns = proc_netns(inode);

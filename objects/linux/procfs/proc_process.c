@@ -1,4 +1,4 @@
-/* What /proc tells of each process, and of each of its tasks. */
+/* The files of /proc/PID and /proc/PID/task/TID. */
 #include <asm-generic/errno.h>
 #include <linux/stat.h>
 #include <string.h>
@@ -36,7 +36,7 @@ static int64_t add_stretch(struct text *text, const struct process *process,
     return 0;
 }
 
-/* A title that a program wrote over the end of its arguments goes on where its environment stood. */
+/* A process title that overwrites the end of argv continues into the environment. */
 static int64_t fill_command(struct text *text, const struct inode *inode)
 {
     const struct process *process = proc_process(inode);

@@ -1,4 +1,4 @@
-/* What /proc tells of the world itself. */
+/* The system-wide files of /proc. */
 #include <linux/stat.h>
 #include <string.h>
 

@@ -82,7 +82,7 @@ static int64_t fill_attribute(struct text *text, const struct inode *inode)
 {
     const unsigned link = (unsigned)inode->item / ATTRIBUTES_MAX;
     const unsigned attribute = (unsigned)inode->item % ATTRIBUTES_MAX;
-    const unsigned netns = net_namespace_current(); /* all mounts of sysfs share their nodes */
+    const unsigned netns = net_namespace_current(); /* all mounts of sysfs share their inodes */
     if (!interface_exists(netns, link))
         return -ENODEV;
     const struct interface interface = interface_of(netns, link);

@@ -1,7 +1,5 @@
-/* Addresses of sockets, as programs have them: a family, and what the family says.
- *
- * A socket of IPv6 has those of IPv4 written in the longer way (::ffff:10.0.0.1); as endpoints they are
- * of IPv4. */
+/* Socket addresses (struct sockaddr) and their conversion to endpoints. An IPv4-mapped IPv6 address
+ * (::ffff:10.0.0.1) becomes an IPv4 endpoint. */
 #ifndef OBJECTS_LINUX_SOCKETS_ADDRESS_H
 #define OBJECTS_LINUX_SOCKETS_ADDRESS_H
 
@@ -22,11 +20,11 @@ struct address {
     };
 };
 
-/* From a program, which says how long it is. -EINVAL: longer than any; -EFAULT. */
+/* Copy from user memory. -EINVAL: too long; -EFAULT. */
 int64_t address_take(struct address *address, uint64_t user_at, uint32_t bytes);
-/* To a program that has room for `room` bytes: as much as fits. -EINVAL: less than none; -EFAULT. */
+/* Copy to user memory, truncated to `room` bytes. -EINVAL: `room` is negative; -EFAULT. */
 int64_t address_give(const struct address *address, uint64_t user_at, uint32_t room);
-/* Likewise; the room stands at `room_at`, and the address's whole length stands there then. */
+/* As address_give, with a value-result length at `room_at`, as in getsockname(2). */
 int64_t address_copy_out(const struct address *address, uint64_t user_at, uint64_t room_at);
 
 /* -EINVAL: it is too short; -EAFNOSUPPORT: of another family; -ENETUNREACH: of another link. */
@@ -36,9 +34,9 @@ void address_of_endpoint(const struct endpoint *endpoint, int family, struct add
 bool endpoint_is_any(const struct endpoint *endpoint);
 bool endpoint_is_loopback(const struct endpoint *endpoint);
 bool endpoint_is_group(const struct endpoint *endpoint);
-/* Of IPv6: it means something on one link only. */
+/* Whether it is an IPv6 address of link-local scope. */
 bool endpoint_is_of_link(const struct endpoint *endpoint);
-/* Of its address. */
+/* The length of its IP address. */
 size_t endpoint_bytes(const struct endpoint *endpoint);
 
 #endif

@@ -1,6 +1,5 @@
-/* The calls of Linux that this room answers, in the order of the files that have them. Each returns
- * as the call does: a result, or a negative error number. Addresses of programs are numbers
- * (memory/program_memory.h). */
+/* Socket system calls. Each returns a result, or a negative error number. User addresses are
+ * integers (memory/program_memory.h). */
 #ifndef OBJECTS_LINUX_SOCKETS_CALLS_H
 #define OBJECTS_LINUX_SOCKETS_CALLS_H
 
@@ -35,10 +34,10 @@ int64_t linux_recvmmsg(int fd, uint64_t messages, unsigned count, int flags, uin
 int64_t linux_setsockopt(int fd, int level, int option, uint64_t value, uint32_t bytes);
 int64_t linux_getsockopt(int fd, int level, int option, uint64_t value, uint64_t room_at);
 
-/* interfaces.c: what ioctl asks of them. */
+/* interfaces.c: the ioctls of netdevice(7). */
 int64_t interfaces_control(unsigned netns, uint64_t request, uint64_t argument);
 
-/* In each round of the scheduler: frees sockets that are lost, and notes what is exhausted. */
+/* In each scheduler round: frees unreachable sockets and records exhausted resources. */
 void sockets_tidy(void);
 
 #endif

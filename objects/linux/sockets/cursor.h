@@ -1,7 +1,7 @@
-/* A program's buffer, in one or several pieces (struct iovec), as a call of sockets goes through it.
+/* An iterator over a user buffer or iovec array, like Linux's iov_iter.
  *
- * One piece is used in place. Several are gathered in the personality's memory, which is given back
- * when the call ends. What these functions return holds until the task waits next. */
+ * One segment is used in place; several use a bounce buffer that is freed when the system call
+ * ends. Returned pointers are valid until the task next blocks. */
 #ifndef OBJECTS_LINUX_SOCKETS_CURSOR_H
 #define OBJECTS_LINUX_SOCKETS_CURSOR_H
 
@@ -22,17 +22,16 @@ struct cursor {
 };
 
 void cursor_of_buffer(struct cursor *cursor, uint64_t at, size_t bytes);
-/* Those that `count` structures at `told` name. Errors are those of iovecs_import. */
+/* Iterate over `count` iovecs at `user_at`. Errors are those of iovecs_import. */
 int64_t cursor_of_iovecs(struct cursor *cursor, uint64_t user_at, int64_t count);
 
-/* The next bytes of the program: all of them or none, as Linux has it of what goes at once. -EFAULT;
- * -ENOMEM: there is none to gather them in. */
+/* Get the next `bytes` contiguously, all or none. -EFAULT; -ENOMEM: no bounce buffer. */
 int64_t cursor_read(struct cursor *cursor, size_t bytes, const void **data);
-/* Room for the next bytes for the program, likewise. */
+/* Get contiguous space to receive `bytes`. Errors as for cursor_read. */
 int64_t cursor_room(struct cursor *cursor, size_t bytes, void **room);
-/* So many bytes came to that room, and go where they belong. */
+/* Deliver the bytes written to that space to the user's buffers. */
 void cursor_give(struct cursor *cursor, const void *room, size_t bytes);
-/* So many bytes are done. */
+/* Advance by `bytes`. */
 void cursor_pass(struct cursor *cursor, size_t bytes);
 
 #endif

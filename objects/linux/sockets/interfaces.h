@@ -1,6 +1,5 @@
-/* A network namespace's interfaces, as ioctl (interfaces.c), netlink and /proc tell of them.
- * Their addresses and routes are objects/network/ipv6/routes.h's. Programs can change only whether
- * `lo` of a namespace other than the first is up. */
+/* Network interfaces, as ioctl, netlink and /proc report them. Addresses and routes are in
+ * objects/network/ipv6/routes.h. Programs can only set `lo` of a new namespace up or down. */
 #ifndef OBJECTS_LINUX_SOCKETS_INTERFACES_H
 #define OBJECTS_LINUX_SOCKETS_INTERFACES_H
 
@@ -10,7 +9,7 @@
 #include "objects/network/network.h"
 
 #define INTERFACE_NAME_BYTES 16
-#define INTERFACE_QUEUE_PACKETS 1000 /* as Linux tells of any */
+#define INTERFACE_QUEUE_PACKETS 1000 /* Linux's default txqueuelen */
 
 enum { METRIC_NEAR = 256, METRIC_ROUTER = 1024 }; /* of routes, as Linux has them for IPv6 */
 
@@ -37,7 +36,7 @@ int interface_set_flags(unsigned netns, unsigned link, uint32_t flags, uint32_t 
 /* The one of this name, which has `bytes` at most; 0: none. */
 unsigned interface_named(unsigned netns, const char *name, size_t bytes);
 
-/* Of IPv4, in the order of the wire. */
+/* IPv4, in network byte order. */
 uint32_t netmask_of(unsigned prefix_bits);
 uint32_t broadcast_of(const struct own_address *own);
 

@@ -1,5 +1,4 @@
-/* Sockets of the network: TCP (tcp.c), and UDP and ICMP (udp.h), by the world's own stack; and what
- * they share (ip.c). */
+/* IP sockets on the world's network stack: TCP (tcp.c), UDP and ICMP (udp.h); ip.c is shared. */
 #ifndef OBJECTS_LINUX_SOCKETS_IP_H
 #define OBJECTS_LINUX_SOCKETS_IP_H
 
@@ -12,14 +11,14 @@ struct udp_annex;
 
 struct ip_socket {
     struct socket socket;
-    struct stream *stream;             /* of TCP; NULL: it is of UDP */
-    struct dgram_socket *dgram_socket; /* likewise */
-    struct endpoint bound;             /* as the program said it; else any of its family */
+    struct stream *stream;             /* NULL unless TCP */
+    struct dgram_socket *dgram_socket; /* NULL for TCP */
+    struct endpoint bound;             /* as passed to bind, or the wildcard */
     bool is_bound;
-    bool was_refused;        /* then it reads as if it had ended */
-    bool connecting;         /* nobody was told yet how that ended */
-    bool reports_inq;        /* with what is read: how much more there is */
-    uint64_t last_ns;        /* by the wall clock: the last datagram that was read had come */
+    bool was_refused;        /* reads then return end of file */
+    bool connecting;         /* connect's result is not yet reported */
+    bool reports_inq;        /* TCP_INQ */
+    uint64_t last_ns;        /* wall-clock arrival of the last datagram read */
     struct udp_annex *annex; /* owned; NULL: it has needed none */
 };
 
@@ -35,21 +34,21 @@ size_t tcp_readable_bytes(const struct socket *socket);
 bool tcp_peek_waits(const struct socket *socket, size_t bytes);
 /* The link of SO_BINDTODEVICE; 0: none. */
 unsigned ip_device(const struct socket *socket);
-/* When the datagram came that was read last. 0: none was. */
+/* Arrival time of the last datagram read; 0: none. */
 uint64_t udp_last_ns(const struct socket *socket);
-/* -EMSGSIZE; of IPv6 it stands in the queue of errors, too. */
+/* Returns -EMSGSIZE; for IPv6, also adds it to the error queue. */
 int64_t udp_refuse_length(struct socket *socket, const struct ancillary *ancillary);
-/* The oldest of that queue: how much of its data came to the program. -EAGAIN, -EFAULT. */
+/* MSG_ERRQUEUE: receive the oldest error. Returns the bytes copied, -EAGAIN or -EFAULT. */
 int64_t udp_receive_error(struct socket *socket, struct cursor *cursor,
                           struct ancillary *ancillary);
-/* Of any socket: what was sent and has not arrived; of one that listens, who waits for it. */
+/* Unacknowledged bytes; for a listener, pending connections. Accepts any socket. */
 size_t ip_in_flight(const struct socket *socket);
-/* The longest packet to its peer. -ENOTCONN. */
+/* The MTU towards its peer, or -ENOTCONN. */
 int64_t ip_packet_bytes_max(const struct socket *socket);
 /* Whether it has a port. */
 bool ip_has_port(const struct socket *socket);
 
-/* lwIP gives back without a call, so this looks at its pools (process/shortage.h). Cheap. */
+/* Checks lwIP's pools, as it frees without a callback (process/shortage.h). Cheap. */
 void ip_note_shortages(void);
 
 /* -- for tcp.c and udp.c -- */
@@ -63,21 +62,21 @@ bool ip_is_another_users(const struct socket *socket, const struct endpoint *loc
 
 struct ip_socket *ip_of(const struct socket *socket);
 int64_t error_of(enum network_status status);
-unsigned events_of(unsigned ready); /* of the network, as poll has them */
+unsigned events_of(unsigned ready); /* converts to poll(2) events */
 void ip_opened(struct socket *socket, struct file *file);
 int64_t ip_bind(struct socket *socket, const struct address *reported);
 int64_t ip_name(const struct socket *socket, bool peer, struct address *address);
-/* Any address of IPv6 is any of IPv4, too, unless the program says no. */
+/* The IPv6 wildcard includes IPv4, unless IPV6_V6ONLY is set. */
 struct endpoint ip_as_bound(const struct socket *socket, struct endpoint local);
 /* Bind it to any free port, unless it has one. */
 int64_t ip_take_port(struct socket *socket);
 /* False: it has no peer. */
 bool ip_remote(const struct socket *socket, struct endpoint *remote);
-/* Where a program wants to send. An address that is none means this machine. */
+/* Parse a destination. The unspecified address means this machine. */
 int64_t remote_of(const struct socket *socket, const struct address *address,
                   struct endpoint *remote);
-/* How it gets there: from `source`, unless that is any or NULL, else from the socket's address if it has
- * one. The route's source has no port. -ENETUNREACH, -EHOSTUNREACH, -EINVAL. */
+/* Find a route from `source`, or if that is NULL or the wildcard, from the bound address, if any.
+ * The route's source has no port. -ENETUNREACH, -EHOSTUNREACH, -EINVAL. */
 int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
                     const struct endpoint *source, struct route *route);
 

@@ -1,4 +1,4 @@
-/* Messages of sockets in several pieces, and what goes beside the bytes: files, and who sent it. */
+/* sendmsg(2), recvmsg(2) and control messages, such as SCM_RIGHTS and SCM_CREDENTIALS. */
 #include <asm-generic/errno.h>
 #include <linux/ipv6.h>
 #include <linux/udp.h>
@@ -62,7 +62,7 @@ static bool is_one_of(const uint32_t ids[IDS], uint32_t id)
     return id == ids[REAL] || id == ids[EFFECTIVE] || id == ids[SAVED];
 }
 
-/* A program may tell who it is, and root that it is another one. */
+/* Only a privileged sender may pass credentials other than its own. */
 static int64_t take_credentials(const void *data, size_t bytes, struct ancillary *ancillary)
 {
     const struct credentials *own = credentials_current();

@@ -22,7 +22,7 @@ struct netlink_socket {
     uint32_t port, groups;               /* port 0: it has none yet */
     struct queued_message *first, *last; /* `last` counts if there is a first one */
     size_t queued_bytes;
-    int failure; /* nobody was told yet */
+    int failure; /* pending error */
     int reserved;
 };
 

@@ -1,13 +1,10 @@
-/* Sockets by which programs ask Linux's kernel about the network (netlink(7), rtnetlink(7)). netlink.c
- * has the sockets, rtnetlink.c the answers about links, addresses, routes and neighbours.
+/* Netlink sockets (netlink(7)); rtnetlink.c reports links, addresses, routes and neighbours.
  *
- * Each request is answered while it is sent, and each message of an answer is a datagram. One that
- * would change something gets EPERM, as in a container, unless it sets up `lo` of a new network
- * namespace. Groups can be joined, and tell nothing.
- * Questions about sockets get ENOENT, as from a kernel without those modules: `ss` reads /proc then.
- * NETLINK_KOBJECT_UEVENT is silent, because no device ever comes or goes.
+ * Requests are answered during the send, one datagram per message. Changes get EPERM, as in a
+ * container, except setting up `lo` in a new network namespace. Multicast groups and
+ * NETLINK_KOBJECT_UEVENT are silent. sock_diag gets ENOENT, so `ss` falls back to /proc.
  *
- * Bound: NETLINK_QUEUED_BYTES_MAX wait in a socket. More is lost, and the next read says ENOBUFS. */
+ * Messages beyond NETLINK_QUEUED_BYTES_MAX are dropped, and the next read returns ENOBUFS. */
 #ifndef OBJECTS_LINUX_SOCKETS_NETLINK_H
 #define OBJECTS_LINUX_SOCKETS_NETLINK_H
 
@@ -40,14 +37,14 @@ void netlink_add_attribute(struct netlink_answer *answer, unsigned type, const v
 void netlink_report(const struct netlink_request *request, unsigned type,
                     const struct netlink_answer *answer);
 
-/* Of those behind the first `fixed_bytes` of the body. NULL: there is none of that type. */
+/* Find an attribute after the first `fixed_bytes` of the body. NULL: not found. */
 const uint8_t *netlink_attribute(const struct netlink_request *request, size_t fixed_bytes,
                                  unsigned type, size_t *bytes);
 
 /* Whether it is one of RTM_GET... In other requests the bits of NLM_F_DUMP mean something else. */
 bool netlink_is_query(const struct netlink_request *request);
 
-/* Tell all but the end. 0, or the error that the request gets instead. */
+/* Queue the reply, without its terminator. Returns 0, or the request's error. */
 int netlink_answer_routes(const struct netlink_request *request);
 
 #endif

@@ -12,15 +12,15 @@ struct inode;
 /* A port of 0 in `local` becomes the chosen one. `*listener` is returned. 0; -EACCES: a privileged
  * port; -EADDRINUSE; -ENOBUFS, also where only root's reserve is left. */
 int64_t own_socket_listen_tcp(struct endpoint *local, uint32_t user, struct socket **listener);
-/* On a new node of type S_IFSOCK, as its owner. `path` fits an address. NULL: there is no memory. */
+/* Listen on a new S_IFSOCK inode, as its owner. `path` fits an address. NULL: out of memory. */
 struct socket *own_socket_listen_unix(struct inode *inode, const char *path);
 
-/* Connect as `user` to that user's own listener at `node`. `*connected` is returned. 0;
- * -ECONNREFUSED; -EACCES: another user listens; -EAGAIN: too many wait there; -ENOMEM. */
+/* Connect as `user` to that user's listener at `inode`. The caller owns `*connected`. 0;
+ * -ECONNREFUSED; -EACCES: another user listens; -EAGAIN: the backlog is full; -ENOMEM. */
 int64_t own_socket_connect_unix(const struct inode *inode, uint32_t user, uint32_t group,
                                 struct socket **connected);
 
-/* Returned. NULL: nobody waits, or there is no memory. */
+/* The caller owns the result. NULL: no pending connection, or out of memory. */
 struct socket *own_socket_accept(struct socket *listener);
 
 /* Whether a receive or an accept would return something. Writes no memory. */

@@ -1,4 +1,4 @@
-/* What netlink tells of links, addresses, routes and neighbours (rtnetlink(7)). */
+/* rtnetlink(7): links, addresses, routes and neighbours. */
 #include <asm-generic/errno.h>
 #include <linux/rtnetlink.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* The calls of sockets, whatever they connect. */
+/* Socket system calls common to all address families. */
 #include "objects/linux/sockets/socket.h"
 
 #include <asm-generic/errno.h>
@@ -272,7 +272,7 @@ struct socket *socket_of_fd(int fd, int64_t *error)
     return socket;
 }
 
-/* --- Births ----------------------------------------------------------------------------------- */
+/* --- Creation --- */
 
 static int64_t make_socket(int family, uint32_t type, int protocol, struct socket **socket)
 {

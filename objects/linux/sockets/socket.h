@@ -1,8 +1,5 @@
-/* Sockets: what those of the network (ip.h), those within the world (unix.h) and netlink.h's have in
- * common.
- *
- * socket.c has the calls, transfer.c those with data, messages.c those with control messages,
- * sockopt.c what is set; cursor.h is their way through a program's buffers. */
+/* The generic socket layer above ip.h, unix.h and netlink.h. socket.c has the system calls,
+ * transfer.c data transfer, messages.c control messages, and sockopt.c options. */
 #ifndef OBJECTS_LINUX_SOCKETS_SOCKET_H
 #define OBJECTS_LINUX_SOCKETS_SOCKET_H
 
@@ -52,7 +49,7 @@ enum {
     MSG_NOSIGNAL = 0x4000,
     MSG_MORE = 0x8000,
     MSG_WAITFORONE = 0x10000,
-    LATER_ONE = 0x1000000, /* own: the call has dealt with another message before */
+    LATER_ONE = 0x1000000, /* internal: not the call's first message */
     MSG_FASTOPEN = 0x20000000,
     MSG_CMSG_CLOEXEC = 0x40000000
 };
@@ -82,9 +79,9 @@ struct cmsg {
     uint8_t data[CMSG_BYTES_MAX];
 };
 
-/* What goes with the bytes of a message. */
+/* A message's address, flags and ancillary data. */
 struct ancillary {
-    struct address address; /* to whom it goes, or from whom it came */
+    struct address address; /* destination or source */
     bool has_sender;
     struct ucred sender;
     int flags; /* of the call that sends it; or of what came: MSG_TRUNC, ... */
@@ -100,18 +97,18 @@ struct ancillary {
     struct file *files[PASSED_MAX]; /* each with a reference */
 };
 
-/* None of these waits: -EAGAIN says that the caller has to, for the file's events. Buffers and
- * addresses are the personality's own memory, or a program's that was looked up. */
+/* Like Linux's proto_ops, but never blocking: on -EAGAIN the caller waits for the file's events.
+ * Pointers are to the Linux layer's memory, or to validated user memory. */
 struct socket_operations {
     int64_t (*bind)(struct socket *socket, const struct address *address);
     int64_t (*listen)(struct socket *socket, int backlog);
-    /* -EINPROGRESS: `connected` tells later how it ended. */
+    /* -EINPROGRESS: `connected` returns the result later. */
     int64_t (*connect)(struct socket *socket, const struct address *address);
     int64_t (*connected)(struct socket *socket);
     int64_t (*accept)(struct socket *socket, struct socket **accepted);
     int64_t (*send)(struct socket *socket, const void *data, size_t bytes,
                     struct ancillary *ancillary);
-    /* Of a message its whole length, however much of it had room. */
+    /* Returns a datagram's full length, even if it was truncated. */
     int64_t (*receive)(struct socket *socket, void *buffer, size_t bytes, int flags,
                        struct ancillary *ancillary);
     /* Of streams. The urgent byte: 1; 0 or -EAGAIN: it has not come; -EINVAL: there is none. */
@@ -120,20 +117,20 @@ struct socket_operations {
     int64_t (*shutdown)(struct socket *socket, int directions);
     int64_t (*name)(const struct socket *socket, bool peer, struct address *address);
     unsigned (*ready)(const struct socket *socket);
-    /* Of messages, that of the first one. */
+    /* Readable bytes; for datagrams, those of the first. */
     size_t (*unread)(const struct socket *socket);
-    size_t (*message_max)(const struct socket *socket); /* bytes; NULL: it has none, but a stream */
+    size_t (*message_max)(const struct socket *socket); /* bytes; NULL for a stream */
     /* An option was set that changes what the socket does. */
     int64_t (*set)(struct socket *socket, int level, int option, int value);
     int (*take_failure)(struct socket *socket);
     uint64_t (*due_ns)(const struct socket *socket); /* when something changes by itself */
     uint8_t (*phase)(const struct socket *socket);   /* of TCP, as Linux numbers them */
     void (*close)(struct socket *socket);
-    /* The socket has a file now: say what that awaits. */
+    /* The socket has got its file: call file_await. */
     void (*opened)(struct socket *socket, struct file *file);
 };
 
-/* Numbers, as code that takes over has the kinds elsewhere. None is used twice. */
+/* Sockets store a number, because a live update moves the operations. Never reuse one. */
 enum { KIND_TCP = 1, KIND_UDP = 2, KIND_UNIX = 3, KIND_NETLINK = 4, KINDS };
 extern const struct socket_operations tcp_kind, udp_kind, unix_kind, netlink_kind;
 
@@ -148,7 +145,7 @@ struct socket {
     uint8_t netns;             /* with a reference (net_namespace.h) */
     bool is_confined;          /* its creator was, by a PID namespace */
     unsigned shut, congestion; /* CONGESTION_CUBIC; else it is Reno */
-    struct ucred peer;         /* as they were when it was connected */
+    struct ucred peer;         /* SO_PEERCRED */
     int32_t values[OPTIONS_MAX];
     int32_t linger[2];
     struct peer_groups *peer_groups; /* owned; NULL: the peer has none */
@@ -166,14 +163,14 @@ bool socket_is_exempt(const struct socket *socket);
 bool socket_is_ip(const struct socket *socket);
 /* NULL: the file is no socket. */
 struct socket *socket_of_file(const struct file *file);
-/* Of a program's number. NULL: *error says why there is none. */
+/* Returns NULL and sets *error on failure. */
 struct socket *socket_of_fd(int number, int64_t *error);
 void socket_init(struct socket *socket, uint32_t kind, int family, int type, int protocol);
 /* Its file, which owns it from then on. NULL: there is no memory, and it stays the caller's. */
 struct file *socket_add_file(struct socket *socket, uint32_t flags);
-/* A number for a socket, which is taken. */
+/* Takes ownership of the socket. */
 int64_t socket_install_fd(struct socket *socket, uint32_t flags);
-/* Before its memory is given back. */
+/* Call before freeing the socket. */
 void socket_end(struct socket *socket);
 const struct socket *sockets_next(const struct socket *previous);
 struct ucred ucred_current(void);
@@ -190,7 +187,7 @@ void socket_linger(struct file *file);
 
 /* -- transfer.c -- */
 
-/* Wait as long as the socket may, if it may. They return what was sent or came, or an error. */
+/* Block as far as flags and timeouts allow. Return the bytes transferred, or an error. */
 int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags,
                     struct ancillary *ancillary);
 int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,

@@ -1,4 +1,4 @@
-/* Sockets of TCP. */
+/* TCP sockets (tcp(7)). */
 #include <asm-generic/errno.h>
 #include <linux/poll.h>
 #include <stdlib.h>

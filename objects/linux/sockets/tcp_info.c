@@ -12,7 +12,7 @@ void tcp_describe(const struct socket *socket, struct tcp_info *info)
     info->tcpi_state = tcp_kind.phase(socket);
     if (socket->listens) {
         info->tcpi_unacked = (uint32_t)ip_in_flight(socket);
-        info->tcpi_sacked = figures.backlog - 1; /* one more may wait than listen was told */
+        info->tcpi_sacked = figures.backlog - 1; /* the queue holds listen's backlog + 1 */
         return;
     }
     int64_t mtu = ip_packet_bytes_max(socket);

@@ -1,4 +1,4 @@
-/* Sending and receiving, whatever a socket connects: waiting, and calls that are made again. */
+/* Sending and receiving for all address families: blocking, and restarted system calls. */
 #include <asm-generic/errno.h>
 #include <asm/signal.h>
 #include <linux/poll.h>

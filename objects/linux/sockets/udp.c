@@ -56,7 +56,7 @@ static void note_if(const struct socket *socket, int level, int option, struct a
         ancillary_add_cmsg(ancillary, level, type, data, bytes);
 }
 
-/* What the program has asked to be told of each datagram. */
+/* Add the control messages that the socket's options request. */
 static void add_notes(const struct socket *socket, const struct datagram_info *facts,
                       struct ancillary *ancillary)
 {
@@ -115,7 +115,7 @@ int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct a
     bool is_own = icmp_error.why == NETWORK_TOO_LONG, six = socket->family == AF_INET6;
     struct route route;
     struct address by;
-    struct { /* struct sock_extended_err, and who told */
+    struct { /* struct sock_extended_err, and the offender */
         uint32_t error;
         uint8_t origin, type, code, padding;
         uint32_t packet_bytes_max, data;
@@ -153,7 +153,7 @@ static int64_t udp_receive(struct socket *socket, void *buffer, size_t bytes, in
     }
     if ((flags & MSG_PEEK) == 0)
         dgram_drop(dgram);
-    if (option_value(socket, SOL_SOCKET, SO_TIMESTAMP) == 0) /* else it is told with the datagram */
+    if (option_value(socket, SOL_SOCKET, SO_TIMESTAMP) == 0) /* else a control message has it */
         ip_of(socket)->last_ns = facts.wall_ns;
     if (ancillary != NULL) {
         address_of_endpoint(&from, socket->family, &ancillary->address);

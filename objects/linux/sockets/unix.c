@@ -1,4 +1,4 @@
-/* Sockets between programs of the world: their ends, and how they are connected. */
+/* Unix domain sockets: creation and connection. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
@@ -125,7 +125,7 @@ static int64_t connect_datagrams(struct end *end, const struct address *address)
         return error;
     if (other != NULL && other->peer != NULL && other->peer != end)
         return -EPERM;
-    /* What the former peer has sent is lost, and it is told so. */
+    /* Data from the former peer is dropped, and that peer gets an error. */
     bool loses = end->peer != NULL && end->peer != other && end->first != NULL;
     if (loses && end->peer != end && end->peer->peer == end) {
         end->peer->failure = ECONNRESET;

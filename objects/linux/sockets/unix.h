@@ -1,11 +1,11 @@
-/* Sockets between programs of the world. unix.c connects them, unix_names.c has their names,
- * unix_packets.c what is under way, also files, and finds those that nobody can take any more. */
+/* Unix domain sockets (unix(7)). unix.c connects them, unix_names.c binds and looks up names, and
+ * unix_packets.c queues data and SCM_RIGHTS files, and collects unreachable sockets. */
 #ifndef OBJECTS_LINUX_SOCKETS_UNIX_H
 #define OBJECTS_LINUX_SOCKETS_UNIX_H
 
 #include "objects/linux/sockets/socket.h"
 
-#define UNIX_PATH_FIRST 2 /* where an address has its path */
+#define UNIX_PATH_FIRST 2 /* offset of sun_path */
 
 struct inode;
 
@@ -28,18 +28,18 @@ struct end {
     struct socket socket;
     unsigned references;
     bool closed;
-    bool is_reached; /* while lost ones are looked for */
-    int failure;     /* nobody was told yet */
+    bool is_reached; /* garbage collector's mark */
+    int failure;     /* pending error */
     struct end *peer;
     struct packet *first, *last;               /* `last` counts if there is a first one */
-    size_t queued;                             /* bytes, with what the packets cost */
-    size_t unread;                             /* without */
+    size_t queued;                             /* bytes, including PACKET_COSTS */
+    size_t unread;                             /* payload bytes */
     struct address name, peer_name;            /* the second is unused: the state's form has it */
-    struct inode *inode;                       /* that has the name; NULL: it is one of its own */
-    struct end *next_named;                    /* of these */
-    struct end *waiting, *last_waiting, *next; /* connected, and not accepted yet */
+    struct inode *inode;                       /* of its path; NULL for an abstract name */
+    struct end *next_named;                    /* hash chain of abstract names */
+    struct end *waiting, *last_waiting, *next; /* accept queue */
     unsigned waiting_count, backlog;
-    unsigned in_flight; /* how often packets have its file, while lost ones are looked for */
+    unsigned in_flight; /* references from packets, during garbage collection */
     unsigned reserved;
     struct end *next_reached;
 };
@@ -55,20 +55,20 @@ size_t unix_in_flight(const struct socket *socket);
 /* -- within these files -- */
 
 struct end *end_of(const struct socket *socket);
-/* Who writes waits for this: reading is no news for the one who reads. */
+/* The event address for writers; separate, so that a read does not wake readers. */
 const void *room_of(const struct end *end);
 void set_peer(struct end *end, struct end *peer);
 /* Connect the two; `server` is taken, and waits to be accepted. */
 void unix_queue_connection(struct end *listener, struct socket *client, struct socket *server);
-/* One use less; the last one frees it. NULL: none. */
+/* Drop a reference; the last one frees it. Accepts NULL. */
 void end_release(struct end *end);
 
 int64_t unix_bind(struct socket *socket, const struct address *address);
 /* With SO_PASSCRED a socket gets a name when it connects or sends a datagram. */
 void unix_autobind(struct socket *socket);
 int64_t unix_name(const struct socket *socket, bool peer, struct address *address);
-/* Who has a name, as `socket` sees it. -EINVAL, -ENOENT, -EACCES and the like;
- * -ECONNREFUSED: nobody; -EPROTOTYPE: another type. */
+/* Look up the socket bound to `address`, as `socket` sees it. -EINVAL or a path lookup error;
+ * -ECONNREFUSED: none is bound; -EPROTOTYPE: it has another type. */
 int64_t find_end(const struct address *address, const struct socket *socket, struct end **found);
 void drop_name(struct end *end);
 
@@ -83,10 +83,9 @@ size_t unix_message_max(const struct socket *socket);
 bool has_room(const struct end *to, const struct socket *from);
 int unix_take_failure(struct socket *socket);
 void drop_packets(struct end *end);
-/* Sockets that only packets have which nobody can take: they end. Where the search takes
- * long, most calls skip it. */
+/* Close sockets held only by unreceivable packets (unix_gc). Mostly skipped when it is costly. */
 void end_lost_sockets(void);
-/* Likewise, unless that was done lately. Also finds those that no close has followed. */
+/* The periodic collection, unless one ran recently. Also finds garbage that no close followed. */
 void end_lost_sockets_in_time(void);
 
 #endif

@@ -1,4 +1,4 @@
-/* Names of sockets: in the file tree, and of their own, which begin with a zero. */
+/* Pathname and abstract addresses of Unix domain sockets. */
 #include <asm-generic/errno.h>
 #include <linux/stat.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* What is under way between sockets of the world: bytes, and files that travel with them. */
+/* Receive queues of Unix domain sockets: data and passed files. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <stdlib.h>
@@ -60,7 +60,7 @@ static void forget_files(struct packet *packet)
     shortage_released(SHORTAGE_FILES_IN_FLIGHT, files_in_flight, FILES_IN_FLIGHT_MAX);
 }
 
-/* The caller tells who waits for room. */
+/* The caller wakes blocked writers. */
 static void drop_first(struct end *end)
 {
     struct packet *packet = end->first;
@@ -94,7 +94,7 @@ static uint64_t stamp_of(const struct packet *packet)
     return wall_ns;
 }
 
-/* Takes the letter's files. */
+/* Takes ownership of the message's files. */
 static struct packet *make_packet(const struct end *end, const struct end *to, const void *data,
                                   size_t bytes, struct ancillary *ancillary)
 {

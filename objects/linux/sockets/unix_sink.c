@@ -8,7 +8,7 @@
 #include "objects/linux/sockets/unix.h"
 
 struct unix_sink {
-    struct end *end; /* never freed, so nodes and peers may point to it */
+    struct end *end; /* never freed, so inodes and peers may point to it */
     unix_sink_reader *reader;
     uint64_t reserved[2];
 };

@@ -16,7 +16,7 @@ typedef void unix_sink_reader(const void *data, size_t bytes);
  * `reader` is a gate. False: there is no memory, or the name cannot be made. */
 bool unix_sink_bind(const char *path, unix_sink_reader *reader);
 
-/* Is it bound to `node`, which may be NULL? */
+/* Is it bound to `inode`, which may be NULL? */
 bool unix_sink_is_at(const struct inode *inode);
 
 /* Deliver a datagram. False: `to` is another socket. */

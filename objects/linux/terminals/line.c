@@ -89,7 +89,7 @@ static bool take_flow_key(struct line *line, uint8_t key)
 
 /* --- The screen ------------------------------------------------------------------------------- */
 
-/* One letter as the program's modes have it. False: there is no room. */
+/* Output one character according to the termios flags. False: no room. */
 static bool put(struct line *line, char letter)
 {
     tcflag_t modes = line->modes.c_oflag;
@@ -165,7 +165,7 @@ static bool is_rest(const struct line *line, char letter)
     return (line->modes.c_iflag & IUTF8) != 0 && ((uint8_t)letter & 0xc0) == 0x80;
 }
 
-/* The last letter, which may have several bytes. False: there is none, or no whole one. */
+/* Erase the last character, which may be multibyte. False: there is no complete one. */
 static bool erase(struct line *line, bool on_screen)
 {
     size_t left = line->edited_bytes;

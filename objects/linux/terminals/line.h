@@ -1,4 +1,4 @@
-/* What is typed, on its way to a program: editing, echo and the keys that send signals. */
+/* The line discipline, like Linux's N_TTY: editing, echo and signal characters. */
 #ifndef OBJECTS_LINUX_TERMINALS_LINE_H
 #define OBJECTS_LINUX_TERMINALS_LINE_H
 
@@ -14,7 +14,7 @@ struct pipe;
 
 struct line {
     struct termios modes;
-    struct pipe *typed;  /* not looked at yet: there was no room */
+    struct pipe *typed;  /* input not yet processed, for lack of room */
     struct pipe *screen; /* gets the echo */
     unsigned column;     /* on the screen */
     bool is_stopped;     /* output, by the STOP key or by tcflow(3); */
@@ -27,20 +27,20 @@ struct line {
     char edited[LINE_BYTES_MAX], ready[LINE_BYTES_MAX + 1];
 };
 
-/* A key sends this signal: jobs.c knows to whom. */
+/* Signal the foreground process group (jobs.c). */
 void line_signal(struct line *line, int number);
 /* Output has stopped or started: TIOCPKT_STOP or TIOCPKT_START. (terminal.c) */
 void line_note(struct line *line, uint8_t change);
 
 void line_init(struct line *line, struct pipe *typed, struct pipe *screen);
-/* Look at what was typed, as far as there is room. */
+/* Process pending input, as far as there is room. */
 void line_work(struct line *line);
 void line_set_modes(struct line *line, const struct termios *modes);
-/* Bytes, 0: the user has ended the input; or -EAGAIN. */
+/* Returns the bytes read, 0 at end of file, or -EAGAIN. */
 int64_t line_read(struct line *line, void *buffer, size_t bytes);
-/* What a program writes, changed as it wants that. Bytes taken, or -EAGAIN. */
+/* Write with output processing (OPOST). Returns the bytes accepted, or -EAGAIN. */
 int64_t line_write(struct line *line, const char *text, size_t bytes);
-/* These keys were typed, and there was no room for all: the last one that sends a signal does so. */
+/* On input overflow: act on the last signal character in `keys`. */
 void line_interrupt(struct line *line, const char *keys, size_t bytes);
 /* TCOOFF, or TCOON. */
 void line_suspend(struct line *line, bool suspends);

@@ -6,16 +6,16 @@
 #include "objects/linux/terminals/terminal.h"
 
 struct terminal {
-    struct line line; /* first: its signals come back here */
+    struct line line; /* first, so that its callbacks find the terminal */
     struct terminal *next;
     struct pipe *keys, *screen; /* typed; written and not shown yet */
     uint16_t window[4];         /* rows, columns */
-    int number, session, group; /* the session whose terminal it is, and who is in front there */
-    unsigned files;             /* of programs */
+    int number, session, group; /* pts index, controlled session, foreground group */
+    unsigned files;             /* open files of the slave */
     bool was_used;              /* by one of them */
     bool user_gone;
-    bool packets;                 /* the user's end gets a byte before the others, */
-    uint8_t news;                 /* ... which tells of this */
+    bool packets;                 /* TIOCPKT mode */
+    uint8_t news;                 /* its pending status byte */
     bool is_locked, is_exclusive; /* TIOCSPTLCK, TIOCEXCL */
     uint16_t
         hangups; /* by vhangup(2). A file has in its `position` how many there were before it */
@@ -26,7 +26,7 @@ struct terminal {
 
 /* The controlling terminal of a session; NULL: it has none. */
 struct terminal *terminal_controlling(int session);
-/* Of the programs' end: it was opened before the last vhangup(2). */
+/* Whether this slave file was opened before the last vhangup(2). */
 bool terminal_file_is_revoked(const struct file *file);
 /* TIOCGPTPEER. Returns a file descriptor, or a negative error number. */
 int64_t terminal_open_peer(const struct file *ptmx, uint32_t flags);

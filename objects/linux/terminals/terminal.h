@@ -1,8 +1,5 @@
-/* Terminals within the world: `/dev/ptmx`, what stands at the other end of it, and those of
- * the world's clients.
- *
- * One end is the user's, who types and reads a screen; the other one is the programs'. Between them
- * are line editing (line.c), echo, and the keys that send signals, as programs have set them. */
+/* Pseudoterminals (pty(7)), for /dev/ptmx and for the world's clients. The user's end is the
+ * master, the programs' end the slave; the line discipline (line.h) connects them. */
 #ifndef OBJECTS_LINUX_TERMINALS_TERMINAL_H
 #define OBJECTS_LINUX_TERMINALS_TERMINAL_H
 
@@ -16,32 +13,31 @@ struct termios;
 
 /* NULL: there are too many, or there is no memory. */
 struct terminal *terminal_new(void);
-/* The programs' end. NULL: there is no memory. */
+/* Open the slave. NULL: out of memory. */
 struct file *terminal_file(struct terminal *terminal);
-/* The user's end: keys, for which there is so much room, and what the screen gets. A key that sends a
- * signal does so although the program reads nothing; what was typed before it is forgotten then. */
+/* The master: write input, get the room for it, get the output pipe. A signal character acts even
+ * if the program is not reading, and flushes earlier input. */
 void terminal_type(struct terminal *terminal, const void *keys, size_t bytes);
 size_t terminal_room(const struct terminal *terminal);
 struct pipe *terminal_screen(const struct terminal *terminal);
-/* Whose processes get signals by keys, and how large the screen is; they are told if it changes. */
+/* Set the controlled session, and the window size; a new size sends SIGWINCH. */
 void terminal_set_session(struct terminal *terminal, int session);
 void terminal_set_window(struct terminal *terminal, uint16_t rows, uint16_t columns);
-/* How it treats keys and output, as programs ask for that and set it. */
 void terminal_get_modes(const struct terminal *terminal, struct termios *modes);
 void terminal_set_modes(struct terminal *terminal, const struct termios *modes);
-/* The user has gone. */
+/* Close the master. */
 void terminal_leave(struct terminal *terminal);
-/* The session's first process has ended: others may have its terminal. */
+/* The session leader has exited: release its controlling terminal. */
 void terminals_end_session(int session);
 
-/* The device number of a session's terminal, and who is in front there. 0: it has none. */
+/* The device number of a session's terminal (0: none), and its foreground group. */
 uint32_t terminal_of_session(int session, int *group);
 
 int64_t linux_vhangup(void);
 
 /* /dev/tty or /dev/ptmx, by its number. NULL: it is neither. */
 const struct file_operations *terminal_device(uint32_t number);
-/* Into the tree. */
+/* Create the device files. */
 void terminals_init(void);
 /* The root of a new devpts, which the caller mounts. NULL: there is no memory. */
 struct inode *terminals_new_instance(void);

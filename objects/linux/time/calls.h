@@ -1,5 +1,4 @@
-/* The calls of Linux that this room answers, in the order of the files that have them. Each returns
- * as the call does: a result, or a negative error number. */
+/* Clock and timer system calls. Each returns a result, or a negative error number. */
 #ifndef OBJECTS_LINUX_TIME_CALLS_H
 #define OBJECTS_LINUX_TIME_CALLS_H
 

@@ -182,8 +182,7 @@ struct steering {
     int64_t tolerance, s, us, tick_us, rest[14];
 };
 
-/* Nothing in a world steers it, and nobody may: it is the nodes'. So it is told as on a Linux without
- * a server of time. */
+/* Read-only, as the nodes own the clock. Reports what Linux does without NTP. */
 int64_t linux_clock_adjtime(int clock, uint64_t at)
 {
     struct steering asked;

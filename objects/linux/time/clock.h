@@ -24,11 +24,11 @@ bool clock_exists(int clock);
 int64_t clock_check_for_timer(int clock);
 /* Whose CPU time it counts, for the current task. *task 0: the whole process's. False: nobody's. */
 bool clock_counts_cpu(int clock, int *process, int *task);
-/* Until when the call waits: it keeps that while it is made again. */
+/* Compute the current system call's deadline, which is kept across restarts. */
 uint64_t deadline_after(const struct linux_time *time);
 uint64_t deadline_at(const struct linux_time *time, bool by_wall_clock);
 uint64_t deadline_ms(int timeout_ms);
-/* When a timer is due that is set now; 0: never, as its time is 0. It may have been due before. */
+/* The expiry of a timer armed now, possibly in the past. 0: `time` is zero, which disarms it. */
 uint64_t timer_start(const struct linux_time *time, bool absolute, enum timeline timeline);
 
 #endif

@@ -21,7 +21,7 @@ struct dues {
 
 STATE_VARIABLE(struct dues, dues);
 static struct due *first; /* of those that have yet to move to their lists */
-static bool first_is_new; /* one is due before the time that dues_poll has told */
+static bool first_is_new; /* one is due before the time that dues_poll returned */
 
 /* The same for each timeline but the monotonic one. */
 struct other_dues {

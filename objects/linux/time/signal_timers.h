@@ -11,21 +11,20 @@ struct process;
 struct signal_info;
 
 struct interval_timer {
-    struct due due; /* of the first one, which goes by the clock */
+    struct due due; /* only for ITIMER_REAL */
     int process;
     uint64_t next_ns, interval_ns; /* next 0: it is off */
 };
 
 /* Waits until a CPU clock shows `until_ns`. 0, -EINTR or -ENOMEM. */
 int64_t timers_wait_for_cpu(int clock, uint64_t until_ns);
-/* The process has computed: what counts that may be due. */
+/* The process has used CPU time: check its CPU timers and limit. */
 void timers_note_computing(struct process *process);
 /* May it have a timer or a limit that counts its CPU time? */
 bool timers_count_computing(const struct process *process);
-/* A task of the process takes this signal. If its timer was put off, that goes on, and `info` gets
- * the overruns since. */
+/* The signal is dequeued. A deferred timer resumes, and `info` gets its overruns. */
 void timers_note_taken(struct process *process, struct signal_info *info);
-/* The process has ended, or (the second alone) begins a new program. */
+/* Call both at exit, and only timers_end at execve(2). */
 void alarms_end(struct process *process);
 void timers_end(const struct process *process);
 

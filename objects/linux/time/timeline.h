@@ -1,9 +1,8 @@
 /* The three timelines on which sleeps and timers expire.
  *
- * While no node is on, the monotonic clock stands still. Afterwards the kernel steps the wall clock
- * forward. Programs see that as a suspend of Linux: CLOCK_BOOTTIME makes the same step, and what is
- * overdue on either timeline expires at once. The wall clock also slews against the other two,
- * and the owner can step it alone, also back. */
+ * While all nodes are off, the monotonic clock pauses; then the kernel steps the wall clock
+ * forward. Programs see a suspend: CLOCK_BOOTTIME makes the same step, and overdue timers on both
+ * expire at once. The wall clock also slews, and the owner can step it alone, even backwards. */
 #ifndef OBJECTS_LINUX_TIME_TIMELINE_H
 #define OBJECTS_LINUX_TIME_TIMELINE_H
 

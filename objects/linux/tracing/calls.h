@@ -1,4 +1,4 @@
-/* The system calls of this folder. Each returns a result, or a negative error number. */
+/* Tracing system calls. Each returns a result, or a negative error number. */
 #ifndef OBJECTS_LINUX_TRACING_CALLS_H
 #define OBJECTS_LINUX_TRACING_CALLS_H
 

@@ -25,8 +25,7 @@ struct signal_info;
 
 /* Whether the default action of this signal would try to write a core file. */
 bool core_is_wanted(const struct process *process, int signal);
-/* The current process ends by this signal, with a core file if one is wanted. The caller must go on
- * to task_exit. */
+/* End the current process by this signal, with a core file if wanted. task_exit must follow. */
 void core_end_process(const struct signal_info *info);
 
 /* /proc/sys/kernel/core_pattern. A new one ends at its first newline, and is cut to fit. */
