@@ -1,5 +1,5 @@
 /* `set isolation-on`, `set isolation-off`: switch process isolation. `set acknowledged`: the owner
- * has seen that the world was damaged (../health.h) or has lost its objects (python/loss.h).
+ * has seen that the world was damaged (health.h) or has lost its objects (python/loss.h).
  * `set restored-N`: those of restore point N are back. `set reboot`, `set forced-reboot`: begin a
  * reboot (boot/boot.h).
  *

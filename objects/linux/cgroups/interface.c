@@ -40,7 +40,7 @@ struct interface_file {
     bool is_in_root;
 };
 
-/* Of the node, `item` is the index in `files`, and `births` counts the changes of its content. */
+/* In the inode, `item` indexes `files`, and `dentries_created` counts changes of the content. */
 struct open_interface {
     struct text text;
     uint64_t changes_read;

@@ -39,7 +39,7 @@ struct mqueue {
     unsigned receivers; /* that wait */
     int noticed;        /* the process registered by mq_notify; 0: none */
     struct notice notice;
-    uint32_t noticed_program; /* `programs` of that process when it asked; 0: not known */
+    uint32_t noticed_program; /* `exec_id` of that process when it asked; 0: not known */
     uint64_t reserved[1];
 };
 

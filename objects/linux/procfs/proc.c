@@ -254,7 +254,7 @@ static const struct file_operations file_parts = {.seeks = true,
                                                   .due_ns = parts_due_ns,
                                                   .close = filled_close};
 
-/* --- Inode operations --- */
+/* --- Inode operations ------------------------------------------------------------------------- */
 
 static void note_listed(unsigned cost)
 {
@@ -347,7 +347,7 @@ const struct inode_operations *proc_inode_operations(const struct inode *inode)
     return file->list != NULL ? &dir : &stored;
 }
 
-/* --- Generated directories --- */
+/* --- Generated directories -------------------------------------------------------------------- */
 
 /* Linux lets a process that is not dumpable into its own fd/, whoever owns that. */
 static bool is_owned_by_root(const struct process *process)

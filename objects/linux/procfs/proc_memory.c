@@ -145,7 +145,7 @@ static void add_resident(struct text *text, const struct resident *sum, bool is_
 /* Returns how many pages it has checked. `space` NULL: the region has none. */
 static uint64_t add_sizes(struct text *text, const struct space *space, const struct region *region)
 {
-    /* By the bits of `rights`, of those that it may get, of `at_fork` and of `flags`. */
+    /* By the bits of `prot`, of those that it may get, of `at_fork` and of `flags`. */
     static const char flags[][3] = {"rd", "wr", "ex", "sh", "mr", "mw", "me",
                                     "ms", "dc", "wf", "lo", "lf", "gd", "dd"};
     const unsigned set = (region->prot & 7) | (~region->refused & 7) << 4 |

@@ -288,7 +288,7 @@ size_t ip_in_flight(const struct socket *socket)
     return socket->kind == KIND_TCP ? stream_in_flight(ip_of(socket)->stream) : 0;
 }
 
-/* --- Creation --- */
+/* --- Creation --------------------------------------------------------------------------------- */
 
 static void ip_init(struct ip_socket *ip, uint32_t kind, int family, int type, int protocol)
 {

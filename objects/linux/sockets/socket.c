@@ -272,7 +272,7 @@ struct socket *socket_of_fd(int fd, int64_t *error)
     return socket;
 }
 
-/* --- Creation --- */
+/* --- Creation --------------------------------------------------------------------------------- */
 
 static int64_t make_socket(int family, uint32_t type, int protocol, struct socket **socket)
 {

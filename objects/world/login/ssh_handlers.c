@@ -260,7 +260,7 @@ static void begin(struct ssh_channel *channel, enum asked asked, const char *com
     port_ssh_keep(channel, true);
 }
 
-/* --- Channel callbacks --- */
+/* --- Channel callbacks ------------------------------------------------------------------------ */
 
 static void begin_shell(struct ssh_channel *channel, const char *text, size_t bytes)
 {

@@ -1,23 +1,21 @@
-/* Files for the world's system, as a tar archive of so many BYTES.
+/* Uploads of the root file system, as a tar archive of BYTES.
  *
- *   system BYTES   the system itself, a root file system, for a world that has none. With 0 BYTES it is
- *                  only asked whether there is one
- *   system slabinfo  the text of /proc/slabinfo. `s 1` in the answer to `system 0` offers it
- *   files BYTES    more files, in place of those of the same name
- *   tar            the system, up to the end of what comes: for tests. The answer is a sentence
+ *   system BYTES     the root file system, for a world that has none; `system 0` only queries
+ *   system slabinfo  the text of /proc/slabinfo; offered by `s 1` in the reply to `system 0`
+ *   files BYTES      more files, replacing those of the same name
+ *   tar              for tests: the root file system until end of input. The reply is a sentence
  *
- * The world says `p 1`, the number of these rules, and to `system` also `h 0`: it has none, or `h 1`: then
- * it takes no other. At last it says `x MEMBERS`, or `r BYTES` with a sentence why not. Who only asks
- * hears `o PORT...` behind `h 1`, if the system came with settings (../boot/arrival.h), and then
- * who has the memory (../memory/budget.h), and `y 0`: the world has no Python, `y 1`: it has, or `y 2`:
- * and its system has one of another version. `a 1`: its interpreter starts ahead, and is not through.
- * Directly behind `h` it hears `z 1` if the warning of files/random.h is due, else `z 0`. The lines
- * of boot_report (../boot/boot.h) follow those about the memory. `g 1`: a graphical session
- * starts at boot, else `g 0`; code without screens says neither. `k NUMBER`: a cold reboot has
- * brought the files of that restore point.
+ * The reply is `p 1` (protocol version); for `system`, `h 0` (absent) or `h 1` (present, so no
+ * upload is accepted); finally `x MEMBERS`, or `r BYTES` and a reason. A query also gets:
+ *   `z 1`, `z 0`   directly after `h`: whether the warning of files/random.h is due
+ *   `o PORT...`    after `h 1`, if there were settings (../boot/arrival.h)
+ *   memory usage (objects/linux/memory/budget.h), then the lines of boot_report
+ *   `y 0`, `y 1`   whether there is Python; `y 2`: yes, and the system has another version
+ *   `a 1`          the prestarted interpreter is still initializing
+ *   `g 1`, `g 0`   whether a graphical session starts at boot; absent in code without screens
+ *   `k NUMBER`     a cold reboot took the files of that restore point
  *
- * A system is there as a whole or not at all: when its client goes before the end, what has come is
- * removed, and another client may begin. Of `files` whole ones stay. */
+ * An interrupted `system` upload is removed and may be retried; `files` keeps complete files. */
 #include <stdio.h>
 #include <string.h>
 

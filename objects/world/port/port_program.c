@@ -35,7 +35,7 @@ struct request {
     size_t input_bytes; /* that come next */
 };
 
-/* --- Frames to the client --- */
+/* --- Frames to the client --------------------------------------------------------------------- */
 
 static bool say_frame(struct connection *connection, char kind, const char *text, size_t bytes)
 {

@@ -35,7 +35,7 @@ static void report_of_systemd(struct text *text)
 }
 
 /* A record begins with the phase, which is 0 at the end, and with 1 after a failure. A service whose
- * keeper was killed in another phase has failed, too. */
+ * supervisor was killed in another phase has failed, too. */
 static bool has_failed(const struct dentry *record, size_t name_bytes)
 {
     char head[4] = "", name[NAME_BYTES_MAX + sizeof SERVICES_LOCK + 1];

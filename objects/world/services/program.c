@@ -16,7 +16,7 @@
 
 extern const char systemctl_image[], systemctl_image_end[];
 
-/* A keeper of release 0.2 reads its unit again before each restart. With this it runs none of the
+/* A supervisor of release 0.2 rereads its unit before each restart. With this it runs none of the
  * unit's commands, and changes no directory: it runs the new program, which takes its place. */
 static const char handover[] =
     "# Written by `eidolon upgrade`, and removed at the next start of this service.\n"
@@ -120,7 +120,7 @@ void program_prepare_boot(bool for_systemd)
     (void)tree_make(SERVICES_RUNTIME_UNITS, S_IFDIR | 0755, NULL, 0);
 }
 
-/* Returns how many keepers run. */
+/* Returns how many supervisors run. */
 static unsigned mark_supervisors(void)
 {
     char path[sizeof SERVICES_RUNTIME_UNITS + NAME_BYTES_MAX + sizeof ".d/" SERVICES_HANDOVER];

@@ -20,8 +20,8 @@
 #define LOCK_ENDING ".service." SERVICES_LOCK
 #define LOG_PATH_BYTES (sizeof SERVICES_LOGS + NAME_BYTES_MAX + sizeof ".log.1")
 
-/* The keeper of the service whose lock file is `entry`, and the length of that service's name.
- * 0: it is no such file, or the service has no keeper. */
+/* The supervisor of the service whose lock file is `dentry`, and the length of that service's name.
+ * 0: it is no such file, or the service has no supervisor. */
 static int supervisor_of(const struct dentry *dentry, int *name_bytes)
 {
     char name[NAME_BYTES_MAX + 2], text[128] = "", *rest = text;
@@ -40,7 +40,7 @@ static int supervisor_of(const struct dentry *dentry, int *name_bytes)
     return (int)number;
 }
 
-/* The log of the service whose keeper is the sender's nearest ancestor. */
+/* The log of the service whose supervisor is the sender's nearest ancestor. */
 static void find_log(char path[LOG_PATH_BYTES])
 {
     int ancestors[SYSLOG_ANCESTORS_MAX];
@@ -64,7 +64,7 @@ static void find_log(char path[LOG_PATH_BYTES])
     }
 }
 
-/* With room for `bytes` more: a full one is rotated, as its keeper would. NULL: there is none. */
+/* With room for `bytes` more: a full one is rotated, as its supervisor would. NULL: none. */
 static struct inode *open_log(const char *path, size_t bytes)
 {
     char older_path[LOG_PATH_BYTES + 2];

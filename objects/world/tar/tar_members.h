@@ -10,7 +10,7 @@
 struct inode;
 
 struct tar_count {
-    uint64_t begun_ns; /* node_now_ns when the archive began */
+    uint64_t begun_ns; /* inode_now_ns when the archive began */
     uint64_t made, left_out, attributes;
     uint32_t lines, reserved; /* in the log, of what was left out */
 };
