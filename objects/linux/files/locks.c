@@ -270,19 +270,19 @@ static int64_t set(struct file *file, struct lock *wanted, bool unlocks, bool wa
 
 /* --- Calls ------------------------------------------------------------------------------------ */
 
-static int64_t range_of(const struct file *file, const struct flock *reported, struct lock *lock)
+static int64_t range_of(const struct file *file, const struct flock *given, struct lock *lock)
 {
-    int64_t base = reported->l_whence == SEEK_SET   ? 0
-                   : reported->l_whence == SEEK_CUR ? (int64_t)file->position
-                                                    : (int64_t)file->inode->size;
-    if (reported->l_whence < SEEK_SET || reported->l_whence > SEEK_END)
+    int64_t base = given->l_whence == SEEK_SET   ? 0
+                   : given->l_whence == SEEK_CUR ? (int64_t)file->position
+                                                 : (int64_t)file->inode->size;
+    if (given->l_whence < SEEK_SET || given->l_whence > SEEK_END)
         return -EINVAL;
-    if (__builtin_add_overflow(base, reported->l_start, &lock->first))
+    if (__builtin_add_overflow(base, given->l_start, &lock->first))
         return -EOVERFLOW;
     lock->end = END;
-    if (reported->l_len != 0 && __builtin_add_overflow(lock->first, reported->l_len, &lock->end))
-        return reported->l_len < 0 ? -EINVAL : -EOVERFLOW;
-    if (reported->l_len < 0) { /* the range precedes l_start */
+    if (given->l_len != 0 && __builtin_add_overflow(lock->first, given->l_len, &lock->end))
+        return given->l_len < 0 ? -EINVAL : -EOVERFLOW;
+    if (given->l_len < 0) { /* the range precedes l_start */
         int64_t end = lock->first;
         lock->first = lock->end;
         lock->end = end;
@@ -306,30 +306,30 @@ static void report_lock(const struct lock *lock, struct flock *reported)
 
 int64_t locks_control(struct file *file, int command, uint64_t at)
 {
-    struct flock reported;
+    struct flock given;
     bool by_file = command == F_OFD_GETLK || command == F_OFD_SETLK || command == F_OFD_SETLKW;
     bool asks = command == F_GETLK || command == F_OFD_GETLK;
-    if (!program_take(&reported, at, sizeof reported))
+    if (!program_take(&given, at, sizeof given))
         return -EFAULT;
     if (file_inode(file) == NULL)
         return -ENOLCK;
-    if (reported.l_type != F_RDLCK && reported.l_type != F_WRLCK && reported.l_type != F_UNLCK)
+    if (given.l_type != F_RDLCK && given.l_type != F_WRLCK && given.l_type != F_UNLCK)
         return -EINVAL;
-    if ((by_file && reported.l_pid != 0) || (asks && reported.l_type == F_UNLCK))
+    if ((by_file && given.l_pid != 0) || (asks && given.l_type == F_UNLCK))
         return -EINVAL;
     struct lock wanted = {.owner = by_file ? (const void *)file : process_current(),
                           .process = by_file ? -1 : process_current()->id,
-                          .writes = reported.l_type == F_WRLCK};
-    int64_t error = range_of(file, &reported, &wanted);
+                          .writes = given.l_type == F_WRLCK};
+    int64_t error = range_of(file, &given, &wanted);
     if (error != 0)
         return error;
     if (asks) {
-        report_lock(find_other(file->inode, &wanted), &reported);
-        return program_give(at, &reported, sizeof reported) ? 0 : -EFAULT;
+        report_lock(find_other(file->inode, &wanted), &given);
+        return program_give(at, &given, sizeof given) ? 0 : -EFAULT;
     }
-    if (reported.l_type != F_UNLCK && !file_allows(file, reported.l_type == F_WRLCK))
+    if (given.l_type != F_UNLCK && !file_allows(file, given.l_type == F_WRLCK))
         return -EBADF;
-    return set(file, &wanted, reported.l_type == F_UNLCK,
+    return set(file, &wanted, given.l_type == F_UNLCK,
                command == F_SETLKW || command == F_OFD_SETLKW);
 }
 

@@ -263,15 +263,15 @@ int64_t linux_creat(uint64_t path, uint32_t mode)
 int64_t linux_memfd_create(uint64_t name, unsigned flags)
 {
     static const char first[] = "memfd:";
-    char reported[sizeof first + MEMORY_NAME_BYTES_MAX];
-    strcpy(reported, first);
-    int64_t bytes = program_take_text(reported + strlen(first), name, MEMORY_NAME_BYTES_MAX + 1);
+    char given[sizeof first + MEMORY_NAME_BYTES_MAX];
+    strcpy(given, first);
+    int64_t bytes = program_take_text(given + strlen(first), name, MEMORY_NAME_BYTES_MAX + 1);
     if ((flags & ~(MFD_CLOEXEC | MFD_ALLOW_SEALING)) != 0 || bytes == -ENAMETOOLONG)
         return -EINVAL;
     if (bytes < 0)
         return bytes;
     struct inode *inode = inode_new(S_IFREG | 0777);
-    if (inode == NULL || !inode_set_target(inode, reported, strlen(reported))) {
+    if (inode == NULL || !inode_set_target(inode, given, strlen(given))) {
         inode_release(inode);
         return -ENOMEM;
     }

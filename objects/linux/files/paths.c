@@ -337,8 +337,8 @@ int64_t linux_symlinkat(uint64_t text, int from, uint64_t path)
 {
     struct path_lookup lookup;
     struct inode *inode;
-    char reported[PATH_BYTES_MAX];
-    int64_t bytes = program_take_text(reported, text, sizeof reported);
+    char given[PATH_BYTES_MAX];
+    int64_t bytes = program_take_text(given, text, sizeof given);
     if (bytes <= 0)
         return bytes == 0 ? -ENOENT : bytes;
     int64_t error = find_new(from, path, &lookup);
@@ -348,7 +348,7 @@ int64_t linux_symlinkat(uint64_t text, int from, uint64_t path)
     if (inode == NULL)
         return -ENOSPC;
     lookup.inode = inode;
-    if (!inode_set_target(inode, reported, (size_t)bytes)) {
+    if (!inode_set_target(inode, given, (size_t)bytes)) {
         tree_unlink(&lookup);
         return -ENOSPC;
     }

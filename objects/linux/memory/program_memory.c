@@ -56,16 +56,16 @@ bool program_give(uint64_t to, const void *from, size_t bytes)
 int64_t program_take_growing(void *to, size_t bytes, uint64_t from, size_t reported_bytes,
                              size_t bytes_min)
 {
-    char reported[PAGE_BYTES] = {0};
-    if (reported_bytes < bytes_min || reported_bytes > sizeof reported)
-        return reported_bytes > sizeof reported ? -E2BIG : -EINVAL;
-    if (!program_take(reported, from, reported_bytes))
+    char given[PAGE_BYTES] = {0};
+    if (reported_bytes < bytes_min || reported_bytes > sizeof given)
+        return reported_bytes > sizeof given ? -E2BIG : -EINVAL;
+    if (!program_take(given, from, reported_bytes))
         return -EFAULT;
     for (size_t i = bytes; i < reported_bytes; i++) {
-        if (reported[i] != 0)
+        if (given[i] != 0)
             return -E2BIG;
     }
-    memcpy(to, reported, bytes);
+    memcpy(to, given, bytes);
     return 0;
 }
 

@@ -200,24 +200,23 @@ static int64_t report_list(unsigned netns, uint64_t argument)
 int64_t interfaces_control(unsigned netns, uint64_t whole_request, uint64_t argument)
 {
     uint32_t request = (uint32_t)whole_request;
-    struct question reported;
+    struct question given;
     if (request == SIOCGIFCONF)
         return report_list(netns, argument);
     if (request == SIOCADDRT || request == SIOCDELRT)
         return -EPERM;
     if ((request < SIOCGIFNAME || request > SIOCETHTOOL) && request != SIOCGIFMAP)
         return -ENOTTY;
-    if (!program_take(&reported, argument, sizeof reported))
+    if (!program_take(&given, argument, sizeof given))
         return -EFAULT;
-    unsigned link = request == SIOCGIFNAME
-                        ? (unsigned)reported.number
-                        : interface_named(netns, reported.name, sizeof reported.name);
+    unsigned link = request == SIOCGIFNAME ? (unsigned)given.number
+                                           : interface_named(netns, given.name, sizeof given.name);
     if (!interface_exists(netns, link))
         return -ENODEV;
     if (request == SIOCSIFFLAGS)
-        return interface_set_flags(netns, link, (uint16_t)reported.flags, UINT16_MAX);
-    int64_t error = answer(request, netns, link, &reported);
+        return interface_set_flags(netns, link, (uint16_t)given.flags, UINT16_MAX);
+    int64_t error = answer(request, netns, link, &given);
     if (error != 0)
         return error;
-    return program_give(argument, &reported, sizeof reported) ? 0 : -EFAULT;
+    return program_give(argument, &given, sizeof given) ? 0 : -EFAULT;
 }

@@ -105,10 +105,10 @@ struct endpoint ip_as_bound(const struct socket *socket, struct endpoint local)
     return local;
 }
 
-static int64_t bind_to(struct socket *socket, struct endpoint reported)
+static int64_t bind_to(struct socket *socket, struct endpoint given)
 {
     struct ip_socket *ip = ip_of(socket);
-    struct endpoint local = ip_as_bound(socket, reported);
+    struct endpoint local = ip_as_bound(socket, given);
     if (socket->type == SOCK_RAW)
         local.port = (uint16_t)socket->protocol; /* as Linux shows it */
     return error_of(ip->stream != NULL ? stream_bind(ip->stream, &local)
@@ -179,15 +179,15 @@ static int64_t may_bind(const struct socket *socket, const struct endpoint *loca
     return ip_is_another_users(socket, &wanted) ? -EADDRINUSE : 0;
 }
 
-int64_t ip_bind(struct socket *socket, const struct address *reported)
+int64_t ip_bind(struct socket *socket, const struct address *given)
 {
     struct ip_socket *ip = ip_of(socket);
     struct endpoint local;
-    struct address address = *reported;
+    struct address address = *given;
     if (socket->family == AF_INET && address.family == AF_UNSPEC) /* as old programs say it */
         address.family = AF_INET;
     int64_t error = address_endpoint(&address, socket->family, &local);
-    if (error == 0 && reported->family == AF_UNSPEC && !endpoint_is_any(&local))
+    if (error == 0 && given->family == AF_UNSPEC && !endpoint_is_any(&local))
         return -EAFNOSUPPORT;
     if (error != 0)
         return error == -ENETUNREACH ? -EADDRNOTAVAIL : error;

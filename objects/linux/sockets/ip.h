@@ -64,7 +64,7 @@ struct ip_socket *ip_of(const struct socket *socket);
 int64_t error_of(enum network_status status);
 unsigned events_of(unsigned ready); /* converts to poll(2) events */
 void ip_opened(struct socket *socket, struct file *file);
-int64_t ip_bind(struct socket *socket, const struct address *reported);
+int64_t ip_bind(struct socket *socket, const struct address *given);
 int64_t ip_name(const struct socket *socket, bool peer, struct address *address);
 /* The IPv6 wildcard includes IPv4, unless IPV6_V6ONLY is set. */
 struct endpoint ip_as_bound(const struct socket *socket, struct endpoint local);

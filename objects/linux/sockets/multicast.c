@@ -67,22 +67,21 @@ static unsigned link_named(int index, uint32_t address)
 }
 
 static struct group_request decode(const struct group_option *option, bool six,
-                                   const union request *reported, uint32_t bytes)
+                                   const union request *given, uint32_t bytes)
 {
-    struct group_request request = {.change = option->change,
-                                    .group = endpoint_from(six, reported)};
+    struct group_request request = {.change = option->change, .group = endpoint_from(six, given)};
     if (option->form == IP_MREQN) {
-        request.link = link_named(bytes < sizeof reported->four ? 0 : reported->four.imr_ifindex,
-                                  reported->four.imr_address.s_addr);
+        request.link = link_named(bytes < sizeof given->four ? 0 : given->four.imr_ifindex,
+                                  given->four.imr_address.s_addr);
     } else if (option->form == IP_MREQ_SOURCE) {
-        request.link = link_named(0, reported->four_with_source.imr_interface);
-        request.source = endpoint_from(false, &reported->four_with_source.imr_sourceaddr);
+        request.link = link_named(0, given->four_with_source.imr_interface);
+        request.source = endpoint_from(false, &given->four_with_source.imr_sourceaddr);
     } else if (option->form == IPV6_MREQ) {
-        request.link = (unsigned)reported->six.ipv6mr_ifindex;
+        request.link = (unsigned)given->six.ipv6mr_ifindex;
     } else {
-        request.link = reported->either.gsr_interface;
-        request.group = endpoint_in(six, &reported->either.gsr_group);
-        request.source = endpoint_in(six, &reported->either.gsr_source);
+        request.link = given->either.gsr_interface;
+        request.group = endpoint_in(six, &given->either.gsr_group);
+        request.source = endpoint_in(six, &given->either.gsr_source);
     }
     return request;
 }
@@ -90,17 +89,17 @@ static struct group_request decode(const struct group_option *option, bool six,
 static int64_t change_membership(const struct socket *socket, const struct group_option *option,
                                  bool six, uint64_t at, uint32_t bytes)
 {
-    union request reported = {.either = {0}};
+    union request given = {.either = {0}};
     if (socket->kind != KIND_UDP)
         return -EPROTO;
     if (bytes < form_bytes_min[option->form])
         return -EINVAL;
-    if (!program_take(&reported, at, bytes < sizeof reported ? bytes : sizeof reported))
+    if (!program_take(&given, at, bytes < sizeof given ? bytes : sizeof given))
         return -EFAULT;
     if (option->level == EITHER_LEVEL &&
-        reported.either.gsr_group.ss_family != (six ? AF_INET6 : AF_INET))
+        given.either.gsr_group.ss_family != (six ? AF_INET6 : AF_INET))
         return six || option->form == GROUP_SOURCE_REQ ? -EADDRNOTAVAIL : -EINVAL;
-    const struct group_request request = decode(option, six, &reported, bytes);
+    const struct group_request request = decode(option, six, &given, bytes);
     if (!endpoint_is_group(&request.group) && (six || request.change != GROUP_LEAVE))
         return -EINVAL;
     if ((request.link > LINK_WIRE || socket->netns != NETNS_FIRST) && request.change != GROUP_LEAVE)
@@ -112,14 +111,14 @@ static int64_t change_membership(const struct socket *socket, const struct group
 /* From a struct in_addr, ip_mreq or ip_mreqn. */
 static int64_t choose_interface(struct socket *socket, uint64_t at, uint32_t bytes)
 {
-    struct ip_mreqn reported = {0};
-    if (socket->kind != KIND_UDP || bytes < sizeof reported.imr_address)
+    struct ip_mreqn given = {0};
+    if (socket->kind != KIND_UDP || bytes < sizeof given.imr_address)
         return -EINVAL;
-    size_t whole = bytes < sizeof reported ? sizeof(struct ip_mreq) : sizeof reported;
-    if (bytes < whole ? !program_take(&reported.imr_address, at, sizeof reported.imr_address)
-                      : !program_take(&reported, at, whole))
+    size_t whole = bytes < sizeof given ? sizeof(struct ip_mreq) : sizeof given;
+    if (bytes < whole ? !program_take(&given.imr_address, at, sizeof given.imr_address)
+                      : !program_take(&given, at, whole))
         return -EFAULT;
-    unsigned link = link_named(reported.imr_ifindex, reported.imr_address.s_addr);
+    unsigned link = link_named(given.imr_ifindex, given.imr_address.s_addr);
     if (link > LINK_WIRE || (link != 0 && socket->netns != NETNS_FIRST))
         return -EADDRNOTAVAIL;
     if (link != 0 && ip_device(socket) != 0 && link != ip_device(socket))
@@ -128,7 +127,7 @@ static int64_t choose_interface(struct socket *socket, uint64_t at, uint32_t byt
     if (annex == NULL)
         return -ENOMEM;
     annex->multicast_link = (uint8_t)link;
-    option_store(socket, IPPROTO_IP, IP_MULTICAST_IF, (int)reported.imr_address.s_addr);
+    option_store(socket, IPPROTO_IP, IP_MULTICAST_IF, (int)given.imr_address.s_addr);
     return 0;
 }
 

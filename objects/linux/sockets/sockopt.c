@@ -183,13 +183,13 @@ static int64_t set_timeout(uint64_t *timeout_ns, const int64_t time[2], uint32_t
     return 0;
 }
 
-static int64_t set_linger(struct socket *socket, const int32_t *reported, uint32_t bytes)
+static int64_t set_linger(struct socket *socket, const int32_t *given, uint32_t bytes)
 {
     if (bytes < 8)
         return -EINVAL;
-    socket->linger[0] = reported[0] != 0;
-    socket->linger[1] = reported[0] != 0 ? reported[1] : socket->linger[1];
-    return note_change(socket, SOL_SOCKET, SO_LINGER, reported[0] != 0 && reported[1] == 0);
+    socket->linger[0] = given[0] != 0;
+    socket->linger[1] = given[0] != 0 ? given[1] : socket->linger[1];
+    return note_change(socket, SOL_SOCKET, SO_LINGER, given[0] != 0 && given[1] == 0);
 }
 
 static const char congestion[2][16] = {"reno", "cubic"};
@@ -425,10 +425,10 @@ int64_t linux_setsockopt(int fd, int level, int option, uint64_t user_at, uint32
 
 /* --- Telling ---------------------------------------------------------------------------------- */
 
-static int64_t report(const void *reported, uint32_t reported_bytes, void *value, uint32_t *bytes)
+static int64_t report(const void *given, uint32_t reported_bytes, void *value, uint32_t *bytes)
 {
     *bytes = *bytes < reported_bytes ? *bytes : reported_bytes;
-    memcpy(value, reported, *bytes);
+    memcpy(value, given, *bytes);
     return 0;
 }
 

@@ -116,10 +116,10 @@ static void invent_name(struct address *address, const struct socket *socket)
     } while (find_named(address, socket) != NULL);
 }
 
-int64_t unix_bind(struct socket *socket, const struct address *reported)
+int64_t unix_bind(struct socket *socket, const struct address *given)
 {
     struct end *end = end_of(socket);
-    struct address address = *reported;
+    struct address address = *given;
     int64_t error = check(&address);
     if (error != 0 || (end->name.bytes != 0 && is_own_name(&address)))
         return address.bytes == UNIX_PATH_FIRST && error == 0 ? 0 : -EINVAL;

@@ -48,17 +48,17 @@ struct newer_modes {
 
 static int64_t move_modes(struct terminal *terminal, uint32_t request, uint64_t argument)
 {
-    struct newer_modes reported = {.modes = terminal->line.modes, .speeds = {38400, 38400}};
+    struct newer_modes given = {.modes = terminal->line.modes, .speeds = {38400, 38400}};
     uint32_t kind = NUMBER_OF(request);
     if (kind == TCGETS || kind == NUMBER_OF(TCGETS2)) {
-        size_t bytes = kind == NUMBER_OF(TCGETS2) ? sizeof reported : sizeof reported.modes;
-        return program_give(argument, &reported, bytes) ? 0 : -EFAULT;
+        size_t bytes = kind == NUMBER_OF(TCGETS2) ? sizeof given : sizeof given.modes;
+        return program_give(argument, &given, bytes) ? 0 : -EFAULT;
     }
-    if (!program_take(&reported.modes, argument, sizeof reported.modes))
+    if (!program_take(&given.modes, argument, sizeof given.modes))
         return -EFAULT;
     if (kind == TCSETSF || kind == NUMBER_OF(TCSETSF2))
         line_flush(&terminal->line);
-    line_set_modes(&terminal->line, &reported.modes);
+    line_set_modes(&terminal->line, &given.modes);
     task_event(terminal->keys);
     return 0;
 }

@@ -34,7 +34,7 @@ struct file_request {
     char path[PATH_MAX + 2];
 };
 
-static char content[LOGIN_UNTOLD_BYTES_MAX];
+static char content[LOGIN_UNREPORTED_BYTES_MAX];
 
 /* --- The protocol ----------------------------------------------------------------------------- */
 

@@ -9,7 +9,7 @@
 /* Read from /etc/passwd and /etc/group for sftp's listings; later entries appear as numbers. */
 #define LOGIN_NAMES_BYTES_MAX 131072u
 /* For `eidolon get` of a file that reports no size, as in /proc. */
-#define LOGIN_UNTOLD_BYTES_MAX (1u << 20)
+#define LOGIN_UNREPORTED_BYTES_MAX (1u << 20)
 /* Directories within each other in one scp; each takes 9 KiB of the file server's stack. */
 #define LOGIN_SCP_DEPTH_MAX 64
 /* Of a command line that the file server splits itself, where there is no shell. */
