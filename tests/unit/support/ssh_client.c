@@ -50,7 +50,7 @@ size_t ssh_client_seal(struct ssh_client *client, const uint8_t *message, size_t
     memcpy(packet + 5, message, bytes);
     memset(packet + 5 + bytes, 0xaa, padding);
     if (is_aes(out)) {
-        cipher_seal(&out->cipher, out->sequence, packet, 4 + length);
+        cipher_encrypt(&out->cipher, out->sequence, packet, 4 + length);
         length += cipher_tag_bytes(&out->cipher);
     } else if (out->cipher.kind == CIPHER_CHACHA20) {
         uint8_t nonce[8];

@@ -93,7 +93,7 @@ static const struct ssh_service service = {.begin = begin,
                                            .gone = gone};
 static const struct ssh_host host = {.shell = &service,
                                      .command = &service,
-                                     .way = &service,
+                                     .handler = &service,
                                      .reserve = reserve,
                                      .release = release,
                                      .due = due};
