@@ -25,7 +25,7 @@ struct cgroup_pids {
 
 struct cgroup {
     struct cgroup *parent; /* NULL: it is the root */
-    struct inode *dir;     /* whose `bound` leads back here until the group is removed */
+    struct inode *dir;     /* its `bound` points back here until the group is removed */
     uint32_t number;       /* below CGROUPS_MAX; 0: the root */
     uint32_t references;   /* its name, children, processes and namespaces */
     uint32_t living;       /* processes in and below it; not counted for the root */
@@ -42,18 +42,18 @@ struct cgroup {
 /* -- The hierarchy -- */
 
 struct cgroup *cgroup_root(void);
-/* By its number, which is not 0. */
+/* Looks up a group by its nonzero number. */
 struct cgroup *cgroup_at(uint32_t number);
 /* All but the root, in no order; begin with NULL. */
 struct cgroup *cgroups_next(const struct cgroup *previous);
 /* True for `top` itself, too. */
 bool cgroup_is_within(const struct cgroup *group, const struct cgroup *top);
-/* Those that its parent has enabled. */
+/* The controllers that its parent has enabled (cgroup.controllers). */
 uint32_t cgroup_controllers(const struct cgroup *group);
 
 /* Create a child, which takes a reference to `dir`. 0; -EAGAIN: a limit is reached; -ENOMEM. */
 int64_t cgroup_new(struct cgroup *parent, struct inode *dir, struct cgroup **made);
-/* It has no living process and no child. */
+/* The group must have no live process and no child. */
 void cgroup_remove(struct cgroup *group);
 void cgroup_hold(struct cgroup *group);
 void cgroup_release(struct cgroup *group);
@@ -65,7 +65,7 @@ void cgroup_reset_controllers(struct cgroup *group, uint32_t kept);
 struct cgroup *cgroup_of(const struct process *process);
 /* The living processes in and below `top`; begin with NULL. */
 struct process *cgroup_next_process(const struct cgroup *top, const struct process *previous);
-/* A new process has copied its parent's `cgroup`; it ends; it is reaped. */
+/* Update the counts at fork (after `cgroup` is inherited), exit and reaping. */
 void cgroup_note_fork(const struct process *process);
 void cgroup_note_exit(const struct process *process);
 void cgroup_note_reap(const struct process *process);

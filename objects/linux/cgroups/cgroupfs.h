@@ -15,8 +15,8 @@ extern const struct inode_operations cgroupfs_operations;
 /* For the fuzzer: moves all processes to the root group and removes all others. */
 void cgroupfs_reset(void);
 
-/* Whether `who` may move a process between these groups: 0, -EACCES, or -EBUSY: `to` has handed
- * its memory to its children. */
+/* Whether `who` may move a process between these groups: 0, -EACCES, or -EBUSY: `to` has enabled
+ * the memory controller for its children. */
 int64_t cgroupfs_may_move(const struct credentials *who, const struct cgroup *from,
                           const struct cgroup *to);
 /* The group of a file descriptor, for CLONE_INTO_CGROUP. 0, -EBADF, or as cgroupfs_may_move. */

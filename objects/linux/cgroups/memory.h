@@ -20,7 +20,7 @@ struct memory_events {
     uint64_t oom, oom_kill, oom_group_kill;
 };
 
-/* In bytes, with the groups below. */
+/* Sizes are in bytes, and include descendants. */
 struct cgroup_memory {
     uint64_t current, peak, of[CHARGES_MAX];
     uint64_t max, oom_group;
@@ -36,7 +36,7 @@ bool memcg_counts(const struct inode *inode);
 uint64_t memcg_take_page(struct inode *inode, uint64_t number);
 /* The charge of `from` moves to `to`, which has none. False: there is no memory. */
 bool memcg_migrate(uint64_t from, uint64_t to);
-/* The frame has become free. */
+/* Call when the frame is freed. */
 void memcg_uncharge(uint64_t frame);
 
 /* The caller's group, or the nearest above it, that has no room for a page. NULL: none. */
@@ -44,9 +44,9 @@ struct cgroup *memcg_find_full(void);
 /* Adds to memory.events of the group and of those above it. */
 void memcg_note(struct cgroup *group, struct memory_events events);
 
-/* The group ends, and its parent pays for what it has left. O(frames) if there are any. */
+/* Moves a dying group's charges to its parent. O(frames) if there are any. */
 void memcg_reparent(const struct cgroup *group);
-/* The last group besides the root has ended. */
+/* Frees the table of frame owners, once only the root group remains. */
 void memcg_free_owners(void);
 
 #endif

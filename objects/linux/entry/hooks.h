@@ -30,7 +30,7 @@ struct syscall_hooks {
     void (*close)(const struct file *file);
     /* The process asks for private, writable, anonymous memory. False: the call gets none. */
     bool (*may_map)(uint64_t bytes);
-    /* Unmapping has freed so much memory. */
+    /* Unmapping has freed `bytes`. */
     void (*unmapped)(uint64_t bytes);
     /* The process is about to be marked as ending. This one may run in any task, or in none. */
     void (*ending)(struct process *process);

@@ -1,8 +1,7 @@
 /* Saved user registers (Linux's pt_regs), and entry to and exit from the Linux layer.
  *
  * `syscall` arrives at entry_call, a timer tick at entry_tick, a fault at entry_fault. Each saves
- * the registers on the thread's own stack, calls entry_on_..., and resumes the program from
- * them. */
+ * the registers on the thread's own stack, calls entry_on_..., and restores them. */
 #ifndef OBJECTS_LINUX_ENTRY_REGISTERS_H
 #define OBJECTS_LINUX_ENTRY_REGISTERS_H
 
@@ -16,7 +15,7 @@
 
 #define FLAG_TRAP 0x100ull
 #define FLAG_DIRECTION 0x400ull
-#define FLAGS_OF_PROGRAMS 0x40dd5ull /* that a signal handler or a tracer may change */
+#define FLAGS_OF_PROGRAMS 0x40dd5ull /* bits that a signal handler or a tracer may change */
 #define FLAGS_ALWAYS 0x202ull
 
 #define CALLS 512 /* above every system call number */
@@ -43,12 +42,12 @@ extern const char entry_call, entry_tick, entry_fault;
 extern const char entry_again;
 #define ENTRY_AREA_BYTES 2784
 extern const char world_code_first, world_code_end;
-/* Around the load of kernel_probe. */
+/* These labels enclose the load instruction of kernel_probe. */
 extern const char kernel_probe_first, kernel_probe_end;
 
 /* The end of the stack that the next entry uses. */
 extern uint64_t entry_stack;
-/* Of the world's own memory in the near window: stacks behind it are programs'. */
+/* The end of the world's own memory in the near window. Stacks above it are programs'. */
 extern uint64_t entry_memory_end;
 /* Bytes of xsave's area; 0: the processor, or its kernel, has only fxsave's registers. */
 extern uint64_t entry_xsave;

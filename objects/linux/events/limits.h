@@ -2,14 +2,14 @@
 #ifndef OBJECTS_LINUX_EVENTS_LIMITS_H
 #define OBJECTS_LINUX_EVENTS_LIMITS_H
 
-#define WATCHERS_MAX 128       /* as Linux has it for a user */
-#define WATCHES_MAX 524288     /* editors ask for as many */
-#define WATCH_EVENTS_MAX 16384 /* that wait for a watcher, as on Linux */
-/* Of all epolls, one for each page of the world within these bounds: a call may visit all. */
+#define WATCHERS_MAX 128       /* inotify instances: Linux's limit per user */
+#define WATCHES_MAX 524288     /* inotify watches: editors ask for this many */
+#define WATCH_EVENTS_MAX 16384 /* queued per instance, as on Linux */
+/* Watches in all epolls: one per page of the world, within these bounds. A call may scan all. */
 #define EPOLL_WATCHES_MIN 65536
 #define EPOLL_WATCHES_MAX 1048576
-#define EPOLLS_NESTED_MAX 4 /* below an epoll, one in another, as on Linux */
+#define EPOLLS_NESTED_MAX 4 /* Linux's EP_MAX_NESTS */
 
-#define FDINFO_LINES_MAX 1024 /* of watches: the file is made in one turn */
+#define FDINFO_LINES_MAX 1024 /* watches listed: the file is generated without yielding */
 
 #endif

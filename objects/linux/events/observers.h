@@ -10,10 +10,10 @@ struct task;
 enum observer_kind { OBSERVER_TASK, OBSERVER_EPOLL, OBSERVER_LISTENER };
 
 struct observer {
-    struct observer *next, **link; /* of the same file; NULL: of none */
+    struct observer *next, **link; /* the file's list; NULL: not linked */
     struct file *file;
     enum observer_kind kind;
-    struct task *task; /* of the first kind: it is woken */
+    struct task *task; /* the task to wake, for OBSERVER_TASK */
 };
 
 /* An observed file's link in that index. */

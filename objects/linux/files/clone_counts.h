@@ -1,7 +1,7 @@
-/* Counts, for each frame, the pages of files that have it besides the first (ioctl_ficlone(2)).
+/* Counts, for each frame, the additional file pages that share it (ioctl_ficlone(2)).
  *
- * A frame's count of users (memory/frames.h) cannot say that, because it includes mappings. The
- * counts take memory only near frames that are cloned. Only pages.c uses them. */
+ * The reference count (memory/frames.h) cannot serve, because it includes mappings. The counts take
+ * memory only near cloned frames. Only pages.c uses them. */
 #ifndef OBJECTS_LINUX_FILES_CLONE_COUNTS_H
 #define OBJECTS_LINUX_FILES_CLONE_COUNTS_H
 

@@ -1,4 +1,4 @@
-/* Gives back the pages of large files in pieces, so that other threads run meanwhile. */
+/* Frees the pages of large files in chunks, so that other threads run meanwhile. */
 #ifndef OBJECTS_LINUX_FILES_DROPPING_H
 #define OBJECTS_LINUX_FILES_DROPPING_H
 
@@ -8,15 +8,15 @@
 struct inode;
 struct pages;
 
-/* For a caller that cannot pause: takes all of `pages`, which is empty afterwards. False: they are
- * few, or there is no memory to note them; they stay as they are. */
+/* For a caller that cannot yield: queues all pages for freeing, and empties `pages`. False, with no
+ * change: there are only a few, or out of memory. */
 bool dropping_defer(struct pages *pages);
-/* In each round of the scheduler: gives back one piece of what no task is at work on, unless the
- * node throttles writers. Returns when to call it again at the latest. */
+/* In each scheduler round: frees one chunk that no task is working on, unless the node throttles
+ * writers. Returns the next deadline. */
 uint64_t dropping_poll(uint64_t now_ns);
 bool dropping_is_due(void);
-/* From a task that may pause, at the end of a system call or of the task: gives back what it has
- * deferred, so that its next call finds the memory free. A live update leaves that to the scheduler. */
+/* At the end of a system call or task: frees what the task deferred, so that its next call finds
+ * the memory free. Yields. A live update leaves the rest to the scheduler. */
 void dropping_finish(void);
 
 /* Shrink the file to `bytes`, or punch out pages [first, end), leaving the last chunk to the

@@ -31,13 +31,13 @@ int64_t number_set(struct process *process, int number, struct file *file, bool 
 /* Frees the descriptor and returns its reference. NULL: not open. */
 struct file *number_take(struct process *process, int number);
 
-/* The one that it uses: see namespaces/context.h. */
+/* The table in use, which may be shared (namespaces/context.h). */
 const struct fdtable *fdtable_of(const struct process *process);
 /* NULL: not open. */
 struct file *fdtable_file(const struct fdtable *table, int number);
-/* A new table has the same files. False: there is no memory, and it has none. */
+/* Initializes `table` as a copy. False: out of memory or file references; it is then empty. */
 bool fdtable_copy(struct fdtable *table, const struct fdtable *from);
-/* Once all files are closed. */
+/* All files must be closed first. */
 void fdtable_free(struct process *process);
 
 #endif

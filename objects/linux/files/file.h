@@ -45,7 +45,7 @@ struct file_operations {
 struct file {
     const struct file_operations *kind;
     unsigned references;
-    uint32_t flags; /* O_ACCMODE, O_NONBLOCK, O_APPEND */
+    uint32_t flags; /* access mode and status flags, as for F_GETFL */
     uint64_t position;
     struct inode *inode;     /* NULL: an anonymous file */
     void *state;             /* Linux's private_data */
@@ -57,9 +57,9 @@ struct file {
     uint64_t read_timeout_ns, write_timeout_ns; /* 0: no timeout */
     bool no_sigpipe;
     struct listener *listener; /* for signal-driven I/O; may be NULL */
-    struct mount *mount;       /* by which it was opened; NULL: by none */
-    uint64_t due_search;       /* of an epoll: the last search for its due time, */
-    uint64_t found_due_ns;     /* ... and what that found */
+    struct mount *mount;       /* the mount it was opened through, or NULL */
+    uint64_t due_search;       /* epoll: the last search for its due time */
+    uint64_t found_due_ns;     /* the cached result of that search */
 };
 
 struct user_iovec {
@@ -75,7 +75,7 @@ void file_release(struct file *file);
 struct file *file_of(int number);
 struct file *file_or_path_of(int number);
 bool file_is_path(const struct file *file);
-/* By its access mode. Mode 3 allows neither reading nor writing. */
+/* Checks the access mode. Mode 3 allows neither reading nor writing. */
 bool file_allows(const struct file *file, bool writes);
 /* Whether it counts in its inode's `writers`. */
 bool file_is_writer(const struct file *file);
@@ -83,13 +83,14 @@ bool file_is_writer(const struct file *file);
 struct inode *file_inode(struct file *file);
 /* As file_inode, with the mount. 0, -ENOMEM, or -EBADF: `file` is NULL. */
 int64_t file_location(struct file *file, struct path *location);
-/* Returns the lowest free descriptor >= `least`, -EMFILE or -ENFILE. Takes the reference. */
+/* Returns the lowest free descriptor >= `least`, -EMFILE, -ENFILE, or -ENOMEM (also for a NULL
+ * `file`). Consumes the reference, even on failure. */
 int64_t file_install_fd(struct file *file, int least, bool cloexec);
-/* The process gives up a descriptor of it, and with that its record locks. */
+/* Call when the process closes a descriptor: drops its record locks and calls `flush`. */
 void file_leave(struct file *file, const struct process *process);
 void files_close_all(struct process *process);
 void files_close_for_exec(struct process *process);
-/* From a task that ends. If it is its process's last, the files are closed while others run. */
+/* In a process's last exiting task: closes the files of an unshared table. May yield. */
 void files_close_for_exit(void);
 
 /* Transfer to and from user memory, blocking if the file's flags allow it. */
@@ -103,14 +104,14 @@ int64_t iovecs_import(uint64_t at, int64_t count, struct user_iovec **iovecs);
 int64_t ioctl_put_int(uint64_t argument, int32_t value);
 /* Keeps the file open until the call ends, whoever closes it. A call can hold two files. */
 void file_hold(struct file *file);
-/* A call has moved `moved` more bytes, `done` in all. After each READ_CHUNK_BYTES others run, while
- * the file is held. False: the task is to end. */
+/* Call after transferring `moved` more bytes, `done` in all. May hold the file and yield, every
+ * READ_CHUNK_BYTES or sooner for a character device. False: the task must exit. */
 bool file_pause(struct file *file, uint64_t done, uint64_t moved);
-/* Wait for an event while others may close the file. 0, or a negative error number. */
+/* Holds the file and calls task_wait. 0, -ERESTARTSYS, or -EAGAIN under RWF_NOWAIT. */
 int64_t file_wait(struct file *file, const void *what, uint64_t deadline_ns);
 /* Waits until the file's observers are notified of a change. */
 int64_t file_wait_for_change(struct file *file, uint64_t deadline_ns);
-/* The call has ended: files that it waited for may be closed. */
+/* Drops the references of file_hold, at the end of a system call. */
 void files_release_held(struct task *task);
 uint64_t file_deadline(uint64_t timeout_ns);
 unsigned file_ready(struct file *file);

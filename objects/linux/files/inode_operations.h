@@ -17,9 +17,9 @@ struct path;
 struct inode_operations {
     /* Brings the entries of a directory up to date. Nobody else adds any. */
     void (*list)(struct inode *dir);
-    /* Comes with `list`, and does that at least for one name. */
+    /* Required with `list`: refreshes at least the entry `name`. */
     void (*lookup)(struct inode *dir, const char *name);
-    /* What open(2) gives, unless the inode has a `device`. */
+    /* The operations of an opened file, unless the inode has a `device`. */
     const struct file_operations *kind;
     /* The text of a symbolic link. Returns its bytes, or a negative error number. */
     int64_t (*read_link)(const struct inode *link, char *text, size_t bytes_max);

@@ -1,7 +1,5 @@
-/* The kernel log that dmesg shows: syslog(2) and /dev/kmsg.
- *
- * It keeps the last KMSG_RECORDS messages of the Linux layer, and of who writes to the device.
- * Reading needs CAP_SYSLOG, as with kernel.dmesg_restrict = 1. */
+/* The kernel log that dmesg shows: syslog(2) and /dev/kmsg. It keeps the last KMSG_RECORDS
+ * messages. Reading needs CAP_SYSLOG, as with kernel.dmesg_restrict = 1. */
 #ifndef OBJECTS_LINUX_FILES_KMSG_H
 #define OBJECTS_LINUX_FILES_KMSG_H
 

@@ -15,10 +15,10 @@
 
 struct probe;
 
-/* Zeros: there is no page. */
+/* A zeroed struct is empty. */
 struct pages {
     uint64_t root;  /* a table, or the only page; 0: there is nothing */
-    uint64_t count; /* of pages that are there */
+    uint64_t count; /* allocated pages */
     uint32_t levels;
     bool may_have_clones; /* it was the source or the target of a clone */
     bool has_stale_tail;  /* the bytes after the end of the file are still to be cleared */
@@ -31,8 +31,7 @@ uint64_t pages_find(const struct pages *pages, uint64_t number);
 uint64_t pages_find_resident(const struct pages *pages, uint64_t number, struct probe *probe);
 /* As pages_find, but a hole gets a page of zeros. 0: there is no memory. */
 uint64_t pages_take(struct pages *pages, uint64_t number);
-/* Page `to` gives up its frame for that of page `from`, which is no hole. False: there is no
- * memory, and no page has changed. */
+/* Makes page `to` share the frame of `from`, not a hole. False: out of memory, no page changed. */
 bool pages_clone(struct pages *target, uint64_t to, struct pages *source, uint64_t from);
 /* Whether another page, of any file, has this frame of `pages` too. False for frame 0. */
 bool pages_is_cloned(const struct pages *pages, uint64_t frame);
@@ -40,11 +39,11 @@ bool pages_is_cloned(const struct pages *pages, uint64_t frame);
 uint32_t pages_mapping_count(const struct pages *pages, uint64_t frame);
 /* Gives a cloned page a copy of its frame, and returns that. 0: there is no memory. */
 uint64_t pages_unshare(struct pages *pages, uint64_t number);
-/* Pages from `first` to before `end` become holes; `end` PAGES_NONE: all behind `first`. */
+/* Punches a hole over pages [first, end). `end` may be PAGES_NONE. */
 void pages_drop(struct pages *pages, uint64_t first, uint64_t end);
 /* Drops one page that is neither a hole nor cloned. The tables above it stay. */
 void pages_drop_one(struct pages *pages, uint64_t number);
-/* The first page from `number` on that is there. PAGES_NONE: there is none. */
+/* The first allocated page >= `number`, or PAGES_NONE. */
 uint64_t pages_next(const struct pages *pages, uint64_t number);
 /* The number of the `count`th page from the end, where a table counts as a page too. 0: there are
  * no more than that, or all fit one table. */
@@ -52,7 +51,7 @@ uint64_t pages_tail(const struct pages *pages, uint64_t count);
 /* Visits the pages from *number to before `end`, and their tables. False: the visitor has stopped,
  * and *number is where to continue. */
 bool pages_visit(struct pages *pages, uint64_t *number, uint64_t end, frame_visitor *visit);
-/* How many are there. A cloned frame counts once. */
+/* Frames used by all files, without and with their tables. A cloned frame counts once. */
 uint64_t pages_of_all_files(void);
 uint64_t pages_with_tables(void);
 

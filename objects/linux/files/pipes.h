@@ -11,13 +11,13 @@ struct pipe;
 
 /* Creates a pipe with one reader and one writer. NULL: out of memory. */
 struct pipe *pipe_new(void);
-/* For a pipe that is refilled once in each epoch: what only passes through is then not replicated. */
+/* Zeroes data once read, so that data that passes through within one epoch is not replicated. */
 void pipe_zero_when_read(struct pipe *pipe);
-/* Bytes taken, 0 at the end, or -EAGAIN. */
+/* Reads. Returns the byte count, 0 at end of file, or -EAGAIN. */
 int64_t pipe_take(struct pipe *pipe, void *buffer, size_t bytes);
 /* As pipe_take, without consuming. */
 int64_t pipe_peek(const struct pipe *pipe, void *buffer, size_t bytes);
-/* Bytes put, -EAGAIN, -EPIPE or -ENOMEM. */
+/* Writes. Returns the byte count, -EAGAIN, -EPIPE or -ENOMEM. */
 int64_t pipe_put(struct pipe *pipe, const void *data, size_t bytes);
 size_t pipe_room(const struct pipe *pipe);
 /* Preallocates, so that writing `bytes` (up to pipe_room) needs no memory. False: out of memory. */

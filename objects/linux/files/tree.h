@@ -69,7 +69,7 @@ struct dentry {
 
 /* The result of a path lookup. */
 struct path_lookup {
-    struct inode *dir;   /* the parent; NULL for the root or an anonymous inode */
+    struct inode *dir;   /* the parent; NULL for the root, or after a magic link */
     struct inode *inode; /* NULL: the last component does not exist */
     struct mount *dir_mount, *mount;
     bool is_dot; /* the last name is `.` or `..` */
@@ -96,7 +96,7 @@ struct search {
 void tree_init(void);
 struct inode *tree_root(void);
 
-/* 0, or a negative error number. */
+/* Resolves `path`. 0, even if only the last component is missing, or -errno. */
 int64_t tree_search(const struct search *search, const char *path, struct path_lookup *lookup);
 /* A lookup for the Linux layer itself, under the world's root. */
 int64_t tree_find(struct inode *from, const char *path, bool follow, struct path_lookup *lookup);
@@ -117,14 +117,14 @@ void tree_exchange(const struct path_lookup *one, const struct path_lookup *othe
 
 /* Creates the parents of `path`. 0 or -errno: -EACCES where only the Linux layer makes files. */
 int64_t tree_make_directories(const char *path);
-/* Creates a file and its parents for the Linux layer. Replaces what exists, unless both are
- * directories. NULL: out of memory, or an impossible path. */
+/* Creates a file and its parents for the Linux layer. Replaces a non-directory; returns an existing
+ * directory if `mode` asks for one. NULL: no space, or an impossible path. */
 struct inode *tree_make(const char *path, uint32_t mode, const void *data, size_t bytes);
 
 /* Writes the path from `root`, or from the top if outside it, like d_path; an unlinked file gets
  * `(deleted)`. Returns the length without the NUL; 0: no path, or too long. */
 size_t path_format(struct path root, struct path location, char *path, size_t bytes_max);
-/* From the world's root, by the oldest mount that leads there. */
+/* As path_format, from the world's root through the oldest mount that reaches the inode. */
 size_t inode_path(const struct inode *inode, char *path, size_t bytes_max);
 /* True for `top` itself too. inode_is_within ignores mounts. */
 bool path_is_within(struct path location, struct path top);
@@ -146,7 +146,7 @@ bool directory_has_room(const struct inode *dir, const char *name);
 void directory_note_name(const struct inode *dir, const char *name, struct inode *inode);
 /* Returns the first dentry with a higher number. */
 struct dentry *directory_after(struct inode *dir, uint64_t number);
-/* The next one of its volume in preorder that is not below it. NULL: there is none. */
+/* The volume's next dentry in preorder, skipping this one's subtree. NULL: none. */
 struct dentry *dentry_after_subtree(const struct dentry *dentry);
 /* Where compaction's walk continues. It moves on when that entry is removed. */
 struct dentry **directory_cursor(void);
@@ -161,12 +161,12 @@ void directory_remove(struct inode *dir, const char *name);
 
 /* -- inode.c: inodes and their content -- */
 
-/* Creates an anonymous inode with one reference. NULL: out of memory. */
+/* Creates an inode with no link or reference; the caller adds one. NULL: out of memory. */
 struct inode *inode_new(uint32_t mode);
-/* Frees it if it has no use any more. */
+/* Frees the inode if `nlink` and `open_count` are 0. Decrements neither. Accepts NULL. */
 void inode_release(struct inode *inode);
 void inode_touch(struct inode *inode); /* marks it as modified now */
-/* Updates atime by the relatime rule: on the first read after a change, and once a day. */
+/* Updates atime on the first read after a change: relatime, but without its daily update. */
 void inode_note_access(struct inode *inode);
 uint64_t inode_now_ns(void); /* the clock for file timestamps (stat.c) */
 
@@ -178,8 +178,8 @@ size_t inode_write(struct inode *inode, uint64_t at, const void *from, size_t by
 bool inode_resize(struct inode *inode, uint64_t bytes);
 /* Clears stale bytes after the end of a cloned file (ficlone.h). False: there is no memory. */
 bool inode_clear_tail(struct inode *inode);
-/* The frame of one of its pages, which all share who map it. Only with `make` may it be written: a
- * hole gets a frame, and a cloned page a copy. 0: there is none, or no memory. */
+/* Returns a page's frame, which all mappings share. It may be written only with `make`, which fills
+ * a hole and copies a cloned page. 0: a hole, or no space. */
 uint64_t inode_page(struct inode *inode, uint64_t number, bool make);
 /* That page is a hole, and its volume has no room for it. */
 bool inode_lacks_room(const struct inode *inode, uint64_t number);

@@ -10,7 +10,7 @@
 struct attribute {
     struct attribute *next;
     size_t bytes;
-    char *value; /* behind the name */
+    char *value; /* stored after the name */
     char name[];
 };
 

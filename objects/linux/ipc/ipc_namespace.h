@@ -7,14 +7,14 @@
 
 struct volume;
 
-#define IPC_NAMESPACE_GONE UINT16_MAX /* of a segment that is still attached; nobody finds it */
+#define IPC_NAMESPACE_GONE UINT16_MAX /* tags an attached segment whose namespace is gone */
 
 /* 0 or -ENOMEM. Fewer than NAMESPACES_MAX exist. */
 int64_t ipc_namespace_new(void **content);
-/* With all its objects. */
+/* Also removes its IPC objects. */
 void ipc_namespace_free(void *content);
 
-/* Of the caller's namespace: its number, 0 for the first; its POSIX message queues. */
+/* The caller's namespace: its number (0 for the initial one), and its POSIX message queues. */
 uint32_t ipc_namespace_number(void);
 struct volume *ipc_namespace_queues(void);
 

@@ -30,8 +30,7 @@ struct ipc_ids {
 /* Look up a key, as for shmget. 0 with *found NULL: create one. -ENOENT, -EEXIST, -EACCES. */
 int64_t ipc_ids_find(const struct ipc_ids *table, int32_t key, int flags,
                      struct kern_ipc_perm **found);
-/* After ipc_ids_find, if there are fewer than IPC_IDS_MAX. It is borrowed until ipc_ids_remove. Returns
- * its number. */
+/* Call after ipc_ids_find, with a slot free. Borrows `perm` until removal. Returns its id. */
 int64_t ipc_ids_add(struct ipc_ids *table, struct kern_ipc_perm *perm, int32_t key, int flags);
 void ipc_ids_remove(struct ipc_ids *table, const struct kern_ipc_perm *perm);
 /* Look up by id, or by index. NULL: not found. */
@@ -40,7 +39,7 @@ void *ipc_ids_at(const struct ipc_ids *table, int place);
 /* Iterate: returns the first object at or after *place, and advances that. NULL at the end. */
 void *ipc_ids_next(const struct ipc_ids *table, uint64_t *place);
 uint32_t ipc_ids_count(const struct ipc_ids *table);
-/* Like ipc_ids_next, in any namespace, which that object leaves. The caller removes it. */
+/* As ipc_ids_next, but detaches the object from `namespace`. The caller removes it. */
 void *ipc_ids_take_next(const struct ipc_ids *table, uint32_t namespace, uint64_t *place);
 /* What IPC_INFO returns. */
 int64_t ipc_ids_last_place(const struct ipc_ids *table);
@@ -59,7 +58,7 @@ static inline uint32_t ipc_perm_mode(const struct kern_ipc_perm *perm)
     return perm->mode & UINT16_MAX;
 }
 
-/* shm.c, sem.c, msg.c: as by IPC_RMID, all of the namespace with this number. */
+/* Apply IPC_RMID to all objects of the namespace (shm.c, sem.c, msg.c). */
 void segments_remove_all(uint32_t namespace);
 void semaphores_remove_all(uint32_t namespace);
 void msg_queues_remove_all(uint32_t namespace);

@@ -2,21 +2,20 @@
 #ifndef OBJECTS_LINUX_IPC_LIMITS_H
 #define OBJECTS_LINUX_IPC_LIMITS_H
 
-#define IPC_IDS_MAX 32000 /* of each kind, as on Linux; places that were never used cost nothing */
+#define IPC_IDS_MAX 32000 /* objects per kind, as on Linux; untouched slots cost nothing */
 #define SEGMENTS_MAX 4096 /* SHMMNI, as on Linux */
 #define SEGMENT_BYTES_MAX (UINT64_MAX - (1u << 24)) /* SHMMAX, as on Linux */
-#define IPC_IDS_PART_LINES 64 /* of a file in /proc/sysvipc that are made at a time */
+#define IPC_IDS_PART_LINES 64                       /* lines of /proc/sysvipc generated at a time */
 
-#define SEMAPHORES_MAX 32000         /* in a set, as Linux has it */
+#define SEMAPHORES_MAX 32000         /* SEMMSL, as on Linux */
 #define SEMAPHORES_ALL_MAX 262144    /* 4 MiB; PostgreSQL takes one for each client */
-#define SEMAPHORE_OPERATIONS_MAX 500 /* in a call, as on Linux */
+#define SEMAPHORE_OPERATIONS_MAX 500 /* SEMOPM, as on Linux */
 #define SEMAPHORE_VALUE_MAX 32767    /* SEMVMX, as on Linux */
-/* For SEM_UNDO, of all processes. The end of each process searches all records, so each counts as
- * so many bytes more than it has. */
+/* All SEM_UNDO records. Every exit scans them, so each is charged UNDO_RECORD_BYTES extra. */
 #define UNDO_ALL_BYTES_MAX (8u << 20)
 #define UNDO_RECORD_BYTES 128
 
-#define MESSAGE_BYTES_MAX 8192              /* of either kind of queue, as on Linux */
+#define MESSAGE_BYTES_MAX 8192              /* System V and POSIX default, as on Linux */
 #define MESSAGES_BYTES_USUAL 16384          /* MSGMNB; root may raise it */
 #define MESSAGES_ALL_BYTES_MAX (8u << 20)   /* in all queues: 512 full ones */
 #define QUEUES_MAX 256                      /* POSIX queues, as on Linux; root may have more */

@@ -2,6 +2,6 @@
 #ifndef OBJECTS_LINUX_LIB_LIMITS_H
 #define OBJECTS_LINUX_LIB_LIMITS_H
 
-#define TEXT_BYTES_MAX (16u << 20) /* of one file of /proc: a process with all its regions */
+#define TEXT_BYTES_MAX (16u << 20) /* per /proc file: fits all mappings of a process */
 
 #endif

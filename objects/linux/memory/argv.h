@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Zeros: none yet. */
+/* A zeroed struct is empty. */
 struct argv {
     char *text;
     size_t bytes, room;

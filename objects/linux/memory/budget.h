@@ -12,25 +12,25 @@ struct threads_hooks;
 
 /* Called at first boot, before any thread or malloc. Stops a world that is too small. */
 void budget_init(const struct threads_hooks *hooks);
-/* From the scheduler: takes what the world has grown by, and what only lost sockets hold. */
+/* Called by the scheduler: if the world has grown, turns the new memory into frames. */
 void budget_poll(void);
-/* Whole pages of zeros for the world's own use, never released. NULL: there is no memory. */
+/* Allocates zeroed pages for the world's own use. NULL: out of memory. */
 void *budget_take(uint64_t bytes);
 /* Adds stacks for sessions, if the world was created without them and is large enough. */
 void budget_add_session_stacks(void);
 /* How many processes, and threads of programs, the world's size allows. */
 unsigned budget_processes_max(void);
 unsigned budget_threads_max(void);
-/* Makes room for `spare` more threads, as far as that limit and free frames allow. */
+/* Allocates stacks until `spare` are unused, as far as that limit and free frames allow. */
 void budget_add_stacks(unsigned spare);
-/* From the scheduler, when `thread` has ended: such a stack is given back if enough are left. */
+/* Frees an exited thread's stack, if it came from frames and over STACKS_SPARE are unused. */
 void budget_release_stack(struct thread *thread);
 
 /* Anonymous pages of all programs, with their page tables. */
 uint64_t budget_program_frames(void);
-/* How many more the owner's bound allows, if it is raised by `extra`. UINT64_MAX: there is none. */
+/* Frames left under the owner's limit for programs plus `extra`. UINT64_MAX: no limit is set. */
 uint64_t budget_program_allowance(uint64_t extra);
-/* How many more programs can have now, and how many they could have without any file. */
+/* Frames that programs can still allocate, and their maximum if there were no files. */
 uint64_t budget_program_room(void);
 uint64_t budget_program_frames_max(void);
 

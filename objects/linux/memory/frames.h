@@ -13,10 +13,9 @@
 #define PAGE_BYTES 4096ull
 #define PAGE_UP(bytes) (((uint64_t)(bytes) + PAGE_BYTES - 1) & ~(PAGE_BYTES - 1))
 
-/* All from `base` on, which reads as zero; `end` is ABI_WORLD_BASE plus the world's size. A
- * thousandth of it counts the users. */
+/* Manages the zeroed memory [base, end). A thousandth of it holds the reference counts. */
 void frames_init(uint64_t base, uint64_t end);
-/* Up to `end` from now on. False: that is too little more to be used; nothing has changed. */
+/* Extends the memory to `end`. False: the increase is too small to yield any frame. */
 bool frames_grow(uint64_t end);
 
 /* Allocates contiguous zeroed frames for a file, with one reference each. 0: no room; the last
@@ -40,8 +39,7 @@ bool frame_is_reserved(uint64_t frame);
 /* Drops one reference to each. */
 void frames_release(uint64_t first, uint64_t count);
 
-/* For compaction: addresses of frames. Each range is within frames_compactable(), and begins and ends
- * a multiple of 2 MiB behind its start. */
+/* For compaction: addresses in frames_compactable(), at multiples of 2 MiB from its start. */
 struct frame_range {
     uint64_t first, end;
 };
@@ -50,13 +48,13 @@ struct frame_range {
 struct frame_range frames_compactable(void);
 uint64_t frames_free_in(struct frame_range range);
 bool frames_have_run(struct frame_range range, uint64_t count);
-/* The lowest free frame elsewhere. 0: there is none. */
+/* Allocates the lowest free frame outside the range. 0: there is none. */
 uint64_t frames_take_outside(struct frame_range range);
-/* Of the free frames in frames_compactable(). */
+/* The length of the longest free run in frames_compactable(). */
 uint64_t frames_longest_run(void);
 
-/* Called for each frame of a file or a space, for a table before it is read. It may put a copy in
- * the place of a frame that is not pinned. */
+/* Called for each frame of a file or a space, and for each table before it is read. It may replace
+ * an unpinned frame with a copy. */
 enum frame_visit { VISIT_CONTINUE, VISIT_SKIP, VISIT_STOP };
 typedef enum frame_visit frame_visitor(uint64_t *frame, bool is_table, bool is_pinned);
 

@@ -9,8 +9,7 @@
 void kernel_use_space(uint64_t root);
 /* Invalidates these pages of the current space after their entries change, like a TLB flush. */
 void kernel_forget(uint64_t at, uint64_t bytes);
-/* These pages of the heap read as zero and hold no memory. Returns how many bytes of them were done:
- * the kernel takes them in steps. 0: it cannot. */
+/* Discards pages, like MADV_DONTNEED. Returns the bytes done, which may be fewer; 0: failure. */
 uint64_t kernel_discard(uint64_t at, uint64_t bytes);
 /* Loads one byte. Returns 0, or ABI_FAULT_MISS or ABI_FAULT_LOST in place of waiting for its page.
  * Defined in entry/entry.S. */

@@ -4,14 +4,14 @@
 
 #include <assert.h>
 
-#define REGIONS_MAX 65530u    /* of a space, unless vm.max_map_count is set; as on Linux */
-#define REGIONS_HEIGHT_MAX 30 /* of a tree: 1.44 times the logarithm of how many there are */
+#define REGIONS_MAX 65530u    /* per space: vm.max_map_count's default, as on Linux */
+#define REGIONS_HEIGHT_MAX 30 /* bound on a region tree's height: 1.44 log2(regions) */
 
-#define REGIONS_ALL_MAX (1u << 20) /* of all spaces: truncating a file goes through them */
+#define REGIONS_ALL_MAX (1u << 20) /* in all spaces: truncating a file scans them */
 
 #define PAGES_AHEAD 16       /* mapped per fault: most programs touch them soon */
-#define DISCARD_PAGES_MIN 64 /* in a row, that are worth a call: few are soon taken again */
-#define FRAMES_KEPT_SHARE 16 /* 1/16 of all frames is for programs' pages: full files end none */
+#define DISCARD_PAGES_MIN 64 /* shortest run discarded at once; others are soon reused */
+#define FRAMES_KEPT_SHARE 16 /* 1/16 is kept for programs, so files cause no OOM kill */
 
 /* Root's reserve of frames: enough for some logins and the 2 MiB of a live update. */
 #define FRAMES_RESERVED_SHARE 32
@@ -19,74 +19,72 @@
 #define FRAMES_RESERVED_MAX 4096u
 #define FRAMES_RELIEF_SHARE 64 /* a shortage ends when files can take 1/64 of all frames again */
 
-#define FRAMES_SHARED_MAX (4ull << 20) /* 16 GiB: a larger world keeps back no more than this one */
-#define LARGE_FILE_PAGES 64 /* from here on, a file that grows gets groups of frames to itself */
+#define FRAMES_SHARED_MAX (4ull << 20) /* 16 GiB: these shares grow no further */
+#define LARGE_FILE_PAGES 64            /* a file of this size gets groups of frames to itself */
 
-/* Of the sweep (sweep.h). */
+/* The sweep (sweep.h). */
 #define SWEEP_QUIET_NS 250000000ull
-#define SWEEP_DELAY_NS_MAX 10000000000ull /* a busy world seldom discards what it takes again */
+#define SWEEP_DELAY_NS_MAX 10000000000ull /* long, as a busy world soon reuses frames */
 #define SWEEP_STEP_NS 5000000ull
-#define SWEEP_STEP_PAGES 256u   /* a step ends with the section in which it has discarded these */
-#define SWEEP_STEP_SECTIONS 16u /* ... or when it has read the counts of so many */
+#define SWEEP_STEP_PAGES 256u   /* a step stops after the section that reaches this */
+#define SWEEP_STEP_SECTIONS 16u /* sections scanned per step */
 
-/* Of compaction (compaction.h). Looking at a page costs 1, about 50 ns under emulation. */
+/* Compaction (compaction.h). Examining a page costs 1, about 50 ns under emulation. */
 #define COMPACT_WINDOW_PAGES 2048u      /* emptied by one walk of all files and spaces */
 #define COMPACT_RUN_PAGES_MAX 4097u     /* the largest table of file descriptors */
-#define COMPACT_SPARSE_SHARE 8          /* windows with so much free come first */
-#define COMPACT_WINDOWS_MAX 64u         /* that are tried for one run, */
-#define COMPACT_DEFER_NS 10000000000ull /* ... and the pause if that was in vain */
-#define COMPACT_CALL_COST (4 << 20)     /* that an allocation waits for */
-#define COMPACT_STEP_COST (1 << 15)     /* of a step in the background */
+#define COMPACT_SPARSE_SHARE 8          /* windows at least 1/8 free are tried first */
+#define COMPACT_WINDOWS_MAX 64u         /* windows tried for one run */
+#define COMPACT_DEFER_NS 10000000000ull /* back-off after they all failed */
+#define COMPACT_CALL_COST (4 << 20)     /* work that an allocation waits for */
+#define COMPACT_STEP_COST (1 << 15)     /* work per background step */
 #define COMPACT_STEP_NS 5000000ull
-#define COMPACT_COST_OF_TABLE 16 /* or of a file */
+#define COMPACT_COST_OF_TABLE 16 /* also the cost of a file */
 #define COMPACT_COST_OF_MISS 256
 #define COMPACT_COST_OF_MOVE 512
 
-/* Of the own heap (own_heap.h). */
-#define OWN_BLOCK_BYTES_MAX (64u << 20)     /* beyond its arena: the longest text of /proc fits */
-#define OWN_HEAP_RELIEF_BYTES (256 << 10)   /* a shortage ends when so much was freed */
-#define OWN_HEAP_LEAD_BYTES_MAX (16u << 20) /* of growth that is remembered against one user */
+/* The Linux layer's heap (own_heap.h). */
+#define OWN_BLOCK_BYTES_MAX (64u << 20)     /* outside the arena; fits any /proc file */
+#define OWN_HEAP_RELIEF_BYTES (256 << 10)   /* freeing this much ends a shortage */
+#define OWN_HEAP_LEAD_BYTES_MAX (16u << 20) /* heap growth attributed to one user */
 
-/* What a call does before others run: some milliseconds under emulation. */
-#define CHUNK_TABLES 32u        /* page tables, of 512 pages each, that it goes through */
-#define CHUNK_REGIONS 256u      /* that it changes */
-#define CHUNK_PAGES 256u        /* that it brings, and the kernel notes as written */
-#define CHUNK_LOOKUPS 8192u     /* of pages or arguments in a program's memory */
-#define CHUNKS_OF_SMALL_SPACE 8 /* a space with no more, 512 MiB, is copied or freed at once */
+/* Work that a system call does between yields: a few milliseconds under emulation. */
+#define CHUNK_TABLES 32u        /* page tables scanned, of 512 pages each */
+#define CHUNK_REGIONS 256u      /* regions changed */
+#define CHUNK_PAGES 256u        /* pages faulted in, and thereby dirtied */
+#define CHUNK_LOOKUPS 8192u     /* pages or arguments looked up in user memory */
+#define CHUNKS_OF_SMALL_SPACE 8 /* up to 512 MiB is copied or freed without yielding */
 
 /* The OOM killer looks at users, not at processes, unless one process has 1/4 of all memory. */
 #define OOM_LARGE_SHARE 4
 
-#define STACK_FIRST_BYTES (128u << 10) /* of a new stack, below its arguments, as on Linux */
-#define STACK_GAP_BYTES (1u << 20)     /* stay free below a stack: Linux's stack_guard_gap */
+#define STACK_FIRST_BYTES (128u << 10) /* initial stack below the arguments, as on Linux */
+#define STACK_GAP_BYTES (1u << 20)     /* Linux's stack_guard_gap */
 
-#define ARGUMENTS_BYTES_MAX (2u << 20)  /* with a pointer each: a quarter of the stack */
-#define ARGUMENT_BYTES_MAX (128u << 10) /* of one, as on Linux */
+#define ARGUMENTS_BYTES_MAX (2u << 20)  /* including pointers: a quarter of the stack */
+#define ARGUMENT_BYTES_MAX (128u << 10) /* Linux's MAX_ARG_STRLEN */
 #define SCRIPTS_MAX 5                   /* nested #! interpreters, as on Linux */
-#define SCRIPT_LINE_BYTES_MAX 255       /* of the #! line, as on Linux */
+#define SCRIPT_LINE_BYTES_MAX 255       /* length of the #! line, as on Linux */
 
 static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_ALL_MAX, "each tree fits its height");
 
 /* How a world's heap is divided (budget.h). What is not used costs its nodes nothing. */
 #define OWN_HEAP_SHARE 8                  /* for the Linux layer: dentries, pipes, sockets */
-#define OWN_HEAP_BYTES_MAX (256ull << 20) /* of its arena; it grows on in frames */
-#define OTHER_BYTES_MIN (48ull << 20)     /* beside the threads' stacks */
-#define OTHER_BYTES_AMPLE (320ull << 20)  /* ... from which first boot reserves all stacks */
-#define HEAP_BYTES_MIN (16ull << 20)      /* of one that has no room for all of these */
-#define FEW_THREAD_BYTES (512u << 10)     /* ... for each thread that it has room for */
-#define SESSIONS_HEAP_BYTES_MIN \
-    (48ull << 20)                        /* of such a one that has sessions: their stacks take 3 */
-#define TABLES_GROW_BYTES (256ull << 20) /* a larger world has more processes and threads: */
-#define PROCESS_BYTES (128u << 10)       /* ... one for so much, the least that a process takes */
-#define FEW_THREADS_FIRST \
-    32u                 /* ... it has so many stacks at once, the others when they are needed */
-#define STACKS_SPARE 64 /* more unused ones go back to the free frames */
-#define SSH_BYTES (2u << 20)     /* for its clients: some thirty connections of one ssh */
-#define SCREENS_BYTES (2u << 20) /* for pictures of sessions' screens: up to 300x90 */
-#define BUDGET_PROGRAMS_MAX 16   /* that `status` names: they fit a screen */
+#define OWN_HEAP_BYTES_MAX (256ull << 20) /* the arena; further growth uses frames */
+#define OTHER_BYTES_MIN (48ull << 20)     /* room beyond the stacks, for the full thread limit */
+#define OTHER_BYTES_AMPLE (320ull << 20)  /* with this room, first boot reserves all stacks */
+#define HEAP_BYTES_MIN (16ull << 20)      /* a smaller world does not start */
+#define FEW_THREAD_BYTES (512u << 10)     /* a small world allows one thread per this much */
+#define SESSIONS_HEAP_BYTES_MIN (48ull << 20) /* to allow sessions, whose stacks take 3 MiB */
+#define TABLES_GROW_BYTES (256ull << 20)      /* above this size, the process limit rises */
+#define PROCESS_BYTES (128u << 10)            /* by one per this much, a process's minimum */
+#define FEW_THREADS_FIRST 32u    /* stacks reserved at first boot; others come on demand */
+#define STACKS_SPARE 64          /* unused stacks beyond these are freed */
+#define SSH_BYTES (2u << 20)     /* ssh server's memory: about 30 connections */
+#define SCREENS_BYTES (2u << 20) /* for sessions' screen contents, up to 300x90 */
+#define BUDGET_PROGRAMS_MAX 16   /* processes that `status` lists: one screenful */
 
 #define STACK_BYTES (8ull << 20) /* the default of RLIMIT_STACK */
 #define STACK_END 0x3fff00000000ull
-#define BREAK_BYTES (1ull << 30) /* up to where `brk` may grow */
+#define BREAK_BYTES (1ull << 30) /* maximum growth by brk(2) */
 
 #endif

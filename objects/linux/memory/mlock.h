@@ -10,10 +10,10 @@ struct space;
 
 /* How many bytes of the range are locked. O(regions in it). */
 uint64_t mlock_bytes(const struct space *space, uint64_t at, uint64_t end);
-/* Whether the current process may lock anything, and so many bytes more. */
+/* Whether the current process may lock memory at all, and whether it may lock `bytes` more. */
 bool mlock_is_permitted(void);
 bool mlock_has_room(uint64_t bytes);
-/* Faults in what is locked in the range, while others run. False: some page could not be had. */
+/* Faults in the locked pages of the range. Yields. False: a fault failed. */
 bool mlock_populate(struct space *space, uint64_t at, uint64_t end);
 
 #endif

@@ -1,4 +1,4 @@
-/* The OOM killer: when there is no memory left for a program's page. */
+/* The OOM killer, which runs when a page fault finds no free frame. */
 #ifndef OBJECTS_LINUX_MEMORY_OOM_H
 #define OBJECTS_LINUX_MEMORY_OOM_H
 
@@ -10,20 +10,17 @@ struct cgroup;
 struct process;
 struct space;
 
-/* As /proc/PID/oom_score: the process with the highest is killed first, one with 0 never. It counts
- * as if it used oom_score_adj thousandths of the world's memory more. With OOM_SCORE_ADJ_MIN it is
- * killed only if it asks for a page that is not there. */
+/* The value of /proc/PID/oom_score. oom_score_adj adds thousandths of all memory to the process's
+ * size. One with OOM_SCORE_ADJ_MIN scores 0, and dies only if its own page fault fails. */
 int oom_score(const struct process *process);
 
-/* A process ends, as by SIGKILL, and its memory is free at once, or some of it if it has much. It
- * is the one that uses most. If that one is not large, it is the largest of the user who uses most,
- * so that nobody can hide behind many small processes. Where an ordinary user needs a page
- * `for_file`, it is one of that user's in the caller's PID namespace: ending others would not make
- * room for files. Where the caller has reached a memory.max, it is the largest within that control
- * group.
- *
- * False: it is the current one, or of `wanting`, which needs a page, or nobody uses any: that page
- * cannot be had. */
+/* Kills a process and frees its memory at once, or a chunk of it if it is large. The victim is:
+ * - if the caller has reached a memory.max, the largest process in that control group;
+ * - if an ordinary user needs a page `for_file`, that user's largest in the caller's PID namespace,
+ *   because killing others would not make room for files;
+ * - else the largest, or if it is small (OOM_LARGE_SHARE), the largest of the user who uses most,
+ *   so that nobody can hide behind many small processes.
+ * False: do not retry. There is no victim, or it uses the caller's space or `wanting`. */
 bool oom_kill_one(const struct space *wanting, bool for_file);
 /* As oom_kill_one, in a control group that has reached memory.max. False if `group` is NULL. */
 bool oom_kill_within(struct cgroup *group, const struct space *wanting);

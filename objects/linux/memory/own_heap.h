@@ -9,20 +9,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* For sbrk: whether the caller may extend an arena of `all_bytes`, of which `left_bytes` are not
- * used yet, by `more_bytes`. */
+/* For sbrk: may the caller take `more_bytes` of an arena that has `left_bytes` of `all_bytes`? */
 bool own_heap_may_extend(uint64_t more_bytes, uint64_t left_bytes, uint64_t all_bytes);
 
-/* What is allocated. `blocks` lacks those of releases before 0.10.0. */
+/* Current allocations. `blocks` omits those made by releases before 0.10.0. */
 struct own_heap_use {
     uint64_t blocks, bytes;
 };
 
 struct own_heap_use own_heap_use(void);
-/* After such a release: counts so much of the arena, and all its frames, as allocated. */
+/* After an update from such a release: counts `arena_bytes` and all heap frames as allocated. */
 void own_heap_assume_used(uint64_t arena_bytes);
 
-/* How many frames it has grown by. */
+/* The number of frames that the heap uses beyond its arena. */
 uint64_t own_heap_frames(void);
 
 #endif

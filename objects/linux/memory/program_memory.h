@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define PROGRAM_END 0x7ffffffff000ull /* no program has memory from there on */
+#define PROGRAM_END 0x7ffffffff000ull /* Linux's TASK_SIZE_MAX */
 
 /* Linux's access_ok. System calls check it first, even for an empty buffer. */
 static inline bool program_could_have(uint64_t at, size_t bytes)
@@ -33,11 +33,11 @@ int64_t program_take_growing(void *to, size_t bytes, uint64_t from, size_t repor
 /* Copies a string. Returns its length, -EFAULT, or -ENAMETOOLONG: no NUL within `bytes_max`. */
 int64_t program_take_text(char *to, uint64_t from, size_t bytes_max);
 
-/* Access a buffer in place, reducing *bytes to the part usable in one piece. NULL: none is. An
- * empty buffer gives a non-NULL pointer that must not be dereferenced. */
+/* Access a buffer in place, reducing *bytes to its accessible prefix. NULL: there is none. An empty
+ * buffer's address is not checked, so the result must not be dereferenced. */
 const void *program_read(uint64_t from, size_t *bytes);
 void *program_write(uint64_t to, size_t *bytes);
-/* Where the Linux layer sees a range of the entered space whose pages were reached. */
+/* Converts a user address to a pointer, unchecked. Call space_reach on its pages first. */
 void *program_pointer(uint64_t at, size_t bytes);
 
 #endif

@@ -1,11 +1,11 @@
-/* Memory for regions, of which there can be a million: from the frames that are kept for programs.
- * A frame is given back with the last region on it. */
+/* A slab allocator for struct region. There can be a million, so it uses the frames kept for
+ * programs. A frame is freed with its last region. */
 #ifndef OBJECTS_LINUX_MEMORY_REGION_SLAB_H
 #define OBJECTS_LINUX_MEMORY_REGION_SLAB_H
 
 struct region;
 
-/* Not filled. NULL: there is no memory, or the caller may have no more. */
+/* Returns an uninitialized region. NULL: out of memory, or the caller's limit is reached. */
 struct region *region_slab_alloc(void);
 void region_slab_free(struct region *region);
 

@@ -27,7 +27,7 @@ struct region {
     bool shared; /* MAP_SHARED */
     uint16_t flags;
     struct inode *inode; /* NULL: anonymous memory */
-    uint64_t offset;     /* in the file, of `first`; 0 if there is none */
+    uint64_t offset;     /* file offset of `first`; 0 if anonymous */
     unsigned refused;    /* PROT_... bits that the file's open mode forbids */
     enum at_fork at_fork;
     /* The tree: children, then the subtree's extent and largest gap. */
@@ -41,19 +41,19 @@ struct regions {
     uint64_t count;
 };
 
-/* The region at `at`, or the next one behind; NULL: none. */
+/* The region that contains `at`, else the next above it, like find_vma. NULL: none. */
 struct region *regions_find(const struct regions *regions, uint64_t at);
 /* The last one that begins before `at`; NULL: none. */
 struct region *regions_before(const struct regions *regions, uint64_t at);
-/* The lowest address from `from` on where so many bytes are free. Says nothing of any upper end. */
+/* The lowest address >= `from` with `bytes` unmapped. The caller checks the upper limit. */
 uint64_t regions_find_gap(const struct regions *regions, uint64_t from, uint64_t bytes);
 
 /* The region's range must be free. */
 void regions_add(struct regions *regions, struct region *region);
 void regions_remove(struct regions *regions, struct region *region);
-/* A lower beginning, down to the previous region. */
+/* Extends the region downwards, at most to the previous one. */
 void regions_set_first(struct regions *regions, struct region *region, uint64_t first);
-/* Another end, up to the next region. */
+/* Moves the region's end, at most to the next one. */
 void regions_set_end(struct regions *regions, struct region *region, uint64_t end);
 
 /* Checks the invariants, for tests. */

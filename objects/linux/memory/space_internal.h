@@ -16,7 +16,7 @@ struct space {
     struct space *next;
     struct tables tables;
     struct regions regions;
-    uint64_t bytes; /* of all regions */
+    uint64_t bytes; /* total size of the regions */
     uint64_t users; /* processes */
     uint64_t was_cleared;
     uint64_t future_locks;
@@ -28,7 +28,7 @@ void space_merge_regions(struct space *space, uint64_t at);
 /* Frees the region and its pages. */
 void space_remove_region(struct space *space, struct region *region);
 
-/* Whether it can be freed in one turn. */
+/* Whether it is small enough to copy or free without yielding. */
 bool space_is_small(const struct space *space);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a program finds on its stack when it begins, and how far a stack grows. */
+/* A program's initial stack (arguments, environment, auxiliary vector), and stack growth. */
 #ifndef OBJECTS_LINUX_MEMORY_STACK_H
 #define OBJECTS_LINUX_MEMORY_STACK_H
 
@@ -11,9 +11,9 @@ struct process;
 struct region;
 
 struct start {
-    const char *path; /* of the program, as it was named */
+    const char *path; /* as passed to execve(2) */
     struct argv argv;
-    uint64_t arguments; /* so many of the texts; the others are the environment */
+    uint64_t arguments; /* argc; the remaining strings are the environment */
     struct elf_image program, loader;
 };
 
@@ -21,8 +21,7 @@ struct start {
  * the strings are. Returns the stack pointer, or -ENOMEM. */
 int64_t stack_make(struct process *process, const struct start *start, bool is_executable);
 
-/* Whether the current task extends `stack` down to `page` by touching that. `below` is the region
- * before it, or NULL. */
+/* Whether a fault at `page` may extend `stack`. `below` is the preceding region, or NULL. */
 bool stack_may_grow(const struct space *space, const struct region *stack,
                     const struct region *below, uint64_t page);
 

@@ -8,13 +8,12 @@
 
 #include <stdint.h>
 
-/* The world is new. Without this call, the first sweep covers all memory: code before release 0.9
- * has left free frames anywhere. */
+/* Call in a new world. Otherwise the first sweep covers all memory, because releases before 0.9
+ * left stale free frames anywhere. */
 void sweep_note_first_boot(void);
-/* Some of these frames may be free now, and not zeros. `count` is at least 1. O(count / 1024). */
+/* Marks frames for the sweep, as some may be free but not zeroed. `count` > 0. O(count / 1024). */
 void sweep_note(uint64_t first, uint64_t count);
-/* In each round of the scheduler: does a bounded step if one is due. Returns when to call it again
- * at the latest, or UINT64_MAX. */
+/* In each scheduler round: does a bounded step if due. Returns its deadline, or UINT64_MAX. */
 uint64_t sweep_poll(uint64_t now_ns);
 
 #endif

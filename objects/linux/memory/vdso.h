@@ -13,11 +13,11 @@ uint64_t vdso_map(struct space *space);
 
 /* Up to release 0.3.2 the vDSO jumped into the Linux layer's code, which isolation forbids. */
 
-/* When new code has taken over: redirects such a page. No instruction moves, and only the first of
- * each function changes, so threads may stand anywhere in it. */
+/* Patches such a page after a live update. No instruction moves, and only the first of each
+ * function changes, so threads may be suspended anywhere in it. */
 void vdso_update(void);
-/* A thread had loaded the target of that jump before, and has faulted there. If `address` is such a
- * target, answers the function with the arguments in `registers`. */
+/* Handles the fault of a thread that had already loaded the old jump target. If `address` is such a
+ * target, emulates the function with the arguments in `registers`. */
 bool vdso_answer_jump(uint64_t address, const struct registers *registers, uint64_t *result);
 
 #endif

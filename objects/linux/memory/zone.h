@@ -11,12 +11,12 @@
 
 #define ZONE_GROUP 512u
 #define ZONE_NOWHERE UINT64_MAX
-#define ZONE_USED_BEFORE UINT32_MAX /* in place of a count: free, but not zeros any more */
+#define ZONE_USED_BEFORE UINT32_MAX /* special count: free, but not zeroed */
 
 /* A view, which is not stored. */
 struct zone {
-    uint64_t first, count; /* an address, and frames */
-    uint32_t *users;       /* more than there can be entries of tables that lead to one */
+    uint64_t first, count; /* address of frame 0; number of frames */
+    uint32_t *users;       /* reference counts; page table entries cannot overflow them */
     uint16_t *group_used;
     uint64_t *lowest_free; /* no frame below it is free */
 };
@@ -29,7 +29,7 @@ static inline bool zone_is_free(const struct zone *zone, uint64_t number)
 /* These return the number of a frame, or ZONE_NOWHERE. The lowest and the highest free one: */
 uint64_t zone_find_lowest(const struct zone *zone);
 uint64_t zone_find_highest(const struct zone *zone);
-/* The first of `count` free ones in a row, from `number` on. */
+/* The start of a run of `count` free frames, at or after `number`. */
 uint64_t zone_find_run(const struct zone *zone, uint64_t number, uint64_t count);
 /* As zone_find_run, in empty groups only. It reads no reference counts. */
 uint64_t zone_find_groups(const struct zone *zone, uint64_t count);
@@ -37,11 +37,11 @@ uint64_t zone_find_groups(const struct zone *zone, uint64_t count);
 /* How many frames the longest free run has. */
 uint64_t zone_longest_run(const struct zone *zone);
 
-/* Free frames become zeros with one user each. Returns the address of the first. */
+/* Allocates and zeroes these frames, with one reference each. Returns the first's address. */
 uint64_t zone_take(const struct zone *zone, uint64_t first, uint64_t count);
-/* One user less of each. Returns how many have become free. */
+/* Drops one reference to each. Returns how many became free. */
 uint64_t zone_release(const struct zone *zone, uint64_t first, uint64_t count);
-/* As frames_discard_section, for the frames from `first` to before `end`: 1,024 at most. */
+/* As frames_discard_section, for the frames [first, end): 1,024 at most. */
 bool zone_discard_free(const struct zone *zone, uint64_t first, uint64_t end, uint64_t *discarded);
 
 #endif

@@ -7,7 +7,7 @@
 
 #include "objects/linux/mounts/mount.h"
 
-/* `root` is seen at `point`. After an error, a tmpfs without another mount is gone. */
+/* Mounts `root` at `point`. After an error, a tmpfs with no other mount is freed. */
 int64_t mounts_add(struct inode *root, const char *source, uint32_t flags, struct path point);
 /* MS_BIND; with `all`, MS_REC. */
 int64_t mounts_bind(struct path from, struct path point, bool all);
@@ -17,7 +17,7 @@ int64_t mounts_move(struct mount *top, struct path point);
  * is below `new_root`. `old_root` is not mount_first(). */
 void mounts_pivot(struct mount *old_root, struct mount *new_root, struct path point);
 
-/* Whether it has a child or a user, or a mount that would go with it has a user. */
+/* Whether it has a child or a user, or the unmount would propagate to a mount in use. */
 bool mounts_are_busy(const struct mount *mount);
 /* Unmounts the subtree, and its copies under peers and slaves. `top` must have a parent. */
 void mounts_unmount(struct mount *top);
@@ -32,7 +32,7 @@ int64_t mounts_copy_namespace(const struct mount_namespace *from, struct mount_n
 struct path mounts_find_copy(const struct mount_namespace *from, const struct mount_namespace *to,
                              struct path location);
 
-/* Counts the changes of a namespace, and is an event. All but the first share one. */
+/* The namespace's change counter and wait channel. All but the initial namespace share one. */
 uint32_t *mounts_changes_of(const struct mount_namespace *namespace);
 void mounts_note_change(const struct mount_namespace *namespace);
 

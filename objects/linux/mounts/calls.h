@@ -5,14 +5,14 @@
 #include <stdint.h>
 
 /* mount_calls.c */
-extern uint32_t mounts_changes; /* in the first namespace; an event */
+extern uint32_t mounts_changes; /* the initial namespace's change counter and wait channel */
 int64_t linux_mount(uint64_t source, uint64_t target, uint64_t type, uint64_t flags,
                     uint64_t options);
 int64_t linux_umount2(uint64_t target, int flags);
 int64_t linux_pivot_root(uint64_t new_path, uint64_t old_path);
-/* For the fuzzer: of the first namespace only the root stays, private and writable. */
+/* For the fuzzer: reduces the initial namespace to a private, writable root mount. */
 void mounts_remove_all(void);
-/* /proc, /sys, /dev and what is below it, unless they are there. */
+/* Mounts /proc, /sys, /dev and their submounts, if they are missing. */
 void mounts_add_usual(void);
 
 /* reports.c */

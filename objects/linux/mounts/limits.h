@@ -2,9 +2,9 @@
 #ifndef OBJECTS_LINUX_MOUNTS_LIMITS_H
 #define OBJECTS_LINUX_MOUNTS_LIMITS_H
 
-#define MOUNTS_MAX 1024        /* in a namespace: calls that change them look at all */
+#define MOUNTS_MAX 1024        /* per namespace: each change scans them all */
 #define MOUNTS_ALL_MAX 32768   /* a sandboxed service has about 50, of 200 bytes each */
-#define SOURCE_BYTES_MAX 256   /* of what a mount is called, with its zero: it is but shown */
-#define OPTIONS_BYTES_MAX 4096 /* of a volume, as Linux has it */
+#define SOURCE_BYTES_MAX 256   /* a mount's source, with the NUL; only displayed */
+#define OPTIONS_BYTES_MAX 4096 /* the option string of mount(2), as on Linux */
 
 #endif

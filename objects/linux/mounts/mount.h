@@ -1,8 +1,7 @@
 /* Mounts: each attaches a subtree of a volume at a mount point, with flags.
  *
  * A mount namespace is a tree of mounts (attach.h). An inode lists the mounts on it, of any
- * namespace, so lookups pay only at mount points. A detached mount lives until its last user
- * goes. */
+ * namespace, so lookups pay only at mount points. A detached mount is freed with its last user. */
 #ifndef OBJECTS_LINUX_MOUNTS_MOUNT_H
 #define OBJECTS_LINUX_MOUNTS_MOUNT_H
 
@@ -33,14 +32,14 @@ struct mount {
     struct mount *next;      /* in its namespace; parents come first */
     struct mount *next_here; /* on the same inode */
     struct mount *copy;      /* scratch of attach.c; otherwise NULL */
-    struct path point;       /* what it covers; zeros: it is a namespace's root, or was taken off */
+    struct path point;       /* the mount point; zeroed if detached or a namespace's root */
     struct inode *root;
     struct volume *volume;
     uint32_t number, flags;
     uint32_t users; /* open files, processes' directories; not counted for the first mount */
     bool unbindable;
     char *source;
-    struct mount_namespace *namespace; /* NULL: the first one, or it was taken off */
+    struct mount_namespace *namespace; /* NULL: the initial one, or detached */
     struct peer_group *peers;          /* NULL: it is private */
     struct mount *next_peer;
     bool is_loose; /* it is in no namespace's list */
@@ -53,17 +52,17 @@ struct mount_namespace {
     uint64_t reserved[3];
 };
 
-/* The first volume is mounted, with this root. */
+/* Creates the permanent volumes, and the root mount with this root directory. */
 void mounts_init(struct inode *root);
 /* The root of the first namespace, or of any. Its other mounts follow by `next`. */
 struct mount *mount_first(void);
 struct mount *mount_root_of(const struct mount_namespace *namespace);
 bool mount_is_attached(const struct mount *mount);
-/* Also of `top` itself. */
+/* True for `top` itself too. */
 bool mount_is_below(const struct mount *mount, const struct mount *top);
 /* The oldest mount of the initial namespace that reaches the inode, or NULL. */
 struct mount *mount_of(const struct inode *inode);
-/* NULL has no flags. A volume that is read-only makes its mounts so. */
+/* Whether any of `flags` is set; false for NULL. A read-only volume implies ST_RDONLY. */
 bool mount_has(const struct mount *mount, uint32_t flags);
 /* 0 or -EROFS. */
 int64_t mount_may_write(const struct mount *mount);
@@ -76,9 +75,9 @@ static inline bool path_equal(struct path one, struct path other)
     return one.inode == other.inode && one.mount == other.mount;
 }
 
-/* What is seen there: the root of the last mount on it, or itself. */
+/* Returns the root of the topmost mount on `location`, or `location` if there is none. */
 struct path path_follow_mounts(struct path location);
-/* Take references to the inode and the mount. A zeroed path is allowed. */
+/* Reference the inode and the mount; path_set releases the old *kept. Zeroed paths are allowed. */
 void path_hold(struct path location);
 void path_set(struct path *kept, struct path location);
 

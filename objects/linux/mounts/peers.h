@@ -15,7 +15,7 @@ struct peer_group {
     uint64_t reserved[2];
 };
 
-/* NULL is not. */
+/* False for NULL. */
 bool mount_is_shared(const struct mount *mount);
 
 /* These return false if there is no memory; nothing has changed then. */

@@ -32,20 +32,20 @@ struct volume {
     uint32_t mounts;
     bool read_only;
     uint64_t pages, inodes;
-    uint64_t pages_max, inodes_max; /* 0: as many as there is memory for */
-    struct inode *pid_namespace;    /* that a proc shows; held. NULL: the first */
-    struct volume *next, **link;    /* of those with programs' files, from the first one on */
+    uint64_t pages_max, inodes_max; /* 0: limited only by memory */
+    struct inode *pid_namespace;    /* procfs only; referenced. NULL: the initial one */
+    struct volume *next, **link;    /* list of tmpfs and devtmpfs, from the first volume */
     uint64_t reserved[1];
 };
 
-/* The first one, with this root. */
+/* Creates the permanent volumes. `root` is the root directory of the first. */
 void volumes_init(struct inode *root);
-/* The one of that type; of VOLUME_MEMORY the first. */
+/* The permanent volume of that type; for VOLUME_MEMORY, the first volume. */
 struct volume *volume_of_type(enum volume_type type);
 struct volume *volume_of(const struct inode *inode);
 /* The PID namespace that this inode's procfs shows. */
 const struct pid_namespace *volume_pid_namespace(const struct inode *inode);
-/* As `mount -t` has it. */
+/* The name for `mount -t`. */
 const char *volume_type_name(enum volume_type type);
 /* Whether programs may create files there, and not only the Linux layer. */
 bool volume_is_for_programs(const struct volume *volume);
@@ -54,16 +54,16 @@ bool volume_is_for_programs(const struct volume *volume);
 struct volume *volume_new(void);
 /* As volume_new, for another type. The caller adds the files. */
 struct volume *volume_new_of_type(enum volume_type type);
-/* Adds one of an earlier release to that list. Others are left alone. */
+/* Adds a tmpfs or devtmpfs to the list of `next`, unless it is there. Ignores other types. */
 void volume_enlist(struct volume *volume);
-/* It has no mount any more. */
+/* Call after the last unmount: deletes all files, unless the volume is permanent. */
 void volume_clear(struct volume *volume);
 
 /* Charges a new inode and its pages to the volume of `dir`. */
 void volume_join(struct inode *inode, const struct inode *dir);
 /* Uncharges an inode, which has no pages left. */
 void volume_leave(struct inode *inode);
-/* One more would be beyond its bound. NULL is the first volume. */
+/* Whether the volume has reached its limit. NULL is the first volume, which has none. */
 bool volume_lacks_pages(const struct volume *volume);
 bool volume_lacks_inodes(const struct volume *volume);
 

@@ -2,7 +2,7 @@
 #ifndef OBJECTS_LINUX_NAMESPACES_LIMITS_H
 #define OBJECTS_LINUX_NAMESPACES_LIMITS_H
 
-/* Of all kinds together: four for each process. Only CAP_SYS_ADMIN makes any. */
+/* Total for all kinds: four times PROCESSES_STATIC. Creating one needs CAP_SYS_ADMIN. */
 #define NAMESPACES_MAX 2048
 
 #define PID_NAMESPACE_DEPTH_MAX 32 /* below the first, as on Linux */

@@ -24,13 +24,12 @@ enum namespace_kind {
     NAMESPACE_USER,
 };
 
-#define NAMESPACE_KINDS NAMESPACE_USER /* that a task can enter */
+#define NAMESPACE_KINDS NAMESPACE_USER /* the kinds that a task can enter */
 #define NAMESPACES_PRESENT \
     (CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP | CLONE_NEWPID | CLONE_NEWNET)
 
-/* What the process's namespace contains: a struct mount_namespace, uts_namespace, ipc_namespace or
- * cgroup. NULL: it is the first of its kind, or `process` is NULL.
- * Of NAMESPACE_PID it is the struct pid_namespace for its children. */
+/* The namespace's content, such as a struct mount_namespace; for NAMESPACE_PID, the one for the
+ * process's children. NULL: the initial namespace, or `process` is NULL. */
 void *namespace_of(const struct process *process, enum namespace_kind kind);
 void *namespace_current(enum namespace_kind kind);
 /* By its name in /proc/PID/ns. NULL: it is the user namespace, or a PID namespace that has never
@@ -42,8 +41,8 @@ void namespace_describe_user(struct inode *inode);
 /* Whether the caller may create the namespaces in `flags`: 0 or -EPERM. Unsupported kinds are
  * refused as in a container, where service managers warn and continue. */
 int64_t namespaces_check(uint64_t flags);
-/* Makes them from the caller's, and moves a context of the process there, which shares its root
- * with nobody if CLONE_NEWNS is named. 0, or -EINVAL, -ENOSPC or -ENOMEM with no change. */
+/* Creates them from the caller's, and moves `context` into them. With CLONE_NEWNS it must not share
+ * its root. 0, or -EINVAL, -ENOSPC or -ENOMEM with no change. */
 int64_t namespaces_create(const struct process *process, struct context *context, uint64_t flags);
 
 int64_t linux_unshare(uint64_t flags);

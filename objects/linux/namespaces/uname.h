@@ -5,12 +5,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define SYSTEM_NAME_BYTES 65 /* with a zero, as Linux has it */
+#define SYSTEM_NAME_BYTES 65 /* with the NUL, as on Linux */
 
 /* Host name and domain name of the initial UTS namespace. */
 extern char system_names[2][SYSTEM_NAME_BYTES];
 
-extern uint32_t system_name_changes[2]; /* how often each was set; events */
+extern uint32_t system_name_changes[2]; /* change counters and wait channels */
 /* A copy of the caller's, which `free` releases. NULL: there is no memory. */
 struct uts_namespace *uts_namespace_new(void);
 /* The host name (0) or domain name (1) in the caller's UTS namespace. */

@@ -32,7 +32,7 @@ bool paging_is_whole(void);
 /* Whether the world has missed a page lately. Otherwise only file content is worth probing. */
 bool paging_is_active(void);
 
-/* What some probes have found. It begins as zeros. */
+/* Accumulates the results of probes. Initialize it to zeros. */
 struct probe {
     uint64_t missing; /* an address in the world's own memory; 0: none */
     bool is_lost;     /* no node can read one of the pages */
@@ -57,11 +57,11 @@ void paging_fetch(struct fetch *fetch, uint64_t frame);
 /* The following park the current task; others may change anything meanwhile. Signals that do not
  * end the task have to wait. False: the task is to end, or a live update has begun. */
 
-/* Until any read has ended. No other thread may have run since the miss. */
+/* Waits for any read to complete. No other thread may have run since the miss. */
 bool paging_wait(void);
-/* Until the missing page is resident or lost. */
+/* Waits until the missing page is resident or lost. */
 bool paging_wait_for(const struct probe *probe);
-/* Before the task writes so many more pages of a file: waits while bulk writers are throttled. */
+/* Call before writing `pages` of a file: waits while bulk writers are throttled. */
 bool paging_admit_writes(uint64_t pages);
 
 /* A write to the resident `frame` was reported as a miss. Allows it, except for a bulk writer. */

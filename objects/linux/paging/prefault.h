@@ -24,8 +24,8 @@ int64_t prefault_call(uint64_t number, const struct registers *registers);
 
 /* -- prefault.c -- */
 
-/* Before a further piece of a transfer, of which READ_CHUNK_BYTES count. `buffer` 0: none. The file
- * is held until the call ends. */
+/* Call before each further chunk of a transfer; covers READ_CHUNK_BYTES at most. `buffer` may be 0.
+ * Holds the file until the system call ends. */
 int64_t prefault_chunk(struct file *file, uint64_t position, uint64_t buffer, uint64_t bytes,
                        bool writes);
 

@@ -14,8 +14,7 @@ struct probe;
 
 /* Whether the pages from `first` to before `end` are resident. If not, they are being fetched. */
 bool readahead_probe(struct probe *probe, const struct inode *inode, uint64_t first, uint64_t end);
-/* Somebody is about to use these pages. Saying so again changes nothing. Returns whether they
- * continue a sequential read. */
+/* Records an upcoming access; idempotent. Returns whether it continues a sequential read. */
 bool readahead_note(const struct inode *inode, uint64_t first, uint64_t end, bool has_missed);
 
 #endif

@@ -123,7 +123,7 @@ int64_t linux_getgroups(int room, uint64_t groups);
 /* pidfd.c */
 #define PIDFD_THREAD 0200 /* a flag of the file; O_EXCL */
 int64_t pidfd_number(int process, uint32_t flags);
-/* The id of the process or thread that the file is, or a negative error number. */
+/* Returns the id that the pidfd `number` refers to, or -errno. */
 int64_t pidfd_process(int number);
 int64_t linux_pidfd_open(int id, uint32_t flags);
 int64_t linux_pidfd_getfd(int number, int wanted, uint32_t flags);

@@ -19,10 +19,10 @@
 #define DIRTYING_BATCH_COST 240u   /* takes about twice as long to commit as a small reply */
 #define DIRTYING_STRICT_COST 120u  /* beside a control task: the nodes do it between two scans */
 #define DIRTYING_PAGE_COST_MAX 5u
-#define DIRTYING_COMMIT_PAGES 128u /* that a commit pays off for a task that is not heavy */
+#define DIRTYING_COMMIT_PAGES 128u /* paid off per commit, unless the task is heavy */
 /* ... and for any task that has waited for input: commits already pace a server or an upload. */
 #define DIRTYING_SERVER_PAGES 384u
-#define DIRTYING_PAGE_NS 1000000u /* of computing pay off a page: any cluster commits that rate */
+#define DIRTYING_PAGE_NS 1000000u /* CPU time that pays off a page: any cluster keeps up */
 #define DIRTYING_IN_FLIGHT 2u     /* epochs keep both the leader and the followers busy */
 
 struct dirtying {

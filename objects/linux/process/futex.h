@@ -7,9 +7,9 @@
 
 struct task;
 
-/* A word that threads wait for. */
+/* Identifies a futex word. */
 struct futex_key {
-    const void *where; /* a file, or a space; NULL: it is none */
+    const void *where; /* a file or an address space; NULL: no futex */
     uint64_t at;
     bool private;
 };

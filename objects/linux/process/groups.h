@@ -8,7 +8,7 @@ struct process;
 
 /* No member has a parent in another group of the same session, which could continue it. */
 bool group_is_orphaned(int group);
-/* The session counts, too: the group may have ended, and its id be another user's by now. */
+/* Signals the group only within `session`, because another user may have reused its id. */
 void group_signal(int group, int session, int number);
 /* One of the two has ended. If that has orphaned the child's group, and a member is stopped, all
  * get SIGHUP and SIGCONT. `parent` may be NULL. */

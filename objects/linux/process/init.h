@@ -28,7 +28,7 @@ enum init_request { INIT_NOTHING, INIT_REBOOT, INIT_HALT, INIT_DIED };
  * False: the number is in use. */
 bool init_reserve(const struct process *parent);
 void init_cancel_reservation(void);
-/* Is the process that `parent` makes now that one? */
+/* Whether the process that `parent` is creating gets the reserved id. */
 bool init_take_reservation(const struct process *parent);
 
 /* NULL: there is none, or it is ending. */
@@ -37,7 +37,7 @@ bool init_is_of_system(const struct process *process);
 
 /* `orphan` has no subreaper above it: set its parent to process 1, or to none. */
 void init_adopt(struct process *orphan);
-/* An image's program has adopted it from outside, as from a shell. Most programs wait for no
+/* Whether an image's program adopted it from outside, as from a shell. Most programs wait for no
  * unknown child, so it leaves no zombie. */
 bool init_is_guest(const struct process *process);
 /* A process has ended. */
@@ -51,12 +51,12 @@ bool init_spares(const struct process *process);
  * go. Those of shells and of Python are not its children, so from now on every end sends it SIGCHLD,
  * and init_overlooks their zombies. */
 void init_note_broadcast(void);
-/* Does `process` not exist for kill(2) of the current one? An init never reaches the world's own. */
+/* Whether `process` is hidden from the caller's kill(2). Init never sees built-in processes. */
 bool init_overlooks(const struct process *process);
 
 /* What reboot(2) or the end of the system's init has asked for since the last call. */
 enum init_request init_take_request(void);
-/* The system boots again. */
+/* Changes the boot id, at a reboot. */
 void init_new_boot_id(void);
 /* Turn the id of the world's first boot into that of the present one. */
 void init_adjust_boot_id(uint16_t id[8]);

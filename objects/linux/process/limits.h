@@ -1,6 +1,5 @@
-/* Bounds of processes and of what they share, each with its reason. Threads have theirs in
- * objects/core/world_bounds.h: the library needs to know it, too. `ulimit` shows those that Linux
- * has. */
+/* Limits of processes, with their reasons. Thread limits are in objects/core/world_bounds.h,
+ * because objects/core needs them too. `ulimit` shows those that Linux has. */
 #ifndef OBJECTS_LINUX_PROCESS_LIMITS_H
 #define OBJECTS_LINUX_PROCESS_LIMITS_H
 
@@ -8,41 +7,40 @@
 
 #include "objects/core/limits.h"
 
-#define PROCESSES_MAX 4096   /* of a large world: fork, exit and wait visit all */
-#define PROCESSES_STATIC 512 /* of a small one (objects/core/table.h) */
-#define IDS_SEARCHED_MAX 64  /* in a longer table, a lookup tries where it found the id last */
-#define PLACES_KEPT 8        /* of both: programs leave them to who comes from outside to help */
-#define PLACES_KEPT_BY_SESSIONS 24 /* of threads: what sessions start leaves some to new ones */
-/* A session that has so many threads leaves more, for the threads of others. */
+#define PROCESSES_MAX 4096         /* in a large world: fork, exit and wait scan all */
+#define PROCESSES_STATIC 512       /* in a small world (objects/core/table.h) */
+#define IDS_SEARCHED_MAX 64        /* in a longer table, a lookup tries a cached index first */
+#define PLACES_KEPT 8              /* process and thread slots reserved for new logins */
+#define PLACES_KEPT_BY_SESSIONS 24 /* thread slots that sessions leave for new ones */
+/* A session with this many threads must leave more slots free. */
 #define PLACES_OF_SESSION 48
 #define PLACES_KEPT_BY_LARGE_SESSIONS 40
-#define FILES_DEFAULT \
-    4096                  /* the soft RLIMIT_NOFILE: some programs close each descriptor below it */
-#define FILES_MAX 1048576 /* the hard one, as on Linux; such a table takes 16 MiB */
-#define SIGNALS_QUEUED_MAX \
-    4096 /* of a process, or of a task, that nobody took yet: 150 bytes each */
-/* Real-time signals that wait in the whole world: 5 MB. A process or task may have a few whatever
- * others do, as the C library's threads depend on them. */
+#define FILES_DEFAULT 4096      /* soft RLIMIT_NOFILE: some programs close all below it */
+#define FILES_MAX 1048576       /* the hard one, as on Linux; such a table takes 16 MiB */
+#define SIGNALS_QUEUED_MAX 4096 /* pending per process or task: 150 bytes each */
+/* Pending real-time signals in the whole world: 5 MB. Each process or task is guaranteed a few,
+ * because the C library's threads depend on them. */
 #define SIGNALS_ALL_MAX 32768
 #define SIGNALS_SURE 8
-#define SIGNALS_A_TURN 32          /* that a task takes at once: each is a search of its queue */
-#define COPY_PAGES_A_TURN 256      /* of another process's memory */
-#define GROUPS_MAX 32              /* of a task, besides its own: they are copied with each fork */
-#define GROUP_LIST_MAX 1024        /* with those kept apart; a Unix socket copies its peer's */
-#define ROBUST_LOCKS_MAX 2048      /* that an ended thread held: Linux looks at so many, too */
-#define SHARES_MAX 64              /* users whose use of the processor is remembered at a time */
-#define TURN_NS 10000000ull        /* for which a task computes while others want to */
-#define TURN_ALONE_NS 100000000ull /* ... while none does */
-/* Others have computed for half of what the kernel allows an epoch; closing one may take a pause. */
+#define SIGNALS_A_TURN 32          /* delivered between yields: each searches the queue */
+#define COPY_PAGES_A_TURN 256      /* another process's pages copied between yields */
+#define GROUPS_MAX 32              /* supplementary groups stored inline: fork copies them */
+#define GROUP_LIST_MAX 1024        /* all supplementary groups; a Unix socket copies its peer's */
+#define ROBUST_LOCKS_MAX 2048      /* Linux's ROBUST_LIST_LIMIT */
+#define SHARES_MAX 64              /* users whose CPU time is tracked at once */
+#define TURN_NS 10000000ull        /* time slice while other tasks are runnable */
+#define TURN_ALONE_NS 100000000ull /* time slice of a task that runs alone */
+/* After ordinary tasks compute for half of the kernel's epoch limit, close the epoch in a gap of
+ * TURN_PAUSE_NS before the next priority thread. */
 #define TURN_EPOCH_NS 50000000ull
 #define TURN_PAUSE_NS 8000000ull
-#define TURN_FIRST_NS 1000000ull /* likewise, among those that come first */
-#define TURN_BRIEF_NS 250000ull  /* of a throttled writer, which dirties a small batch in it */
+#define TURN_FIRST_NS 1000000ull /* time slice among priority threads (turns.h) */
+#define TURN_BRIEF_NS 250000ull  /* a throttled writer's slice: one small batch */
 
 #define PID_MAX 4194303    /* below /proc/sys/kernel/pid_max */
-#define PID_MAX_MIN 32768  /* of that setting: tasks, groups and sessions leave some ids free */
-#define THREADS_MAX_MIN 20 /* of kernel.threads-max, as on Linux */
-#define PID_AFTER_WRAP 300 /* the lowest that is used again, as on Linux */
+#define PID_MAX_MIN 32768  /* lowest pid_max: some ids always remain free */
+#define THREADS_MAX_MIN 20 /* lowest kernel.threads-max, as on Linux */
+#define PID_AFTER_WRAP 300 /* Linux's RESERVED_PIDS */
 
 static_assert(PROCESSES_MAX <= THREADS_PROGRAM_MAX, "each process has a thread");
 

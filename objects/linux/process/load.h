@@ -1,6 +1,5 @@
-/* What the world's processor has done, and the load average: /proc/stat and /proc/loadavg.
- *
- * All is counted in rounds of the scheduler that happen anyway, so an idle world stays idle. */
+/* CPU statistics and the load average, for /proc/stat and /proc/loadavg. They are updated in
+ * scheduler rounds that happen anyway, so an idle world stays idle. */
 #ifndef OBJECTS_LINUX_PROCESS_LOAD_H
 #define OBJECTS_LINUX_PROCESS_LOAD_H
 
@@ -19,7 +18,7 @@ struct load_counters {
     uint64_t reserved[4];
 };
 
-/* Whoever causes an event counts it there. */
+/* Callers increment the counters directly. */
 struct load_counters *load_counters(void);
 /* Over 1, 5 and 15 minutes. */
 const uint32_t *load_averages(void);
@@ -29,7 +28,7 @@ unsigned load_count_tasks(unsigned *runnable);
 /* From the scheduler: a round begins; a thread runs in it. */
 void load_poll(uint64_t now_ns);
 void load_note_turn(void);
-/* A task has used that in this round. */
+/* Accounts the CPU time that a task used in this round. */
 void load_charge(uint64_t user_ns, uint64_t system_ns, bool is_nice);
 
 #endif

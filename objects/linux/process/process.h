@@ -25,7 +25,7 @@ struct process {
     bool is_vfork_child; /* borrows the parent's space until exec or exit */
     bool shares_space;   /* has ever shared its address space (CLONE_VM) */
     int status;          /* exit status, encoded as for wait4(2) */
-    bool watched;        /* started by a handler, which reaps it */
+    bool watched;        /* started by the world, which reaps it */
     bool did_exec;
     bool is_child_subreaper;
     bool stopped;        /* by a stop signal */
@@ -82,7 +82,8 @@ struct process *processes_next(const struct process *previous);
 /* For side tables: below PROCESSES_MAX, and constant while it lives. */
 unsigned process_index(const struct process *process);
 
-/* Creates a process with no task. Takes `space`; inherits files and cwd from `from`, if any. */
+/* Creates a process with no task. `from` is NULL, or the current process, which it inherits from as
+ * in fork(2). Takes `space` on success. NULL: no free slot, or out of memory. */
 struct process *process_new(struct process *from, struct space *space);
 /* Frees a process that never had a task. */
 void process_drop(struct process *process);

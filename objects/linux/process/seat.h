@@ -1,4 +1,4 @@
-/* The session (objects/session) for which a task works; the layer above sets it. Zeros: none. */
+/* A seat: the session that a task works for. objects/world/python/seats.h sets it; zeros: none. */
 #ifndef OBJECTS_LINUX_PROCESS_SEAT_H
 #define OBJECTS_LINUX_PROCESS_SEAT_H
 
@@ -7,9 +7,9 @@
 struct seat {
     struct session *session;
     struct thread *face;
-    struct path *cwd; /* in place of its process's; NULL: none */
+    struct path *cwd; /* overrides the process's working directory, unless NULL */
     uint32_t face_number;
-    uint32_t stream; /* to which it last said something */
+    uint32_t stream; /* the output stream that it last wrote to */
 };
 
 #endif

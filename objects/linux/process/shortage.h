@@ -58,9 +58,9 @@ bool shortage_is_exempt(void);
 /* Whether the caller may take one more when `used` of `limit` are taken; to take n, pass
  * used + n - 1. A refusal marks the resource as exhausted. O(1). */
 bool shortage_admits(enum shortage shortage, uint64_t used, uint64_t limit);
-/* Some were given back, and `used` are still taken. O(1). */
+/* Call after a release; `used` is the remaining count. O(1). */
 void shortage_released(enum shortage shortage, uint64_t used, uint64_t limit);
-/* For an owner that decides by itself. */
+/* Sets the state directly, for a module with its own admission rule. */
 void shortage_set(enum shortage shortage, bool is_exhausted);
 
 /* Bit 1 << value for each resource that is exhausted now. O(1). */

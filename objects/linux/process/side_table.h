@@ -1,7 +1,5 @@
-/* Side tables: what a module keeps for each task or process in an array of its own.
- *
- * Such an array is as long as the static part of its table (objects/core/table.h). A task or process
- * beyond that has its entries behind itself. */
+/* Side tables: a module's private per-task or per-process arrays. They cover the static slots
+ * (objects/core/table.h). A dynamically allocated slot has its entries appended to it. */
 #ifndef OBJECTS_LINUX_PROCESS_SIDE_TABLE_H
 #define OBJECTS_LINUX_PROCESS_SIDE_TABLE_H
 

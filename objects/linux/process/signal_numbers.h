@@ -21,9 +21,9 @@ struct task;
 bool signal_is_ignored(const struct process *process, int number);
 /* Discards the pending signals in `bits`, of the process and of its tasks. */
 void signals_forget(struct process *process, uint64_t bits);
-/* Queues a synchronous signal. It is never lost, whatever is pending. */
+/* Queues a synchronous signal, even an ignored one, without waking the task. */
 void signal_add(struct task *task, const struct signal_info *info);
-/* To the current task, which can neither block nor ignore it. */
+/* Sends to the current task, overriding its mask and SIG_IGN, like Linux's force_sig_info. */
 void signal_force(const struct signal_info *info);
 /* PTRACE_PEEKSIGINFO: copies up to `count` behind the first `skipped` to the current program's
  * address `to`. Returns how many, or -EFAULT. */

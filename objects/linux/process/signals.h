@@ -37,15 +37,16 @@ struct alternate_stack {
     uint64_t bytes;
 };
 
-/* `task` NULL: any of the process. */
+/* With `task` NULL, the signal is process-directed. */
 void signal_send(struct process *process, struct task *task, int number);
-/* 0, or -EAGAIN: the queue is full, and the signal is lost. */
+/* 0, or -EAGAIN: `info` was not queued. The signal is pending anyway, unless it is SI_QUEUE. */
 int64_t signal_send_info(struct process *process, struct task *task,
                          const struct signal_info *info);
 void signals_drop(struct signals *signals);
 /* Wakes another task for the process's pending signals in `bits`, which one no longer takes. */
 void signals_find_taker(struct process *process, uint64_t bits);
-/* The signals pending for the task or its process. signals_take dequeues the lowest. */
+/* The signals pending for the task or its process. signals_take dequeues one of `wanted`, which
+ * must exist: the task's faults first, then its others, then the process's, lowest first. */
 uint64_t signals_waiting(const struct task *task);
 int signals_take(struct task *task, uint64_t wanted, struct signal_info *info);
 /* The wait channel for signalfd(2). */
@@ -53,7 +54,7 @@ extern char signals_as_files;
 bool signal_is_due(const struct task *task);
 /* Called before returning to user mode. `restart` is the returning call's number, or -1. */
 void signals_deliver(struct registers *registers, int64_t restart);
-/* The next time at which an alarm is due; sends those that are. */
+/* Runs census_poll and expired timers (time/due.h). Returns the next deadline. */
 uint64_t signals_poll(uint64_t now_ns);
 
 struct table_use table_use_queued_signals(void);

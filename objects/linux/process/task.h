@@ -87,8 +87,8 @@ static inline bool task_is_ending(const struct task *task)
     return task->ends || task->process->ending;
 }
 
-/* Linux's orig_rax: the system call from which the task is returning, and which a signal may restart;
- * -1: none. For a traced task it is valid from the call's entry on. */
+/* Linux's orig_rax: the returning system call, which a signal may restart; -1: none. For a traced
+ * task it is valid from the call's entry on. */
 static inline int task_call(const struct task *task)
 {
     return (int)(task->left_call - 1);
@@ -105,7 +105,7 @@ struct task *task_of(int id);
 unsigned task_index(const struct task *task);
 struct task *tasks_next(const struct task *previous);
 
-/* NULL: there are too many. */
+/* Creates a task with the initial registers `begins`. NULL: no free slot, or out of memory. */
 struct task *task_new(struct process *process, const struct registers *begins);
 /* Works before the task has first run. NULL: an internal thread of the world. */
 const struct task *task_of_thread(const struct thread *thread);
@@ -114,7 +114,7 @@ _Noreturn void task_exit(void);
 _Noreturn void task_exit_with(int status);
 /* The wait channel while this vfork(2) child borrows the caller's memory; NULL afterwards. */
 const void *vfork_awaited(int child);
-/* Kills the other threads and takes the pid (de_thread). 0, or -EINTR: the caller must exit. */
+/* Kills the other threads and takes the pid (de_thread). Returns as task_wait_killable. */
 int64_t task_stay_alone(void);
 /* Loads the current task's changed fs_base and gs_base into the CPU. */
 void task_load_bases(const struct task *task);
@@ -124,17 +124,18 @@ void task_save_bases(struct task *task);
 int64_t task_control_bases(struct task *task, int what, uint64_t value);
 uint64_t task_cpu_ns(const struct task *task);
 
-/* Sleeps until task_event(what) or the deadline. Returns 0, or -EINTR for a pending signal. */
+/* Sleeps until task_event(what), the deadline or any other wake-up, and returns 0. -EINTR: a
+ * signal, stop or exit is pending, or a live update unwinds the call. */
 int64_t task_wait(const void *what, uint64_t deadline_ns);
-/* As task_wait, but only a fatal signal interrupts it. */
+/* As task_wait, but only the task's exit or a live update interrupts it. */
 int64_t task_wait_killable(const void *what);
 /* The result of a call that meets `error` after transferring `done` bytes or items. */
 int64_t task_part(int64_t done, int64_t error);
 /* Called before returning to user mode. A pending live update moves the task to the new code. */
 void task_rest(struct registers *registers);
 enum rest { REST_CALL, REST_PROGRAM }; /* restart the system call; resume in user mode */
-/* Outside of a system call: parks until an event of `what`, or any other wake-up. In a live update it
- * does not return, and new code takes the task up as `how` says. */
+/* Sleeps outside a system call, until an event on `what` or any other wake-up. In a live update it
+ * does not return; the new code resumes the task according to `how`. */
 void task_hold(const void *what, enum rest how);
 /* Wakes the tasks that sleep on `what`; they recheck their conditions. */
 void task_event(const void *what);

@@ -19,8 +19,7 @@ void turns_init(void);
 /* In each round of the scheduler, before it chooses. */
 void turns_poll(uint64_t now_ns);
 
-/* The thread of a task begins to run, for TURN_BRIEF_NS if `is_brief`; it has run since
- * `entered_ns`. */
+/* Start and end a task's time slice. `is_brief` limits it to TURN_BRIEF_NS. */
 void turns_begin(const struct thread *thread, uint64_t now_ns, bool is_brief);
 void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns);
 
@@ -28,10 +27,10 @@ void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns
  * or frame, for at most TURN_ALONE_NS. */
 void turns_omit_ticks(void);
 
-/* Since the running task's turn began (task.c). */
+/* The time used of the current slice (task.c). */
 uint64_t task_turn_ns(void);
 
-/* Is the running thread to make way for one that comes first? Cheap. */
+/* Whether a priority thread should preempt the running one. Cheap. */
 bool turns_is_over(void);
 
 #endif

@@ -21,15 +21,15 @@ struct usage {
     uint64_t reserved;
 };
 
-/* Of the program that a process runs now. */
+/* High-water marks since the last execve(2). */
 struct usage_peaks {
     uint64_t resident_pages, mapped_bytes;
 };
 
 struct usage usage_of_task(const struct task *task);
-/* With its tasks that have ended. */
+/* Includes its exited tasks. */
 struct usage usage_of_process(const struct process *process);
-/* Of those that it has waited for. */
+/* RUSAGE_CHILDREN: the children that it has waited for. */
 struct usage usage_of_children(const struct process *process);
 struct usage usage_with_children(const struct process *process);
 struct usage_peaks usage_peaks_of(const struct process *process);
@@ -47,12 +47,12 @@ void usage_begin_task(const struct task *task);
 #define USAGE_FAULT 511 /* no call has this number */
 void usage_begin_call(const struct task *task, uint64_t number);
 void usage_end_call(struct task *task, uint64_t number, int64_t result);
-/* Pages were brought into a space. */
+/* Counts a resolved page fault. */
 void usage_note_fault(void);
-/* task->cpu_ns includes the turn. */
+/* Call after adding the time slice to task->cpu_ns. */
 void usage_end_turn(struct task *task);
 void usage_end_task(const struct task *task);
-/* The parent has waited for it. */
+/* Credits the parent with the usage of a child that it has waited for. */
 void usage_reap(struct process *parent, const struct process *child);
 
 #endif

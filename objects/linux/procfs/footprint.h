@@ -19,8 +19,7 @@ struct resident {
     uint64_t locked;                   /* proportional, too */
 };
 
-/* Adds the region's pages from `at` on. Each page that is checked is taken from *budget, and it stops
- * when that is used up. Returns where it has stopped. */
+/* Adds the region's pages from `at`, charging each to *budget. Returns the address reached. */
 uint64_t resident_add(struct resident *sum, const struct space *space, const struct region *region,
                       uint64_t at, int64_t *budget);
 

@@ -4,14 +4,14 @@
 
 /* Long files are made in parts, as they are read. */
 #define PROC_PART_LINES 64
-#define PROC_PART_PAGES 65536 /* that a part of smaps counts before it ends */
+#define PROC_PART_PAGES 65536 /* pages counted per part of smaps */
 #define PROC_PARTS_A_READ 8   /* more are needed only after a seek far ahead */
 
-#define PROC_STATUS_PAGES 262144   /* of mapped files that status and statm check: 1 GiB */
-#define PROC_MEMINFO_REGIONS 65536 /* of all processes; the size of others counts as committed */
+#define PROC_STATUS_PAGES 262144   /* file pages that status and statm check: 1 GiB */
+#define PROC_MEMINFO_REGIONS 65536 /* regions scanned; the rest count as committed */
 
-#define PROC_RELISTED_MAX 256      /* entries of a directory that each lookup lists again */
-#define PROC_DESCRIPTORS_MAX 65536 /* that fd/ lists, in one turn; a lookup finds all */
+#define PROC_RELISTED_MAX 256      /* up to this size, a lookup refreshes the whole directory */
+#define PROC_DESCRIPTORS_MAX 65536 /* listed in fd/ without yielding; a lookup finds all */
 
 /* A path may lead through thousands of directories, and each is brought up to date on the way. Once
  * a call has done so much, it sees the others as they were last listed. Finding an entry counts 1.

@@ -25,7 +25,7 @@ struct proc_file {
     /* In place of `fill`, for a file that may be long: appends some lines. *next is 0 at first, and
      * then what the previous part has left there. 1: more may follow; 0: the end; or an error. */
     int64_t (*fill_part)(struct text *text, const struct inode *inode, uint64_t *next);
-    /* Takes what is written to such a file. */
+    /* Handles a write to the file. */
     int64_t (*store)(const struct inode *inode, const char *text, size_t bytes);
     struct path (*target)(const struct inode *link); /* resolves a magic link */
     void (*list)(struct inode *dir);                 /* refreshes a directory's entries */
@@ -54,16 +54,16 @@ enum proc_table {
     PROC_NET_SYSCTL
 };
 
-extern const struct file_operations file_filled;   /* of those with `fill` */
-extern const struct file_operations file_changing; /* of those with `changes` */
+extern const struct file_operations file_filled;   /* for rows with `fill` */
+extern const struct file_operations file_changing; /* for rows with `changes` */
 extern const struct proc_file proc_process_files[], proc_system_files[], proc_network_files[];
 extern const struct proc_file proc_sysctl_files[], proc_sysfs_files[], proc_net_sysctl_files[];
 
 /* Rows of PROC_DIRECTORIES: the kinds of entries with numeric names. */
 enum proc_numbered { PROC_A_PROCESS, PROC_A_TASK, PROC_A_FILE, PROC_A_FILE_STATE };
 
-/* Add the files `first` to before `end` of a table, for this process (0: for none) and this item.
- * Those that are there get the owner that the process has now. */
+/* Adds rows [first, end) of a table, for the process `owner` (0: none) and `item`. Existing files
+ * get the process's current ownership. */
 void proc_add_files(struct inode *dir, enum proc_table table, unsigned first, unsigned end,
                     int owner, int item);
 /* Find or create `path` below `dir` with `mode`, and missing parent directories. NULL: out of
@@ -72,10 +72,10 @@ struct inode *proc_make_path(struct inode *dir, const char *path, uint32_t mode)
 /* As proc_make_path, for a generated file that belongs to no process. */
 void proc_add_path(struct inode *dir, const char *path, enum proc_table table, unsigned which,
                    int item);
-/* As proc_add_files, an entry that is a number. NULL: there is no memory. */
+/* As proc_add_files, for one entry with a numeric name. NULL: out of memory. */
 struct inode *proc_add_number(struct inode *dir, int number, enum proc_numbered what,
                               const struct process *process, int item);
-/* Entries that are numbers go if `exists` says no. `needed` of them were just added or found. */
+/* Removes numeric entries for which `exists` is false. `needed` were just added or found. */
 void proc_drop_gone(struct inode *dir, unsigned needed, bool (*exists)(const struct inode *inode));
 
 /* The inode's process or task (a process's first task). NULL: it is gone. */

@@ -11,7 +11,7 @@
 #define INTERFACE_NAME_BYTES 16
 #define INTERFACE_QUEUE_PACKETS 1000 /* Linux's default txqueuelen */
 
-enum { METRIC_NEAR = 256, METRIC_ROUTER = 1024 }; /* of routes, as Linux has them for IPv6 */
+enum { METRIC_NEAR = 256, METRIC_ROUTER = 1024 }; /* Linux's IPv6 route metrics */
 
 struct interface {
     char name[INTERFACE_NAME_BYTES];
@@ -33,7 +33,7 @@ bool interfaces_may_change(unsigned netns);
 /* Sets the flags in `mask`. -EPERM: the caller may not, or that flag cannot change. */
 int interface_set_flags(unsigned netns, unsigned link, uint32_t flags, uint32_t mask);
 
-/* The one of this name, which has `bytes` at most; 0: none. */
+/* Returns the index for `name`, of at most `bytes`; 0: not found. */
 unsigned interface_named(unsigned netns, const char *name, size_t bytes);
 
 /* IPv4, in network byte order. */

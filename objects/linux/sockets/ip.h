@@ -28,7 +28,7 @@ struct socket *ip_socket_new(int family, int type, int protocol, unsigned netns)
 struct socket *ip_socket_of_stream(struct stream *stream, int family);
 /* TCP_INFO. */
 void tcp_describe(const struct socket *socket, struct tcp_info *info);
-/* FIONREAD: what has come, up to the urgent mark. */
+/* FIONREAD: the bytes received, up to the urgent mark. */
 size_t tcp_readable_bytes(const struct socket *socket);
 /* Whether a peek that wants `bytes` has to wait: fewer are there, and more can come. */
 bool tcp_peek_waits(const struct socket *socket, size_t bytes);
@@ -53,7 +53,7 @@ void ip_note_shortages(void);
 
 /* -- for tcp.c and udp.c -- */
 
-/* Whether a socket must leave root's reserves, which are for the first namespace. */
+/* Whether a socket is denied root's reserves, which serve only the initial namespace. */
 bool ip_is_ordinary(bool is_exempt, unsigned netns);
 /* Whether a socket may take memory for a connection, and if `is_new` a connection. */
 bool ip_admits_connection(bool is_ordinary, bool is_new);

@@ -10,7 +10,7 @@
 struct process;
 struct socket;
 
-/* What the namespace's inode contains, which is returned. -ENOSPC, -ENOMEM. */
+/* Creates a namespace in *content, which the caller owns. 0, -ENOSPC or -ENOMEM. */
 int64_t net_namespace_new(void **content);
 void net_namespace_free(void *content);
 

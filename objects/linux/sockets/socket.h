@@ -84,13 +84,13 @@ struct ancillary {
     struct address address; /* destination or source */
     bool has_sender;
     struct ucred sender;
-    int flags; /* of the call that sends it; or of what came: MSG_TRUNC, ... */
+    int flags; /* the sender's flags; on receipt, MSG_TRUNC, ... */
     /* What control messages choose instead of the socket's options. */
     bool has_tos, has_hops, has_segment;
     int service, hops;
     uint16_t segment_bytes;
-    struct endpoint source; /* unless it is any */
-    unsigned link;          /* unless it is 0 */
+    struct endpoint source; /* the wildcard: not set */
+    unsigned link;          /* interface index; 0: not set */
     unsigned cmsg_count;
     struct cmsg cmsgs[CMSGS_MAX];
     unsigned file_count;
@@ -111,7 +111,7 @@ struct socket_operations {
     /* Returns a datagram's full length, even if it was truncated. */
     int64_t (*receive)(struct socket *socket, void *buffer, size_t bytes, int flags,
                        struct ancillary *ancillary);
-    /* Of streams. The urgent byte: 1; 0 or -EAGAIN: it has not come; -EINVAL: there is none. */
+    /* MSG_OOB on a stream. 1: got the byte; 0 or -EAGAIN: not yet arrived; -EINVAL: none. */
     int64_t (*receive_urgent)(struct socket *socket, uint8_t *byte, bool peeks);
     bool (*is_at_mark)(const struct socket *socket);
     int64_t (*shutdown)(struct socket *socket, int directions);
@@ -124,7 +124,7 @@ struct socket_operations {
     int64_t (*set)(struct socket *socket, int level, int option, int value);
     int (*take_failure)(struct socket *socket);
     uint64_t (*due_ns)(const struct socket *socket); /* when something changes by itself */
-    uint8_t (*phase)(const struct socket *socket);   /* of TCP, as Linux numbers them */
+    uint8_t (*phase)(const struct socket *socket);   /* TCP_ESTABLISHED, ... */
     void (*close)(struct socket *socket);
     /* The socket has got its file: call file_await. */
     void (*opened)(struct socket *socket, struct file *file);
@@ -138,12 +138,12 @@ extern const struct socket_operations tcp_kind, udp_kind, unix_kind, netlink_kin
 struct socket {
     uint32_t kind;
     uint32_t user;
-    struct socket *next, **link; /* of all, for /proc */
+    struct socket *next, **link; /* list of all sockets */
     struct file *file;           /* NULL: nobody has accepted it yet */
     int family, type, protocol;
     bool listens, has_filter;
     uint8_t netns;             /* with a reference (net_namespace.h) */
-    bool is_confined;          /* its creator was, by a PID namespace */
+    bool is_confined;          /* pid_namespace_confines_caller, at creation */
     unsigned shut, congestion; /* CONGESTION_CUBIC; else it is Reno */
     struct ucred peer;         /* SO_PEERCRED */
     int32_t values[OPTIONS_MAX];
@@ -159,14 +159,14 @@ struct socket {
 const struct socket_operations *kind_of(const struct socket *socket);
 /* Whether it may use root's reserves (shortage.h). */
 bool socket_is_exempt(const struct socket *socket);
-/* Of TCP, UDP or ICMP. */
+/* Whether it is a TCP, UDP or ICMP socket. */
 bool socket_is_ip(const struct socket *socket);
 /* NULL: the file is no socket. */
 struct socket *socket_of_file(const struct file *file);
 /* Returns NULL and sets *error on failure. */
 struct socket *socket_of_fd(int number, int64_t *error);
 void socket_init(struct socket *socket, uint32_t kind, int family, int type, int protocol);
-/* Its file, which owns it from then on. NULL: there is no memory, and it stays the caller's. */
+/* Creates the file that then owns the socket. NULL: out of memory; the caller still owns it. */
 struct file *socket_add_file(struct socket *socket, uint32_t flags);
 /* Takes ownership of the socket. */
 int64_t socket_install_fd(struct socket *socket, uint32_t flags);
@@ -176,7 +176,7 @@ const struct socket *sockets_next(const struct socket *previous);
 struct ucred ucred_current(void);
 /* Whether the caller may have one more socket of any kind. */
 bool sockets_admit(void);
-/* Wait for the file, or say how a call with these `flags` ends instead. */
+/* As file_wait. -EAGAIN: non-blocking, or timed out. With a deadline, a signal gives -EINTR. */
 int64_t socket_wait(struct file *file, const void *what, int flags, uint64_t deadline_ns);
 
 /* -- linger.c -- */
@@ -193,7 +193,7 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags,
 int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
                        struct ancillary *ancillary);
 void ancillary_drop_files(struct ancillary *ancillary);
-/* One of the same kind is replaced. */
+/* Adds a control message, replacing one of the same kind. */
 void ancillary_add_cmsg(struct ancillary *ancillary, int level, int type, const void *data,
                         uint32_t bytes);
 

@@ -15,12 +15,12 @@
 #define SOL_RAW 255
 #define ICMP_FILTER 1 /* at SOL_RAW, and as ICMP6_FILTER at IPPROTO_ICMPV6 */
 
-/* What few sockets need. */
+/* Rarely used state, allocated on demand. */
 struct udp_annex {
     uint8_t *corked; /* the datagram that MSG_MORE or UDP_CORK has begun; NULL: none */
     uint32_t corked_bytes;
     struct dispatch corked_how;
-    uint32_t blocked_types[8]; /* of raw ICMP, a bit for each */
+    uint32_t blocked_types[8]; /* raw ICMP: a bit per filtered type */
     uint8_t multicast_link;    /* by IP_MULTICAST_IF; 0: none */
     uint8_t reserved[15];
 };

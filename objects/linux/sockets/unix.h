@@ -9,8 +9,8 @@
 
 struct inode;
 
-/* What was sent at once, and waits to be taken. An urgent byte is a packet of its own, which stays
- * as the mark when MSG_OOB has taken the byte. */
+/* A queued message, like an sk_buff. An urgent byte is a packet of its own, which remains as the
+ * mark after MSG_OOB has read the byte. */
 struct packet {
     struct packet *next;
     struct address from;
@@ -23,7 +23,7 @@ struct packet {
     uint8_t data[];
 };
 
-/* An end lives as long as its file, and as others have it as their peer. */
+/* A Unix socket, like Linux's unix_sock. Its file and its peers hold references. */
 struct end {
     struct socket socket;
     unsigned references;
@@ -31,10 +31,10 @@ struct end {
     bool is_reached; /* garbage collector's mark */
     int failure;     /* pending error */
     struct end *peer;
-    struct packet *first, *last;               /* `last` counts if there is a first one */
+    struct packet *first, *last;               /* receive queue; `last` is stale if it is empty */
     size_t queued;                             /* bytes, including PACKET_COSTS */
     size_t unread;                             /* payload bytes */
-    struct address name, peer_name;            /* the second is unused: the state's form has it */
+    struct address name, peer_name;            /* the second is unused, kept for the state layout */
     struct inode *inode;                       /* of its path; NULL for an abstract name */
     struct end *next_named;                    /* hash chain of abstract names */
     struct end *waiting, *last_waiting, *next; /* accept queue */
@@ -49,7 +49,7 @@ struct socket *unix_socket_new(int type);
 /* As socketpair. False: there is no memory. */
 bool unix_sockets_pair(struct socket *one, struct socket *other);
 
-/* What its peer has not read yet, with what the packets cost. */
+/* SIOCOUTQ: the bytes that its peer has not read, including PACKET_COSTS. */
 size_t unix_in_flight(const struct socket *socket);
 
 /* -- within these files -- */

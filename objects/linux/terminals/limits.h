@@ -2,10 +2,10 @@
 #ifndef OBJECTS_LINUX_TERMINALS_LIMITS_H
 #define OBJECTS_LINUX_TERMINALS_LIMITS_H
 
-#define TERMINALS_MAX 1024 /* two for each process; 10 KiB each */
-/* That one write takes at a time: each byte is looked at alone, and may wake a reader. It is
- * more than PIPE_WHOLE_BYTES, so that a part of it is taken where there is no room for all. */
+#define TERMINALS_MAX 1024 /* twice PROCESSES_STATIC; 10 KiB each */
+/* Bytes written at a time: each is processed singly, and may wake a reader. It exceeds
+ * PIPE_WHOLE_BYTES, so that a partial write is possible. */
 #define TERMINAL_CHUNK_BYTES 8192u
-#define LETTER_BYTES_MAX 16 /* that one key erases: more than any character of UTF-8 has */
+#define LETTER_BYTES_MAX 16 /* erased by one key: more than any UTF-8 character */
 
 #endif

@@ -17,12 +17,11 @@ struct line {
     struct pipe *typed;  /* input not yet processed, for lack of room */
     struct pipe *screen; /* gets the echo */
     unsigned column;     /* on the screen */
-    bool is_stopped;     /* output, by the STOP key or by tcflow(3); */
-    bool is_suspended;   /* ... by the latter, which no key undoes */
+    bool is_stopped;     /* output is stopped, by the STOP key or tcflow(3) */
+    bool is_suspended;   /* stopped by tcflow(3), which no key undoes */
     bool quotes;         /* the last key was LNEXT */
     size_t edited_bytes, ready_bytes;
-    uint16_t
-        lengths[LINES_MAX]; /* of the lines that are ready; without line editing there is one */
+    uint16_t lengths[LINES_MAX]; /* per completed line; only one without ICANON */
     unsigned count;
     char edited[LINE_BYTES_MAX], ready[LINE_BYTES_MAX + 1];
 };

@@ -8,17 +8,16 @@
 struct terminal {
     struct line line; /* first, so that its callbacks find the terminal */
     struct terminal *next;
-    struct pipe *keys, *screen; /* typed; written and not shown yet */
+    struct pipe *keys, *screen; /* input and output queues */
     uint16_t window[4];         /* rows, columns */
     int number, session, group; /* pts index, controlled session, foreground group */
     unsigned files;             /* open files of the slave */
-    bool was_used;              /* by one of them */
+    bool was_used;              /* the slave has been opened */
     bool user_gone;
     bool packets;                 /* TIOCPKT mode */
     uint8_t news;                 /* its pending status byte */
     bool is_locked, is_exclusive; /* TIOCSPTLCK, TIOCEXCL */
-    uint16_t
-        hangups; /* by vhangup(2). A file has in its `position` how many there were before it */
+    uint16_t hangups;             /* vhangup(2) count; a file's `position` has its value at open */
     struct inode *inode;
 };
 

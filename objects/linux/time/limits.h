@@ -2,18 +2,18 @@
 #ifndef OBJECTS_LINUX_TIME_LIMITS_H
 #define OBJECTS_LINUX_TIME_LIMITS_H
 
-#define TIMERS_MAX 4096 /* that send signals, in the world: as many signals can wait in a process */
+#define TIMERS_MAX 4096 /* POSIX timers in the world; matches SIGNALS_QUEUED_MAX */
 
-/* In one round of the scheduler. Sending a signal may search a queue of thousands. */
+/* Expiries per scheduler round. Sending a signal may search a queue of thousands. */
 #define DUES_A_ROUND 32
-#define DUE_MOVES_A_ROUND 4096 /* from one list of due.c to another */
+#define DUE_MOVES_A_ROUND 4096 /* timers moved between the lists of due.c */
 
-/* Periodic timers whose signals nobody takes expire so far apart, all together, */
+/* Periodic timers whose signals nobody dequeues are deferred, and expire this far apart. */
 #define TIMER_IDLE_SPACING_NS 1000000ull
-#define TIMER_IDLE_DELAY_NS_MAX 4000000000ull /* ... but each at least so often */
+#define TIMER_IDLE_DELAY_NS_MAX 4000000000ull /* the longest such deferral */
 
-/* The wall clock may run faster than the monotonic one. So a long wait for it is aimed again when
- * this part is left. A short one is not, as each wake of an idle world costs an epoch. */
+/* The wall clock may run faster than the monotonic one, so a long wait is recomputed when 1/64 of
+ * it is left. A short one is not, as each wake-up of an idle world costs an epoch. */
 #define WALL_WAIT_LONG_NS 1800000000000ull
 #define WALL_WAIT_EARLY_DIVISOR 64
 

@@ -7,14 +7,14 @@
 /* Instructions of all seccomp filters of a thread, each with a surcharge: as on Linux. */
 #define SECCOMP_THREAD_INSTRUCTIONS_MAX 32768
 #define SECCOMP_FILTER_SURCHARGE 4
-#define SECCOMP_BYTES_MAX (8u << 20) /* of all filters: 32 threads with the longest possible ones */
+#define SECCOMP_BYTES_MAX (8u << 20) /* in total: 32 threads with maximal filters */
 
 /* Every thread, and as many that have ended and that their tracers have not waited for. */
 #define TRACEES_MAX (2ull * THREADS_PROGRAM_MAX)
 
-#define CORE_PATTERN_BYTES 128  /* with its zero, as on Linux */
+#define CORE_PATTERN_BYTES 128  /* with the NUL, as on Linux */
 #define CORE_SEGMENTS_MAX 65000 /* ELF counts them in 16 bits */
-#define CORE_FILES_MAX 4096     /* mappings that NT_FILE names: each costs the search of a path */
-#define CORE_STEPS_A_TURN 128   /* pages, mappings or threads that are written before others run */
+#define CORE_FILES_MAX 4096     /* mappings listed in NT_FILE: each needs its path */
+#define CORE_STEPS_A_TURN 128   /* pages, mappings or threads written between yields */
 
 #endif

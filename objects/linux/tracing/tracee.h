@@ -16,7 +16,7 @@ enum tracee_stop {
     STOP_SECCOMP,
     STOP_CALL_EXIT,
     STOP_SIGNAL,
-    STOP_GROUP, /* of a tracee that was not seized */
+    STOP_GROUP, /* group-stop without PTRACE_SEIZE */
     STOP_EVENT,
     STOP_EXIT,
 };
@@ -35,7 +35,7 @@ struct tracee {
     uint32_t user;
     uint32_t options; /* PTRACE_O_... */
     bool is_seized;
-    bool is_privileged; /* who asked for the tracing had CAP_SYS_PTRACE */
+    bool is_privileged; /* the requester had CAP_SYS_PTRACE */
 
     bool has_report;
     int status; /* as wait4 gives it */
@@ -55,10 +55,10 @@ struct tracee {
     int vfork_child;
     bool is_in_call;
 
-    bool has_trap_flag;   /* the one in the task's registers is not the program's own */
-    struct tracee *spare; /* for the next child */
-    struct tracee **link; /* that leads to it in the list */
-    bool has_lost_id;     /* to a later process that is traced */
+    bool has_trap_flag;   /* the tracer, not the program, set the trap flag */
+    struct tracee *spare; /* preallocated for the next child */
+    struct tracee **link; /* the list's pointer to this record */
+    bool has_lost_id;     /* a later tracee has reused the id */
     uint64_t reserved[2];
 };
 
