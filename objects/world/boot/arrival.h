@@ -22,15 +22,14 @@ bool arrival_has_main(void);
 /* The restore point from which a cold reboot has taken the files; 0: none has. */
 uint64_t arrival_cold_point(void);
 
-/* The world runs this release's code: give its system this release's `systemctl` (program.h).
- * Does nothing if it has that already, or never got one. False: it keeps the older one. */
+/* After a live update: installs this release's `systemctl` (program.h), unless it is current or was
+ * never installed. False: the older one remains. */
 bool arrival_upgrade(void);
 
 /* Unix time of the restore point that the world resumed from; 0: none but its initial image. */
 uint64_t arrival_restored_ns(void);
 
-/* The ports that its image names, with blanks between them. NULL: the system has no settings, or
- * they are not taken yet. */
+/* The image's ports, separated by spaces. NULL: no settings have been applied. */
 const char *arrival_ports(void);
 
 #endif

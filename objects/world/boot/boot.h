@@ -34,7 +34,7 @@ void boot_shut_down(bool halts, bool at_once);
 uint64_t boot_poll(uint64_t now_ns);
 bool boot_poll_is_due(void);
 
-/* Clients' programs wait: they would be killed, or find no service manager. */
+/* Whether clients' programs must wait, as they would be killed or find no service manager. */
 bool boot_holds_programs(void);
 
 /* prctl(SERVICES_CONTROL, request), of places.h. */

@@ -4,15 +4,15 @@
 
 #include "objects/core/limits.h"
 
-/* Of a request or an answer of sftp, as OpenSSH has it. What is not used costs nothing. */
+/* Size of an sftp request or reply, as in OpenSSH. Unused space costs nothing. */
 #define LOGIN_PACKET_BYTES_MAX SFTP_PACKET_BYTES_MAX
 /* Read from /etc/passwd and /etc/group for sftp's listings; later entries appear as numbers. */
 #define LOGIN_NAMES_BYTES_MAX 131072u
 /* For `eidolon get` of a file that reports no size, as in /proc. */
 #define LOGIN_UNREPORTED_BYTES_MAX (1u << 20)
-/* Directories within each other in one scp; each takes 9 KiB of the file server's stack. */
+/* Directory nesting in scp; each level takes 9 KiB of the file server's stack. */
 #define LOGIN_SCP_DEPTH_MAX 64
-/* Of a command line that the file server splits itself, where there is no shell. */
+/* Words in a command line that the file server splits itself, for lack of a shell. */
 #define LOGIN_WORDS_MAX 256
 /* Remote forwards and the agent of one ssh connection; each is looked at in every round. */
 #define LOGIN_LISTENERS_MAX 16

@@ -1,8 +1,6 @@
-/* What ssh runs in the world, as sshd does: a user's login shell, a command by that
- * shell, the server of files. This is the world's channel_exec and channel_sftp (objects/ssh/port_ssh.h).
- *
- * Under the name of a session a shell is a viewer of it (objects/ssh/channel_shell.c); commands and files are
- * root's, as the session is. */
+/* Runs login shells, commands and the file server for ssh, as sshd does. Implements channel_exec
+ * and channel_sftp (objects/ssh/port_ssh.h). If the login name is a session's, a shell attaches to
+ * that session (objects/ssh/channel_shell.c); commands and file transfers run as root. */
 #ifndef OBJECTS_WORLD_LOGIN_SSH_HANDLERS_H
 #define OBJECTS_WORLD_LOGIN_SSH_HANDLERS_H
 

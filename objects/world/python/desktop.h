@@ -1,10 +1,9 @@
-/* The world's desktop: objects/web, and what its program asks (requests.h).
+/* Connects the desktop's web server (objects/web) to its Python program (requests.h).
  *
- * Promises:
- * - Its port opens when Python and the page have come. A program that has the port then keeps it, and
- *   no link is given until it lets go.
- * - IDLE: the desktop's program is woken by what sessions and their programs do, and by files that it
- *   watches. Other programs wake it only while it asks for that. */
+ * - The port opens once Python and the page are installed. A program that has already bound it
+ *   keeps it, and no link is issued until it is free.
+ * - IDLE: sessions, their programs and watched files wake the desktop's program. Other programs
+ *   wake it only on request. */
 #ifndef OBJECTS_WORLD_PYTHON_DESKTOP_H
 #define OBJECTS_WORLD_PYTHON_DESKTOP_H
 

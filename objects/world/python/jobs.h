@@ -12,9 +12,9 @@ struct process;
 struct session;
 
 struct python_session {
-    struct path cwd;   /* of its threads in the interpreter; zeros until the first one comes */
+    struct path cwd;   /* shared by its interpreter threads; zeroed before the first */
     uint64_t stall_ns; /* deadline for viewers that accept no output; 0: none */
-    uint64_t charge;   /* bytes by which its threads have let the interpreter grow */
+    uint64_t charge;   /* bytes that its threads allocated in the interpreter */
     bool has_names;
     bool is_known; /* to the shared interpreter */
     uint64_t reserved[8];
@@ -30,13 +30,13 @@ int64_t jobs_join(uint32_t number, uint64_t to, uint64_t bytes);
 int64_t jobs_done(int status, bool ends_session);
 int64_t ahead_answer(bool waits); /* ahead.c */
 
-/* Without a job; only from a thread. It may fail. */
+/* Tries to start the shared interpreter without a job. Call only from a thread. */
 void jobs_start_shared(void);
 bool jobs_have_interpreter(void);
 
-/* For plants.c. A new interpreter; NULL: `reason` says why not, in PYTHON_SENTENCE_BYTES. */
+/* Starts an interpreter for plants.c. NULL: see `reason`, of PYTHON_SENTENCE_BYTES. */
 struct process *jobs_start_interpreter(char *reason);
-/* This one has ended: the jobs of its sessions fail. */
+/* Call when an interpreter exits: fails the jobs of its sessions. */
 void jobs_lose_interpreter(const struct process *process);
 /* The current task never continues: its job fails as if the interpreter had ended with `status`. */
 void jobs_abandon_own(int status);
@@ -45,7 +45,7 @@ void jobs_abandon_own(int status);
 int64_t jobs_call_others_back(void);
 /* Requeue the caller's own job, without its source. */
 void jobs_call_own_back(void);
-/* Interpreters look for jobs again. */
+/* Wakes the interpreters to check for jobs. */
 void jobs_note_news(void);
 /* Is it the interpreter that sessions share? */
 bool jobs_is_shared(const struct process *process);

@@ -6,9 +6,9 @@
 
 #define PYTHON_JOBS_MAX (THREADS_SESSION_MAX + THREADS_EXEC_MAX + THREADS_EXEC_MORE_MAX)
 #define PYTHON_PIECE_BYTES 1024u      /* written to a screen at a time */
-#define PYTHON_BEGIN_BYTES_MAX 32768u /* of a program that the desktop begins: a path in quotes */
+#define PYTHON_BEGIN_BYTES_MAX 32768u /* source that the desktop runs: a quoted path */
 
-#define PYTHON_SENTENCE_BYTES 400 /* why an interpreter has ended, or cannot start */
+#define PYTHON_SENTENCE_BYTES 400 /* message on an interpreter's exit or failed start */
 
 /* The interpreter's end waits for a crash point: as long as a slow disk's checkpoint may take. */
 #define PYTHON_CRASH_POINT_WAIT_MS 120000u

@@ -16,9 +16,9 @@
 
 struct process;
 
-/* From the scheduler: the process no longer ends. False: not yet; the copy has to grow first. */
+/* From the scheduler: cancels the process's exit. False: retry once the copy has grown. */
 bool revival_begin(struct process *process);
-/* From each of its tasks, before that continues. False: it ends after all. */
+/* Each of its tasks calls this before it resumes. False: the task must exit anyway. */
 bool revival_resume_task(bool is_culprit);
 /* In each round of the scheduler. Returns when something is due next. */
 uint64_t revival_poll(uint64_t now_ns);

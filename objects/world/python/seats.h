@@ -19,7 +19,7 @@ void seats_leave(struct task *task);
 /* Detach all tasks from a session that ends. */
 void seats_clear(const struct session *session);
 
-/* Of the current task. NULL: it has no seat, or that has ended. */
+/* The current task's session and face. NULL: it has no seat, or they have ended. */
 struct session *seats_session(void);
 struct thread *seats_face(void);
 
@@ -30,7 +30,7 @@ struct session *seats_find_session(uint64_t number);
 
 /* Send Ctrl-C to this face's interpreter thread and to the processes that it started. */
 void seats_interrupt(struct thread *face);
-/* All processes that the session started end, but for those that left its group. */
+/* Ends the processes that the session started, except those that left its process group. */
 void seats_end_processes(const struct session *session);
 
 /* Call before the programs of a read-only copy are frozen. Interpreter threads stop themselves,

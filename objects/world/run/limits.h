@@ -6,21 +6,20 @@
 
 #include "objects/core/limits.h"
 
-#define PORT_RUNS_MAX \
-    (VIEWERS_MAX + SESSIONS_MAX + 80) /* for connections, for sessions, and detached */
-#define PORT_WORDS_MAX 4096u          /* arguments and variables of a program */
-#define PORT_PIECE_BYTES 4096u        /* of output in one frame */
+#define PORT_RUNS_MAX (VIEWERS_MAX + SESSIONS_MAX + 80) /* clients', sessions' and detached */
+#define PORT_WORDS_MAX 4096u                            /* arguments and variables of a program */
+#define PORT_PIECE_BYTES 4096u                          /* output per frame */
 /* Input requested at a time. It fits an empty pipe, so a signal never queues behind input. */
 #define PORT_INPUT_BYTES 16384u
 
 /* From SIGHUP to SIGKILL when a session is ended: an editor saves what it has. */
 #define LOGIN_HANG_UP_MS 2000
 
-/* Users and their keys are read in one step, in which nothing else runs: 2,500 keys of RSA. */
+/* User and key files are read without yielding. This fits 2,500 RSA keys. */
 #define PORT_TEXT_FILE_BYTES_MAX (2u << 20)
-#define PORT_USER_LINE_BYTES_MAX 4096u /* of /etc/passwd and /etc/group: a group of 400 members */
+#define PORT_USER_LINE_BYTES_MAX 4096u /* in /etc/passwd and /etc/group: fits 400 members */
 #define PORT_USER_NAME_BYTES_MAX SSH_LOGIN_BYTES_MAX /* useradd allows 32 */
-#define PORT_USER_PATH_BYTES_MAX 255u                /* of a home, and of a shell */
+#define PORT_USER_PATH_BYTES_MAX 255u                /* a home directory or a shell */
 
 static_assert(PORT_INPUT_BYTES <= 65536, "an empty pipe takes it whole");
 static_assert(LOGIN_HANG_UP_MS + VIEWER_STALL_MS < SESSION_END_MS, "a session ends in time");

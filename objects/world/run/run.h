@@ -20,8 +20,7 @@ struct terminal;
 /* Callbacks to a client. Runs point to them, so they must be KEPT. */
 struct run_handler {
     bool merged; /* stderr goes to stdout */
-    /* Without a terminal: the run ends when its pipes have no writer; a disconnect sends no
-     * signal. */
+    /* Without a terminal: the run ends when its pipes have no writer; no SIGHUP on disconnect. */
     bool as_sshd;
     /* Returns the bytes accepted; the rest is offered again. */
     size_t (*output)(void *client, bool errors, const char *text, size_t bytes);
@@ -59,17 +58,17 @@ size_t run_type(struct run *run, const char *input, size_t bytes);
 /* Bytes of input that it would accept now. */
 size_t run_room(const struct run *run);
 void run_end_input(struct run *run);
-/* To the program and its group. */
+/* Signals the program and its process group. */
 void run_signal(struct run *run, int number);
 /* As run_signal, with the permission checks of kill(2) for the run's user. */
 void run_signal_as_user(struct run *run, int number);
 void run_resize(struct run *run, unsigned columns, unsigned rows);
-/* The client has gone. */
+/* Call when the client disconnects. */
 void run_leave(struct run *run);
 
 /* Forward all output, in each scheduler round. New programs wait until `may_start` is true. */
 void runs_poll(bool may_start);
-/* A client takes output again, and the round may be past runs_poll: there is to be another one. */
+/* Requests another scheduler round, because a client accepts output again. */
 void runs_note_due(void);
 bool runs_poll_is_due(void);
 

@@ -32,13 +32,13 @@ struct screen_viewer {
     void (*closed)(void *viewer, const char *refusal);
 };
 
-/* `user`: any bytes; none for the default user. NULL: there is no memory. */
+/* `user` need not be validated; empty selects the default user. NULL: out of memory. */
 struct screen_relay *screen_relay_open(const struct screen_viewer *ops, void *viewer,
                                        const char *user, size_t bytes);
 /* The viewer has gone, and is not called again. `relay` may be NULL. */
 void screen_relay_leave(struct screen_relay *relay);
 
-/* A viewer has input or room, and this round may be past screens_poll. */
+/* Requests another scheduler round, because a viewer has input or room. */
 void screens_note_due(void);
 /* In each round of the scheduler, before port_ssh_poll. Returns when it must run again. */
 uint64_t screens_poll(uint64_t now_ns);

@@ -2,12 +2,12 @@
 #ifndef OBJECTS_WORLD_SERVICES_LIMITS_H
 #define OBJECTS_WORLD_SERVICES_LIMITS_H
 
-#define OWN_TEXT_BYTES_MAX (1u << 20) /* of a file that is read whole: a longer one is left alone */
+#define OWN_TEXT_BYTES_MAX (1u << 20) /* files are read whole; a longer one is ignored */
 
 #define SYSLOG_MESSAGE_BYTES_MAX 8192 /* the rest is dropped, as by rsyslog */
 #define SYSLOG_ANCESTORS_MAX 32       /* searched for a sender's supervisor */
 
-#define FAILURES_NAMED_MAX 16 /* with the next: `status` reads an answer of 4 KiB */
+#define FAILURES_NAMED_MAX 16 /* these names must fit the 4 KiB reply to `status` */
 #define FAILURE_NAME_BYTES_MAX 127
 
 #define CRASH_LOOP_RESTARTS 5        /* systemd's StartLimitBurst */
@@ -15,7 +15,7 @@
 #define CRASH_LOOP_STEADY_S 60       /* a slow server may take half of that to crash again */
 #define CRASH_SCAN_MS 250            /* while the world is awake; systemd gives up after 500 ms */
 #define CRASH_WATCH_S 5              /* while it is idle, and a service has just restarted */
-#define CRASH_SCAN_FILES_MAX 1024    /* of a directory: a scan holds up the scheduler */
+#define CRASH_SCAN_FILES_MAX 1024    /* per directory: a scan blocks the scheduler */
 #define CRASH_SUSPECTS_MAX 32        /* more names than a notice holds */
 
 #define UTMP_RECORDS_MAX 1024      /* a record for each terminal; all are read at a login */

@@ -13,8 +13,7 @@ void names_continue(void);
 
 void names_set_host(const char *name);
 
-/* `name`, as Europe/Paris, with the content of its file; unless the system has chosen one that is
- * not UTC. */
+/* Sets the time zone `name` (Europe/Paris) with its file's `rules`, unless a non-UTC one is set. */
 void names_offer_zone(const char *name, const char *rules, size_t bytes);
 
 /* Update the files after a possible change of address, resolver or, in a clone, keys. */

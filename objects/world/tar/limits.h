@@ -3,7 +3,7 @@
 #define OBJECTS_WORLD_TAR_LIMITS_H
 
 #define TAR_TEXT_BYTES_MAX (1u << 20) /* pax records of a member, with any sparse map */
-#define TAR_EXTENTS_MAX 65536u        /* of a file with holes: a gigabyte with one in each 16 KB */
+#define TAR_EXTENTS_MAX 65536u        /* per sparse file: 1 GiB with a hole every 16 KiB */
 #define TAR_LINES_MAX 20 /* skipped members that are logged; the rest are only counted */
 
 #endif

@@ -37,7 +37,7 @@ enum tar_kind {
     TAR_LONG_LINK = 'K',
     TAR_ITS_RECORDS = 'x',
     TAR_ALL_RECORDS = 'g', /* for all members that follow */
-    TAR_LABEL = 'V'        /* of the archive */
+    TAR_LABEL = 'V'        /* volume label */
 };
 
 /* Whether it only holds metadata for what follows. */
@@ -76,15 +76,15 @@ struct tar_member {
     struct tar_metadata metadata;
     enum tar_kind kind;
     uint32_t mode, device;
-    uint64_t bytes;             /* of data after the header */
-    bool is_sparse;             /* it is a file with holes: */
-    bool map_in_bytes;          /* ... the map stands before its bytes, as text */
-    bool map_continues;         /* ... more of the map follows the head, in blocks of its own */
-    uint64_t whole;             /* ... how long it is with its holes */
-    struct tar_extent *extents; /* ... from malloc; its owner frees it */
+    uint64_t bytes;             /* size of the data after the header */
+    bool is_sparse;             /* the members up to `next_extent` describe a sparse file */
+    bool map_in_bytes;          /* the map precedes the data, as text */
+    bool map_continues;         /* continuation blocks of the map follow the header */
+    uint64_t whole;             /* file size, including holes */
+    struct tar_extent *extents; /* from malloc; the member's owner frees it */
     uint32_t extent_count, extent_capacity;
-    uint64_t next_extent;         /* ... offset of the next extent, if each has its own records */
-    struct attribute *attributes; /* from malloc, likewise */
+    uint64_t next_extent;         /* offset of the next extent, if each has its own records */
+    struct attribute *attributes; /* owned like `extents` */
     char path[PATH_BYTES_MAX], link[PATH_BYTES_MAX];
 };
 
@@ -93,7 +93,7 @@ bool tar_is_empty(const uint8_t *block);
 enum tar_status tar_take_head(const uint8_t *block, struct tar_member *member);
 /* Parse a continuation block of a sparse map. */
 enum tar_status tar_take_map(const uint8_t *block, struct tar_member *member);
-/* Records, of this member or of all that follow. */
+/* Parse pax records, per-member or global. */
 enum tar_status tar_take_records(const char *text, size_t bytes, struct tar_member *member);
 /* SIZES: it is out of order, or ends beyond the file. TOO_LONG, MEMORY. */
 enum tar_status tar_add_extent(struct tar_member *member, uint64_t at, uint64_t bytes);

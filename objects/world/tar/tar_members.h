@@ -12,7 +12,7 @@ struct inode;
 struct tar_count {
     uint64_t begun_ns; /* inode_now_ns when the archive began */
     uint64_t made, left_out, attributes;
-    uint32_t lines, reserved; /* in the log, of what was left out */
+    uint32_t lines, reserved; /* log lines about skipped members */
 };
 
 /* Create the member; `content` holds a regular file's data. One that cannot be created is skipped

@@ -4,8 +4,7 @@
  * types are logged, counted and skipped. A corrupt or truncated archive fails with a message that
  * gives the position; only complete members remain.
  *
- * Nothing blocks and all state is in the reader, so the caller may wait or change between
- * chunks. */
+ * Nothing blocks and all state is in the reader, so any thread may feed the next chunk. */
 #ifndef OBJECTS_WORLD_TAR_TAR_READER_H
 #define OBJECTS_WORLD_TAR_TAR_READER_H
 
