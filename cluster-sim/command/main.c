@@ -1,4 +1,4 @@
-/* The command `eidolon`: finds what was typed in the table, checks it, and does it. */
+/* The command `eidolon`: looks up the subcommand, checks its arguments and runs it. */
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,22 +1,19 @@
-/* What a user typed behind a command's name, held against the command's form.
+/* Parses a command's arguments against its "form", a synopsis as in a manual page:
  *
- * A form consists of:
+ *   DIR [SESSION] PATH... [HOST...]  a positional word: required; optional; one or more; any
+ *   [OPTIONS]                        the command's options, all optional
+ *   OPTION                           its only option, which is required
+ *   FILE|OPTION                      the word or the option, but not both
+ *   [-- COMMAND...]                  everything after `--` is passed through unparsed
+ *   FILE [ARGUMENT...]               so is everything after FILE, including options
  *
- *   DIR  [SESSION]  PATH...  [HOST...]   a word; one that may be missing; one or more; any number
- *   [OPTIONS]                            the command's options, all optional
- *   OPTION                               its only option, which is required
- *   FILE|OPTION                          the word or the option, and not both
- *   [-- COMMAND...]                      what stands behind `--` is left as it was typed
- *   FILE [ARGUMENT...]                   so is all behind FILE, options too
+ * The name of a word or value gives its type: N, MIB, MS, S and PORT are integers, a SIZE may have
+ * a unit (amount.h), `table|json` is a choice, and anything else (`ADDRESS|none`, too) is text.
+ * ARGUMENT_MAPPING is one required word; its brackets mark optional parts.
  *
- * What a word or a value is called says what it must be: N, MIB, MS, S and PORT are whole numbers,
- * `table|json` is one of these, and anything else (`ADDRESS|none`, too) is any text.
- * A SIZE may have a unit (amount.h).
- * ARGUMENT_MAPPING is one word that must be given; its brackets mark optional parts.
- *
- * Words and options come in any order; `--` ends the options. `-` is a word, and where a form has no
- * options, so is all that begins with it, but for --help and -h. All that can fail says why, with the
- * form where that helps, and returns USAGE. */
+ * Words and options come in any order; `--` ends the options. `-` is a word; in a form without
+ * options, so is anything that begins with it, except --help and -h. On failure, functions print
+ * the reason, with the form if that helps, and return USAGE. */
 #ifndef EIDOLON_COMMAND_ARGUMENTS_H
 #define EIDOLON_COMMAND_ARGUMENTS_H
 
@@ -40,11 +37,11 @@ struct command_option {
 };
 
 struct arguments {
-    char **words; /* in their order */
+    char **words; /* the positional arguments, in order */
     int word_count;
-    char **rest; /* what is left as it was typed, then a NULL */
+    char **rest; /* the unparsed arguments, NULL-terminated */
     int rest_count;
-    bool help; /* the user asks for the form, by --help or -h */
+    bool help; /* --help or -h was given */
     const struct command *command;
     const char *values[ARGUMENT_OPTIONS_MAX];      /* of its options; NULL: not given; "": a flag */
     const char *variables[ARGUMENT_VARIABLES_MAX]; /* of the option that takes NAME=VALUE */
@@ -70,8 +67,8 @@ const char *arguments_usage(const struct command *command);
 /* Is `text` --help or -h? */
 bool arguments_is_help(const char *text);
 
-/* Hold the `count` texts behind the command's name against its form. `texts` is borrowed for as
- * long as *arguments is used, sorted anew, and ends with a NULL, as main's do. */
+/* Parse the `count` arguments after the command's name. `texts` is NULL-terminated like argv, is
+ * permuted as by getopt(3), and must outlive *arguments. */
 MUST_CHECK enum outcome arguments_take(struct arguments *arguments, const struct command *command,
                                        int count, char **texts);
 

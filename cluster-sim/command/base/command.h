@@ -23,11 +23,11 @@ struct command {
 
     const struct command_option *deadline; /* the option that limits its run time, or NULL */
     int micropython_exit; /* the exit status with which it refuses a MicroPython world; 0: none */
-    bool prompt; /* it needs the Python of the world, which not each of Linux programs has */
-    bool looks;  /* it changes nothing, so it goes with a key that may only look (monitor.h) */
+    bool prompt;          /* it needs Python, which not every Linux world has */
+    bool looks;           /* read-only, so allowed with the monitor's key (monitor.h) */
 
-    /* One of these does it. All but the first get the cluster that the form's DIR names, and those
-     * of a node the one that its NODE names. */
+    /* The handler: one of these is set. All but the first get the cluster that DIR names; `node` is
+     * the argument NODE. */
     enum outcome (*alone)(const struct arguments *arguments);
     enum outcome (*with)(struct cluster *cluster, const struct arguments *arguments);
     enum outcome (*on_cluster)(struct cluster *cluster);

@@ -41,7 +41,7 @@ static inline bool member_flag(const json_t *object, const char *key)
     return json_is_true(value);
 }
 
-/* Of the array `key`. NULL: it has fewer. */
+/* An element of the array `key`. NULL: `index` is out of range. */
 static inline json_t *member_item(const json_t *object, const char *key, size_t index)
 {
     return json_array_get(json_object_get(object, key), index);

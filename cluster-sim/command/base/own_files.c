@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* From the folder of the command. */
+/* Relative to the directory of the executable. */
 static const struct {
     const char *what;
     const char *built;

@@ -1,9 +1,6 @@
-/* Where the files stand that belong to this command: the kernel, the small system, Python, our
- * QEMU, the desktop package, the container runtime, the demonstration.
- *
- * They are found from the command itself, as it stands in a build folder or below the prefix that it
- * was installed to. So an installed tree can be moved as a whole, and the command of a build folder
- * never takes what is installed elsewhere. packaging/install.mk puts them there. */
+/* Locates the files that ship with this command, relative to the executable in its build directory
+ * or installation prefix. So an installed tree is relocatable, and a build never uses installed
+ * files. packaging/install.mk installs them. */
 #ifndef EIDOLON_COMMAND_OWN_FILES_H
 #define EIDOLON_COMMAND_OWN_FILES_H
 
@@ -13,7 +10,7 @@
 #include "cluster-sim/command/base/outcome.h"
 
 enum own_file {
-    OWN_FILE_COMMAND, /* this very program */
+    OWN_FILE_COMMAND, /* this executable */
     OWN_FILE_KERNEL,
     OWN_FILE_DEMO,
     OWN_FILE_SMALL_SYSTEM,
@@ -23,10 +20,10 @@ enum own_file {
     OWN_FILE_CONTAINER,
 };
 
-/* FAILED: it is not where it should be; said, with what to do. */
+/* FAILED: the file is missing; reported, with advice. */
 MUST_CHECK enum outcome own_file_find(enum own_file file, char path[PATH_MAX]);
 
-/* The same for a file that the command can do without: nothing is said. Not for the command. */
+/* The same for an optional file: prints nothing. Not for OWN_FILE_COMMAND. */
 MUST_CHECK bool own_file_exists(enum own_file file, char path[PATH_MAX]);
 
 #endif

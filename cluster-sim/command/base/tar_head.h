@@ -1,4 +1,4 @@
-/* The head of an archive's member, as POSIX 1003.1 (ustar) and GNU's tar write it.
+/* The header of a tar member, in POSIX 1003.1 (ustar) and GNU format.
  *
  * For code that needs the offsets in an archive, or that changes single headers and keeps all other
  * bytes. New archives are written by libarchive, except for disks/pax_writer.h. */
@@ -17,10 +17,10 @@ struct tar_head {
 
 _Static_assert(sizeof(struct tar_head) == TAR_BLOCK_BYTES, "a head is a block");
 
-/* False: it is none. *bytes: of the member's body. */
+/* Set *bytes to the member's size. False: the header is invalid. */
 bool tar_head_read(const struct tar_head *head, uint64_t *bytes);
 
-/* Let the body be so long, below 8 GiB. */
+/* Set the member's size, which must be below 8 GiB. */
 void tar_head_set_bytes(struct tar_head *head, uint64_t bytes);
 
 #endif

@@ -1,7 +1,5 @@
-/* Threads of the background process: each waits for a disk, so that its event loop never does.
- *
- * They share nothing with the loop but what each module's lock guards, and tell it of what they
- * have done by writing to `wake` (an eventfd). */
+/* Worker threads of the background process, which keep disk I/O out of its event loop. They share
+ * only what each module's lock guards, and signal completion on the eventfd `wake`. */
 #ifndef EIDOLON_COMMAND_THREAD_H
 #define EIDOLON_COMMAND_THREAD_H
 
@@ -10,10 +8,10 @@
 
 #include "include/status.h"
 
-/* Begin `run` with `context`; signals stay with the caller. False: the system gives no thread. */
+/* Start `run` in a thread with signals blocked. False: it cannot be created. */
 MUST_CHECK bool thread_begin(pthread_t *thread, void *(*run)(void *context), void *context);
 
-/* Let the event loop look after what a thread has done. */
+/* Wake the event loop to collect a thread's results. */
 void thread_wake(int wake);
 
 #endif

@@ -1,4 +1,4 @@
-/* A moment for people: when it was, and how long ago. */
+/* Formats a time for display, with its age. */
 #ifndef EIDOLON_COMMAND_BASE_TIMESTAMP_H
 #define EIDOLON_COMMAND_BASE_TIMESTAMP_H
 

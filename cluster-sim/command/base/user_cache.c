@@ -13,7 +13,7 @@ static bool is_own(int descriptor, mode_t refused)
            (facts.st_mode & refused) == 0;
 }
 
-/* Nothing is made in another user's folder, as root would whom `sudo` has left a HOME. */
+/* Creates nothing in another user's directory, as root would if `sudo` has preserved HOME. */
 static int open_below(int above, const char *name)
 {
     if (is_own(above, 0)) {

@@ -7,13 +7,13 @@
 
 #include "include/status.h"
 
-/* All seconds that a text may mean: `2026-01-31` is a day long, `22:00` a minute. Since 1970. */
+/* The range of Unix times that a text covers: `2026-01-31` is a day, `22:00` a minute. */
 struct when {
     time_t first, last;
 };
 
-/* How long ago (`90m`; s, m, h, d), a day (`2026-01-31`), a time of it (`2026-01-31 22:00`, also
- * with seconds), or a time alone (`22:00`): the last one before `now`. False: anything else. */
+/* Parse an age (`90m`; s, m, h, d), a date (`2026-01-31`), a date and time (`2026-01-31 22:00`,
+ * seconds optional), or a time (`22:00`), meaning the last one before `now`. False: invalid. */
 MUST_CHECK bool when_parse(const char *text, time_t now, struct when *when);
 
 #endif
