@@ -1,21 +1,16 @@
-/* The agent of a node on a host of its own: `eidolon node run`, in the foreground or as a service.
+/* The daemon that supervises a node on its host: `eidolon node run`.
  *
- * It works in the node's folder (node_directory.h) and owns the node's QEMU: starts it, and starts it
- * again whenever it ends, until the cluster's owner says that it shall be down. It holds the node's
- * management port and log, and answers the owner over the network (include/agent.h). One thread,
- * one loop; nothing waits for a client.
+ * It works in the node's directory (node_directory.h) and restarts QEMU whenever that exits, unless
+ * the cluster's owner has stopped the node. It holds the node's management port and log, and serves
+ * the owner's requests (include/agent.h) in one event loop that never blocks on a client.
  *
- *   wanted, runs        it has ended -> wanted, down
- *   wanted, down        its pause is over: start it -> wanted, runs; each start that fails soon
- *                       doubles the pause
- *   unwanted, down      `agent start` -> wanted, down
+ *   wanted, running   QEMU exits -> wanted, down
+ *   wanted, down      the backoff expires -> wanted, running; an early exit doubles the backoff
+ *   unwanted, down    `agent start` -> wanted, down
  *
- * Whoever ends the agent in order, as the host's own end does, lets the node give the world to another
- * one first. What happens to the node goes to standard error, which is the host's journal for a
- * service, with its level.
- *
- * What the owner wanted last stands in the node's folder, so it holds over a restart of the host:
- * a node that was ended by a command has a note that says so. */
+ * A graceful shutdown of the agent or its host first moves the world to another node. Events go to
+ * standard error with their level; for a service that is the journal. A command that stops the node
+ * leaves a note in its directory, so the node stays down after a reboot of the host. */
 #ifndef EIDOLON_COMMAND_AGENT_H
 #define EIDOLON_COMMAND_AGENT_H
 
@@ -28,12 +23,12 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/event_file.h"
 
-/* A node that is ended in order. */
+/* The state of a node's graceful shutdown. */
 struct agent_leave {
     enum { AGENT_STAYS, AGENT_LEAVES, AGENT_LEFT } state;
     bool asked;
     uint64_t ask_ms, until_ms;
-    uint64_t ticket; /* of the owner, who waits for it; 0: he does not */
+    uint64_t ticket; /* the owner's request that waits for it; 0: none */
 };
 
 struct agent {
@@ -48,50 +43,48 @@ struct agent {
     uint64_t started_ms;
     uint64_t next_start_ms; /* while it is wanted and down */
     unsigned pause_ms;
-    uint64_t next_look_ms;   /* after the wire, and the log */
-    uint64_t reported_bytes; /* of the log: events up to there were told */
+    uint64_t next_look_ms;   /* when to check the tap device and the log */
+    uint64_t reported_bytes; /* log offset up to which events were reported */
     struct agent_leave leave;
 };
 
-/* From now on a signal that ends this process ends the node first. To be called before
- * agent_run. */
+/* Make termination signals stop the node first. Call before agent_run. */
 void agent_handle_signals(void);
 
-/* Run the node of `agent`, whose cluster, node and wire are set, until a signal ends us: then the
- * node ends, too. FAILED: it could not even begin; said. */
+/* Supervise the node until a termination signal, then stop it. The caller sets `cluster`, `node`
+ * and `wire`. FAILED: the agent could not start; reported. */
 MUST_CHECK enum outcome agent_run(struct agent *agent);
 
-/* agent_request.c: listen for the cluster's owner. FAILED: said. */
+/* agent_request.c: listen for the cluster's owner. FAILED: reported. */
 MUST_CHECK enum outcome agent_listen(struct agent *agent);
 
-/* The owner asks. The answer comes at once or, from the node, later. */
+/* Handle a request of the owner. The reply is sent at once, or when the node has answered. */
 void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t within_ms);
 void agent_node_answered(void *context, unsigned node, uint64_t ticket, enum status status,
                          const char *answer);
 
-/* End the node by a signal, let it stay down, and answer. */
+/* As agent_end, then reply to the request `ticket`. */
 void agent_answer_end(struct agent *agent, uint64_t ticket, int signal_number, const char *note);
 
-/* agent_leave.c: begin to give the world away. `ticket`: the owner waits for the node's end; 0: it is
- * the agent that ends. To be tended in each round; the node answers by the ticket
+/* agent_leave.c: begin a switchover before the node stops. `ticket`: the owner's request; 0: the
+ * agent itself is exiting. Call agent_leave_tend in each loop iteration. The node's replies carry
  * AGENT_LEAVE_TICKET, which no request of the owner has. */
 enum { AGENT_LEAVE_TICKET = 0 };
 void agent_leave(struct agent *agent, uint64_t ticket);
 void agent_leave_tend(struct agent *agent, struct poll_set *set, uint64_t now_ms);
 void agent_leave_answered(struct agent *agent, enum status status, const char *text);
 
-/* agent_events.c: say a line, or what the node's log has of events since the last call; and answer
- * what follows `agent events `. */
+/* agent_events.c: log a line; log the node's new events; reply to `agent events SINCE`. */
 void agent_say(enum event_level level, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void agent_report_events(struct agent *agent);
 const char *agent_list_events(const struct agent *agent, const char *since);
 
-/* agent_upload.c: what follows `agent kernel ` and `agent bundle `. Return the answer. */
+/* agent_upload.c: handle the arguments of `agent kernel` and `agent bundle`. Return the reply. */
 const char *agent_take_kernel(const struct agent *agent, const char *text);
 const char *agent_take_bundle(struct agent *agent, const char *text);
 
-/* Start the node soon; or end it by a signal, and let it stay down. */
+/* Schedule the node's start; or stop it with a signal, and keep it down. */
 void agent_want(struct agent *agent);
 MUST_CHECK enum outcome agent_end(struct agent *agent, int signal_number, const char *note);
 

@@ -1,7 +1,7 @@
-/* What happened to a node on its host, for who asks and for the host's journal.
+/* Reports a node's events to clients and to the host's journal.
  *
- * systemd reads a level before each line that a service prints: `<3>` error, `<4>` warning, `<6>`
- * info (sd-daemon(3)). At a terminal there is none. */
+ * systemd reads a level prefix on each line of a service: `<3>` error, `<4>` warning, `<6>` info
+ * (sd-daemon(3)). It is omitted on a terminal. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -64,7 +64,7 @@ static void write_events(const struct event_list *list, char *text, size_t bytes
         memcpy(text + used, line, (size_t)bytes);
         used += (size_t)bytes;
     }
-    /* More of one moment than an answer takes: the rest of it is left out. */
+    /* More events share one timestamp than fit in a reply: skip the rest of them. */
     if (at < list->count && next_ms == list->events[0].time_ms) {
         next_ms++;
     }

@@ -1,6 +1,6 @@
-/* A node that is ended in order gives the world away first (`leave`, include/management.h), so that
- * its clients wait for a move and not for a takeover. It is asked again and again until nothing keeps
- * it, or COMMAND_LEAVE_MS are over. A kernel that does not know the question ends as it is. */
+/* A graceful stop first moves the world away (`leave`, include/management.h), so that clients wait
+ * for a switchover instead of a failover. The request is repeated until the node has left, for at
+ * most COMMAND_LEAVE_MS. A kernel that does not support it is stopped at once. */
 #include <signal.h>
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* What the cluster's owner asks of a node's agent (include/agent.h). */
+/* Handles the owner's requests to a node's agent (include/agent.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -252,7 +252,7 @@ static const char *revoke_monitor(const uint8_t *next)
                : "error IO_ERROR the host cannot keep it; has its disk room?\n";
 }
 
-/* The folder keeps the key for the next agent. */
+/* The key is stored in the directory, so it survives a restart of the agent. */
 static const char *take_monitor(struct agent *agent, const char *text)
 {
     uint8_t key[IDENTITY_PUBLIC_BYTES];

@@ -1,5 +1,5 @@
-/* What comes to an agent piece by piece (include/agent.h): a kernel, and a bundle. Until a file is
- * whole, what the node has stands as it is. */
+/* Receives a kernel or a bundle in chunks (include/agent.h). The node's files do not change until
+ * the upload is complete. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -14,7 +14,7 @@
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/qemu.h"
 
-/* `FROM BASE64` into the file `path`, which begins anew with its byte 0. */
+/* Write the chunk `FROM BASE64` to `path`. Offset 0 truncates the file. */
 static const char *take_piece(const char *path, size_t bytes_max, const char *text)
 {
     static uint8_t piece[OWNER_LINE_BYTES_MAX];

@@ -1,10 +1,10 @@
-/* How the card of a node on a host of its own reaches the wire: through a bridge of that host.
+/* Connects a node's NIC to the network through a Linux bridge of its host.
  *
- *   --bridge BRIDGE, as root    a tap of ours is put on the bridge, and taken away at the end
- *   --bridge BRIDGE, otherwise  QEMU's bridge helper, if the host lets this user have it
- *   --tap TAP                   a tap that somebody made and put on a bridge
+ *   --bridge BRIDGE, as root    we add a tap device to the bridge, and delete it at exit
+ *   --bridge BRIDGE, otherwise  qemu-bridge-helper, if the host allows this user to use it
+ *   --tap TAP                   an existing tap device that is already on a bridge
  *
- * The card's longest packet is the bridge's, so that it fits paths below 1500 bytes. */
+ * The NIC takes the bridge's MTU, so paths with an MTU below 1500 work. */
 #ifndef EIDOLON_COMMAND_HOST_WIRE_H
 #define EIDOLON_COMMAND_HOST_WIRE_H
 
@@ -22,22 +22,20 @@ struct host_wire {
     char netdev[96]; /* for QEMU */
 };
 
-/* Names from the command line; one of them is NULL. USAGE: said. */
+/* Store the names from the command line; one of them is NULL. USAGE: reported. */
 MUST_CHECK enum outcome host_wire_name(struct host_wire *wire, const char *bridge, const char *tap);
 
-/* Is what was named there, and fit for a node? FAILED: said, with what to do. */
+/* Check that the named device exists and is usable. FAILED: reported, with advice. */
 MUST_CHECK enum outcome host_wire_check(struct host_wire *wire);
 
-/* Make what the card of `node` needs; again and again is harmless. FAILED: said, with what to
- * do. */
+/* Set up the device for the NIC of `node`. Idempotent. FAILED: reported, with advice. */
 MUST_CHECK enum outcome host_wire_join(struct host_wire *wire, const struct cluster *cluster,
                                        unsigned node);
 
-/* Who restarts the host's network may have made the bridge anew: our tap goes back on it. To be
- * called now and then. */
+/* Call periodically: reattaches our tap device if a network restart has recreated the bridge. */
 void host_wire_tend(struct host_wire *wire);
 
-/* Remove what we have made. */
+/* Delete the tap device if we created it. */
 void host_wire_leave(struct host_wire *wire);
 
 #endif

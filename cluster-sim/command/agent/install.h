@@ -1,5 +1,5 @@
-/* A node as a service of its host: a unit of systemd that runs the node's agent, from the start of
- * the host on and again whenever it ends. Works in the node's folder, as root. */
+/* Installs a node's agent as a systemd service, which starts at boot and restarts whenever it
+ * exits. Works in the node's directory, as root. */
 #ifndef EIDOLON_COMMAND_INSTALL_H
 #define EIDOLON_COMMAND_INSTALL_H
 
@@ -7,13 +7,12 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Write the unit, enable it and start it; one that runs is restarted only if the unit or, by
- * `changed`, the node's files are new.
- * FAILED: said, with what to do. */
+/* Write, enable and start the unit. A running service is restarted only if the unit differs or the
+ * node's files have `changed`. FAILED: reported, with advice. */
 MUST_CHECK enum outcome install_node(const struct cluster *cluster, unsigned node,
                                      const struct host_wire *wire, bool changed);
 
-/* Stop the node and remove its unit. Its folder stays. */
+/* Stop the node and remove its unit. Its directory stays. */
 MUST_CHECK enum outcome uninstall_node(const struct cluster *cluster, unsigned node);
 
 #endif

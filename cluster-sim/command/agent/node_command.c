@@ -36,7 +36,7 @@ static enum outcome node_command_run(const struct arguments *arguments)
     agent_handle_signals();
     TRY(host_wire_name(&agent.wire, arguments_option(arguments, &bridge_option),
                        arguments_option(arguments, &tap_option)));
-    /* A service names the node's folder, and may begin before the host's network is there. */
+    /* A service names the node's directory, and may start before the host's network is up. */
     if (!node_directory_is(arguments_word(arguments, 0))) {
         TRY(host_wire_check(&agent.wire));
     }

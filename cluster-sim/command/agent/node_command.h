@@ -1,4 +1,4 @@
-/* What is typed on a host: `eidolon node run|install|uninstall`. */
+/* The commands that run on a host: `eidolon node run|install|uninstall`. */
 #ifndef EIDOLON_COMMAND_NODE_COMMAND_H
 #define EIDOLON_COMMAND_NODE_COMMAND_H
 

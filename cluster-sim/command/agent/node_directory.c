@@ -117,7 +117,7 @@ static void remove_files(unsigned node, bool all)
     }
 }
 
-/* The node's first disk, with the world on it if the cluster goes on with one; a blank one if the
+/* Write the node's first disk, with the world if the bundle carries one. Write a blank disk if the
  * bundle has neither. */
 static int write_disk(const struct bundle *bundle, const char *path)
 {
@@ -129,7 +129,7 @@ static int write_disk(const struct bundle *bundle, const char *path)
                : error;
 }
 
-/* Make the folder beside its place, and rename it there. */
+/* Build the directory next to `place`, then rename it. */
 static int make_directory(const struct bundle *bundle, const char *place)
 {
     char building[PATH_MAX + 32], path[NODE_PATH_BYTES];
@@ -207,7 +207,7 @@ static int keep_boot_configuration(const struct bundle *bundle)
     return error;
 }
 
-/* The folder is there: is it this node's, and does it have the files of `bundle`? */
+/* The directory exists: check that it is this node's, and update it from `bundle`. */
 static enum outcome update(struct cluster *cluster, const struct bundle *bundle, bool force,
                            bool *changed)
 {
@@ -262,7 +262,7 @@ static enum outcome enter_by_bundle(struct cluster *cluster, struct bundle *bund
     return !fresh ? update(cluster, bundle, force, changed) : OUTCOME_OK;
 }
 
-/* `path` is a node's folder itself, so `place` must be NULL or the same one. */
+/* `path` is a node's directory itself, so `place` must be NULL or the same one. */
 static enum outcome enter_directory(struct cluster *cluster, unsigned *node, const char *path,
                                     const char *place)
 {
@@ -395,7 +395,7 @@ void node_directory_drop(unsigned node)
     remove_next(NEXT, node);
 }
 
-/* In the fresh folder NEXT_BUILDING. */
+/* Works in the new directory NEXT_BUILDING. */
 static int build_next(const struct bundle *bundle)
 {
     char path[NODE_PATH_BYTES];

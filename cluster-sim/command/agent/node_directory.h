@@ -1,18 +1,18 @@
-/* What a host keeps of its node: a folder like a cluster's (cluster.h), with this one node in it.
+/* A node's state directory on its host: laid out like a cluster's (cluster.h), with one node.
  *
- *   FOLDER/cluster nodeN/...   as in a cluster's folder; `accel kvm` is dropped where it is unsafe
- *   FOLDER/node                which node this is, and of which `cluster` in its bundle
- *   FOLDER/agent.lock          held by the agent (agent.h)
- *   FOLDER/monitor.pub         the public key of who may look (monitor.h); `none`: nobody may
- *   FOLDER/monitor.revoked     the keys that it has replaced
- *   FOLDER/nodeN/boot.conf.before   what the last bundle replaced
- *   FOLDER/bundle.part         what has come of a bundle that the owner sends
- *   FOLDER/next                the same files, made of it: they wait to take the place of these
+ *   cluster, nodeN/...      as in a cluster's directory; `accel kvm` is dropped if it is unsafe
+ *   node                    the node's number, and the checksum of its bundle's `cluster`
+ *   agent.lock              held by the agent (agent.h)
+ *   monitor.pub             the public key for read-only access (monitor.h), or `none`
+ *   monitor.revoked         the keys that it has replaced
+ *   nodeN/boot.conf.before  the configuration that the last bundle replaced
+ *   bundle.part             a bundle that the owner is uploading
+ *   next                    that bundle's files, staged to replace these
  *
- * The folder is made whole or not at all, together with the node's first disk. So where it stands,
- * that disk was made, and one that is missing there is lost: it becomes a blank one, never another
- * first one (NO-AMNESIA), unless the owner sends one, for a cluster that begins anew. Who takes a node away from its host leaves the folder with `cluster` and
- * `node` for the same reason. */
+ * The directory is created atomically with the node's first disk. So a disk that is missing from it
+ * was lost, and is replaced by a blank disk, never by another first one (NO-AMNESIA), unless the
+ * owner sends one to reinitialize the cluster. For the same reason `cluster` and `node` remain when
+ * a node is removed from its host. */
 #ifndef EIDOLON_COMMAND_AGENT_NODE_DIRECTORY_H
 #define EIDOLON_COMMAND_AGENT_NODE_DIRECTORY_H
 
@@ -21,29 +21,28 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Enter the folder of the node whose bundle, or whose folder, is at `path`, and make it the working
- * directory. A bundle makes the folder first, or brings its files up to date; the disk stays.
- * `place`: where it is to be; NULL: /var/lib/eidolon for root, else in the user's own state folder.
- * `force`: also if the bundle is out of date (stale_bundle.h).
- * `*changed`: a node that runs does not have these files yet.
- * FAILED: said; nothing half-made stays. */
+/* Change into the directory of a node. `path` is that directory, or a bundle, from which it is
+ * first created or updated; an existing disk is kept.
+ * `place`: its location; NULL: /var/lib/eidolon for root, else the user's state directory.
+ * `force`: accept an outdated bundle (stale_bundle.h). `*changed`: a running node does not use
+ * these files yet. FAILED: reported; no partial directory remains. */
 MUST_CHECK enum outcome node_directory_enter(struct cluster *cluster, unsigned *node,
                                              const char *path, const char *place, bool force,
                                              bool *changed);
 
-/* Is `path` a folder, and so no bundle? */
+/* Is `path` a directory, as opposed to a bundle? */
 MUST_CHECK bool node_directory_is(const char *path);
 
-/* Enter one that is there, and change nothing. NOT_FOUND: there is none; said. */
+/* Change into an existing node directory without modifying it. NOT_FOUND: reported. */
 MUST_CHECK enum outcome node_directory_find(struct cluster *cluster, unsigned *node,
                                             const char *path, const char *place);
 
-/* Hold the folder as the node's only agent, until the process ends. FAILED: there is one; said. */
+/* Lock the directory until the process exits. FAILED: another agent holds it; reported. */
 MUST_CHECK enum outcome node_directory_hold(const struct cluster *cluster, unsigned node);
 
-/* Another bundle for the node, which is down, in three steps. KEEP: make of NODE_DIRECTORY_PART what
- * waits. TAKE: let that take its place; *cluster is what it says then. If the host fails amid it, the
- * same again finishes it. DROP: remove what waits. FAILED: said. */
+/* Replace the bundle of a stopped node. `keep` unpacks NODE_DIRECTORY_PART into staged files.
+ * `take` installs them and reloads *cluster; after a crash, call it again to finish. `drop` deletes
+ * them. FAILED: reported. */
 #define NODE_DIRECTORY_PART "bundle.part"
 #define NODE_DIRECTORY_NEXT "next"
 #define NODE_DIRECTORY_MONITOR "monitor.pub"
@@ -53,7 +52,7 @@ MUST_CHECK enum outcome node_directory_take(struct cluster *cluster, unsigned no
 void node_directory_drop(unsigned node);
 bool node_directory_waits(void);
 
-/* Remove keys, disk and logs of the node; what tells that its first disk was made stays. */
+/* Remove the node's keys, disk and logs, but not the record that its first disk was created. */
 void node_directory_erase(unsigned node);
 
 #endif

@@ -31,7 +31,7 @@ static const struct {
     {" takes no part: ", "it takes no part: "}, /* and why */
 };
 
-/* By the last such line. A log is long, and its end tells enough. */
+/* Uses the last matching line. Only the tail of the log is read. */
 static void read_turn(unsigned node, char does[STATUS_REASON_BYTES])
 {
     static char tail[LOG_TAIL_BYTES + 1];
@@ -61,8 +61,7 @@ static void read_turn(unsigned node, char does[STATUS_REASON_BYTES])
     }
 }
 
-/* Does somebody hold the node's folder (node_directory_hold)? To try that lock could keep an agent from
- * it. */
+/* Is the directory locked (node_directory_hold)? Trying the lock could make an agent fail. */
 static bool agent_runs(void)
 {
     char line[256], inode[32];

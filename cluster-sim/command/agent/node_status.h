@@ -1,8 +1,8 @@
-/* What `eidolon status` tells on a host, in the folder of its node: how that node is, whether the world
- * answers, and what to type here and on the machine that made the cluster.
+/* `eidolon status` in a node's directory on its host: prints the node's state, whether the world
+ * answers, and which commands to run here and on the workstation.
  *
- * The node itself is asked by its agent, for the owner alone. So what it does is taken from its log,
- * which it writes by its first serial line. */
+ * Only the owner can query the node, through its agent. So its state is taken from the log of its
+ * first serial port. */
 #ifndef EIDOLON_COMMAND_NODE_STATUS_H
 #define EIDOLON_COMMAND_NODE_STATUS_H
 
@@ -11,8 +11,8 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Print it; `node` is the folder's. OK: the node runs and the world answers. DEGRADED: the world does
- * without it. NO_QUORUM: no world answers. */
+/* `node` is the directory's node. OK: it runs and the world answers. DEGRADED: the world runs
+ * without it. NO_QUORUM: the world does not answer. */
 MUST_CHECK enum outcome node_status_print(const struct cluster *cluster, unsigned node, bool json);
 
 #endif

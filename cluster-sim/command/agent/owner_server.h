@@ -1,14 +1,12 @@
-/* Where a node's agent listens for the cluster's owner: TCP, over crypto/owner_link.h.
+/* The agent's TCP server for the cluster's owner, authenticated by crypto/owner_link.h.
  *
- * Owns the listening socket and its connections. Promises: only who holds the owner's key is asked
- * what he wants; a stranger, a half-open connection or garbage costs nobody else his place. Of those
- * who have not proved themselves OWNER_SERVER_STRANGERS_MAX wait, each COMMAND_OWNER_PROOF_MS at most;
- * when one more comes, the one that has waited longest goes. Of the owner's own connections
- * OWNER_SERVER_LINKS_MAX stay; then the one that was silent longest goes. The same holds for those of a
- * monitor, which never take a place of the owner's, and are asked for nothing but what `may_look` lets
- * through.
+ * Owns the listening socket and its connections. Only authenticated clients can send requests. Each
+ * class of client has its own slots, so half-open connections and garbage cannot evict the owner.
+ * An unauthenticated client ("stranger") has COMMAND_OWNER_PROOF_MS for the handshake; a new one
+ * evicts the oldest if their slots are full. Among the owner's connections ("links"), and among
+ * monitors, the longest idle one is evicted. Monitors may only send what `may_look` accepts.
  *
- * Used by the agent in its event loop; nothing blocks. */
+ * Runs in the agent's event loop and never blocks. */
 #ifndef EIDOLON_COMMAND_OWNER_SERVER_H
 #define EIDOLON_COMMAND_OWNER_SERVER_H
 
@@ -30,12 +28,12 @@ struct owner_server_place {
     int descriptor; /* -1: free */
     int poll_index;
     bool proved;
-    bool monitor;                          /* it says that it may only look */
-    uint8_t front[OWNER_LINK_FRONT_BYTES]; /* its first bytes, which say so */
+    bool monitor;                          /* it claims the read-only key */
+    uint8_t front[OWNER_LINK_FRONT_BYTES]; /* its first bytes, which carry that claim */
     size_t front_bytes;
     uint32_t serial;         /* of this connection, so that no answer goes to a later one */
-    uint64_t since_ms;       /* it came, or said something last */
-    struct owner_link *link; /* its memory stays with the place */
+    uint64_t since_ms;       /* time of the accept, or of the last input */
+    struct owner_link *link; /* stays allocated when the slot is freed */
 };
 
 struct owner_server {
@@ -44,34 +42,33 @@ struct owner_server {
     bool has_monitor;
     int listener;
     int poll_index;
-    uint64_t accept_ms; /* clients are taken from then on */
+    uint64_t accept_ms; /* accepting is paused until then */
     uint32_t last_serial;
     struct owner_server_place places[OWNER_SERVER_PLACES];
-    /* The owner wants to know `line`, within so many ms. Answer by owner_server_answer, at once or
-     * later. `line` is borrowed. */
+    /* Called for each request, with its timeout. Reply with owner_server_answer, at once or later.
+     * `line` is borrowed. */
     void (*asked)(void *context, uint64_t ticket, const char *line, uint32_t within_ms);
     void *context;
-    /* May somebody ask this who may only look? NULL: nothing. */
+    /* Is this request allowed with the read-only key? NULL: none is. */
     bool (*may_look)(const char *line);
 };
 
-/* Listen on `port` of all addresses of this machine, or of `address` alone (IPv4 or IPv6 in
- * digits) unless it is NULL; `*opened`, unless NULL: the port (0 asks for any free one). `config`
- * is copied, what it points to is borrowed; its side is NODE_SIDE. Set `asked` before the first
- * round. Returns 0 or an errno value; nothing is open then. */
+/* Listen on `port` (0: any) of the numeric IPv4 or IPv6 `address` (NULL: all). `*opened`, unless
+ * NULL, gets the port. `config` is copied shallowly; its side is NODE_SIDE. Set `asked` before the
+ * first poll. Returns 0, or an errno value with nothing left open. */
 MUST_CHECK int owner_server_open(struct owner_server *server,
                                  const struct owner_link_config *config, const char *address,
                                  uint16_t port, uint16_t *opened);
 void owner_server_close(struct owner_server *server);
 
-/* From now on who holds `public_key` may look, and nobody else; NULL: nobody. */
+/* Replace the read-only key. NULL disables read-only access. */
 void owner_server_set_monitor(struct owner_server *server, const uint8_t *public_key);
 
 void owner_server_fill(struct owner_server *server, struct poll_set *set, uint64_t now_ms);
 void owner_server_serve(struct owner_server *server, const struct poll_set *set, uint64_t now_ms);
 
-/* The answer to `ticket`: lines, the last one `ok` or `error NAME sentence`. One that has no such
- * end, or is too long, arrives as an error. Whoever has left gets none. */
+/* Reply to `ticket`. The last line of `text` is `ok` or `error NAME sentence`; otherwise, or if it
+ * is too long, the client gets an error. Does nothing if the client has disconnected. */
 void owner_server_answer(struct owner_server *server, uint64_t ticket, const char *text);
 
 #endif
