@@ -1,4 +1,4 @@
-/* `eidolon desktop`: a link by which a browser enters the world. */
+/* `eidolon desktop`: prints the URL of the world's web desktop. */
 #ifndef EIDOLON_COMMAND_DESKTOP_H
 #define EIDOLON_COMMAND_DESKTOP_H
 

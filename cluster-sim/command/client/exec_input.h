@@ -1,6 +1,5 @@
-/* Standard input of `eidolon exec` and `run`, for the program in the world: it is read only while the
- * program waits for input, so a script's own input stays the script's
- * (objects/session/port_exec.c has the protocol). */
+/* Forwards standard input for `eidolon exec` and `run` (objects/session/port_exec.c). It is read
+ * only while the program waits for input, so a calling script's input is not consumed. */
 #ifndef EIDOLON_COMMAND_EXEC_INPUT_H
 #define EIDOLON_COMMAND_EXEC_INPUT_H
 
@@ -10,24 +9,24 @@
 
 enum { EXEC_INPUT_HEAD_BYTES = 16, EXEC_INPUT_BYTES_MAX = 16384 };
 
-/* Zero at first. */
+/* Initialize with zeros. */
 struct exec_input {
-    size_t wanted;       /* by the program, at most; 0: nothing */
-    size_t from, filled; /* what waits to be sent */
+    size_t wanted;       /* bytes that the program has requested; 0: none */
+    size_t from, filled; /* the unsent range of `bytes` */
     char bytes[EXEC_INPUT_HEAD_BYTES + EXEC_INPUT_BYTES_MAX];
 };
 
-/* The world says that the program reads, and takes `most` bytes. */
+/* Record that the program requests up to `most` bytes. */
 void exec_input_ask(struct exec_input *input, uint64_t most);
 
-/* Is standard input to be read when there is some? */
+/* Should standard input be polled? */
 bool exec_input_is_wanted(const struct exec_input *input);
-/* There is some, or its end: read it once. */
+/* Read standard input once. Call when it is readable or at end of file. */
 void exec_input_read(struct exec_input *input);
 
-/* Does something wait to be sent? Nothing else may be sent before it has left. */
+/* Is there unsent data? It must be sent before anything else. */
 bool exec_input_waits(const struct exec_input *input);
-/* The connection takes bytes: send what it takes. False: it has ended; errno says why. */
+/* Send as much as the writable socket accepts. False: the connection failed; errno is set. */
 bool exec_input_send(struct exec_input *input, int descriptor);
 
 #endif

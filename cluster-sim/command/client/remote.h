@@ -1,11 +1,9 @@
-/* The world's files over one connection: the client's side of
- * objects/programs/file_server/files.c, which has the protocol.
+/* Client of the world's file server; objects/programs/file_server/files.c has the protocol.
  *
- * Requests are sent without waiting for their answers, which come in the same order. While
- * something is sent, answers are taken in, so neither side waits for the other: at most
- * REMOTE_PENDING_MAX may be open. The connection goes on through a takeover; a world that stopped
- * is noticed. Whoever finds a failure of the connection says it; what the world refuses is a
- * status, for the caller to say. */
+ * Up to REMOTE_PENDING_MAX requests are pipelined on one connection, and replies come in order.
+ * They are buffered while sending, to avoid deadlock. The connection survives a failover; a stopped
+ * world is detected. These functions report connection failures; an error from the world is
+ * returned as a status, for the caller to report. */
 #ifndef EIDOLON_COMMAND_REMOTE_H
 #define EIDOLON_COMMAND_REMOTE_H
 
@@ -23,40 +21,38 @@ struct remote {
     int descriptor;
     bool over;            /* it cannot be used any more */
     size_t taken, filled; /* of `bytes` */
-    char bytes[65536];    /* that came and were not taken yet */
+    char bytes[65536];    /* the receive buffer */
 };
 
 struct remote_item {
-    char kind; /* 'f'older, 't'ext, 'b'ytes, 'o'ther */
+    char kind; /* 'f' directory, 't' text, 'b' bytes, 'o' other */
     uint64_t bytes;
-    unsigned rights; /* objects have none: 0666 */
+    unsigned rights; /* permissions; 0666 for objects, which have none */
     size_t name_bytes;
     char name[REMOTE_NAME_BYTES_MAX + 1];
 };
 
-/* Connect, and see that the world knows files. FAILED: it does not, as it was made by an older
- * release; said. */
+/* Connect to the file server. FAILED: the world is too old to have one; reported. */
 MUST_CHECK enum outcome remote_open(struct remote *remote, const struct cluster *cluster,
                                     const char *what);
 void remote_close(struct remote *remote);
 
-/* Ask: `verb` and a path. */
+/* Send the request `verb` for `path`. */
 MUST_CHECK enum outcome remote_ask(struct remote *remote, const char *verb, const char *path);
-/* Likewise `put`. `rights`: of a file that is new in a system. */
+/* Send a `put` request. `rights`: the permissions of a new file in a Linux world. */
 MUST_CHECK enum outcome remote_put(struct remote *remote, const char *path, const void *data,
                                    size_t bytes, unsigned rights);
 
-/* The next line of an answer. *over: it was the last one, and *status says how it ended; else
- * *thing is filled. */
+/* Read the next line of a reply into *item. The last line sets *over and *status instead. */
 MUST_CHECK enum outcome remote_take(struct remote *remote, struct remote_item *item, bool *over,
                                     enum status *status);
 
-/* What follows such a line: exactly `bytes`. */
+/* Read exactly `bytes` of the data after such a line. */
 MUST_CHECK enum outcome remote_read(struct remote *remote, void *data, size_t bytes);
 
 /* --- For other services of the world's port --------------------------------------------------- */
 
-/* Connect and say the `first` line, with its newline. *line: what the world said to it, `greeting` or a
+/* Connect and send `first`, which includes its newline. `line` gets the reply: `greeting`, or a
  * line that begins with `refusal`. */
 MUST_CHECK enum outcome remote_greet(struct remote *remote, const struct cluster *cluster,
                                      const char *what, const char *first, const char *greeting,
@@ -69,22 +65,22 @@ MUST_CHECK enum outcome remote_send_until_heard(struct remote *remote, const voi
                                                 size_t bytes);
 /* Does more come, or does the connection end here? */
 bool remote_continues(struct remote *remote);
-/* Has the world said something that was not taken yet? */
+/* Is there unread input from the world? */
 bool remote_has_heard(struct remote *remote);
 
 /* --- Files ------------------------------------------------------------------------------------ */
 
-/* Are they those of a Linux system, and no objects? */
+/* Does the server serve a Linux file system, as opposed to objects? */
 bool remote_is_system(const struct cluster *cluster);
-/* What stands before a path in messages. */
+/* The prefix of paths in messages: "/" or "root/". */
 const char *remote_top(const struct cluster *cluster);
-/* A file's name as the world has it, and back (base/names.h). False: it does not fit. */
+/* Convert a file name to the world's encoding, and back (base/names.h). False: too long. */
 MUST_CHECK bool remote_name_there(const struct cluster *cluster, const char *name, char *to,
                                   size_t bytes_max);
 MUST_CHECK bool remote_name_here(const struct cluster *cluster, const char *name, char *to,
                                  size_t bytes_max);
 
-/* An answer of which only the end counts. */
+/* Read a reply and keep only its final status. */
 MUST_CHECK enum outcome remote_finish(struct remote *remote, enum status *status);
 
 #endif

@@ -1,8 +1,8 @@
-/* `run`: a program of this host in a session of its own.
+/* `run`: runs a local program in a new session of the world.
  *
- * The folder that it is in comes along, hidden things and clusters excepted, and stays in the world
- * below `root/programs`; from a folder larger than RUN_BYTES_MAX only Python files and packages do.
- * When the program has ended, so has its session; one whose client has left goes on. */
+ * Its directory, without hidden files and clusters, is copied to below `root/programs` and stays
+ * there; if it exceeds RUN_BYTES_MAX, only Python files and packages are copied. The session ends
+ * with the program, and survives a disconnect of its client. */
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -54,14 +54,14 @@ struct program {
     const struct cluster *cluster;
     char file[PATH_MAX];       /* absolute */
     char directory[PATH_MAX];  /* that it is in */
-    const char *name;          /* in the folder */
-    char place[NAME_MAX + 32]; /* of the folder, in the world */
+    const char *name;          /* within the directory */
+    char place[NAME_MAX + 32]; /* the directory's path in the world */
     char session[64];          /* what it is to be called */
     struct round *round;
     char **arguments;
     int argument_count;
     bool sources_only;
-    bool watched;  /* it begins anew when a file changes */
+    bool watched;  /* it restarts when a file changes */
     bool is_linux; /* a program of the system runs it, and no session's Python */
     bool alone;    /* the world's Python, but in a process of its own */
 };
@@ -368,8 +368,8 @@ static enum outcome run_and_watch(const struct program *program)
 
 /* --- The command --- */
 
-/* The session is named after the file, the folder in the world after the one here and its whole
- * path: two programs do not meet. */
+/* The session is named after the file. The directory in the world is named after the local one and
+ * its full path, so that two programs do not collide. */
 static enum outcome find_program(struct program *program, const char *path)
 {
     char given[PATH_MAX];

@@ -1,6 +1,5 @@
-/* `run` where the world runs Linux programs: a file of this machine, whatever can run there, with the
- * folder that it is in. Both stay in the world, below /srv/programs; what a program wrote there does,
- * too. */
+/* `run` in a Linux world: copies any program, with its directory, to below /srv/programs and runs
+ * it. The copy remains, with whatever the program wrote there. */
 #ifndef EIDOLON_COMMAND_RUN_LINUX_H
 #define EIDOLON_COMMAND_RUN_LINUX_H
 
@@ -13,23 +12,23 @@
 struct run_linux {
     const struct cluster *cluster;
     const char *file, *directory; /* absolute */
-    const char *name;             /* the file's, in the folder */
-    const char *place;            /* of the folder, in the world, below /srv */
+    const char *name;             /* of the file, within the directory */
+    const char *place;            /* the directory's path in the world, below /srv */
     char **arguments;
     int argument_count;
-    bool stays; /* it goes on when its client has gone */
+    bool stays; /* it keeps running after its client disconnects */
 };
 
-/* Is it Python, by the end of its name or by its first line? */
+/* Is it Python, by its extension or its first line? */
 bool run_linux_is_python(const char *file);
 
-/* Does it say what runs it, by the end of its name or by its first bytes? */
+/* Does its extension or magic number identify how to run it? */
 bool run_linux_is_program(const char *file);
 
-/* Bring the files. FAILED: said. */
+/* Upload the files. FAILED: reported. */
 MUST_CHECK enum outcome run_linux_bring(const struct run_linux *program);
 
-/* Run it in its folder. Returns as shell_run. */
+/* Run it in its directory. Returns as shell_run. */
 MUST_CHECK int run_linux_execute(const struct run_linux *program);
 
 #endif

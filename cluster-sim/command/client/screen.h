@@ -5,8 +5,8 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* For `start`: wait until the default user's session is ready. A session that fails is reported,
- * but like any other failed service it does not fail the start. FAILED: the world is lost; said. */
+/* For `start`: wait until the default user's session is ready. A failed session is reported but,
+ * like any failed service, does not fail the start. FAILED: the world is lost; reported. */
 MUST_CHECK enum outcome screen_await(const struct cluster *cluster);
 
 #endif

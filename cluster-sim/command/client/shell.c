@@ -96,8 +96,8 @@ static bool window_size(struct winsize *size)
     return ioctl(STDIN_FILENO, TIOCGWINSZ, size) == 0 && size->ws_col != 0 && size->ws_row != 0;
 }
 
-/* Texts with a letter before each, as the world reads them. `terminal`: its kind, or NULL.
- * To be freed. NULL: no memory. */
+/* Encode the request as strings, each with a one-character tag. `terminal`: its type, or NULL. The
+ * caller frees the result. NULL: out of memory. */
 static char *write_request(const struct shell_program *program, const char *terminal, size_t *bytes)
 {
     char *wish = NULL;

@@ -1,4 +1,4 @@
-/* The user's own `ssh` into the world: `eidolon ssh`. */
+/* `eidolon ssh`: connects to the world with the user's ssh client. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>

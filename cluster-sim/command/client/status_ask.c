@@ -28,7 +28,7 @@ static void take_line(const struct cluster *cluster, struct cluster_status *stat
         about->world_epoch = epoch;
     }
     if (!about->host_silent) {
-        return; /* it told more itself */
+        return; /* its own report has more detail */
     }
     about->unknown = false;
     about->voter = voter != 0;

@@ -5,9 +5,9 @@
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Ask a world that answers which nodes take part and which of them runs it, and note that of
- * those whose agent is silent. Takes COMMAND_WORLD_TELLS_S at most, and some more to reach it.
- * If it does not tell, they stay unknown. */
+/* Ask a reachable world for its active nodes and leader, and record that for nodes whose agent is
+ * silent. Takes at most COMMAND_WORLD_TELLS_S after connecting; without a reply they stay
+ * unknown. */
 void status_world_ask(const struct cluster *cluster, struct cluster_status *status);
 
 #endif

@@ -6,24 +6,24 @@
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Add the files of a tar, the descriptor of which may stand anywhere, to the world's system, in place of
- * those of the same name. `what`: the command, for messages. FAILED: said. */
+/* Extract the archive `tar`, whatever its file offset, into the root file system, overwriting
+ * existing files. `what`: the command, for messages. FAILED: reported. */
 MUST_CHECK enum outcome system_add(const struct cluster *cluster, const char *what, int tar);
 
-/* As system_look, for a command that needs the answer: it waits as any does. FAILED: said. */
+/* As system_look, but waits as long as any other request. FAILED: reported. */
 MUST_CHECK enum outcome system_ask(const struct cluster *cluster, const char *what,
                                    struct system_look *look);
 
 /* Begin a reboot, in a world whose system_look counts boots. `at_once`: programs are killed without
- * notice. FAILED: said. */
+ * notice. FAILED: reported. */
 MUST_CHECK enum outcome system_reboot(const struct cluster *cluster, const char *what,
                                       bool at_once);
 
-/* Would ssh let `name`, one word, in as a user? For a world that has Python. FAILED: said. */
+/* Does ssh accept the word `name` as a user? The world must have Python. FAILED: reported. */
 MUST_CHECK enum outcome system_has_user(const struct cluster *cluster, const char *what,
                                         const char *name, bool *has);
 
-/* FAILED: the world has no Python, which `what` needs; said, with how it gets one. */
+/* FAILED: the world lacks Python, which `what` needs; reported, with how to install it. */
 MUST_CHECK enum outcome system_need_python(const struct cluster *cluster, const char *what);
 
 /* --- For other requests on the same protocol --- */

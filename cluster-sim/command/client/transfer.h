@@ -1,8 +1,8 @@
-/* Files and folders of this host as objects of the world, and back.
+/* `put` and `get`: copy files and directories between the workstation and the world.
  *
- * A file becomes a text if it is one (UTF-8 without zero bytes), else bytes; a folder becomes a
- * Directory. Links are followed. Each file is there wholly or not at all. One that fails is told
- * and the others go on; the outcome is FAILED then. */
+ * As an object, a file is text if it is UTF-8 without NULs, else bytes; a directory is a Directory.
+ * Links are followed. Each file is copied atomically. A failed file is reported and the copy
+ * continues; the outcome is then FAILED. */
 #ifndef EIDOLON_COMMAND_TRANSFER_H
 #define EIDOLON_COMMAND_TRANSFER_H
 
@@ -10,7 +10,7 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* `moment`: a restore point of a Linux world; 0: the present. */
+/* `point`: a restore point of a Linux world; 0: the present. */
 MUST_CHECK enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments,
                                      uint64_t point);
 
@@ -19,14 +19,14 @@ MUST_CHECK enum outcome transfer_get(struct cluster *cluster, const struct argum
 MUST_CHECK enum outcome transfer_get_stored(struct cluster *cluster, uint64_t point,
                                             const char *object, const char *path);
 
-/* `named`, as a user typed it, as a path in the world: without '/' at its ends. USAGE: said. */
+/* Turn the user's `named` into a path in the world, without '/' at its ends. USAGE: reported. */
 MUST_CHECK enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX]);
 
-/* Does a thing in a folder come along? `path` is where it is, with its name. */
+/* Should this directory entry be copied? `path` includes `name`. */
 typedef bool transfer_filter(const char *path, const char *name, bool directory);
 
-/* Bring `source` (absolute) to `target`, a path in the world without '/' at its end. `shown`: the
- * source as the user knows it. `filter` NULL: all comes along. */
+/* Upload the absolute `source` to `target`, which has no trailing '/'. `shown`: the source's name
+ * in messages. A NULL `filter` accepts everything. */
 MUST_CHECK enum outcome transfer_send(struct remote *remote, const char *source, const char *shown,
                                       const char *target, transfer_filter *filter);
 

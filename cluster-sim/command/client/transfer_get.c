@@ -1,5 +1,4 @@
-/* `get`: a folder is listed, its files are asked for several at a time, then its folders have their
- * turn. */
+/* `get`: lists a directory, pipelines the requests for its files, then recurses. */
 #include "cluster-sim/command/client/transfer.h"
 
 #include <errno.h>
@@ -25,8 +24,8 @@ const struct command_option get_to_option = {
 
 struct getting {
     struct remote *remote;
-    enum outcome outcome; /* FAILED: something was told already */
-    bool is_past;         /* the world is a copy of a moment */
+    enum outcome outcome; /* FAILED: an error was already reported */
+    bool is_past;         /* the world is a copy of a restore point */
 };
 
 static void report(struct getting *getting, const char *object, const char *why)
@@ -107,7 +106,7 @@ struct entry {
     char *object, *path;
 };
 
-/* A thing of a folder as an entry; kind 0: it was told why it cannot be one. */
+/* Convert a listed item to an entry. Kind 0: it is unusable; reported. */
 static struct entry entry_of(struct getting *getting, const char *object, const char *path,
                              const struct remote_item *item)
 {
@@ -213,8 +212,8 @@ static enum outcome take_directory(struct getting *getting, const char *object, 
     return outcome;
 }
 
-/* Where the object goes: PATH, its name in PATH if that is a folder or ends with a /, its name here
- * if there is no PATH. */
+/* Choose the destination, as cp does: PATH; the object's name in PATH if that is a directory or
+ * ends with '/'; or its name in the working directory if there is no PATH. */
 static enum outcome choose_path(const struct cluster *cluster, const char *object, const char *path,
                                 char chosen[PATH_MAX])
 {

@@ -1,5 +1,4 @@
-/* `put`: a folder's things are read one after the other; each request goes out before the answers
- * to those before it have come. */
+/* `put`: reads a directory's entries in turn, and pipelines the requests. */
 #include "cluster-sim/command/client/transfer.h"
 
 #include <dirent.h>
@@ -22,19 +21,19 @@ static const struct command_option to_option = {
     .help = "the path in the world; if it ends with /, the directory to copy into",
     .fallback = "/"};
 
-enum { DEPTH_MAX = 32 }; /* of folders: what a path in the world may have */
+enum { DEPTH_MAX = 32 }; /* the deepest nesting of a path in the world */
 
 /* One `put` under way. */
 struct sending {
     struct remote *remote;
     transfer_filter *filter;
-    enum outcome outcome; /* FAILED: something was told already */
+    enum outcome outcome; /* FAILED: an error was already reported */
     unsigned pending;     /* requests without an answer; the oldest stands at `first` */
     unsigned first;
     char *targets[REMOTE_PENDING_MAX];
 };
 
-/* A folder and those that it is in, so that a link into one of them is noticed. */
+/* A directory and its ancestors, to detect loops of symbolic links. */
 struct directory {
     const struct directory *above;
     dev_t device;
@@ -113,7 +112,7 @@ static enum outcome take_answers(struct sending *sending, unsigned left)
     return OUTCOME_OK;
 }
 
-/* `data` NULL: a folder. */
+/* `data` is NULL for a directory. */
 static enum outcome request(struct sending *sending, const char *target, const char *data,
                             size_t bytes, unsigned rights)
 {
