@@ -1,20 +1,18 @@
-/* The agent of one node on its host (include/agent.h), seen from the machine that made the cluster:
- * requests, each with a deadline, over a connection that is made when it is needed.
+/* The workstation's client of one node's agent (include/agent.h). It connects on demand,
+ * authenticates the agent and never blocks; each request has a deadline. The background process
+ * uses it for nodes on hosts, as it uses management.h for local ones.
  *
- * Used by the background process of a cluster on hosts, where management.h is for nodes on this
- * machine. Nothing blocks. The other end is believed only once it has proved to be that node's.
+ *   DOWN        no connection is needed
+ *   RESOLVING   the host's name is being resolved
+ *   CONNECTING  one of its addresses is being tried
+ *   PROVING     mutual authentication
+ *   READY       requests are sent as they arrive
  *
- *   DOWN         no connection, and nobody needs one
- *   RESOLVING    the host's name is looked up
- *   CONNECTING   one of its addresses is tried
- *   PROVING      both sides prove who they are
- *   READY        requests go out as they come
+ * READY must be reached within COMMAND_OWNER_PROOF_MS, so that even a request with a long deadline
+ * fails early if the host is unreachable.
  *
- * Until it is READY a connection has COMMAND_OWNER_PROOF_MS, so that whoever gives a request long is told
- * soon that the host does not answer.
- *
- * DOWN -> RESOLVING (a request waits) -> CONNECTING -> PROVING -> READY -> DOWN (nothing to do for
- * COMMAND_AGENT_IDLE_MS); any -> DOWN (it fails, and so do all requests, with a sentence that says why) */
+ * DOWN -> RESOLVING (a request is queued) -> CONNECTING -> PROVING -> READY -> DOWN (idle for
+ * COMMAND_AGENT_IDLE_MS); any -> DOWN (an error, which fails all requests with its message) */
 #ifndef EIDOLON_COMMAND_AGENT_LINK_H
 #define EIDOLON_COMMAND_AGENT_LINK_H
 
@@ -31,17 +29,17 @@ enum agent_link_state { AGENT_DOWN, AGENT_RESOLVING, AGENT_CONNECTING, AGENT_PRO
 struct agent_request {
     bool open;
     bool sent;
-    uint32_t number; /* of the link, once it is sent */
+    uint32_t number; /* assigned by the link when it is sent */
     uint64_t order;  /* the lowest goes first */
-    uint64_t ticket; /* the caller's name for it */
+    uint64_t ticket; /* the caller's identifier */
     uint64_t deadline_ms;
-    uint64_t since_ms; /* it waits, or is under way */
+    uint64_t since_ms; /* when it was queued, or sent */
     char line[OWNER_LINE_BYTES_MAX + 1];
 };
 
-/* A request is over. OK: `text` holds all lines of the answer, the last one `ok` or `error …`.
- * Otherwise it is a sentence that names the host. TIMED_OUT: no answer by the deadline. CLOSED: the
- * agent cannot be reached, or left. REFUSED: what answers there is another one. Borrowed. */
+/* Completion callback; `text` is borrowed. OK: it is the whole reply, ending with the line `ok` or
+ * `error ...`. Otherwise it is a message that names the host. TIMED_OUT: the deadline passed.
+ * CLOSED: the agent is unreachable or disconnected. REFUSED: the peer is not this node's agent. */
 typedef void agent_link_done(void *context, unsigned node, uint64_t ticket, enum status status,
                              const char *text);
 
@@ -52,13 +50,13 @@ struct agent_link {
     enum agent_link_state state;
     int descriptor;
     int poll_index;
-    struct owner_link *link; /* its memory stays */
+    struct owner_link *link; /* stays allocated between connections */
     struct gaicb lookup;
     struct addrinfo hints;
-    const struct addrinfo *address; /* of lookup's, the one that is tried */
-    uint64_t begun_ms;              /* RESOLVING, CONNECTING, PROVING: since then */
+    const struct addrinfo *address; /* the result of `lookup` being tried */
+    uint64_t begun_ms;              /* start of the connection attempt */
     uint64_t heard_ms;
-    uint64_t used_ms; /* last, by a clock that goes on while this machine sleeps */
+    uint64_t used_ms; /* last use, by a clock that includes suspends */
     uint64_t last_order;
     struct agent_request requests[COMMAND_REQUESTS_MAX];
     agent_link_done *done;
@@ -75,7 +73,7 @@ MUST_CHECK bool agent_link_init(struct agent_link *link, const struct owner_link
 MUST_CHECK enum status agent_link_submit(struct agent_link *link, const char *line,
                                          uint64_t deadline_ms, uint64_t ticket);
 
-/* End the connection, with all requests, and give the memory back. */
+/* Close the connection, end all requests and free the memory. */
 void agent_link_end(struct agent_link *link);
 
 void agent_link_fill(struct agent_link *link, struct poll_set *set, uint64_t now_ms);

@@ -1,6 +1,5 @@
-/* What the background process of a cluster on hosts has in place of a switch and management ports:
- * the agents on the hosts, and a tunnel into the world. Forwards, the control socket and all that
- * commands ask of it are the same (background.h). */
+/* The background process for a cluster on hosts: agent connections and an ssh tunnel replace the
+ * management ports and the switch. Forwards and the control socket are the same (background.h). */
 #ifndef EIDOLON_COMMAND_BACKGROUND_HOSTS_H
 #define EIDOLON_COMMAND_BACKGROUND_HOSTS_H
 
@@ -12,14 +11,13 @@
 #include "crypto/identity.h"
 
 struct background_hosts {
-    struct identity owner; /* or who may only look */
-    bool monitor;          /* so it is; there is no way into the world then */
+    struct identity owner; /* the owner's key, or the read-only key */
+    bool monitor;          /* it is the read-only key, which cannot reach the world */
     struct agent_link agents[COMMAND_NODES_MAX];
     struct tunnel tunnel;
 };
 
-/* Read the keys; connect to nobody yet. `done` gets the end of each request to an agent. FAILED:
- * said. */
+/* Read the keys, without connecting. `done` completes each agent request. FAILED: reported. */
 MUST_CHECK enum outcome background_hosts_init(struct background_hosts *hosts,
                                               const struct cluster *cluster, agent_link_done *done,
                                               void *context);
@@ -30,7 +28,7 @@ void background_hosts_fill(struct background_hosts *hosts, const struct cluster 
 void background_hosts_serve(struct background_hosts *hosts, const struct cluster *cluster,
                             const struct poll_set *set, uint64_t now_ms);
 
-/* Any bytes for the management port of `node`: as agent_link_submit. */
+/* Send raw bytes to the management port of `node`. Returns as agent_link_submit. */
 MUST_CHECK enum status background_hosts_raw(struct background_hosts *hosts, unsigned node,
                                             const uint8_t *bytes, size_t count,
                                             uint64_t deadline_ms, uint64_t ticket);

@@ -16,8 +16,8 @@
 #include "cluster-sim/command/state/cluster.h"
 
 enum {
-    /* Of 50 ms, so a second. A busy cluster commits an answer late, and what comes twice costs
-     * it more time. After a takeover the world itself asks for what was lost. */
+    /* Ticks of 50 ms, so one second. A busy cluster commits replies late, and duplicates slow it
+     * further. After a failover the world itself requests what was lost. */
     RETRANSMIT_TICKS_LEAST = 20,
     /* What the far side has taken is made up for in pieces of several segments. */
     ROOM_BYTES_LEAST = 16384,

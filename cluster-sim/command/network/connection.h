@@ -1,16 +1,14 @@
-/* One connection through the way in: a client's socket on 127.0.0.1 and a connection of our own
- * TCP (stack.h) to the world or a node.
+/* One TCP connection of a port forward: relays between a client's socket on 127.0.0.1 and an lwIP
+ * connection (stack.h) to the world or a node, the "far" side.
  *
- *   FREE      there is no client
- *   OPENING   the other side has not answered yet. Nothing is read from the client; one that
- *             leaves now was never there
- *   OPEN      bytes go both ways, each no faster than they are taken; each direction ends by itself
- *   RESET     the other side is gone; the client gets what came before, then a reset
+ *   FREE     there is no client
+ *   OPENING  connecting. Nothing is read from the client; if it closes, the attempt is dropped
+ *   OPEN     relaying with backpressure; each direction can be shut down separately
+ *   RESET    the far side is gone; the client gets the buffered data, then a reset
  *
  * FREE -> OPENING (connection_open) -> OPEN (connected) -> RESET (lost); any -> FREE (release)
  *
- * A far side that is silent is waited for as long as its client is there: a cluster without a
- * majority comes back. */
+ * A silent far side does not time out while its client is connected: a lost quorum may return. */
 #ifndef EIDOLON_COMMAND_CONNECTION_H
 #define EIDOLON_COMMAND_CONNECTION_H
 
@@ -26,23 +24,23 @@ struct tcp_pcb;
 
 struct connection {
     enum connection_state state;
-    unsigned forward; /* the caller's name for where it came in */
+    unsigned forward; /* the caller's identifier of the forward */
     int client;
     int poll_index;
-    struct tcp_pcb *far; /* NULL: it has ended or is gone */
-    bool look;           /* read from the client without being told to */
-    bool client_hung;  /* its end of the connection is shut or broken; there may be more to read */
-    bool client_full;  /* it takes no more now */
-    bool client_ended; /* it sends no more */
-    bool client_reported; /* it knows that no more comes */
+    struct tcp_pcb *far;  /* NULL: it has ended or is gone */
+    bool look;            /* read from the client even without POLLIN */
+    bool client_hung;     /* hangup or error on its socket; data may remain to be read */
+    bool client_full;     /* its send buffer is full */
+    bool client_ended;    /* we have read its end of file */
+    bool client_reported; /* we have sent it the end of file */
     bool far_ended;
     bool was_probed;
     uint64_t resent_ms;   /* when connection_knock last retransmitted its data */
     uint64_t deadline_ms; /* OPENING, RESET: when waiting ends */
-    /* OPEN, the client sends no more: when to see whether it is still there, and the next pause */
+    /* After the client's end of file: when to check whether it has closed, and the backoff. */
     uint64_t look_ms;
     unsigned look_pause_ms;
-    uint8_t *waiting; /* for the client: room for a whole window */
+    uint8_t *waiting; /* data for the client; holds a whole TCP window */
     size_t waiting_bytes;
     const char *answer_start; /* not NULL: `waiting` is held back until the answer begins */
     bool answer_is_late;
@@ -60,8 +58,7 @@ bool connection_open(struct connection *connection, unsigned forward, int client
 bool connection_request(struct connection *connection, const char *request,
                         const char *answer_start);
 
-/* The other side may have come back: ask it at once, if it has not answered yet, and
- * retransmit a wide window. */
+/* The far side may be back: retransmit a pending SYN, or a wide window of data, at once. */
 void connection_knock(struct connection *connection);
 
 /* Ask the far side whether it knows the connection: one that does not resets it. A rewound world

@@ -1,5 +1,5 @@
 /* What the background process, or an agent, does for a running node on its host: it bounds the
- * node's log, records events about free space, and tells the node when the host was suspended.
+ * node's log, records events about free space, and notifies the node if the host was suspended.
  * Works in the directory that has nodeN. */
 #ifndef EIDOLON_COMMAND_NETWORK_HOST_WATCH_H
 #define EIDOLON_COMMAND_NETWORK_HOST_WATCH_H

@@ -1,4 +1,4 @@
-/* Who holds the other end of a TCP connection within this host (sockets.h). */
+/* Identifies the peer of a TCP connection within this host (sockets.h), like SO_PEERCRED. */
 #ifndef EIDOLON_COMMAND_PEER_H
 #define EIDOLON_COMMAND_PEER_H
 

@@ -75,8 +75,7 @@ static const char *const refusals[] = {
                           "inet_diag and tcp_diag) nor /proc can be read",
 };
 
-/* May `client` come in at the terminal? Others are told why not; what they may have sent is
- * never read. */
+/* May `client` use the terminal? If not, it is sent the reason, and its input is never read. */
 static bool may_enter(struct way_in *way_in, int client)
 {
     uid_t user = 0;

@@ -1,12 +1,10 @@
-/* The way in: forwards from ports of 127.0.0.1 to ports of the world and of nodes.
+/* Port forwards from 127.0.0.1 to the world and the nodes. `way_in` stands for the set of them.
  *
- * Promises: listens on 127.0.0.1 only. A connection opens as soon as the other side answers, and
- * a client that has left by then was never there. The world's terminal gives a prompt to whoever
- * reaches it: only the owner of the cluster's folder and root come in there, whichever forward
- * they take, and never a world (admission.h); others get a sentence. The same holds for screens.
- * At most COMMAND_FORWARDS_MAX forwards and COMMAND_CONNECTIONS_MAX
- * connections; more clients wait in line. Where the world is on a network of its own, all go through
- * a tunnel (tunnel.h). */
+ * A connection opens when the target answers, and is dropped if its client has closed by then. The
+ * world's terminal has no login, so every forward to it, or to a screen, admits only root and the
+ * owner of the cluster's directory, and never a world (admission.h); others get an error message.
+ * The limits are COMMAND_FORWARDS_MAX and COMMAND_CONNECTIONS_MAX; further clients wait in the
+ * listen backlog. A cluster on hosts is reached through a tunnel (tunnel.h). */
 #ifndef EIDOLON_COMMAND_NETWORK_PORT_FORWARD_H
 #define EIDOLON_COMMAND_NETWORK_PORT_FORWARD_H
 
@@ -34,23 +32,23 @@ struct way_in {
     struct forward forwards[COMMAND_FORWARDS_MAX];
     unsigned forward_count;
     struct connection connections[COMMAND_CONNECTIONS_MAX];
-    struct tunnel *tunnel; /* carries all connections of a cluster on hosts; NULL: of another */
+    struct tunnel *tunnel; /* carries all connections of a cluster on hosts; else NULL */
     uid_t owner;           /* of the cluster */
-    uint64_t accept_ms;    /* clients are taken from then on */
+    uint64_t accept_ms;    /* accepting is paused until then */
     uint64_t refusal_reported_ms;
 };
 
-/* Works in the cluster's folder, whose owner may enter. `output` gets each frame that leaves; it
- * borrows it. False: the folder cannot be read. */
+/* Works in the cluster's directory, whose owner is admitted. `output` borrows each outgoing frame.
+ * False: the directory cannot be read. */
 MUST_CHECK bool way_in_init(struct way_in *way_in,
                             void (*output)(void *context, const uint8_t *frame, size_t bytes),
                             void *context);
 
-/* Take a frame (COMMAND_FRAME_BYTES_MIN or longer) that came to the gateway. False: it is not for
- * the way in alone. */
+/* Handle a frame (at least COMMAND_FRAME_BYTES_MIN) that is addressed to the gateway. False: it is
+ * not exclusively for a forward. */
 bool way_in_input(struct way_in *way_in, const uint8_t *frame, size_t bytes);
 
-/* The world has gone back to a moment, and says nothing to the clients that it had: they get a reset. */
+/* Call after a rewind: the world has forgotten its connections, so their clients get a reset. */
 void way_in_rewound(struct way_in *way_in);
 
 void way_in_fill(struct way_in *way_in, struct poll_set *set, uint64_t now_ms);

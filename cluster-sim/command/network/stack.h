@@ -1,8 +1,8 @@
-/* The way in's own TCP on the cluster's network: lwIP, at the gateway's address.
+/* The TCP stack of the port forwards: lwIP, at the gateway's address on the cluster's network.
  *
- * libslirp has the same address and takes all that is not for a connection made here: what it
- * does not know either, it resets. Addresses on this network are known, so there is no ARP. Time
- * stands still for lwIP while no connection needs it: nothing wakes the process then.
+ * libslirp shares that address. It gets all other frames, and resets unknown connections. Addresses
+ * are fixed, so there is no ARP. lwIP's timers stop while no connection needs them, so that an idle
+ * process never wakes.
  *
  * Files that include lwIP's headers are compiled with lwip_flags_host (drivers/lwip.mk). */
 #ifndef EIDOLON_COMMAND_STACK_H
@@ -16,15 +16,14 @@
 
 struct tcp_pcb;
 
-/* Once in a process. `output` gets each frame that leaves; it borrows it. */
+/* Call once per process. `output` borrows each outgoing frame. */
 void stack_init(void (*output)(void *context, const uint8_t *frame, size_t bytes), void *context);
 
 /* Take a frame (COMMAND_FRAME_BYTES_MIN or longer) that came to the gateway. False: it is for no
  * connection of ours. */
 bool stack_input(const uint8_t *frame, size_t bytes);
 
-/* A new connection that leaves from `local_port`, or from another one where that is taken. NULL:
- * all are in use. */
+/* Allocate a connection from `local_port`, or another port if that is taken. NULL: none is free. */
 struct tcp_pcb *stack_open(uint16_t local_port, const uint8_t address[4], uint16_t port);
 
 /* Wake up for the next tick if a connection needs it. */

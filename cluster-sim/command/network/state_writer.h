@@ -1,4 +1,4 @@
-/* Keeps DIR/network as the event loop last wanted it, in a thread of its own. */
+/* A thread, the `keeper`, that writes the event loop's latest state to DIR/network. */
 #ifndef EIDOLON_COMMAND_NETWORK_STATE_WRITER_H
 #define EIDOLON_COMMAND_NETWORK_STATE_WRITER_H
 
@@ -16,16 +16,16 @@ struct keeper {
     pthread_cond_t changed;
     char text[COMMAND_SMALL_FILE_BYTES_MAX];
     size_t bytes;
-    uint64_t wanted; /* how often it was given a text */
-    uint64_t kept;   /* the last of them that stands in the file, or could not be written */
+    uint64_t wanted; /* sequence number of the latest text */
+    uint64_t kept;   /* that of the last finished write, even if it failed */
     bool ending;
     int wake;
 };
 
 MUST_CHECK bool keeper_begin(struct keeper *keeper, int wake);
 
-/* Write `text` to the file in place of what it holds or was to hold. Returns a number: it is
- * done when keeper_kept() has come that far. */
+/* Queue `text` as the file's content, replacing any queued text. Returns a sequence number: the
+ * write is finished when keeper_kept() reaches it. */
 uint64_t keeper_keep(struct keeper *keeper, const char *text, size_t bytes);
 uint64_t keeper_kept(struct keeper *keeper);
 

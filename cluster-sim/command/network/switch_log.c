@@ -19,13 +19,13 @@ static void *write_log(void *context)
     (void)context;
     while ((got = read(said, text, sizeof text)) > 0) {
         if (file_write_all(file, text, (size_t)got) != 0) {
-            continue; /* there is nobody to tell */
+            continue; /* there is nowhere to report it */
         }
     }
     return NULL;
 }
 
-/* Last words: the process ends when this returns, so the thread gets a moment to write them. */
+/* The process dies when this returns, so give the thread time to write the last messages. */
 static void on_abort(int signal_number)
 {
     struct pollfd left = {.fd = said, .events = POLLIN};

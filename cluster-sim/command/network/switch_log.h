@@ -1,6 +1,5 @@
-/* What the background process says on its standard error goes into DIR/switch.log through a
- * thread of its own: whoever speaks never waits for the disk. What a disk that hangs does not
- * take is lost beyond a pipe's 64 KiB. */
+/* Copies the background process's standard error to DIR/switch.log through a pipe and a thread, so
+ * logging never blocks. If the disk hangs, output beyond the pipe's 64 KiB is lost. */
 #ifndef EIDOLON_COMMAND_SWITCH_LOG_H
 #define EIDOLON_COMMAND_SWITCH_LOG_H
 
@@ -8,10 +7,10 @@
 
 #include "include/status.h"
 
-/* False: the system gives no pipe or no thread; all stays as it was. */
+/* False: the pipe or the thread cannot be created; nothing has changed. */
 MUST_CHECK bool switch_log_begin(void);
 
-/* Returns when all that was said is written. What is said from now on is written at once. */
+/* Flush the log. Later output is written synchronously. */
 void switch_log_end(void);
 
 #endif

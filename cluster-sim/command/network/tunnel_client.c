@@ -228,8 +228,8 @@ static void carry(struct tunnel_client *client, const struct poll_set *set, uint
     }
 }
 
-/* The end of the world's bytes looks the same whether the world is through or ssh has died. The
- * tunnel resets its clients in the second case; so wait for that a moment. */
+/* End of file looks the same whether the world has closed or ssh has died. In the second case the
+ * tunnel resets its clients, so wait briefly for that. */
 static void look_at_end(struct tunnel_client *client, uint64_t now_ms)
 {
     if (client->ended_ms == 0 || now_ms < client->ended_ms + COMMAND_TUNNEL_END_MS) {

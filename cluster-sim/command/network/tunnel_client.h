@@ -1,13 +1,12 @@
-/* One client of the tunnel (tunnel.h): its socket, and a way through ssh to a port of the world.
+/* One client of the tunnel (tunnel.h): its socket, and an ssh channel to a port of the world.
  *
- * The running ssh opens the way when it is asked on its control socket (PROTOCOL.mux of OpenSSH,
- * version 4) and carries it by two pipes, one each way. Bytes go between pipes and socket within the
- * kernel, each way no faster than they are taken, and each ends by itself.
+ * The channel is requested on ssh's control socket (OpenSSH's PROTOCOL.mux, version 4), and has a
+ * pipe for each direction. Data is spliced with backpressure; each direction closes separately.
  *
- *   FREE      there is no client
- *   WAITING   for ssh
- *   OPENING   ssh was asked; the world has not answered
- *   OPEN      bytes go both ways
+ *   FREE     there is no client
+ *   WAITING  for ssh
+ *   OPENING  the channel is requested; the world has not answered
+ *   OPEN     relaying
  *
  * FREE -> WAITING (begin) -> OPENING (ask) -> OPEN -> FREE; any -> FREE (reset) */
 #ifndef EIDOLON_COMMAND_TUNNEL_CLIENT_H
@@ -25,8 +24,8 @@ enum tunnel_client_state { TUNNEL_FREE, TUNNEL_WAITING, TUNNEL_OPENING, TUNNEL_O
 /* One direction. */
 struct tunnel_flow {
     int from, to;
-    bool full; /* `to` takes no more now, and is waited for; else `from` is */
-    bool over; /* all came, and the end with it */
+    bool full; /* poll `to` for writing; otherwise `from` for reading */
+    bool over; /* end of file was reached */
     int poll_index;
 };
 
@@ -34,13 +33,13 @@ struct tunnel_client {
     enum tunnel_client_state state;
     struct forward_rule rule;
     int socket;
-    int control; /* of ssh: the way ends with this connection; -1: it has */
+    int control; /* connection to ssh, with which the channel ends; -1: closed */
     int control_index;
     struct tunnel_flow in, out; /* into the world and out of it */
     uint64_t deadline_ms;       /* WAITING, OPENING */
-    uint64_t ended_ms;          /* the world's bytes ended; soon shows why. 0: not yet */
-    uint64_t look_ms;           /* when to see whether the client is there still, */
-    unsigned look_pause_ms;     /* and the next pause */
+    uint64_t ended_ms;          /* time of the world's end of file; 0: not yet */
+    uint64_t look_ms;           /* when to check whether the client has closed */
+    unsigned look_pause_ms;     /* the backoff of that check */
     size_t answer_bytes;
     uint8_t answer[256];
 };
@@ -49,7 +48,7 @@ struct tunnel_client {
 void tunnel_client_begin(struct tunnel_client *client, int socket, const struct forward_rule *rule,
                          uint64_t now_ms);
 
-/* Ask the ssh that listens at `control_path` for the way. False: it does not listen. */
+/* Request the channel from the ssh at `control_path`. False: it is not listening. */
 bool tunnel_client_ask(struct tunnel_client *client, const char *control_path);
 
 /* End it at once, with a reset. */

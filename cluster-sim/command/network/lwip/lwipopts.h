@@ -1,4 +1,4 @@
-/* lwIP on the host: the way in's end of each connection to the world or to a node. */
+/* lwIP's configuration for the port forwards of the background process. */
 #ifndef COMMAND_LWIP_LWIPOPTS_H
 #define COMMAND_LWIP_LWIPOPTS_H
 
@@ -32,12 +32,10 @@
 #define MEM_LIBC_MALLOC 1
 #define MEM_ALIGNMENT 16
 #define MEMP_NUM_PBUF 16
-#define MEMP_NUM_TCP_PCB \
-    2048 /* COMMAND_CONNECTIONS_MAX, and those that rest: the oldest of these makes room */
+#define MEMP_NUM_TCP_PCB 2048 /* COMMAND_CONNECTIONS_MAX, plus TIME_WAIT (oldest is reused) */
 #define MEMP_NUM_TCP_PCB_LISTEN 1
 #define MEMP_NUM_TCP_SEG 65535 /* lwIP counts them in 16 bits */
-#define PBUF_POOL_SIZE \
-    1 /* what is received stands in the heap, too, which lwIP's own check does not expect */
+#define PBUF_POOL_SIZE 1       /* received data is on the heap, which fails lwIP's sanity check */
 #define LWIP_DISABLE_TCP_SANITY_CHECKS 1
 
 /* The widest windows of a world (objects/network/lwip/lwipopts.h). */
@@ -54,8 +52,8 @@
 #define TCP_QUEUE_OOSEQ 1
 #define TCP_OOSEQ_MAX_PBUFS 256
 
-/* Timers count in ticks of twice the interval. A SYN is repeated as often as this, without
- * growing pauses: the world may be back at any moment. */
+/* Timers count in ticks of twice the interval. A SYN is retransmitted at this rate, without
+ * backoff: the world may return at any time. */
 #define TCP_TMR_INTERVAL 25
 #define LWIP_TCP_RTO_TIME 100
 

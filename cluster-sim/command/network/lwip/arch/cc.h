@@ -1,5 +1,4 @@
-/* What lwIP needs to know of the compiler and of the background process around it. Read by
- * lwIP's arch.h. */
+/* lwIP's port to the compiler and the background process. Included by lwIP's arch.h. */
 #ifndef COMMAND_LWIP_ARCH_CC_H
 #define COMMAND_LWIP_ARCH_CC_H
 
