@@ -150,7 +150,7 @@ static enum outcome ask_one(unsigned node, const char *line, unsigned within_ms,
     return judge(node, request(node, line, within_ms), what);
 }
 
-/* Where another world waits, this folder knows whether the cluster went on with it. */
+/* If the host has a staged bundle, this directory records whether to install or drop it. */
 static enum status start(unsigned node)
 {
     enum status status = request(node, "agent start", COMMAND_MANAGEMENT_DEADLINE_MS);

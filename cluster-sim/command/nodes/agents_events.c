@@ -1,4 +1,4 @@
-/* What the agents on a cluster's hosts know of the past (include/agent.h, `agent events`). */
+/* Fetches events from the agents on a cluster's hosts (include/agent.h, `agent events`). */
 #include <stdio.h>
 #include <string.h>
 
@@ -51,7 +51,7 @@ void agents_list_events(const struct cluster *cluster, struct event_list *list, 
             struct background_call *call = &calls[node - 1];
             uint64_t asked_ms = next_ms[node - 1];
             if (asked_ms == UINT64_MAX) {
-                continue; /* it has told all */
+                continue; /* it has no more events */
             }
             next_ms[node - 1] = UINT64_MAX;
             if (call->status != STATUS_OK) {

@@ -1,4 +1,4 @@
-/* Files for nodes on hosts, piece by piece (include/agent.h): another kernel, another bundle. */
+/* Uploads kernels and bundles to the agents, in chunks (include/agent.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>

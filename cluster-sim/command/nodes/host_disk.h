@@ -1,4 +1,4 @@
-/* The disk of a node on another host, read by way of its agent (include/agent.h). */
+/* Reads the disk of a node on another host through its agent (include/agent.h). */
 #ifndef EIDOLON_COMMAND_HOST_DISK_H
 #define EIDOLON_COMMAND_HOST_DISK_H
 
@@ -9,10 +9,10 @@
 
 struct host_disk;
 
-/* `*disk_bytes`: how long it is. IO_ERROR, NO_MEMORY; `reason` says why. */
+/* `*disk_bytes` gets the disk's size. IO_ERROR, NO_MEMORY: `reason` says why. */
 MUST_CHECK enum status host_disk_open(struct host_disk **out, unsigned node, uint64_t *disk_bytes,
                                       char reason[REASON_BYTES_MAX]);
-/* For struct store_source. What was read lately may come from memory. */
+/* The read callback of struct store_source. Recent reads may be served from a cache. */
 MUST_CHECK enum status host_disk_read(void *disk, uint64_t offset, void *buffer, size_t bytes);
 void host_disk_free(struct host_disk *disk);
 

@@ -1,5 +1,5 @@
-/* A line of a shell as root on a host, by the user's own ssh: he has set up what ssh does with that
- * name, and is root there by his login or by a `sudo` that asks for no password. */
+/* Runs a shell command as root on a host, with the user's ssh client and configuration. The user
+ * must log in as root or have passwordless `sudo`. */
 #ifndef EIDOLON_COMMAND_HOST_SHELL_H
 #define EIDOLON_COMMAND_HOST_SHELL_H
 
@@ -7,8 +7,7 @@
 
 #include "cluster-sim/command/base/outcome.h"
 
-/* How the line ends when something is missing on the host. `eidolon` itself ends with less, and ssh
- * with 255 when it did not come that far. */
+/* Exit statuses for missing prerequisites. Those of `eidolon` are lower; 255 is ssh's failure. */
 enum host_shell_end {
     HOST_SHELL_NO_COMMAND = 91,
     HOST_SHELL_NO_QEMU = 92,
@@ -19,8 +18,8 @@ enum host_shell_end {
     HOST_SHELL_UNREACHABLE = 255,
 };
 
-/* What a line begins with: then $eidolon is that command, and `$as` before another one runs that as
- * root. The line itself must not have a ' in it. */
+/* The prefix of every command line. It sets $eidolon to that command's path, and $as to a prefix
+ * that runs a command as root. The line must not contain a single quote. */
 #define HOST_SHELL_BEGIN                                                       \
     "sh -c 'PATH=$PATH:/usr/local/bin:/usr/sbin:/sbin; umask 077; "            \
     "eidolon=$(command -v eidolon) || exit 91; "                               \
@@ -28,11 +27,11 @@ enum host_shell_end {
     "exit 93; }; "
 #define HOST_SHELL_END "'"
 
-/* Run `line` on `host` with the file `input` as its standard input. Returns how it ended. */
+/* Run `line` on `host` with the file `input` as its standard input. Returns the exit status. */
 int host_shell_run(const char *host, const char *line, const char *input);
 
-/* Say why nothing could be run on `host`, and what to do: NO_COMMAND, NO_SSH, NO_WAY. Returns FAILED;
- * OK where `end` is another one, and nothing is said. */
+/* If `end` is NO_COMMAND, NO_SSH or UNREACHABLE, report it with advice and return FAILED. Otherwise
+ * return OK silently. */
 MUST_CHECK enum outcome host_shell_explain(const char *host, int end);
 
 #endif

@@ -84,7 +84,7 @@ bool kernel_same(const char *one, const char *other)
 
 /* --- What the others run --- */
 
-/* It is the one that the node's folder keeps, or, if release 0.1 started it, any other. */
+/* The file is in the node's directory, unless release 0.1 started the node. */
 bool kernel_of_node(unsigned node, char path[PATH_MAX])
 {
     pid_t pid;

@@ -1,13 +1,11 @@
-/* Which kernel a node starts with, so that a cluster never mixes releases unless somebody decides it.
+/* Chooses a node's kernel, so that a cluster never mixes releases by accident.
  *
- * Each node's folder keeps the kernel that the node runs, DIR/nodeN/kernel.elf; nodes with the same
- * one share the file. A node that starts takes the first of these that there is:
- *   1. The kernel that EIDOLON_KERNEL names. So a release is brought in node by node, on purpose.
- *   2. What most of the nodes that run were started with; if as many have another, what this node
- *      ran last.
- *   3. The kernel of this command (own_files.h): no node runs, so the cluster starts as a whole.
- * A node that release 0.1 started keeps none. What its QEMU was given counts for it, as long as
- * that file is what it was. */
+ * DIR/nodeN/kernel.elf is the kernel that the node runs; nodes with the same one share the file. A
+ * starting node takes the first that applies:
+ *   1. The kernel that EIDOLON_KERNEL names, for a deliberate node-by-node upgrade.
+ *   2. The kernel of most running nodes; in a tie, the one that this node ran last.
+ *   3. This command's kernel (own_files.h), as no node is running.
+ * A node started by release 0.1 has no copy: the file given to its QEMU counts, if unchanged. */
 #ifndef EIDOLON_COMMAND_KERNEL_H
 #define EIDOLON_COMMAND_KERNEL_H
 
@@ -16,18 +14,17 @@
 #include <limits.h>
 #include <stdbool.h>
 
-/* Only decide; `node` may run. FAILED: said. */
+/* Choose the kernel without storing it; `node` may be running. FAILED: reported. */
 MUST_CHECK enum outcome kernel_choose(const struct cluster *cluster, unsigned node,
                                       char path[PATH_MAX]);
 
-/* Decide, keep the kernel in the node's folder, whole or not at all, and give its path there. Under
- * the cluster's lock, while `node` is down.
- * FAILED: there is no such kernel, or no room to keep it; said, and nothing has changed. */
+/* Choose the kernel, store it atomically in the directory of the stopped `node`, and return its
+ * path. Needs the cluster's lock. FAILED: no such kernel, or no space; reported, nothing
+ * changed. */
 MUST_CHECK enum outcome kernel_for_node(const struct cluster *cluster, unsigned node,
                                         char path[NODE_PATH_BYTES]);
 
-/* The file that the running `node` was given as its kernel. False: `node` is down, or that file is
- * no longer what it was. */
+/* Find the kernel file of the running `node`. False: it is down, or the file has changed. */
 MUST_CHECK bool kernel_of_node(unsigned node, char path[PATH_MAX]);
 
 /* Is `text` somewhere in that file? False also if it cannot be read. */
@@ -44,11 +41,11 @@ MUST_CHECK bool kernel_lacks_paging(const char *kernel);
 /* False: EIDOLON_KERNEL names such a kernel. */
 MUST_CHECK bool kernel_named_pages(void);
 
-/* Are both there, and the same to the last byte? */
+/* Do both files exist, with identical content? */
 MUST_CHECK bool kernel_same(const char *one, const char *other);
 
-/* Copy the kernel `from` to `to` in the cluster's folder, whole or not at all; one that a node keeps
- * already takes no further room. FAILED: said. */
+/* Copy the kernel `from` atomically to `to` in the cluster's directory, sharing the file if a node
+ * already has it. FAILED: reported. */
 MUST_CHECK enum outcome kernel_keep(const struct cluster *cluster, const char *from,
                                     const char *to);
 

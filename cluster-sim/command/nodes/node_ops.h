@@ -31,7 +31,7 @@ struct node_ops {
     /* The same without the `absent` nodes, whose hosts are lost. Takes the lock if it needs it. */
     enum outcome (*halt_present)(struct cluster *cluster, const char *note,
                                  const bool absent[COMMAND_NODES_MAX + 1]);
-    /* The commands `node start`, `stop`, `kill` and `lose-disk`. Likewise. */
+    /* `node start`, `stop`, `kill` and `lose-disk`. They take the lock if they need it. */
     enum outcome (*start)(struct cluster *cluster, unsigned node);
     enum outcome (*stop)(struct cluster *cluster, unsigned node);
     enum outcome (*kill)(struct cluster *cluster, unsigned node);

@@ -28,7 +28,7 @@
 static enum outcome start_all(const struct cluster *cluster,
                               const volatile sig_atomic_t *interrupted)
 {
-    (void)interrupted; /* all are told at once */
+    (void)interrupted; /* all requests are sent at once */
     unsigned silent;
     progress("starting the nodes on their hosts");
     agents_report_all(cluster, "start", &silent);

@@ -44,7 +44,7 @@ static bool none_runs(const struct cluster *cluster)
     return count_running(cluster) == 0;
 }
 
-/* All nodes tell the world the same keys for ssh, so they get them only while none runs. */
+/* All nodes must give the world the same ssh keys, so these change only while no node runs. */
 static void complete_keys(const struct cluster *cluster)
 {
     if (none_runs(cluster)) {
@@ -139,8 +139,8 @@ static enum outcome end_node(struct cluster *cluster, unsigned node, int signal_
     return outcome;
 }
 
-/* So that clients wait for a move and not for a takeover. A node that says nothing, or is of a
- * release that does not know the question, ends as it is. */
+/* Clients then wait for a switchover instead of a failover. A node that does not answer, or does
+ * not support the request, is stopped without one. */
 static void give_world_away(unsigned node)
 {
     static struct background_call call;

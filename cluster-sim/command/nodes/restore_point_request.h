@@ -9,12 +9,12 @@
 /* Send `line` to one node, once. Returns as background_request. */
 MUST_CHECK enum status nodes_ask(unsigned node, const char *line, struct background_call *call);
 
-/* For requests that are to be done once, however often they are asked. */
+/* Generate an idempotency token, so that a retried request takes effect only once. */
 unsigned long long nodes_generate_token(void);
 
-/* Ask whichever node leads for `line` until its answer has 1 as its second word; that is in `call`
- * then. Says nothing. TIMED_OUT: no majority was there to do it in time, and it may still be done.
- * Otherwise what the leader refused it with; `call` has the sentence of each. */
+/* Send `line` to the current leader until the second word of its reply, in `call`, is 1. TIMED_OUT:
+ * no quorum in time; the change may still happen. Any other error is the leader's refusal. `call`
+ * holds the error message. */
 MUST_CHECK enum status nodes_change(const struct cluster *cluster, const char *line,
                                     struct background_call *call);
 

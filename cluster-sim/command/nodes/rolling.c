@@ -24,7 +24,7 @@ enum {
         2, /* of a node that ends before it was well: the first end may be somebody's kill */
     MOVES_MAX = 3,
     LOOK_MS = 100,
-    SILENCE_MS = 5000, /* then the user is told what is waited for */
+    SILENCE_MS = 5000, /* then print what is being waited for */
 };
 
 static volatile sig_atomic_t interrupted;

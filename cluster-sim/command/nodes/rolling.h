@@ -1,8 +1,8 @@
-/* A change of all nodes of a running cluster, one after the other, for `upgrade` and `resize`.
+/* A rolling restart of a running cluster, for `upgrade` and `resize`.
  *
- * A node restarts, and the next one only when all are well again. The one that runs the world comes
- * last, after a planned move, so sessions and connections go on. A node that is down is started
- * first. Nothing is remembered but what the nodes are: whatever ends a change, it can be made again. */
+ * A node restarts only when all are healthy; one that is down is started first. The leader comes
+ * last, after a switchover, so sessions and connections survive. Progress is derived from the
+ * nodes' state alone, so an interrupted change can be run again. */
 #ifndef EIDOLON_COMMAND_ROLLING_H
 #define EIDOLON_COMMAND_ROLLING_H
 
@@ -11,31 +11,31 @@
 
 struct rolling {
     struct cluster *cluster;
-    struct cluster_status *status; /* as it was seen last */
+    struct cluster_status *status; /* the last one collected */
     const char *verb, *options;    /* of the command that makes it, for messages */
     bool (*is_changed)(const struct rolling *rolling, unsigned node);
-    /* Before a node is stopped while all are well; may be NULL. A failure is said. */
+    /* Called before a node of a healthy cluster is stopped; may be NULL. Reports failures. */
     enum outcome (*before_stop)(const struct rolling *rolling, unsigned node);
-    /* Before each start of a node. `planned`: all were well when it was stopped. FAILED: said. */
+    /* Called before each start. `planned`: all were healthy at its stop. FAILED: reported. */
     enum outcome (*prepare)(const struct rolling *rolling, unsigned node, bool planned);
 
-    unsigned starts[COMMAND_NODES_MAX + 1]; /* since the node was last well */
+    unsigned starts[COMMAND_NODES_MAX + 1]; /* since the node was last healthy */
     unsigned moves;
-    unsigned blamed; /* the node that did not become well; 0: none */
+    unsigned blamed; /* the node that stayed unhealthy; 0: none */
     char reason[STATUS_REASON_BYTES];
 };
 
-/* Be the only such change until the command ends, and let SIGINT and SIGTERM end it between two
- * nodes only. `status` is collected. NO_QUORUM: the cluster is stopped; `stopped` says what that
- * means. FAILED: another one is under way, space is short, or hosts do not answer. All said. */
+/* Take rolling_lock, defer SIGINT and SIGTERM to between two nodes, and collect `status`.
+ * NO_QUORUM: the cluster is stopped; `stopped` is the explanation. FAILED: another change is
+ * running, space is short, or hosts are unreachable. All are reported. */
 MUST_CHECK enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status *status,
                                       const char *verb, const char *stopped);
 
-/* The next node that is not changed yet; the host last. 0: all are. */
+/* The next unchanged node, the leader last. 0: none is left. */
 unsigned rolling_next(const struct rolling *rolling);
 
-/* Until all nodes are changed and well. DEGRADED with `blamed`: that one is not well, and nothing
- * was said. Any other failure is said. */
+/* Run until all nodes are changed and healthy. DEGRADED with `blamed` set: that node is unhealthy.
+ * Only the other failures are reported. */
 MUST_CHECK enum outcome rolling_run(struct rolling *rolling);
 
 /* Exclude other upgrades, resizes and cold reboots until the command ends. FAILED: reported. */

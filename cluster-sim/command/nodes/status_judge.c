@@ -37,8 +37,8 @@ static bool reads_its_disk(const struct node_status *node)
            node->last_index > node->applied_index + COMMAND_ENTRIES_BEHIND;
 }
 
-/* Does the disk of a node that takes part answer as it should? Only where a majority is heard can a
- * slow one be told from one that is being read. */
+/* Check that an active node's disk responds in time. Only with a quorum can a slow disk be
+ * distinguished from one that is being read. */
 static void judge_disk_health(struct node_status *node, bool quorum)
 {
     if (strcmp(node->disk_health, "slow") == 0 && !reads_its_disk(node) && quorum) {
@@ -68,7 +68,7 @@ static void judge_processor(const struct cluster *cluster, struct node_status *n
     }
 }
 
-/* It runs, and told of itself. */
+/* For a running node that has reported its status. */
 static void judge_answer(const struct cluster *cluster, struct node_status *node, bool quorum)
 {
     bool kept_out = node->disk_state[0] != 0 && strcmp(node->disk_state, "ok") != 0;
@@ -191,8 +191,8 @@ static void judge_world(struct cluster_status *status, unsigned leader)
     }
 }
 
-/* Who has no other need is to be looked at if there is a reason. One that no agent ever told of, nor
- * another node, is not installed yet. */
+/* A node with a `reason` and no other need gets NEED_LOOK. One that neither an agent nor another
+ * node has ever reported is not installed yet. */
 static void complete_needs(const struct cluster *cluster, struct cluster_status *status)
 {
     unsigned never_seen = 0;

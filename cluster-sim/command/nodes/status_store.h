@@ -25,7 +25,7 @@ void status_store_take(struct node_store *store, const char *line);
 /* The time that its catch-up still takes. False: none is under way, or it is too early to say. */
 MUST_CHECK bool status_store_left_ms(const struct node_store *store, uint64_t *left_ms);
 
-/* Append the progress of a catch-up, if one is under way, to the `reason` why a node is not well. */
+/* Append the progress of a running catch-up to the `reason` why a node is unhealthy. */
 void status_store_explain(const struct node_store *store, char *reason, size_t bytes_max);
 
 /* How many nodes hold the current world. */

@@ -1,13 +1,13 @@
-/* What the world itself tells of a cluster on hosts, where too few agents can be asked: as where all
- * nodes boot from media. What a world says has a majority, so one that answers proves a quorum. */
+/* Probes the world of a cluster on hosts when too few agents answer, as when all nodes boot from
+ * media. A world's output is committed by a majority, so any reply proves a quorum. */
 #ifndef EIDOLON_COMMAND_STATUS_WORLD_H
 #define EIDOLON_COMMAND_STATUS_WORLD_H
 
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Does it answer at its own address? Sets world_answers, or world_reason: why nobody knows. Takes
- * COMMAND_STATUS_DEADLINE_MS at most. */
+/* Probe the world's own address for at most COMMAND_STATUS_DEADLINE_MS. Sets world_answers, or
+ * world_reason if the result is unknown. */
 void status_world_knock(const struct cluster *cluster, struct cluster_status *status);
 
 #endif

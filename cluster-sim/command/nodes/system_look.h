@@ -1,5 +1,5 @@
-/* A short look at a world of Linux programs, for `status`: has it its system, and who has its memory
- * (objects/linux/memory/budget.h)? */
+/* A quick query of a Linux world, for `status`: whether it has a root file system, and what uses
+ * its memory (objects/linux/memory/budget.h). */
 #ifndef EIDOLON_COMMAND_SYSTEM_LOOK_H
 #define EIDOLON_COMMAND_SYSTEM_LOOK_H
 
@@ -9,7 +9,7 @@
 struct cluster;
 
 enum system_state { SYSTEM_UNKNOWN, SYSTEM_MISSING, SYSTEM_THERE };
-/* UNTOLD: the world's code is older than Python's coming; RIVALLED: its system has another version. */
+/* UNTOLD: the world's code predates Python support. RIVALLED: its files have another version. */
 enum system_python { PYTHON_UNTOLD, PYTHON_MISSING, PYTHON_THERE, PYTHON_RIVALLED };
 /* /dev/urandom (objects/linux/files/random.h). BROKEN: the world's code is older than 0.3.0;
  * WAS_BROKEN: it was, and `upgrade` has not warned the owner yet. */
@@ -23,18 +23,18 @@ struct system_look {
     enum system_python python;
     enum system_random random;
     enum { SCREEN_UNTOLD, SCREEN_ON_REQUEST, SCREEN_AT_BOOT } screen; /* UNTOLD: older code */
-    bool python_starts; /* ahead of its cluster, and is not through */
-    bool has_services;  /* its system came with settings; then the ports of its image: */
+    bool python_starts; /* Python is being prestarted, and is not ready yet */
+    bool has_services;  /* its root file system came with settings; `ports` are its image's */
     char ports[SYSTEM_PORTS_BYTES];
     unsigned cold_point; /* the restore point whose files a cold reboot has brought; 0: none */
-    unsigned boots;      /* 0: the world's code cannot reboot, and tells nothing of services */
+    unsigned boots;      /* 0: the world's code can neither reboot nor report services */
     char boot_state[SYSTEM_WORD_BYTES], manager[SYSTEM_WORD_BYTES]; /* world/boot/boot.h */
     enum { FAILURES_UNKNOWN, FAILURES_CHANGE, FAILURES_REPORTED } failures;
     unsigned failed_count, failed_named;
     char failed[SYSTEM_FAILED_MAX][SYSTEM_UNIT_BYTES];
     bool memory_reported; /* not by the code of release 0.2.0 */
     uint64_t files_bytes, programs_bytes, own_bytes, free_bytes;
-    unsigned processes, count; /* all, and the largest ones below */
+    unsigned processes, count; /* the total; the largest ones, listed in `programs` */
     struct system_program {
         unsigned id;
         uint64_t bytes;
@@ -57,13 +57,13 @@ void system_look_add_tables(unsigned port, unsigned within_ms, struct system_loo
 /* Does it answer at all? */
 bool system_answers(unsigned port, unsigned within_ms);
 
-/* One line of its answer, without the newline. */
+/* Parse one line of the reply, without its newline. */
 void system_look_take_line(struct system_look *look, const char *line);
 
 /* Warn on standard error if the world runs code whose /dev/urandom is broken. */
 void system_look_warn(const struct cluster *cluster, const struct system_look *look);
 
-/* Lines for people; members of the world's object. */
+/* Print as text, or as members of the world's JSON object. */
 void system_look_print(const struct system_look *look);
 void system_look_print_json(const struct system_look *look);
 

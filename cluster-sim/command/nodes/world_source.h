@@ -1,9 +1,8 @@
-/* A world that stands still: where a backup has it from.
+/* A consistent snapshot of the world, read from the nodes' disks, as for a backup.
  *
- * Of a running cluster it is the checkpoint that a node keeps; of a stopped one what the disks tell:
- * the checkpoint of the one that knows most, and the epochs of its log, applied as a standby does it.
- * Where most disks are lost, it is the same of what is left. A damaged block comes from any other
- * disk (disks/page_rescue.h). */
+ * In a running cluster it is a checkpoint that a node pins. In a stopped one, or one that has lost
+ * most disks, it is the checkpoint of the most up-to-date disk, with its log replayed as a follower
+ * would. A damaged block is read from any other disk (disks/page_rescue.h). */
 #ifndef EIDOLON_COMMAND_WORLD_SOURCE_H
 #define EIDOLON_COMMAND_WORLD_SOURCE_H
 
@@ -24,9 +23,9 @@ struct world_source {
     struct boot_config boot; /* of the node that it comes from; secret */
     struct world_record record;
     uint64_t digest;
-    uint64_t term;             /* of a stopped cluster: that of the last entry which a disk knows */
-    uint64_t restore_point_ms; /* of a moment: when it was kept, since 1970; else 0 */
-    uint64_t keep_ms;          /* when the node is to be asked again to keep the checkpoint */
+    uint64_t term;             /* stopped cluster: the Raft term of the last entry on disk */
+    uint64_t restore_point_ms; /* when the restore point was taken, since 1970; else 0 */
+    uint64_t keep_ms;          /* when to refresh the pin on the checkpoint */
     struct store_file *file;
     struct page_view pages;
     struct page_rescue *rescue;
@@ -42,44 +41,42 @@ struct world_source {
     struct host_disk *host_disk;              /* ... and this is its disk */
 };
 
-/* The checkpoint on the disk of `node`, which keeps it. `reason`: what was found. CORRUPT, EMPTY (there
- * is no world), IO_ERROR, NO_MEMORY. */
+/* Open the checkpoint that `node` pins. CORRUPT, EMPTY (no world), IO_ERROR, NO_MEMORY: `reason`
+ * has the details. */
 MUST_CHECK enum status world_source_open(struct world_source *out, const struct cluster *cluster,
                                          unsigned node, char reason[REASON_BYTES_MAX]);
 
-/* The same of the moment `number`, which needs no keeping; the node may be down. NOT_FOUND: that disk
- * does not have it. */
+/* Open restore point `number`, which needs no pin; `node` may be down. NOT_FOUND: not on its
+ * disk. */
 MUST_CHECK enum status world_source_of_restore_point(struct world_source *out,
                                                      const struct cluster *cluster, unsigned node,
                                                      uint32_t number,
                                                      char reason[REASON_BYTES_MAX]);
 
-/* The moments that the newest checkpoint of a stopped cluster knows. Fails as its last disk does if
- * none can be read. */
+/* List the restore points (`moment_list`) in a stopped cluster's newest checkpoint. If no disk is
+ * readable, returns the last one's error. */
 MUST_CHECK enum status world_source_restore_points(const struct cluster *cluster,
                                                    struct moment_list *list,
                                                    char reason[REASON_BYTES_MAX]);
 
-/* The world of a stopped cluster, which nobody starts meanwhile: all that was ever committed. REFUSED:
- * too few of its disks are whole to know that. */
+/* Open the world with all committed epochs. The cluster must stay stopped. REFUSED: too few disks
+ * are intact to guarantee that. */
 MUST_CHECK enum status world_source_of_stopped(struct world_source *out,
                                                const struct cluster *cluster,
                                                char reason[REASON_BYTES_MAX]);
 
-/* What the disks tell of a cluster that may have lost most of them. */
+/* The state of the disks of a cluster that may have lost most of them. */
 struct world_survivors {
-    unsigned node; /* whose disk knows most; 0: none is whole */
-    unsigned voters,
-        whole;            /* by the newest list of members there; those of them with whole disks */
-    bool checkpoint_only; /* its log is damaged: the world is that of its last checkpoint */
+    unsigned node;          /* has the most up-to-date disk; 0: none is intact */
+    unsigned voters, whole; /* voters in its latest membership; those with intact disks */
+    bool checkpoint_only;   /* its log is damaged: the world is that of its last checkpoint */
     bool is_whole_voter[COMMAND_NODES_MAX + 1];
-    char reasons[COMMAND_NODES_MAX + 1]
-                [REASON_BYTES_MAX]; /* [node]: why its disk is not; or empty */
+    char reasons[COMMAND_NODES_MAX + 1][REASON_BYTES_MAX]; /* [node]: its disk's fault, or "" */
 };
 
-/* The world as the disk has it that knows most, with all of its log: also what no majority may
- * have had. Nobody starts the nodes meanwhile. `absent`: nodes whose disks cannot be asked for.
- * EMPTY: no disk is whole, or there never was a world. CORRUPT, IO_ERROR, NO_MEMORY. */
+/* Open the world of the most up-to-date disk with its whole log, even uncommitted entries. The
+ * nodes must stay stopped. `absent`: nodes whose disks are unreachable. EMPTY: no disk is intact,
+ * or there never was a world. CORRUPT, IO_ERROR, NO_MEMORY. */
 MUST_CHECK enum status world_source_of_survivor(struct world_source *out,
                                                 const struct cluster *cluster,
                                                 const bool absent[COMMAND_NODES_MAX + 1],

@@ -201,7 +201,7 @@ static enum outcome take_from_disks(const struct cluster *cluster, const struct 
     return OUTCOME_OK;
 }
 
-/* --- A moment --- */
+/* --- A restore point --- */
 
 /* From one disk. Sets `reason` if it returns TURN_FAILED. */
 static enum turn read_restore_point(const struct cluster *cluster, unsigned node, uint32_t number,

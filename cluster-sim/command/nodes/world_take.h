@@ -1,10 +1,9 @@
-/* A cluster's world, of now or of a moment, for who reads all of it while nodes run and die.
+/* Reads a whole world, current or at a restore point, while nodes run and may fail.
  *
- * The present is kept as a temporary restore point (restore_point_hold.h), which is then read here, block
- * by block, each verified by its seal. A follower's disk is read first, to spare the leader; if that
- * fails, the next. Where no restore point can be kept, one node is asked to keep a checkpoint
- * instead. A stopped cluster stays stopped: its disks are read.
- * Works in the cluster's folder. */
+ * The current state is read from a temporary restore point (restore_point_hold.h); if none can be
+ * taken, one node pins a checkpoint instead. Each block is authenticated. A follower's disk is read
+ * first, to spare the leader; if that fails, the next. A stopped cluster's disks are read without
+ * starting it. Works in the cluster's directory. */
 #ifndef EIDOLON_COMMAND_WORLD_TAKE_H
 #define EIDOLON_COMMAND_WORLD_TAKE_H
 
@@ -16,15 +15,15 @@
 
 struct world_taker {
     const char *what; /* the command, for messages */
-    uint64_t point;   /* its number; 0: all that was committed when the command began */
-    /* Read `source`, from its beginning. Returns what the source said, and is called again with
-     * another one then. Sets *failed where it has failed itself, and said so. */
+    uint64_t point;   /* a restore point; 0: all that was committed when the command began */
+    /* Read `source` from its start and return its status; on an error, this is called again with
+     * another source. Sets *failed after reporting a failure of its own. */
     enum status (*read)(void *context, struct world_source *source, bool *failed);
     void *context;
     unsigned after_node; /* a restore point is taken from a node with a higher number */
 };
 
-/* Whatever fails is said. */
+/* All failures are reported. */
 MUST_CHECK enum outcome world_take(struct cluster *cluster, const struct world_taker *taker);
 
 #endif

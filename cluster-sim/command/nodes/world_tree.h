@@ -11,7 +11,7 @@
 typedef enum outcome world_tree_reader(void *context, struct stored_tree *tree,
                                        const struct world_source *source);
 
-/* `moment`: a restore point; 0: all that is committed. `what`: the command, for messages. Returns
+/* `point`: a restore point; 0: all that is committed. `what`: the command, for messages. Returns
  * the reader's outcome, or a failure that is reported. */
 MUST_CHECK enum outcome world_tree_read(struct cluster *cluster, const char *what, uint64_t point,
                                         world_tree_reader *reader, void *context);
