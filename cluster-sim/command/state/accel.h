@@ -1,5 +1,4 @@
-/* How the processor of a node is made: by emulation, which runs everywhere, or by the machine's own
- * processor, through KVM.
+/* Chooses QEMU's accelerator for a node: emulation (TCG), which works everywhere, or KVM.
  *
  * `auto`, the default of new clusters, decides each time a node starts and stores nothing, so it
  * follows changes of the machine. A processor on which a world could read the kernel's memory
@@ -14,9 +13,9 @@
 
 struct cluster;
 
-/* The processor of each node, as QEMU and libvirt name it. Programs choose their instructions by it when
- * they start, and may go on on any node: so it is one for all. QEMU 7.2 emulates all of it, and KVM has
- * it on Intel's processors since Broadwell (2014) and AMD's since Zen (2017). */
+/* The CPU model, as QEMU and libvirt name it. All nodes share it, because programs detect CPU
+ * features at their start and may resume on any node. QEMU 7.2 emulates all of it; KVM supports it
+ * since Intel's Broadwell (2014) and AMD's Zen (2017). */
 #define ACCEL_PROCESSOR "Westmere,+fsgsbase,+rdrand,+rdtscp,+smap,+smep,+umip"
 /* What `create --cpu x86-64-v3` adds. Without xsaveopt the emulator hangs when OSXSAVE is set. */
 #define ACCEL_CPU_V3 ",+xsave,+xsaveopt,+avx,+avx2,+fma,+f16c,+bmi1,+bmi2,+movbe,+abm"
@@ -29,7 +28,7 @@ enum accel { ACCEL_TCG, ACCEL_KVM, ACCEL_AUTO };
 MUST_CHECK bool accel_parse(const char *text, unsigned *accel);
 const char *accel_name(unsigned accel);
 
-/* The one that the nodes of `cluster` have. */
+/* The CPU model of the nodes of `cluster`. */
 const char *accel_processor(const struct cluster *cluster);
 
 /* For a new cluster or a newly installed node: replace ACCEL_KVM by emulation where KVM is unsafe

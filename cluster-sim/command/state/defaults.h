@@ -35,10 +35,10 @@ struct defaults {
 /* The profile for the option `--system`, which is NULL if it was not given. */
 enum profile profile_of_option(const char *system);
 
-/* Of a world of Linux programs with that enum profile. */
+/* The defaults for a Linux world with that enum profile. */
 const struct defaults *defaults_of_profile(unsigned profile);
 
-/* Of any world, a MicroPython world included. */
+/* The defaults for any world, including a MicroPython world. */
 const struct defaults *defaults_of(const struct cluster *cluster);
 
 /* FAILED, reported: it is a MicroPython world, which the command `what` does not support. */

@@ -17,7 +17,7 @@
 MUST_CHECK int disk_cache_drop_piece(unsigned node, uint64_t from);
 
 /* For an event loop: when it is due, a thread drops the disks of the nodes `first` to `last`.
- * *due_ms begins as 0, and tells when to call again. */
+ * *due_ms begins as 0, and is set to when to call again. */
 void disk_cache_tend(unsigned first, unsigned last, uint64_t now_ms, uint64_t *due_ms);
 
 #endif

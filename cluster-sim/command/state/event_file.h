@@ -1,15 +1,12 @@
-/* What happened to a node, as its machine keeps it: events of the node's log (include/event.h), and
- * what the host has to tell.
+/* Stores and reads a node's events (include/event.h), and those that its host adds.
  *
- *   nodeN/node.log         has those of the node itself, written by the node; nobody has to read along
- *   nodeN/events .1        those of logs that were set aside, and the host's: at most
- *                          COMMAND_EVENTS_BYTES each, the older one goes
+ *   nodeN/node.log    the node's own events, which it writes directly
+ *   nodeN/events, .1  those of rotated logs, and the host's; rotated at COMMAND_EVENTS_BYTES
  *
- * In the latter a line is `TIME LEVEL KIND sentence`: TIME in ms since 1970, LEVEL `info`, `warning`
+ * A line of `events` is `TIME LEVEL KIND sentence`: TIME in ms since 1970, LEVEL `info`, `warning`
  * or `error`. Further kinds: `stop`, `upgrade`, `backup`.
  *
- * Works in the cluster's folder, or in that of a node on its host. Nothing in these files is
- * trusted: a line that is none of ours is left out. */
+ * Works in the directory that has nodeN. The files are untrusted: malformed lines are skipped. */
 #ifndef EIDOLON_COMMAND_EVENT_FILE_H
 #define EIDOLON_COMMAND_EVENT_FILE_H
 
@@ -27,15 +24,15 @@ enum event_level { EVENT_INFO, EVENT_WARNING, EVENT_ERROR };
 #define EVENT_BACKUP "backup"
 
 struct event {
-    uint64_t time_ms; /* since 1970; 0: nobody knew */
+    uint64_t time_ms; /* since 1970; 0: unknown */
     enum event_level level;
-    unsigned node;    /* whose machine tells */
-    const char *kind; /* these two in `line` */
+    unsigned node;    /* whose host recorded it */
+    const char *kind; /* this and `sentence` point into `line` */
     const char *sentence;
     char *line; /* to be freed */
 };
 
-/* At most COMMAND_EVENTS_MAX; the oldest make room. Begins as zeros. */
+/* Holds at most COMMAND_EVENTS_MAX, and drops the oldest. Initialize with zeros. */
 struct event_list {
     struct event *events;
     size_t count;
@@ -43,29 +40,29 @@ struct event_list {
 
 const char *event_level_word(enum event_level level);
 
-/* Add the line of a file `events`, without its end, `bytes` long. False: it is none. */
+/* Add a line of an `events` file, without its newline. False: it is malformed. */
 bool event_list_add(struct event_list *list, unsigned node, const char *line, size_t bytes);
 
 /* Add all that this machine knows of `node` from `since_ms` on. What cannot be read is left out. */
 void event_list_load(struct event_list *list, unsigned node, uint64_t since_ms);
 
-/* In the order of their times; of lines that a machine has twice, one. */
+/* Sort by time, and drop each node's duplicate lines. */
 void event_list_sort(struct event_list *list);
 void event_list_free(struct event_list *list);
 
-/* Note what only this machine can tell. False: it could not be written; nothing is printed. */
+/* Record an event of the host. False: it could not be written; nothing is printed. */
 bool event_note(unsigned node, enum event_level level, const char *kind, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* The log of `node` is about to be set aside: keep its events for longer. */
+/* Save the events of the node's log before that is rotated. */
 void event_keep(unsigned node);
 
-/* Call `tell` for each event that the node's log has from its byte *from on, and advance *from over
- * what is whole. A log that is shorter than that has begun anew. */
+/* Call `report` for each event in the node's log from offset *from, and advance *from past complete
+ * lines. A log shorter than *from was rotated, and is read from its start. */
 void event_follow(unsigned node, uint64_t *from,
                   void (*report)(void *context, const struct event *event), void *context);
 
-/* Where the log ends now. */
+/* The current size of the log. */
 uint64_t event_log_end(unsigned node);
 
 #endif

@@ -5,17 +5,17 @@
 #include "cluster-sim/command/state/cluster.h"
 
 #define SYSTEM_FILE "system.tar"
-#define SETTINGS_FILE "system.settings"      /* in the cluster's folder */
-#define SETTINGS_RENAME_FILE "system.rename" /* a whole tar: the name of a clone, until it has it */
+#define SETTINGS_FILE "system.settings"      /* in the cluster's directory */
+#define SETTINGS_RENAME_FILE "system.rename" /* a tar with a clone's name, until it is applied */
 #define COMPOSE_LOCK_FILE "compose.lock"     /* held by `up` and `down` */
 #define COMPOSE_FORWARDS_FILE "compose.forwards" /* the persistent forwards that `up` made */
 #define ERASED_DISK_FILE "disk.img.erased" /* in nodeN: the last disk that `lose-disk` replaced */
 
-/* The name of a node's bundle in the cluster's folder: HOST.node. Returns `name`. */
+/* The name of a node's bundle in the cluster's directory: HOST.node. Returns `name`. */
 const char *bundle_name(const struct cluster *cluster, unsigned node,
                         char name[COMMAND_HOST_NAME_BYTES_MAX + 8]);
 
-/* Let the file `path` be SYSTEM_FILE in the working directory, too. Returns 0 or an errno value. */
+/* Keep the file `path` as SYSTEM_FILE in the working directory. Returns 0 or an errno value. */
 MUST_CHECK int system_file_keep(const char *path);
 
 /* Make that durable. Returns 0 or an errno value. */
@@ -25,11 +25,11 @@ MUST_CHECK int system_file_sync(void);
  * directory, whichever cluster that is. The file need not exist yet. */
 MUST_CHECK enum outcome files_refuse_reserved(const char *path);
 
-/* Remove everything in the folder that is ours, and the folder if nothing else is in it. No
- * symbolic link is followed. Its processes are gone (the caller's). */
+/* Remove the cluster's files, and the directory if it is then empty. Follows no symbolic link. The
+ * caller must have ended the cluster's processes. */
 MUST_CHECK enum outcome destroy_files(const struct cluster *cluster);
 
-/* The same for a folder that is no whole cluster and has no processes. */
+/* The same for the directory of an incomplete cluster, which has no processes. */
 void destroy_leftovers(const char *path);
 
 /* Report that `path` in the directory cannot be written, for the errno value. Returns FAILED. */
@@ -37,7 +37,7 @@ MUST_CHECK enum outcome files_fail_write(const struct cluster *cluster, const ch
                                          int error);
 
 /* Refuse the command `what` if the file system of DIR, or of a disk in it, is nearly full: a node
- * that is stopped there may not start again. FAILED: said. */
+ * that is stopped there may not start again. FAILED: reported. */
 MUST_CHECK enum outcome files_require_room(const struct cluster *cluster, const char *what);
 
 #endif

@@ -1,9 +1,8 @@
-/* The hosts of a cluster whose nodes stand on machines of their own, and the network that its world
- * is on: options of `create`, lines of DIR/cluster, and what follows from the cluster's id.
+/* The settings of a cluster on hosts, and of its world's network: options of `create`, lines of
+ * DIR/cluster, and addresses.
  *
- * The nodes speak with each other on the same wire as the world with its clients, but by addresses
- * of their own, in 10.77.0.0/16. These and all hardware addresses come from the cluster's id, so
- * that clusters on one wire do not meet. */
+ * Nodes share the LAN of the world and its clients, but use 10.77.0.0/16. These addresses and all
+ * MAC addresses derive from the cluster's id, so that clusters on one LAN do not collide. */
 #ifndef EIDOLON_COMMAND_HOSTS_H
 #define EIDOLON_COMMAND_HOSTS_H
 
@@ -18,48 +17,48 @@
 struct hosts {
     unsigned count; /* as many as nodes; 0: all on one machine */
     char names[COMMAND_NODES_MAX]
-              [COMMAND_HOST_NAME_BYTES_MAX]; /* node 1 first; [USER@]HOST, as ssh has it */
+              [COMMAND_HOST_NAME_BYTES_MAX]; /* node 1 first; ssh's [USER@]HOST */
     uint8_t world_address[4];
-    unsigned world_prefix; /* bits of its netmask */
-    uint8_t gateway[4];    /* zeros: there is none */
-    uint8_t resolver[4];   /* zeros: there is none */
-    unsigned mtu;          /* the longest packet that every path takes; 0: as the bridges have it */
-    unsigned node_macs_only; /* 1: the world's frames bear the hardware address of its node */
+    unsigned world_prefix;   /* bits of its netmask */
+    uint8_t gateway[4];      /* zeros: there is none */
+    uint8_t resolver[4];     /* zeros: there is none */
+    unsigned mtu;            /* the smallest path MTU; 0: that of the bridges */
+    unsigned node_macs_only; /* 1: the world sends from its node's MAC address */
     unsigned agent_port;     /* of each host, where its agent listens */
 };
 
-/* What `create` was told, as text; NULL: not given. */
+/* The unparsed options of `create`; NULL: not given. */
 struct hosts_options {
     const char *hosts, *world_address, *gateway, *resolver, *mtu, *agent_port;
     bool node_macs_only;
 };
 
-/* Check all of them against each other. Without `hosts` the others must be missing, too, and
- * *hosts is empty. USAGE: said, with what to write instead. */
+/* Parse and cross-check the options. Without `hosts` no other is allowed, and *hosts is empty.
+ * USAGE: reported, with advice. */
 MUST_CHECK enum outcome hosts_parse(const struct hosts_options *options, struct hosts *hosts);
 
-/* ADDRESS/PREFIX of a world. False: it is none that a machine can have. */
+/* Parse a world's ADDRESS/PREFIX. False: it is not a valid address for a machine. */
 MUST_CHECK bool hosts_parse_world_address(const char *text, uint8_t address[4], unsigned *prefix);
 
-/* HOST of a name, without the user before it: what a TCP connection goes to. */
+/* The HOST part of [USER@]HOST. */
 const char *hosts_address_of(const char *name);
 
-/* A line of DIR/cluster. False: its key is not one of ours, or its value is wrong. */
+/* Parse a line of DIR/cluster. False: an unknown key or an invalid value. */
 MUST_CHECK bool hosts_take_line(struct hosts *hosts, const char *key, const char *value);
 
 /* Are the lines complete for `nodes` nodes? */
 MUST_CHECK bool hosts_complete(const struct hosts *hosts, unsigned nodes);
 
-/* The lines; returns their length. `text` has room for COMMAND_HOSTS_LINES_BYTES_MAX. */
+/* Format the lines into `text`, of COMMAND_HOSTS_LINES_BYTES_MAX. Returns their length. */
 size_t hosts_write_lines(const struct hosts *hosts, char *text);
 
-/* What follows from the cluster's id. */
+/* Addresses derived from the cluster's id. */
 void hosts_node_address(const uint8_t *cluster_id, unsigned node, uint8_t address[4]);
 void hosts_node_mac(const uint8_t *cluster_id, unsigned node, uint8_t mac[6]);
 void hosts_world_mac(const uint8_t *cluster_id, uint8_t mac[6]);
 
-/* Where a host keeps its node, unless somebody named another folder there; returns `path`. The last
- * part is the node's name for its host: the service is eidolon-NAME.service. */
+/* A node's NAME on its host, as in eidolon-NAME.service, and its default directory there, which
+ * ends with NAME. Both functions return their buffer. */
 #define HOSTS_NODE_DIRECTORIES "/var/lib/eidolon"
 enum { HOSTS_NODE_NAME_BYTES = 24, HOSTS_NODE_DIRECTORY_BYTES = 48 };
 const char *hosts_node_name(const uint8_t *cluster_id, unsigned node,
@@ -67,7 +66,7 @@ const char *hosts_node_name(const uint8_t *cluster_id, unsigned node,
 const char *hosts_node_directory(const uint8_t *cluster_id, unsigned node,
                                  char path[HOSTS_NODE_DIRECTORY_BYTES]);
 
-/* What the nodes are told of the network; all zeros for a cluster on one machine. */
+/* The network part of the nodes' boot configuration; all zeros for a local cluster. */
 struct boot_network hosts_boot_network(const struct hosts *hosts);
 
 #endif

@@ -31,7 +31,7 @@ void log_rotate_stopped(unsigned node)
     }
 }
 
-/* The copy must not take the space that the node's sparse disk needs, even for a moment. */
+/* The copy must not take the space that the node's sparse disk needs, even briefly. */
 static int copy_log(const char *path, const char *older)
 {
     char *content;

@@ -1,12 +1,11 @@
-/* A key that may only look at a cluster on hosts, for another account or machine: with its folder
- * `status`, `events` and `log` work, and nothing else does. The agents on the hosts see to that
- * (owner_server.h); this side only says so sooner.
+/* A read-only key to a cluster on hosts, for another account or machine. Only `status`, `events`
+ * and `log` work with it. The agents enforce that (owner_server.h); this side only fails earlier.
  *
- *   FOLDER/cluster         as in the cluster's own folder; nothing in it is secret
- *   FOLDER/monitor         the key, and by what the nodes are known
- *   DIR/ssh/monitor        the same, where the owner keeps it, to give it again
+ *   FOLDER/cluster   as in the cluster's own directory; it has no secrets
+ *   FOLDER/monitor   the key, and the nodes' public keys
+ *   DIR/ssh/monitor  the owner's copy, to issue it again
  *
- * A cluster has one such key. Another one takes its place on each host that hears of it. */
+ * A cluster has one such key. A new one replaces it on each host that receives it. */
 #ifndef EIDOLON_COMMAND_MONITOR_H
 #define EIDOLON_COMMAND_MONITOR_H
 
@@ -25,16 +24,16 @@ struct monitor_key {
     uint8_t identities[COMMAND_NODES_MAX][IDENTITY_PUBLIC_BYTES]; /* of the nodes */
 };
 
-/* Is the folder in which we work one for a monitor? */
+/* Is the working directory a monitor's? */
 bool monitor_is_here(void);
 
-/* Read such a file of a cluster of `nodes` nodes. Returns 0 or an errno value. Wipe it. */
+/* Read a key file for `nodes` nodes. Returns 0 or an errno value. The caller wipes *key. */
 MUST_CHECK int monitor_read(const char *path, unsigned nodes, struct monitor_key *key);
 
 /* Write such a file. Returns 0 or an errno value. */
 MUST_CHECK int monitor_write(const char *path, unsigned nodes, const struct monitor_key *key);
 
-/* What does not go with such a folder was asked for: say so; returns FAILED. */
+/* Report that the command is not allowed with a read-only key. Returns FAILED. */
 MUST_CHECK enum outcome monitor_refuse(const struct cluster *cluster);
 
 #endif

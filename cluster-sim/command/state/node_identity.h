@@ -16,11 +16,10 @@ MUST_CHECK int node_identity_write(unsigned node,
                                    const uint8_t checksum[NODE_IDENTITY_CHECKSUM_BYTES]);
 MUST_CHECK bool node_identity_read(unsigned *node, uint8_t checksum[NODE_IDENTITY_CHECKSUM_BYTES]);
 
-/* Which node has the folder in which we work on this host? 0: it is a cluster's, or none. */
+/* The node that the working directory belongs to. 0: it is not a node's directory. */
 unsigned node_identity_here(void);
 
-/* A command that needs the cluster's keys was called in the folder of `node`. Says so, with what
- * to do; returns FAILED. */
+/* Report that the command needs the cluster's keys, which this directory lacks. Returns FAILED. */
 MUST_CHECK enum outcome node_identity_refuse(const struct cluster *cluster, unsigned node);
 
 #endif

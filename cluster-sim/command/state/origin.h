@@ -1,4 +1,4 @@
-/* Tells a copy of a cluster's directory from the directory that it was made of.
+/* Distinguishes a copy of a cluster's directory from the original.
  *
  * DIR/lock holds the absolute path of DIR. A copy inherits that text, and counts as a copy while
  * the path still leads to another directory of the same cluster. Otherwise it was moved, or is the

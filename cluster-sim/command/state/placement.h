@@ -1,8 +1,8 @@
 /* Where a cluster's nodes run: all on this machine, or each on a host of its own.
  *
- *  * Only placement_of decides that. A layer that acts differently in the two cases has one
- * table with a row for each kind (nodes/node_ops.h, network/background.c, disks/first_world.c).
- * Other code asks for the property that it depends on. */
+ * Only placement_of decides that. A layer that acts differently in the two cases has one table with
+ * a row for each kind (nodes/node_ops.h, network/background.c, disks/first_world.c). Other code
+ * asks for the property that it depends on. */
 #ifndef EIDOLON_COMMAND_STATE_PLACEMENT_H
 #define EIDOLON_COMMAND_STATE_PLACEMENT_H
 

@@ -4,8 +4,8 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Let the world of `cluster` have `world_mib`. Its nodes and disks grow until they hold all of it, as
- * releases up to 0.6 need. USAGE: no world can have it; said. */
+/* Set the world's memory to `world_mib`. Nodes and disks grow to hold all of it, as releases up to
+ * 0.6 need. USAGE: out of range; reported. */
 MUST_CHECK enum outcome sizes_fit_world(struct cluster *cluster, unsigned world_mib);
 
 /* The same for `--size`: the disks grow, and the nodes only to their minimum. The bound for programs

@@ -270,7 +270,7 @@ static bool find_common(const struct cluster *cluster, struct boot_ssh *ssh, boo
     return true;
 }
 
-/* The files come first: a start that ends amid this finds them with the next one. */
+/* The files are written first, so that the next start finds them if this one is interrupted. */
 void ssh_keys_complete(const struct cluster *cluster)
 {
     struct boot_ssh ssh = {.magic = 0};

@@ -1,5 +1,4 @@
-/* What `ssh` is told to enter a cluster's world, by the cluster's own keys: lines of a stanza for
- * ssh_config(5), which are also what its option -o takes. */
+/* The ssh_config(5) lines, or `ssh -o` options, to log in to a world with its cluster's keys. */
 #ifndef EIDOLON_COMMAND_SSH_SETTINGS_H
 #define EIDOLON_COMMAND_SSH_SETTINGS_H
 
@@ -18,8 +17,8 @@ struct ssh_settings {
     char lines[SSH_SETTINGS_MAX][SSH_SETTING_BYTES_MAX];
 };
 
-/* For `session`, at `port` of `address`: nobody is asked about a fingerprint, no other key is tried,
- * and nothing is written anywhere. FAILED: the folder's name cannot be told to ssh; said. */
+/* Fill in the settings for `session` at `address` and `port`. ssh then asks about no fingerprint,
+ * tries no other key and writes no file. FAILED: DIR's path cannot be quoted for ssh; reported. */
 MUST_CHECK enum outcome ssh_settings_fill(const struct cluster *cluster, const char *session,
                                           const char *address, unsigned port,
                                           struct ssh_settings *settings);

@@ -12,8 +12,8 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/files.h"
 
-/* Let `name` of the folder `from` take its place, and what is there go to `kept`, whatever
- * moment of that an earlier try reached. */
+/* Move `name` from the directory `from` into place, and the existing one to `kept`. Resumes an
+ * attempt that was interrupted at any step. */
 static int take_place(const char *from, const char *kept, const char *name)
 {
     char new[PATH_MAX], old[PATH_MAX];
@@ -28,7 +28,7 @@ static int take_place(const char *from, const char *kept, const char *name)
     return rename(new, name) == 0 ? 0 : errno;
 }
 
-/* The file `cluster` goes last: with it the folder is whole. */
+/* The file `cluster` moves last, as it marks the directory as complete. */
 static int take_places(const char *from, const char *kept, unsigned nodes)
 {
     int error = take_place(from, kept, "ssh");
@@ -75,7 +75,7 @@ static int take_next(void)
     return error;
 }
 
-/* The other way round the folder of the old world is emptied first, then gets the newer one. */
+/* In a rollback the old world's directory is emptied first, then receives the newer world. */
 static int finish(const char *from)
 {
     int error = 0;

@@ -1,6 +1,5 @@
-/* Where the nodes have the time from: `eidolon create --ntp`, and `eidolon ntp`, which changes it.
- *
- * Each node's boot configuration names the server, and a node that runs is told. */
+/* The nodes' NTP server, set by `eidolon create --ntp` and `eidolon ntp`. It is stored in each
+ * node's boot configuration, and sent to running nodes. */
 #ifndef EIDOLON_COMMAND_TIME_SERVER_H
 #define EIDOLON_COMMAND_TIME_SERVER_H
 
@@ -16,8 +15,8 @@ struct time_server {
     uint16_t port; /* 0: there is none */
 };
 
-/* ADDRESS[:PORT], an IPv4 address, or `none`. One of this machine itself is what the nodes reach at
- * their gateway. USAGE: said. */
+/* Parse an IPv4 ADDRESS[:PORT], or `none`. The nodes reach a server on this machine at their
+ * gateway's address. USAGE: reported. */
 MUST_CHECK enum outcome time_server_parse(const char *text, struct time_server *out);
 
 void time_server_put(struct boot_config *config, const struct time_server *server);
