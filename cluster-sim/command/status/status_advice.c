@@ -6,11 +6,10 @@
 #include "cluster-sim/command/state/placement.h"
 #include "include/release.h"
 
-/* A text of advice has letters in it that stand for what differs:
+/* Placeholders in a text of advice:
  *   @e  the command, as the user calls it      @n  the node          @h  its host
- *   @d  the cluster's folder                   @r  why it is not well
- *   @f  the file that is the node's disk, where it is
- *   @w  the release that the node runs */
+ *   @d  the cluster's directory                @r  why it is unhealthy
+ *   @f  the location of the node's disk image  @w  the release that the node runs */
 struct advice {
     const char *node;  /* what there is to say of the node */
     const char *first; /* what to do, or to try first; NULL: nothing */
@@ -67,7 +66,7 @@ static const struct advice only_node[NODE_NEEDS] = {
          NULL},
 };
 
-/* The others tell that it runs, though its host tells nothing. */
+/* Other nodes report it as running, though its host does not answer. */
 static const struct advice takes_part = {
     "node @n takes part, and its agent cannot be asked: @r",
     "if its host is on, look there: systemctl status 'eidolon-*'",

@@ -1,11 +1,11 @@
-/* What to do about a cluster that is not well: the last lines of `eidolon status`.
+/* Advice for an unhealthy cluster: the last lines of `eidolon status`.
  *
- * It follows from what was collected and judged alone (status_judge.h), so tests see it without nodes.
- * It promises that no advice costs data:
- *   - A blank disk is advised only where a majority of the other nodes is well, as they have all that
- *     the old one was for; what is removed by that is said.
- *   - No cluster is advised to be destroyed: another one has room beside it.
- *   - What removes a world says so, and first how to keep it. */
+ * It depends only on the judged status (status_judge.h), so tests need no nodes. No advice loses
+ * data:
+ * - A blank disk is advised only if a majority of the other nodes is healthy, and so has all the
+ *   data. The advice names what is erased.
+ * - Destroying a cluster is never advised: a new one can be created beside it.
+ * - Advice that removes a world says so, and first how to save it. */
 #ifndef EIDOLON_COMMAND_STATUS_ADVICE_H
 #define EIDOLON_COMMAND_STATUS_ADVICE_H
 
@@ -14,7 +14,7 @@
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Write it to `to`; nothing if all is well. */
+/* Print the advice to `to`; nothing if the cluster is healthy. */
 void status_advise(const struct cluster *cluster, const struct cluster_status *status, FILE *to);
 
 #endif

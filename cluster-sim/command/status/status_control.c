@@ -55,7 +55,7 @@ static const char *read_dropped(const struct world_notice *notice, char session[
     return notice->text + begin;
 }
 
-/* How many things of this kind all sessions have together. */
+/* The total of this kind over all sessions. */
 static unsigned long count(const struct node_status *host, const char *kind)
 {
     unsigned long all = 0;

@@ -1,5 +1,5 @@
-/* `status -o prometheus`: the text format 0.0.4. What nobody knows has no sample. Times are times and
- * no ages, so that a file of yesterday shows its age. */
+/* `status -o prometheus`: the text format 0.0.4. Unknown values have no sample. Times are
+ * timestamps, not ages, so that a stale file can be recognized. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

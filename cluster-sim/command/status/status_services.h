@@ -4,9 +4,9 @@
 
 #include "cluster-sim/command/nodes/system_look.h"
 
-/* Lines for people; none if all is well. */
+/* Print as text; nothing if there is no fault. */
 void status_print_services(const struct cluster *cluster, const struct system_look *look);
-/* Members of the world's object. */
+/* Print members of the world's JSON object. */
 void status_print_services_json(const struct system_look *look);
 
 #endif
