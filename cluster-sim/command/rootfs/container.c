@@ -38,7 +38,7 @@ static const char *plain_name(const char *name)
     return name == NULL ? "" : strncmp(name, "./", 2) == 0 ? name + 2 : name;
 }
 
-/* Where a link leads, in the two forms that engines write: beside it, or by way of the folder above. */
+/* Resolve a link in the two forms that engines write: to a sibling, or through `..`. */
 static json_t *name_behind_link(const char *name, const char *link)
 {
     char path[PATH_MAX];

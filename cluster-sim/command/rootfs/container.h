@@ -1,5 +1,5 @@
-/* A container's image in an archive, as `docker save`, `podman save` and `skopeo copy` write it: which
- * of its files are layers, and what it says of its program. Texts: scratch.h. */
+/* Reads the layers and configuration of a container image from an archive of `docker save`, `podman
+ * save` or `skopeo copy`. Errors: scratch.h. */
 #ifndef EIDOLON_COMMAND_BRING_CONTAINER_H
 #define EIDOLON_COMMAND_BRING_CONTAINER_H
 
@@ -7,12 +7,12 @@
 
 #include "cluster-sim/command/rootfs/layers.h"
 
-/* Is this tar, which is not packed, such an archive and no root file system? */
+/* Is this uncompressed tar an image archive rather than a root file system? */
 bool container_is_in(struct stretch archive);
 
-/* The root file system of its one image for Linux on x86-64, behind the end of `tar`. *config: what
- * the image says to its runtime, an object that the caller frees. `has_v3`: the world's processor is
- * x86-64-v3; an image for a higher level than the world's is refused. */
+/* Append the root file system of its only linux/amd64 image to `tar`. *config: the image's runtime
+ * configuration, which the caller frees. `has_v3`: the world's processor is x86-64-v3; an image for
+ * a higher level than the world's is refused. */
 const char *container_flatten(struct stretch archive, bool has_v3, struct stretch *tar,
                               json_t **config);
 

@@ -1,16 +1,15 @@
-/* The system of `create --system debian`, made by this machine's package tool (debian.sh). Texts:
- * scratch.h. */
+/* Builds the root file system of `create --system debian` with debian.sh. Errors: scratch.h. */
 #ifndef EIDOLON_COMMAND_BRING_DEBIAN_H
 #define EIDOLON_COMMAND_BRING_DEBIAN_H
 
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/rootfs/scratch.h"
 
-/* Are the values of --package names of packages, and is the system one that takes them? USAGE: said. */
+/* Check that --package has valid names and that the system is Debian. USAGE: reported. */
 MUST_CHECK enum outcome debian_check_packages(const struct arguments *arguments, bool is_debian);
 
-/* Into `tar`, which is empty, with those packages. It takes a minute; what goes wrong the tool says
- * itself. `desktop`: the path of the desktop package, or "" for none. */
+/* Build it with those packages into the empty `tar`. This takes a minute; the package tool prints
+ * its own errors. `desktop`: the path of the desktop package, or "" for none. */
 const char *debian_write(const struct arguments *arguments, const char *desktop,
                          struct stretch *tar);
 

@@ -1,14 +1,14 @@
-/* A folder of this machine as a tar: links stay links, and other file systems below it stay outside.
- * For who is not root, what is that user's own becomes root's. Texts: scratch.h. */
+/* Archives a local directory as a tar, without following links or crossing mounts. Files of the
+ * calling user become root's. Errors: scratch.h. */
 #ifndef EIDOLON_COMMAND_ROOTFS_DIRECTORY_H
 #define EIDOLON_COMMAND_ROOTFS_DIRECTORY_H
 
 #include "cluster-sim/command/rootfs/scratch.h"
 
-/* Has it something that a system's root has, or an image's folder? */
+/* Does it look like a root file system or a container image? */
 bool directory_may_be_system(const char *path);
 
-/* Behind the end of `tar`. */
+/* Append the directory to `tar`. */
 const char *directory_write(const char *path, struct stretch *tar);
 
 #endif

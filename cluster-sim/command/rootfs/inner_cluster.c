@@ -41,7 +41,7 @@ enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb,
     if (pid == 0) {
         sigset_t none;
         sigemptyset(&none);
-        sigprocmask(SIG_SETMASK, &none, NULL); /* a folder that is being made holds them back */
+        sigprocmask(SIG_SETMASK, &none, NULL); /* blocked while a directory is being created */
         int log = open(INNER_CLUSTER_LOG, O_WRONLY | O_CREAT | O_APPEND, 0600);
         dup2(log, STDOUT_FILENO);
         dup2(log, STDERR_FILENO);
@@ -57,7 +57,7 @@ enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb,
     if (pid > 0 && WIFEXITED(status) && WEXITSTATUS(status) == OUTCOME_OK) {
         return OUTCOME_OK;
     }
-    if (interrupt_waits()) { /* it was told, too */
+    if (interrupt_waits()) { /* the child got the signal too */
         return outcome_fail(OUTCOME_FAILED, "interrupted");
     }
     file_last_line(INNER_CLUSTER_LOG, line, sizeof line);

@@ -13,15 +13,15 @@
 #define MIGRATION_HERE "renewal-here"   /* the same world, fetched from its hosts */
 #define INNER_CLUSTER_LOG "renewal.log" /* the output of the last child process */
 
-/* Run this command with a VERB and one of these clusters. FAILED: said, with its last words. */
+/* Run `eidolon VERB` on an inner cluster. FAILED: reported, with its last line of output. */
 MUST_CHECK enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb,
                                           const char *directory);
 
-/* Remove one of them, with its processes. FAILED: said. */
+/* Remove one of them, with its processes. FAILED: reported. */
 MUST_CHECK enum outcome inner_cluster_remove(const struct cluster *cluster, const char *directory);
 
-/* Remove what an interrupted renewal left, with its processes; `kept`: the old world, too, and a
- * copy of a moment. FAILED: a renewal is under way; said. */
+/* Remove the clusters and processes of an interrupted migration; with `kept`, also the saved old
+ * world and the copy of a restore point. FAILED, reported: a migration is in progress. */
 MUST_CHECK enum outcome inner_cluster_tidy(const struct cluster *cluster, bool kept);
 
 #endif

@@ -15,7 +15,7 @@
 #include "include/container_index.h"
 
 #define WHITEOUT ".wh."       /* before a name: what lower layers have there is gone */
-#define OPAQUE ".wh..wh..opq" /* in a folder: all is gone that lower layers have in it */
+#define OPAQUE ".wh..wh..opq" /* hides what lower layers have in its directory */
 
 /* A file of any kind, whatever its names. */
 struct file {
@@ -133,8 +133,8 @@ enum lookup {
     LOOKUP_LOWER,  /* follows no link of the current layer: a whiteout applies to lower ones */
 };
 
-/* The folder that `path` leads to from `at`, as for a program in the image. NULL: there is none.
- * Recursion ends as *links does. */
+/* Resolve `path` from `at` to a directory, as for a program in the image. NULL: there is none.
+ * *links bounds the recursion. */
 static struct name *find_directory(struct layers *layers, struct name *at, const char *path,
                                    enum lookup lookup, unsigned *links)
 {
@@ -166,7 +166,7 @@ static struct name *find_directory(struct layers *layers, struct name *at, const
     return at;
 }
 
-/* The folder of a member's path, and its last name: "" for the root. NULL: there is none. */
+/* Find a member's parent directory and last component ("" for the root). NULL: there is none. */
 static struct name *find_place(struct layers *layers, const char *reported, enum lookup lookup,
                                char last[NAME_MAX + 1])
 {
@@ -257,7 +257,7 @@ static struct file *find_linked(struct layers *layers, const char *path)
     return name == NULL || is_kind(name, AE_IFDIR) ? NULL : name->file;
 }
 
-/* Only what a world keeps: the rest of what a member may tell would fill this machine's memory. */
+/* Copy only the metadata that a world keeps; the rest could exhaust this machine's memory. */
 static const char *take_facts(struct layers *layers, struct archive_entry *entry,
                               struct file **file)
 {
@@ -417,7 +417,7 @@ struct walk {
     char path[PATH_MAX];
 };
 
-/* The walk's path has that of the name's folder, of so many `bytes`. */
+/* The first `bytes` of the walk's path are the parent directory of `name`. */
 static const char *walk_name(struct walk *walk, const struct name *name, size_t bytes)
 {
     struct file *file = name->file;

@@ -1,8 +1,8 @@
-/* The layers of an image, one upon the other, as one root file system (the OCI's image
- * specification, "Applying changesets"). Texts: scratch.h.
+/* Flattens an image's layers into one root file system (OCI image specification, "Applying
+ * changesets"). Errors: scratch.h.
  *
- * Its tree stands in memory and all content in one file without a name; links lead to the image's own
- * root and never out of it. Bounds: limits.h. */
+ * The tree is in memory, and all content in one unnamed file. Links are resolved within the image's
+ * root, as after chroot(2). Bounds: limits.h. */
 #ifndef EIDOLON_COMMAND_BRING_LAYERS_H
 #define EIDOLON_COMMAND_BRING_LAYERS_H
 
@@ -12,16 +12,16 @@ enum { LAYER_DIGEST_BYTES = 32 };
 
 struct layers;
 
-/* Nothing yet; *layers is to be freed in any case. `is_padded`: each file's content is padded to
+/* Create an empty tree; free *layers in any case. `is_padded`: each file's content is padded to
  * whole pages, so that what a layer adds is its layer file (include/container_index.h). */
 const char *layers_new(bool is_padded, struct layers **layers);
 void layers_free(struct layers *layers);
 
-/* The next one, packed or not. `digest`: the SHA-256 that it must have unpacked. */
+/* Apply the next layer, which may be compressed. `digest`: its expected uncompressed SHA-256. */
 const char *layers_add(struct layers *layers, struct stretch layer,
                        const uint8_t digest[LAYER_DIGEST_BYTES]);
 
-/* A folder of root's at `path`, with those above it, if nothing is there. */
+/* If `path` does not exist, create it as `mkdir -p` by root does. */
 const char *layers_need_directory(struct layers *layers, const char *path);
 
 /* The file with all content. A caller takes it over by setting its descriptor to -1. */
@@ -44,7 +44,7 @@ const char *layers_walk(struct layers *layers,
                         const char *(*visit)(void *context, const struct layers_entry *entry),
                         void *context);
 
-/* What is left, each file once, behind the end of `tar`. */
+/* Append the flattened tree to `tar`, each file once. */
 const char *layers_write(struct layers *layers, struct stretch *tar);
 
 #endif

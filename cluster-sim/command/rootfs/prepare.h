@@ -1,14 +1,13 @@
-/* `create --system X`: from what a user names to one tar of a root file system, its settings, and the
- * sizes that a cluster needs for it. */
+/* Turns the X of `create --system X` into one tar, its settings, and the cluster's sizes. */
 #ifndef EIDOLON_COMMAND_ROOTFS_PREPARE_H
 #define EIDOLON_COMMAND_ROOTFS_PREPARE_H
 
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/nodes/create.h"
 
-/* Fill in what `options` has of a system, and the sizes that `arguments` leave open; says them. Once:
- * what it makes lives as long as the command, and has no name until `create` keeps it.
- * FAILED: it is no system. USAGE: the sizes or a variable are wrong. Said, with what to do. */
+/* Set the root file system in `options`, and choose and print the sizes that `arguments` omit. Call
+ * it once: the tar stays open until the command ends, unnamed until `create` keeps it.
+ * FAILED: X is no root file system. USAGE: invalid sizes or variables. Both are reported. */
 MUST_CHECK enum outcome rootfs_prepare(const struct arguments *arguments,
                                        struct create_options *options);
 

@@ -31,7 +31,7 @@ struct salvage_survey {
     bool can_run;    /* it has not crashed, and does not hang */
 };
 
-/* `moment` 0: the present. */
+/* `point` 0: the present. */
 MUST_CHECK enum outcome salvage_survey(struct cluster *cluster, const char *what, uint64_t point,
                                        struct salvage_survey *survey);
 

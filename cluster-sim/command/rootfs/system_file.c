@@ -147,7 +147,7 @@ static const char *add_beginning(struct stretch *to, int from, uint64_t bytes)
     return wrong;
 }
 
-/* One that has no name is ours, and goes on where it is. */
+/* An unnamed file is our own, so it is extended in place. */
 const char *system_file_join(struct stretch *tar, struct stretch more)
 {
     struct stat facts;

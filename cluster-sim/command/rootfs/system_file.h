@@ -1,5 +1,4 @@
-/* The files of a system for a world of Linux programs: a tar of its root that is not packed, as the
- * cluster's folder keeps it (DIR/system.tar). */
+/* Checks and joins uncompressed tars of a root file system, such as DIR/system.tar. */
 #ifndef EIDOLON_COMMAND_SYSTEM_FILE_H
 #define EIDOLON_COMMAND_SYSTEM_FILE_H
 
@@ -8,21 +7,21 @@
 #include "cluster-sim/command/rootfs/scratch.h"
 #include "include/status.h"
 
-/* Each system's root has one of them at least; NULL stands behind them. */
+/* Every root file system has at least one of these. NULL-terminated. */
 extern const char *const system_root_directories[];
 /* Is a member's name one of these, or in one? */
 bool system_is_of_root(const char *name);
 
-/* Write what `packed` unpacks to behind the end of the empty `tar`. Stops at the first header that
- * is none, or that makes it too large. Returns a text of scratch.h. */
+/* Decompress `packed` into the empty `tar`. Stops at the first header that is invalid or makes it
+ * too large. Returns an error text (scratch.h). */
 const char *system_file_unpack(struct archive *packed, struct stretch *tar);
 
-/* Is it such a tar, from its first entry to its last? `*bytes`: what its files take of a world's
- * memory. Returns a text of scratch.h. */
+/* Validate the whole tar. `*bytes`: the memory that its files need in a world. Returns an error
+ * text. */
 const char *system_file_check(struct stretch tar, uint64_t *bytes);
 
-/* `tar`, which was checked, is closed, and is one with the members of `more` behind its own from now
- * on. Returns a text of scratch.h. */
+/* Append the members of `more` to the validated `tar`, whose file may be closed and replaced by a
+ * copy. Returns an error text. */
 const char *system_file_join(struct stretch *tar, struct stretch more);
 
 #endif

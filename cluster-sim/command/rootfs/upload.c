@@ -27,7 +27,7 @@ static enum outcome fail_system(const struct cluster *cluster, int error)
         cluster->shown, SYSTEM_FILE, strerror(error), command_name(), cluster->shown);
 }
 
-/* `own`: has the settings of a folder without any. */
+/* `own` supplies the settings if the cluster's directory has none. */
 static enum outcome send_system(const struct cluster *cluster, const char *path,
                                 const struct create_options *own)
 {
@@ -40,7 +40,7 @@ static enum outcome send_system(const struct cluster *cluster, const char *path,
     }
     char *kept = NULL;
     size_t settings_bytes = own->settings_bytes;
-    if (error == 0 && access(SETTINGS_FILE, F_OK) == 0) { /* older and restored folders have none */
+    if (error == 0 && access(SETTINGS_FILE, F_OK) == 0) { /* old and restored clusters lack it */
         error = file_load(SETTINGS_FILE, ROOTFS_SETTINGS_BYTES_MAX, &kept, &settings_bytes);
     }
     const char *settings = kept != NULL ? kept : own->settings;

@@ -4,9 +4,8 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Bring it if the world has none, with progress. It may be interrupted, and called again.
- * A cluster that was made without `--system` gets the command's own, if its folder has none.
- * FAILED: said, with what to do. */
+/* Upload it if needed, with progress; safe to repeat after an interruption. A cluster created
+ * without `--system` gets the built-in one if its directory has none. FAILED: reported. */
 MUST_CHECK enum outcome rootfs_upload(const struct cluster *cluster);
 
 #endif

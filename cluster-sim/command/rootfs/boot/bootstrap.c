@@ -69,7 +69,7 @@ static enum outcome read_world(struct steps *steps)
     return OUTCOME_OK;
 }
 
-/* Each step leaves the folder in which we work. */
+/* Each step changes the working directory, so restore it. */
 static int take_step(enum outcome (*step)(struct steps *), struct steps *steps)
 {
     int here = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -1,5 +1,5 @@
-/* The cluster of one node in which a world is born, with the processor and the memory of the cluster
- * that it is meant for. It stands in that one's folder, in which all this works, until the world is read. */
+/* The bootstrap cluster: a temporary node for a world's first boot, with the CPU and memory of the
+ * target cluster. It lives in the target's directory, which must be the working directory. */
 #ifndef EIDOLON_COMMAND_ROOTFS_BOOT_BOOTSTRAP_H
 #define EIDOLON_COMMAND_ROOTFS_BOOT_BOOTSTRAP_H
 
@@ -7,17 +7,16 @@
 #include "cluster-sim/command/nodes/world_source.h"
 
 enum bootstrap_kind {
-    BOOTSTRAP_MARKED, /* the tar has marks, so nothing of it runs */
-    BOOTSTRAP_READY, /* its Python starts ahead. This cradle's own world is born in one with marks */
+    BOOTSTRAP_MARKED, /* the tar has marks (system_marks.h), so none of it runs */
+    BOOTSTRAP_READY,  /* Python is started; this world itself comes from a marked boot */
 };
 
-/* A world gets the tar `options->system` and `options->settings`. *world: as it stands then; close it,
- * also after a failure.
- * Returns 0 or an errno value; ECANCELED: said. */
+/* Boot a world with the tar `options->system` and `options->settings`, and open the result as
+ * *world; close that even after a failure. Returns 0 or an errno value; ECANCELED: reported. */
 MUST_CHECK int bootstrap_boot(const struct cluster *cluster, const struct create_options *options,
                               enum bootstrap_kind kind, struct world_source *world);
 
-/* Whatever is left of it. `error` is returned, unless it is 0 and this fails. */
+/* Remove the bootstrap cluster. Returns `error`, unless that is 0 and the removal fails. */
 MUST_CHECK int bootstrap_remove(const struct cluster *cluster, int error);
 
 #endif

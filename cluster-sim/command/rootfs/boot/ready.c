@@ -24,7 +24,7 @@
 
 enum { SETTINGS_PAGES = SETTINGS_LATER_BYTES / DISK_BLOCK_BYTES, READ_PAGES = 64 };
 
-/* --- What a world is born of --- */
+/* --- The inputs of a first boot --- */
 
 /* 0: it cannot be read. */
 static uint64_t sum_of_file(const char *path)
@@ -102,7 +102,7 @@ static int find_or_boot(const struct cluster *cluster, const struct create_optio
     int error = ready_cache_load(&cache, world) || ready_cache_lock(&cache) ? 0 : ENOTSUP;
     if (error == 0 && world->head == NULL && !ready_cache_load(&cache, world)) {
         error = bear(cluster, options, key, world);
-        if (error == 0 && key_of(cluster, kernel) == key) { /* else it was built anew meanwhile */
+        if (error == 0 && key_of(cluster, kernel) == key) { /* else it was rebuilt meanwhile */
             ready_cache_store(&cache, world);
         }
     }
@@ -130,7 +130,7 @@ static void add_page(struct own_world *own, uint64_t number, const uint8_t *cont
     own->contents[own->count++] = content;
 }
 
-/* A world keeps its keys for ssh where a node tells it none, and the cradle's are in many. */
+/* Erase the template's shared ssh keys: a world would keep them if its node supplied none. */
 static void add_facts(struct own_world *own, const uint8_t *content)
 {
     static const struct abi_info none;
@@ -185,7 +185,7 @@ static int put(const struct cluster *cluster, const struct cluster_secrets *secr
     struct timespec now;
     (void)clock_gettime(CLOCK_REALTIME, &now);
     own->record = ready->head->record;
-    /* It was not off since its birth. */
+    /* The time in the cache does not count as downtime. */
     own->record.wall_clock_ns = (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
     if (add_pages(own, ready) != 1) {
         (void)outcome_fail(OUTCOME_FAILED, "the world that was made has no place for its settings");

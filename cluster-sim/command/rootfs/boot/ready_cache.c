@@ -71,7 +71,7 @@ static bool is_whole(struct ready_world *world, uint64_t key)
     return digest == head->digest && checks == head->record.checks;
 }
 
-/* --- The folder --- */
+/* --- The directory --- */
 
 bool ready_cache_open(struct ready_cache *cache, uint64_t key)
 {

@@ -175,7 +175,7 @@ bool system_marks_fill(const struct system_marks *marks, uint8_t page[DISK_BLOCK
     const uint8_t *rest = page + sizeof mark;
     if (memcmp(mark.key, marks->key, sizeof mark.key) != 0 || mark.bytes > DISK_BLOCK_BYTES ||
         *rest != 0 || memcmp(rest, rest + 1, DISK_BLOCK_BYTES - sizeof mark - 1) != 0) {
-        return false; /* what the world had of the archive for a moment has other bytes behind it */
+        return false; /* in a stale buffer of the archive, other bytes follow the mark */
     }
     memset(page, 0, sizeof mark);
     errno = 0;

@@ -1,9 +1,8 @@
-/* A system's files on their way into a world, without their content.
+/* Lets file contents bypass the world at its first boot: it takes a few MiB/s, a disk hundreds.
  *
- * The world keeps files as pages of its memory, and makes them itself; only it knows where. So it gets an
- * archive with all names and sizes, in which each page of a larger file has a *mark* in place of its
- * bytes. Whoever writes the world's pages onto a disk later puts there what the mark names. A world
- * takes some MiB a second, a disk some hundred. */
+ * Only the world knows which of its pages hold a file. So it unpacks an archive with all names and
+ * sizes, in which each page of a larger file is a placeholder, a *mark*. When the world's pages are
+ * written to a disk, each mark is replaced by the content that it refers to. */
 #ifndef EIDOLON_COMMAND_SYSTEM_MARKS_H
 #define EIDOLON_COMMAND_SYSTEM_MARKS_H
 
@@ -22,7 +21,7 @@ struct system_marks {
  * Returns 0 or an errno value. */
 int system_marks_write(struct system_marks *marks, int tar, const char *path);
 
-/* Does the page have a mark? Then it gets its bytes. *error: an errno value if they cannot be read. */
+/* If the page is a mark, fill in its content and return true. *error: errno of a failed read. */
 bool system_marks_fill(const struct system_marks *marks, uint8_t page[DISK_BLOCK_BYTES],
                        int *error);
 

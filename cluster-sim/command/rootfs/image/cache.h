@@ -1,4 +1,4 @@
-/* The user's cache of images, ~/.cache/eidolon/images. Texts: scratch.h. Bounds: limits.h.
+/* The user's cache of images, ~/.cache/eidolon/images. Errors: scratch.h. Bounds: limits.h.
  *
  *   blobs/sha256/DIGEST  manifests, configurations and layers, as their registries have them
  *   names/KEY            the digest of the blob that a name last stood for

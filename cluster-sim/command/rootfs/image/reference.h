@@ -1,5 +1,5 @@
 /* An image's reference, as a user writes it and as skopeo takes it (containers-transports(5)).
- * Texts: scratch.h. */
+ * Errors: scratch.h. */
 #ifndef EIDOLON_COMMAND_ROOTFS_IMAGE_REFERENCE_H
 #define EIDOLON_COMMAND_ROOTFS_IMAGE_REFERENCE_H
 

@@ -1,5 +1,5 @@
 /* Runs skopeo(1), which owns logins, TLS, registries.conf and the signature policy. It ends with
- * this process, and keeps its temporary files in the cache's work directory. Texts: scratch.h. */
+ * this process, and keeps its temporary files in the cache's work directory. Errors: scratch.h. */
 #ifndef EIDOLON_COMMAND_ROOTFS_IMAGE_SKOPEO_H
 #define EIDOLON_COMMAND_ROOTFS_IMAGE_SKOPEO_H
 

@@ -1,5 +1,5 @@
 /* Where an image's configuration and layers come from. A registry's blobs stay in the cache. An
- * image on this machine is copied only while its layers are read. Texts: scratch.h. */
+ * image on this machine is copied only while its layers are read. Errors: scratch.h. */
 #ifndef EIDOLON_COMMAND_ROOTFS_IMAGE_SOURCE_H
 #define EIDOLON_COMMAND_ROOTFS_IMAGE_SOURCE_H
 
