@@ -1,5 +1,4 @@
-/* `eidolon deploy`: bring each host its bundle and install the node there, by the user's own
- * ssh. */
+/* `eidolon deploy`: copies each host's bundle and installs its node, over the user's own ssh. */
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,8 +17,8 @@ static const struct command_option bridge_option = {
     "--bridge", "BRIDGE", .help = "the bridge on the hosts that the nodes connect to",
     .fallback = "br0"};
 
-/* The bundle comes by standard input, so it stands in no command line. The name of the bridge is
- * the only word of the user's that is put in, and it has letters only that mean nothing to a shell. */
+/* The bundle goes through standard input, so it appears in no command line. The only user input in
+ * the script is the bridge's name, which has no shell metacharacters. */
 static const char script[] =
     HOST_SHELL_BEGIN "command -v qemu-system-x86_64 >/dev/null || exit 92; "
                      "file=$(mktemp) && cat >\"$file\" || exit 94; "
@@ -83,7 +82,7 @@ static enum outcome deploy_node(const struct cluster *cluster, unsigned node, co
     char command[sizeof script + IFNAMSIZ + sizeof force_word], kernel[NODE_PATH_BYTES];
     char bundle[COMMAND_HOST_NAME_BYTES_MAX + 8];
     const char *host = cluster->hosts.names[node - 1];
-    /* What changed in the folder since `create` goes along. */
+    /* Include changes to the directory since `create`. */
     int error = bundle_write(cluster, node, node_path(kernel, node, "kernel.elf"));
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot write the bundle of %s in %s: %s", host,
@@ -98,7 +97,7 @@ static enum outcome deploy_node(const struct cluster *cluster, unsigned node, co
     return explain(cluster, node, end, bridge);
 }
 
-/* Is `host` named, or nobody at all? The hosts stand behind the cluster's folder. */
+/* Hosts can be selected by the arguments after DIR; none means all. */
 static bool names_host(const char *word, const char *host)
 {
     return strcmp(word, host) == 0 || strcmp(word, hosts_address_of(host)) == 0;

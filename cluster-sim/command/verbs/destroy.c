@@ -1,7 +1,7 @@
-/* `eidolon destroy`: a cluster goes with all that belongs to it, on this machine and on its hosts.
+/* `eidolon destroy`: removes a cluster from this machine and from its hosts.
  *
- * The hosts come first, as only the folder here tells who they are and has the keys that they obey.
- * So it stays until none of them has a node any more, or the user says that it may go. */
+ * The hosts come first, as only the cluster's directory has their names and the keys for them. It
+ * is kept until no host has a node, unless the user overrides that. */
 #include <stdio.h>
 
 #include "cluster-sim/command/base/command.h"
@@ -23,8 +23,8 @@ static const struct command_option leave_hosts_option = {
     "--leave-hosts", .help = "delete DIR even if some hosts keep their nodes; those that answer "
                              "are still erased, unless DIR is such a copy"};
 
-/* Its words are names that hosts.h makes, so they mean nothing to a shell. A node that was installed
- * with --folder has its service, and stands elsewhere. */
+/* The inserted names come from hosts.h and have no shell metacharacters. A node that was installed
+ * with --folder has its service, but its files are elsewhere. */
 static const char script[] =
     HOST_SHELL_BEGIN "folder=%s; "
                      "if ! $as test -e $folder; then "
@@ -84,7 +84,7 @@ static bool is_outdated(const struct cluster *cluster, struct cluster_status *st
     return false;
 }
 
-/* From each host that ever had its node. An agent that answers tells of one that was installed by hand. */
+/* Clear each host that ever had a node. An agent that answers reveals one installed by hand. */
 static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
 {
     static struct cluster_status status;
@@ -118,8 +118,7 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
                         command_name(), cluster->shown);
 }
 
-/* DEGRADED: some hosts still have their nodes; each is named, with what to do there, and the folder
- * is as it was. */
+/* DEGRADED: some hosts still have their nodes. Each is listed with advice, and DIR is kept. */
 static enum outcome destroy_command(struct cluster *cluster, const struct arguments *arguments)
 {
     const bool leave = arguments_has(arguments, &leave_hosts_option);

@@ -41,8 +41,8 @@ static struct disk_superblock newer_superblock(const uint8_t head[HEAD_BLOCKS * 
     return both[both[1].sequence > both[0].sequence];
 }
 
-/* A world that `create` bore is lost by nobody: `start` gives the same system to a fresh one. One
- * that was restored has no settings in its folder, and one that was renewed or recovered a later term. */
+/* A world from `create` is reproducible: `start` gives a fresh one the same files. A restored one
+ * has no settings in its directory, and a migrated or recovered one has a later term. */
 static bool has_nothing_to_lose(const struct disk_superblock *superblock)
 {
     return superblock->sequence == 1 ||

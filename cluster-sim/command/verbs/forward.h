@@ -1,6 +1,6 @@
 /* The commands `forward`, `forward list` and `forward remove`.
  *
- * A forward whose local port the user chose is persistent: it stands in DIR/forwards
+ * A forward whose local port the user chose is persistent: it stays in DIR/forwards
  * (network/forward_rule.h) until it is removed, and never moves to another port. */
 #ifndef EIDOLON_COMMAND_VERBS_FORWARD_H
 #define EIDOLON_COMMAND_VERBS_FORWARD_H

@@ -1,8 +1,7 @@
-/* `eidolon image DIR NODE --iso FILE`: a medium that boots one node on a machine of its own, by
- * BIOS and by UEFI, made by GRUB's own tools.
+/* `eidolon image DIR NODE --iso FILE`: builds a node's BIOS and UEFI boot medium with GRUB.
  *
- * It holds the kernel that the node would start with now, and its boot configuration: the cluster's
- * keys. So the file is for its owner alone, and is there as a whole or not at all. */
+ * It holds the node's current kernel and its boot configuration, with the cluster's keys. So only
+ * its owner can read the file, which is created atomically. */
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -40,14 +39,14 @@ static const char modules[] =
 
 enum { FILES_OPEN_MAX = 16, EXIT_NOT_FOUND = 127, FIRST_START_WAIT_S = 5 };
 
-/* The folder in which it is made, beside the file that it will be; ours alone. */
+/* A private temporary directory beside the output file. */
 struct workshop {
     char path[PATH_MAX];
 };
 
 /* --- What has to be there --- */
 
-/* Each is of another package, and GRUB's program makes half a medium without complaint. */
+/* Each comes from a different package; without one, GRUB silently builds an incomplete image. */
 static enum outcome check_tools(void)
 {
     static const char *const needed[] = {

@@ -46,7 +46,7 @@ static enum outcome keep_key(const struct cluster *cluster, const struct monitor
     return error == 0 ? OUTCOME_OK : files_fail_write(cluster, MONITOR_KEPT_FILE, error);
 }
 
-/* The folder is there as a whole, or not at all. */
+/* Create the directory atomically. */
 static enum outcome make_directory(const struct cluster *cluster, const char *name,
                                    const struct monitor_key *key)
 {
@@ -74,7 +74,7 @@ static enum outcome make_directory(const struct cluster *cluster, const char *na
                                      strerror(error));
 }
 
-/* `monitor-key DIR [FOLDER] [--new]`. DEGRADED: a host did not hear of the key; said. */
+/* `monitor-key DIR [FOLDER] [--new]`. DEGRADED, reported: a host did not get the key. */
 static enum outcome monitor_command(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *directory = arguments_word(arguments, 1);

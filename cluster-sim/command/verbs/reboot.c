@@ -27,7 +27,7 @@ static const struct command_option cold_option = {
 enum {
     DEADLINE_S = 600, /* more than the world's own deadlines together */
     LOOK_MS = 200,
-    SLOW_MS = 15000, /* then the user is told what takes so long */
+    SLOW_MS = 15000, /* then the cause of the delay is printed */
 };
 
 static enum outcome require_reboots(const struct cluster *cluster, struct system_look *look)

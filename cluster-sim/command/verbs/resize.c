@@ -186,7 +186,7 @@ static void report(const struct cluster *cluster)
     }
 }
 
-/* Whoever hosts is asked until the world has it for good: a takeover may take it back. */
+/* Ask the current leader until the new size is committed: a failover may undo it. */
 static enum outcome grow_world(const struct cluster *cluster)
 {
     static struct background_call call;

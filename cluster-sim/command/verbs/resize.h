@@ -1,9 +1,9 @@
-/* Other sizes for a running world of Linux programs and its nodes: `eidolon resize`.
+/* `eidolon resize`: changes the sizes of a running Linux world and its nodes.
  *
- * The folder is told the new sizes first. Then node after node restarts with its new memory and
- * disk (rolling.h), and at last the host gives the world what all nodes have room for. A disk grows
- * where it is. One that is too small for a whole log cannot, as its page store would have to move:
- * its node gets a blank one and joins anew. Whatever ends this, the same command finishes it. */
+ * The new sizes are first saved in the cluster's directory. A rolling restart (rolling.h) applies
+ * them to the nodes, then the leader grows the world as far as all nodes allow. A disk grows in
+ * place, unless it is too small for a full log: its page store would have to move, so its node
+ * rejoins with a blank disk. After an interruption, the same command finishes the resize. */
 #ifndef EIDOLON_COMMAND_RESIZE_H
 #define EIDOLON_COMMAND_RESIZE_H
 
@@ -16,8 +16,8 @@ struct resize_request {
     unsigned size_mib, memory_mib, world_memory_mib, disk_mib;
 };
 
-/* USAGE: no such size, or less than the world has. NO_QUORUM: the cluster is stopped. DEGRADED: a
- * node is not well. FAILED: this world or its nodes cannot grow, or it was interrupted. All said. */
+/* USAGE: an invalid size, or less than the world has. NO_QUORUM: the cluster is stopped. DEGRADED:
+ * a node is unhealthy. FAILED: the world or its nodes cannot grow, or interrupted. All reported. */
 MUST_CHECK enum outcome resize_cluster(struct cluster *cluster,
                                        const struct resize_request *request);
 

@@ -19,7 +19,7 @@ static const struct command_option directory_only_option = {
     "--folder-only",
     .help = "restore only the lost directory of a cluster that still runs on its hosts"};
 
-/* The first word is a cluster's folder. */
+/* The first argument is a cluster's directory. */
 static enum outcome restore_from_point(const struct restore_options *options, const char *at)
 {
     static struct cluster cluster;

@@ -82,9 +82,9 @@ static enum outcome explain_no_world(const struct cluster *cluster, unsigned tim
         cluster->shown, command_name(), cluster->shown);
 }
 
-/* A world that is stopped will never answer, nor one that most nodes cannot serve: each of them
- * is gone, or stands aside for its disk until somebody does something. Say so instead of
- * waiting. NOT_FOUND, not said: no world of the cluster's kind is born any more. */
+/* Fail instead of waiting if the world is stopped, or if most nodes are down or refuse to join
+ * because of their disks. NOT_FOUND, not reported: this release cannot create a world of the
+ * cluster's kind. */
 static enum outcome check_world_may_come(const struct cluster *cluster,
                                          const struct cluster_status *status)
 {
@@ -167,8 +167,8 @@ static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_
     return outcome;
 }
 
-/* Nodes that started together are through with their images at nearly the same time. Who asks for
- * the status next shall not find the cluster degraded for that moment. */
+/* Nodes that started together finish loading their images at nearly the same time. Wait for them,
+ * so that an immediate `status` does not show a degraded cluster. */
 static void wait_for_images(const struct cluster *cluster)
 {
     static struct cluster_status status;

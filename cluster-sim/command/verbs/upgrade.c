@@ -259,7 +259,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     } else if (!cluster_resolve(cluster, named, path)) {
         return outcome_fail(OUTCOME_USAGE, "the name of the kernel is too long");
     }
-    TRY(kernel_keep(cluster, path, KERNEL_NEXT)); /* it may be built anew meanwhile */
+    TRY(kernel_keep(cluster, path, KERNEL_NEXT)); /* it may be rebuilt meanwhile */
     TRY(check_fit(cluster));
     is_undo = named != NULL && file_is_same(path, KERNEL_BEFORE);
     TRY(keep_previous_kernel(cluster));

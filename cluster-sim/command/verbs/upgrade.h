@@ -1,19 +1,18 @@
-/* Another release for a running cluster, node by node: `eidolon upgrade`.
+/* `eidolon upgrade`: a rolling upgrade of a running cluster.
  *
- * Node after node restarts with the new kernel (rolling.h); one that is down anyway comes first.
- * Nothing is remembered but in which kernel each node runs, so whatever ends this command, the next
- * call goes on where it was. DIR/kernel.before is what the nodes ran before. They get it back if one
- * does not become well under the new one. The background process stays, with its connections; beside
- * one of release 0.2.0 each node gets a guard (nodes/guard.h). */
+ * Nodes restart with the new kernel one at a time (rolling.h); one that is already down goes first.
+ * The only state is which kernel each node runs, so the next call resumes an interrupted upgrade.
+ * If a node stays unhealthy, all roll back to DIR/kernel.before. The background process keeps
+ * running, with its connections; if it is of release 0.2.0, each node gets a guard
+ * (nodes/guard.h). */
 #ifndef EIDOLON_COMMAND_UPGRADE_H
 #define EIDOLON_COMMAND_UPGRADE_H
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Let all nodes run the kernel `named`, a path as the caller sees it; NULL: that of this command.
- * FAILED: a node did not become well under it, and all run what they ran before; or nothing was
- * changed; or interrupted. NO_QUORUM: the cluster is stopped, or too few nodes run. DEGRADED: it was
- * not well and did not become so, or is not now. All said. */
+/* Upgrade all nodes to the kernel `named`, a path as the caller sees it; NULL: this command's.
+ * FAILED: rolled back, refused without a change, or interrupted. NO_QUORUM: the cluster is stopped,
+ * or too few nodes run. DEGRADED: it stayed unhealthy beforehand, or is so now. All reported. */
 MUST_CHECK enum outcome upgrade_cluster(struct cluster *cluster, const char *named);
 
 #endif

@@ -14,7 +14,7 @@
 
 #define LIBRARY "usr/lib/eidolon/python/lib/python3.11/"
 #define PACKAGE LIBRARY "control/"
-/* It tells the new module from the old one, so it is sent last. */
+/* This file identifies the module's version, so it is sent last. */
 #define LAST_FILE PACKAGE "__init__.py"
 #define PAGE_INDEX DESKTOP_PAGE_PATH "index"
 #define DEFECT "after a long outage it drives the plant from the inputs of before"

@@ -4,10 +4,9 @@
 
 #include "cluster-sim/command/nodes/status.h"
 
-/* Ask the world for the code of its nodes' release, in place of the older one that it runs:
- * programs go on. Says how it ended; a world that keeps the older code goes on with it, and that
- * is no failure. One that has no Python gets it, if its memory allows. The owner of a world
- * whose /dev/urandom was broken is warned, once. */
+/* Ask the world to switch to the code of its nodes' release while programs keep running, and print
+ * the result. A world that refuses continues with the old code, which is not a failure. Installs
+ * Python if it is missing and memory allows. Warns once if the world's /dev/urandom was broken. */
 MUST_CHECK enum outcome upgrade_world(const struct cluster *cluster,
                                       const struct cluster_status *status);
 

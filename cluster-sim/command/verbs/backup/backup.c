@@ -264,10 +264,10 @@ static enum outcome conclude(const struct cluster *cluster, const struct restore
     return outcome;
 }
 
-/* Write `file`, which must not exist, all or nothing. The world is that of the end of an epoch
- * which has all that was committed when the command began; it runs on meanwhile, as do all nodes.
- * With a `moment` it is the world of then. `passphrase_file` NULL: ask. Whatever fails is said. `-`
- * is standard output. DEGRADED: it is written, but lacks something that no disk has. */
+/* Atomically write `file`, which must not exist; `-` is standard output. It holds `point`, or else
+ * an epoch with all that was committed when the command began. The world and all nodes keep
+ * running. `passphrase_file` NULL: ask. Failures are reported. DEGRADED: it is written, but lacks
+ * data that no disk has. */
 static enum outcome backup_cluster(struct cluster *cluster, const char *file,
                                    const char *passphrase_file, const struct restore_point *point)
 {

@@ -61,7 +61,7 @@ static void read_owner(struct backup_facts *facts, struct owner_files *files)
     }
 }
 
-/* Behind the owner's key, for who loses the folder while the nodes run on their hosts. */
+/* Append what restore_directory.h needs to the owner's key. */
 static int add_directory(const struct cluster *cluster, const struct world_source *source,
                          struct backup_facts *facts, struct owner_files *files)
 {

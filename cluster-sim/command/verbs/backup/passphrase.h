@@ -8,8 +8,8 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/disks/encrypted_file.h"
 
-/* Into `passphrase`, ended by zero; wipe it. `file` NULL: ask at the terminal, without an echo;
- * `twice`: a new one, which must be typed twice alike. FAILED, USAGE: said. */
+/* Read it into `passphrase`, NUL-terminated; the caller wipes it. `file` NULL: prompt without echo.
+ * `twice`: ask for confirmation. FAILED, USAGE: reported. */
 MUST_CHECK enum outcome passphrase_get(const char *file, bool twice,
                                        char passphrase[ENCRYPTED_PASSPHRASE_BYTES_MAX]);
 

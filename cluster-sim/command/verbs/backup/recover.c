@@ -74,7 +74,7 @@ static struct heard find_heard(const struct cluster *cluster)
     return (struct heard){0};
 }
 
-/* A link outlasts the death of its peer by a moment; nodes may be amid an election. */
+/* A link briefly outlives its peer, and an election may be in progress. */
 static bool may_change(const struct cluster *cluster)
 {
     bool may_elect =
@@ -92,7 +92,7 @@ static void look(const struct cluster *cluster)
     }
 }
 
-/* Refuse while somebody goes on without us, or may. */
+/* Refuse if other nodes are running the world, or could be. */
 static enum outcome check_alone(const struct cluster *cluster)
 {
     const char *name = command_name(), *shown = cluster->shown;
@@ -130,7 +130,7 @@ static bool waits_on_hosts(const struct cluster *cluster)
     return waits;
 }
 
-/* --- The nodes stand still meanwhile: without a majority the world does so anyway --- */
+/* --- Stopping the nodes: without a majority the world is paused anyway --- */
 
 static enum outcome stop(struct cluster *cluster)
 {

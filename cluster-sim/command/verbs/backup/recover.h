@@ -1,25 +1,22 @@
-/* `eidolon recover`: a cluster that has lost most of its disks for good goes on from what is left.
+/* `eidolon recover`: rebuilds a cluster that has permanently lost a majority of its disks.
  *
- * Taken is all that the survivor's disk holds: its checkpoint and the whole log behind it, up to
- * the last epoch that is complete, whether a majority had it or not. What clients were told had been
- * committed, so it is in there as far as this disk ever got it. What had not been committed has
- * told nobody anything (GATE), so it contradicts nothing. Of several survivors the one that could
- * lead the others is taken (disk_knowledge.h). Of a disk with a damaged log, the checkpoint counts.
+ * It uses the survivor's checkpoint and whole log up to the last complete epoch, committed or not.
+ * All that clients saw was committed, so it is included if this disk received it. Uncommitted
+ * epochs released no output (GATE), so they contradict nothing. Of several survivors the most up to
+ * date is used (disk_knowledge.h). If a disk's log is damaged, its checkpoint counts.
  *
- * The world goes on as a restored one does. For its clients the cluster stays what it was: keys for
- * ssh, addresses, forwards. For its nodes it is another one:
+ * The world resumes as after a restore. Clients see the same ssh keys, addresses and forwards. For
+ * the nodes it is a new cluster:
  *
- *   the survivor        begins as the only member, in a term far above all old disks, with another
- *                       sealing key and in another history of the world
- *   whoever answers     gets a blank disk, and joins
- *   whoever does not    is no longer known by its identity, and joins once it is deployed again
+ * - The survivor is the only member, with a much higher term, a new encryption key and history.
+ * - Reachable nodes get a blank disk, and join.
+ * - Unreachable nodes lose their identity, and join once they are deployed again.
  *
- * So no old disk has a vote, or a word: its seals are those of another key, and whoever finds it
- * under a node joins anew (NO-AMNESIA).
+ * So no old disk can vote: it has the wrong key, and its node must rejoin (NO-AMNESIA).
  *
- * All or nothing: old disks stay as they are until the new ones are whole, here or on their hosts,
- * and DIR/renewal.switch says so (migration_cluster.h). Whoever dies before: `recover` begins anew,
- * and `start` leaves all as it was. Whoever dies later: either of them finishes it. */
+ * Recovery is atomic. Old disks stay unchanged until the new ones are complete and MIGRATION_SWITCH
+ * (state/swap.h) is written. After a crash before that, `recover` starts over and `start` changes
+ * nothing; after a later one, either command finishes the recovery. */
 #ifndef EIDOLON_COMMAND_RECOVER_H
 #define EIDOLON_COMMAND_RECOVER_H
 
@@ -28,8 +25,8 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/start.h"
 
-/* `yes`: do not ask. FAILED: a majority is there or may be, nothing is left, or the user does not
- * want it; said, and what ran goes on. Otherwise as lifecycle_start, but OK also without the lost
+/* `yes`: do not ask. FAILED, reported: a majority may still exist, no disk is left, or the user
+ * declined; what was running continues. Otherwise as lifecycle_start, but OK also without the lost
  * nodes, and DEGRADED if pages or the log were damaged on all disks. */
 MUST_CHECK enum outcome recover_cluster(struct cluster *cluster, bool yes,
                                         start_without_world *migrate);

@@ -1,4 +1,4 @@
-/* What a cluster begins with that goes on from one survivor (recover.h). */
+/* Builds the initial files of a cluster that is recovered from one survivor (recover.h). */
 #ifndef EIDOLON_COMMAND_RECOVER_NEXT_H
 #define EIDOLON_COMMAND_RECOVER_NEXT_H
 
@@ -13,8 +13,8 @@ struct recovery {
     bool absent[COMMAND_NODES_MAX + 1]; /* [node]: its host does not answer */
 };
 
-/* Make MIGRATION_NEXT (migration_cluster.h): what takes the place of its like in the cluster's folder,
- * where we work. On hosts these are the bundles, too. FAILED: said. */
+/* Create MIGRATION_NEXT (state/swap.h): replacements for the cluster's files in the working
+ * directory, including the bundles for hosts. FAILED: reported. */
 MUST_CHECK enum outcome recover_make_next(const struct cluster *cluster, struct recovery *recovery);
 
 #endif

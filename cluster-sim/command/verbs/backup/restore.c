@@ -1,6 +1,5 @@
-/* From the file into the first disks of a new cluster. Each page is sealed anew with that cluster's key
- * and goes to the nodes' own code, which holds it against the digest of the backup: what does not
- * give the image that was backed up, to the bit, gives no cluster. */
+/* Restores a backup to a new cluster's initial disks. The nodes' own code encrypts each page with
+ * the new key. If the image does not match the backup's digest, no cluster is created. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -80,7 +79,7 @@ static enum status read_more(void *context, void *data, size_t bytes)
     return encrypted_read(context, data, bytes);
 }
 
-/* --- The new cluster's folder --- */
+/* --- The new cluster's directory --- */
 
 static int take_keys(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
 {

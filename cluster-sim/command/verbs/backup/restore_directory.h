@@ -1,17 +1,15 @@
-/* The folder of a cluster that runs on its hosts, from a backup of that cluster: for who has lost
- * it.
+/* Rebuilds the lost directory of a cluster that still runs on its hosts, from a backup.
  *
- * * It is what the folder was when the backup was made, with the same keys and identities, so that
- * the hosts' agents obey it. No node is touched, and none gets a first disk from it
- * (NO-AMNESIA). */
+ * It gets the keys and identities that it had at the backup, so the hosts' agents accept it. No
+ * node is changed, and none gets an initial disk from it (NO-AMNESIA). */
 #ifndef EIDOLON_COMMAND_VERBS_BACKUP_RESTORE_DIRECTORY_H
 #define EIDOLON_COMMAND_VERBS_BACKUP_RESTORE_DIRECTORY_H
 
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/disks/backup_content.h"
 
-/* Make `directory`, all or nothing. `file` is the backup's name, for messages. FAILED: it has no
- * folder, or that cannot be made; said. */
+/* Create `directory` atomically. `file` is the backup's name, for messages. FAILED, reported: the
+ * backup includes no directory, or it cannot be created. */
 MUST_CHECK enum outcome restore_directory(const char *file, const char *directory,
                                           const struct backup_content *content);
 

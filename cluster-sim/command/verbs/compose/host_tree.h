@@ -1,6 +1,6 @@
 /* A file or directory of this machine that a service mounts. `path` has no symbolic links; those
  * below it stay links. Left out are special files, and clusters' directories, which hold keys and
- * disks. Texts: rootfs/scratch.h. */
+ * disks. Errors: rootfs/scratch.h. */
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_HOST_TREE_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_HOST_TREE_H
 
@@ -17,9 +17,9 @@ const char *host_path_portable(const char *directory, const char *path);
 /* `real` gets the path without symbolic links, or is empty if it is missing and `may_miss`. */
 const char *host_path_resolve(const char *path, bool may_miss, char real[PATH_MAX]);
 
-/* Of names, modes, owners and contents, but not of times. */
+/* Hashes names, modes, owners and contents, but not times. */
 const char *host_tree_hash(const char *path, uint8_t hash[COMPOSE_KEY_BYTES]);
-/* Likewise of an open regular file, from its offset on, as if it had `facts`. */
+/* Hashes an open regular file from its current offset, with the metadata of `facts`. */
 const char *host_file_hash(int file, const struct stat *facts, uint8_t hash[COMPOSE_KEY_BYTES]);
 /* Adds it as `name`, and says what is left out. */
 const char *host_tree_pack(const char *path, const char *name, struct upload *upload);

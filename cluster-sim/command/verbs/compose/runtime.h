@@ -17,12 +17,12 @@
 #include "cluster-sim/command/rootfs/scratch.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* That of a world without an application. */
+/* The report of a world without an application. */
 json_t *runtime_empty_report(void);
 
 /* Copies this release's runtime into the world. Running containers keep theirs. */
 MUST_CHECK enum outcome runtime_bring(const struct cluster *cluster);
-/* Brings it, and asks what the world has. FAILED: also if the world is too old. */
+/* Copies the runtime, and gets its report. FAILED: also if the world is too old. */
 MUST_CHECK enum outcome runtime_prepare(const struct cluster *cluster, json_t **report);
 /* Without `has`, `undo` and `free`. `checks`: the health checks run. */
 MUST_CHECK enum outcome runtime_list(const struct cluster *cluster, const char *what, bool checks,
@@ -30,12 +30,12 @@ MUST_CHECK enum outcome runtime_list(const struct cluster *cluster, const char *
 /* The first `bytes_max` of a file of the store. The caller closes `content->file`. */
 MUST_CHECK enum outcome runtime_read(const struct cluster *cluster, const char *path,
                                      unsigned bytes_max, struct stretch *content);
-/* A verb that changes the application, and goes on if this command ends. `words` begin with
+/* Runs a verb that changes the application; it continues if this command ends. `words` begin with
  * CONTAINER_RUNTIME. TIMED_OUT, FAILED. */
 MUST_CHECK enum outcome runtime_change(const struct cluster *cluster, const char *what,
                                        const char **words, int count);
 
-/* Be the cluster's only `up` or `down`, until the command ends. FAILED: another one runs. */
+/* Locks out any other `up` or `down` until the command ends. FAILED: another one runs. */
 MUST_CHECK enum outcome runtime_lock(const struct cluster *cluster);
 
 #endif

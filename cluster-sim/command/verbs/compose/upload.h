@@ -1,5 +1,5 @@
 /* Files for a world, collected as tar archives on this machine and sent when all are there. Paths
- * are relative to the store, or absolute. Texts: rootfs/scratch.h. */
+ * are relative to the store, or absolute. Errors: rootfs/scratch.h. */
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_UPLOAD_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_UPLOAD_H
 

@@ -35,7 +35,7 @@ enum { DISK_PER_MEMORY = 4, GROW_LOOK_MS = 20 };
 struct making {
     const struct cluster *from;
     struct create_options options; /* where it stands; the rest is as `from` has it */
-    const char *home;              /* the folder from which options.directory is meant */
+    const char *home;              /* options.directory is relative to this */
     struct copy *copy;             /* NULL: it is a clone */
     struct world_source *source;
     bool has_loss;
@@ -49,7 +49,7 @@ enum outcome copy_turn_to(const struct cluster *cluster)
                                                          cluster->directory, strerror(errno));
 }
 
-/* --- The new folder --- */
+/* --- The new directory --- */
 
 static void add_memory(struct cluster *cluster, unsigned extra_mib)
 {

@@ -1,5 +1,5 @@
-/* A cluster that is made of a moment of another one, which runs on and stays as it is.
- * Works in the folder of that other one. Whatever fails is said. */
+/* Creates a cluster from a restore point of another, which keeps running unchanged. Works in the
+ * original's directory. Every failure is reported. */
 #ifndef EIDOLON_COMMAND_PAST_COPY_H
 #define EIDOLON_COMMAND_PAST_COPY_H
 
@@ -9,28 +9,27 @@
 #include "cluster-sim/command/verbs/backup/backup.h"
 #include "cluster-sim/command/verbs/history/past.h"
 
-/* `restore DIR NEW --at`: a clone with keys of its own, all or nothing. Of `options` the new
- * folder and the place of its nodes count. DEGRADED: it is made, but some pages are lost. */
+/* `restore DIR NEW --at`: atomically create a clone with its own keys. Uses only the directory and
+ * the placement in `options`. DEGRADED: it is created, but some pages are lost. */
 MUST_CHECK enum outcome copy_clone(struct cluster *cluster, const struct restore_point *point,
                                    const struct restore_options *options);
 
-/* A copy that is only read: one node on this machine, in DIR/moment-copy, which reaches nothing
- * outside and in which the programs of then stand still (ABI_HISTORY_STILL). A cluster has one at a
- * time; who wants another one waits. A process of its own removes it when the command has ended,
- * however it did. */
+/* A temporary copy for reading: one isolated local node in COPY_DIRECTORY, whose programs are
+ * paused (ABI_HISTORY_STILL). A cluster has one at a time; other commands wait. A separate process
+ * removes it when the command ends, even by a kill. */
 struct copy {
     struct cluster cluster;
     pid_t remover;
     pid_t server;  /* of its disk (copy_disk.h) */
-    unsigned node; /* whose disk lies below; begins as 0 */
+    unsigned node; /* whose disk backs the overlay; initially 0 */
     bool is_whole; /* set by its user: it gets a disk of its own, with blocks from any disk */
     bool has_loss; /* ... and zeros in place of those that no disk has */
     int alive;     /* while this descriptor is open, the remover waits */
-    /* Set by its user: the world gets so much more memory, if its disk can grow. */
+    /* Set by the caller: additional memory for the world, if its disk can grow. */
     unsigned extra_mib;
 };
 
-/* Make and start it, on the next node's disk that has the restore point. Close it whatever this returns. */
+/* Create and start it, on the next disk that has the restore point. Close it in any case. */
 MUST_CHECK enum outcome copy_open(struct copy *copy, struct cluster *cluster,
                                   const struct restore_point *point);
 /* Has its node failed to read something from the disk below? */
@@ -41,7 +40,7 @@ MUST_CHECK bool copy_has_next_disk(const struct copy *copy, const struct cluster
 /* Returns when it is gone. */
 void copy_close(struct copy *copy);
 
-/* Work in the folder of that cluster from now on: the copy's, or the other one's. */
+/* Change to the directory of `cluster`: the copy or the original. */
 MUST_CHECK enum outcome copy_turn_to(const struct cluster *cluster);
 
 #endif

@@ -146,7 +146,7 @@ enum outcome history_find(const struct cluster *cluster, const char *what, const
                           struct restore_point *point)
 {
     const struct restore_point *found;
-    past.count = 0; /* what is no moment in any list needs no node */
+    past.count = 0; /* check the syntax before asking a node */
     if (past_find(&past, text, time(NULL), &found) == STATUS_INVALID) {
         return outcome_fail(
             OUTCOME_USAGE,
@@ -224,7 +224,7 @@ static enum outcome history_drop(struct cluster *cluster, const struct arguments
     struct restore_point point = {.number = 0};
     const char *text = arguments_word(arguments, 1);
     uint64_t number;
-    /* What cannot be taken back is not done to whichever moment a time happens to mean. */
+    /* Deletion is irreversible, so it takes a name or a number, not a time. */
     if (!past_is_name(text) && !parse_number(text, 0, UINT64_MAX, &number)) {
         return outcome_fail(
             OUTCOME_USAGE,

@@ -1,21 +1,20 @@
-/* `eidolon history`: the moments of a cluster's world, listed, kept and dropped. Whatever fails is
- * said. */
+/* `eidolon history`: lists, creates and deletes restore points. Every failure is reported. */
 #ifndef EIDOLON_COMMAND_PAST_HISTORY_H
 #define EIDOLON_COMMAND_PAST_HISTORY_H
 
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/history/past.h"
 
-/* Behind `start`. Nodes keep the first moment after ten minutes; a Linux system has files to lose
- * before that, so one without any gets it now. What hinders that is passed over. */
+/* After `start`: create a restore point if a Linux world has none. Nodes take the first only after
+ * ten minutes, and files can be lost before that. Failures are ignored. */
 void history_begin(const struct cluster *cluster);
 
-/* Keep the present before the command `what`, which continues in any case. Prints the restore
- * point's number and returns it, or prints why there is none and returns 0. */
+/* Create a restore point before the command `what`, which continues in any case. Prints and returns
+ * its number, or prints why there is none and returns 0. */
 unsigned history_keep_undo(const struct cluster *cluster, const char *what);
 
-/* The moment that a user means by `text` (past_find), for the command `what`. USAGE: that names
- * none. NOT_FOUND: there is no such one. */
+/* Find the restore point that `text` selects (past_find), for the command `what`. USAGE: invalid
+ * syntax. NOT_FOUND: no match. */
 MUST_CHECK enum outcome history_find(const struct cluster *cluster, const char *what,
                                      const char *text, struct restore_point *point);
 

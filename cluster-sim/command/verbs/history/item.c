@@ -9,7 +9,7 @@
 #include "cluster-sim/command/verbs/history/copy.h"
 #include "cluster-sim/command/verbs/history/history.h"
 
-/* What the world says to `verb` about `path`; *things: how many it names. */
+/* Send the request `verb` for `path`. *items: how many the world's reply lists. */
 static enum outcome ask(const struct cluster *cluster, const char *verb, const char *path,
                         enum status *status, uint64_t *items)
 {
@@ -122,7 +122,7 @@ static enum outcome take_names(const struct arguments *arguments, char from[REMO
 }
 
 enum outcome item_recover(struct cluster *cluster, const struct arguments *arguments,
-                      item_carrier *carry_object)
+                          item_carrier *carry_object)
 {
     static struct copy copy;
     char from[REMOTE_NAME_BYTES_MAX] = "", to[REMOTE_NAME_BYTES_MAX] = "", which[PAST_TEXT_BYTES];

@@ -1,5 +1,5 @@
-/* Files of a Linux system, from then to now: an archive is made there, given its new name here, and
- * unpacked by the present world. Nothing of it touches this machine's files. */
+/* Copies Linux files from a restore point: the old world archives them, this process renames the
+ * members, and the running world unpacks them. No local file is touched. */
 #include <archive_entry.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
-/* A thing of a world with CPython, from then to now. objects/root/past.py does
- * the work in both, and has the lines that it prints. They pass through a file without a name. */
+/* Copies an item of a CPython world from a restore point, through an unnamed file.
+ * objects/root/past.py does the work in both worlds, and defines the format. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-/* What the nodes of a cluster are asked about moments (include/management.h), while any of them may
- * die. Works in the cluster's folder. `what` is the command, for messages. */
+/* Requests about restore points (include/management.h), which tolerate the failure of any node.
+ * Works in the cluster's directory. `what` is the command, for messages. */
 #ifndef EIDOLON_COMMAND_PAST_NODES_H
 #define EIDOLON_COMMAND_PAST_NODES_H
 
@@ -8,16 +8,16 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/history/past.h"
 
-/* The list as the leader has it, or else the node that knows most. Says nothing. INVALID: the release
- * of all that answer knows no moments. CLOSED: none answers. */
+/* Get the list from the leader, or else the most up-to-date node. Prints nothing. INVALID: all
+ * nodes that answer run a release without restore points. CLOSED: none answers. */
 MUST_CHECK enum status nodes_look(const struct cluster *cluster,
                                   const struct cluster_status *status, struct past *past);
 
-/* The same for any cluster: of a stopped one from its disks. Whatever fails is said. */
+/* As nodes_look, but reads the disks if the cluster is stopped. Failures are reported. */
 MUST_CHECK enum outcome nodes_list(const struct cluster *cluster, const char *what,
                                    struct past *past);
 
-/* Collect `status` until a node leads; its world may be stopped. Whatever fails is said. */
+/* Collect `status` until a node leads; its world may be stopped. Failures are reported. */
 MUST_CHECK enum outcome nodes_await_leader(const struct cluster *cluster, const char *what,
                                            struct cluster_status *status);
 

@@ -1,6 +1,6 @@
-/* The moments of a cluster, as the command knows them, and how people name one.
+/* A cluster's list of restore points (`moment` in some identifiers), and how users select one.
  *
- * Nothing here asks a node or prints. Times are those of this machine's zone. */
+ * Nothing here asks a node or prints. Times are in the local time zone. */
 #ifndef EIDOLON_COMMAND_PAST_H
 #define EIDOLON_COMMAND_PAST_H
 
@@ -14,26 +14,26 @@
 struct restore_point {
     uint64_t number;
     uint64_t time_ms; /* since 1970 */
-    uint64_t bytes;   /* of a disk, that neither the present nor a later moment has */
+    uint64_t bytes;   /* on a disk, not shared with any later state */
     enum moment_kind kind;
-    unsigned disks;               /* of so many nodes have it, as far as it is known */
+    unsigned disks;               /* how many nodes are known to have it */
     unsigned nodes;               /* which ones: bit N for node N */
     char name[MOMENT_NAME_BYTES]; /* empty but for MOMENT_NAMED */
 };
 
 struct past {
-    bool is_measured;   /* false: a stopped cluster's, of which no bytes and disks are known */
-    bool is_counting;   /* bytes are not known yet */
-    bool is_new_format; /* older releases cannot use the disk */
-    unsigned older;     /* a node whose release knows no moments; 0: none */
-    uint64_t bytes, bytes_max; /* of a disk, that all take, and may */
-    uint64_t short_ms;         /* when one last went for lack of room; 0: never */
+    bool is_measured;          /* false: stopped cluster; `bytes` and `disks` are unknown */
+    bool is_counting;          /* bytes are not known yet */
+    bool is_new_format;        /* older releases cannot use the disk */
+    unsigned older;            /* a node whose release has no restore points; 0: none */
+    uint64_t bytes, bytes_max; /* disk space that all use, and its limit */
+    uint64_t short_ms;         /* when one was last dropped for lack of space; 0: never */
     unsigned count;
     struct restore_point points[MOMENTS_MAX]; /* the oldest first */
 };
 
-/* From a node's answer to `moments` (include/management.h). Words and lines that a later release
- * adds are passed over. False: it is no such answer. */
+/* Parse a node's answer to `moments` (include/management.h), ignoring words and lines that a later
+ * release adds. False: malformed. */
 MUST_CHECK bool past_parse(struct past *past, const char *answer);
 
 /* From a disk's list, which is checked. */
@@ -42,19 +42,18 @@ void past_take_list(struct past *past, const struct moment_list *list);
 /* A letter, then letters, digits, `.`, `_` and `-`; and no word that past_find knows otherwise. */
 bool past_is_name(const char *text);
 
-/* The moment that `text` means at the time `now`:
- *   17         its number                    release-2   its name
- *   last       the newest one                yesterday   as 1d
- *   10m, 2026-01-31 14:30, 14:30 (base/when.h): the newest one that is not younger than that
- * INVALID: it is none of these forms. NOT_FOUND: no moment has that number or name. EMPTY: none is
- * that old. */
+/* Find the restore point that `text` selects at the time `now`:
+ *   17      by number          release-2   by name
+ *   last    the newest one     yesterday   as 1d
+ *   10m, 2026-01-31 14:30, 14:30 (base/when.h): the newest one at or before that time
+ * INVALID: none of these forms. NOT_FOUND: no such number or name. EMPTY: none is that old. */
 MUST_CHECK enum status past_find(const struct past *past, const char *text, time_t now,
                                  const struct restore_point **found);
 
-/* Why it was kept, for people: its name, `before a rewind`; empty: by itself. */
+/* Its name, or a reason such as `before a rewind`; empty for a scheduled one. */
 const char *restore_point_label(const struct restore_point *point);
 
-/* `moment 17 (release-2) of 2026-01-31 12:00:00, 3 hours ago`. Returns `text`. */
+/* `restore point 17 (release-2) of 2026-01-31 12:00:00, 3 hours ago`. Returns `text`. */
 enum { PAST_TEXT_BYTES = 200 };
 const char *restore_point_text(const struct restore_point *point, char text[PAST_TEXT_BYTES]);
 

@@ -11,8 +11,8 @@
 static struct past past;
 static struct background_call call;
 
-/* By what it would answer on its management port. A file that is no kernel of ours is not older: no
- * moment goes for its sake. */
+/* Judged by the management replies that the file contains. One that is not an Eidolon kernel does
+ * not count as older, so no restore point is dropped for it. */
 static bool is_older(const char *kernel)
 {
     return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "moments keep TOKEN");
@@ -55,7 +55,7 @@ static enum outcome drop_all(const struct cluster *cluster, const struct cluster
         enum status result = background_request(
             &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
             "manage %u %d moments drop all", status->leader, COMMAND_MANAGEMENT_DEADLINE_MS);
-        (void)result; /* a node that then stands aside takes all back to this kernel */
+        (void)result; /* if a node then refuses its disk, the upgrade is rolled back */
         return OUTCOME_OK;
     }
     enum outcome outcome = check_names(cluster);
@@ -91,7 +91,7 @@ enum outcome releases_prepare(const struct cluster *cluster, const struct cluste
 {
     if (nodes_look(cluster, status, &past) != STATUS_OK) {
         warn_of_no_undo("no node reports any");
-        return OUTCOME_OK; /* the nodes are older ones, or `upgrade` tells what is wrong with them */
+        return OUTCOME_OK; /* the nodes are older, or `upgrade` reports their fault */
     }
     bool older = is_older(kernel);
     if (older && cluster->world_program == BOOT_WORLD_LINUX && !kernel_runs_linux(kernel)) {

@@ -1,8 +1,8 @@
-/* What becomes of moments when a running cluster gets another kernel (verbs/upgrade.h).
+/* Handles restore points when a running cluster changes its kernel (verbs/upgrade.h).
  *
- * Before one that knows moments, the present is kept as one. Releases 0.1 and 0.2 know none, and stand
- * aside on a disk that has any: so all are dropped before such a kernel, and the disks are of the
- * older format again. Works in the cluster's folder. */
+ * If the new kernel supports them, one is created first. Releases 0.1 and 0.2 do not, and refuse a
+ * disk that has any: before such a downgrade all are dropped, which returns the disks to the older
+ * format. Works in the cluster's directory. */
 #ifndef EIDOLON_COMMAND_PAST_RELEASES_H
 #define EIDOLON_COMMAND_PAST_RELEASES_H
 
@@ -11,9 +11,9 @@
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Before the first node gets `kernel`; `status` is of now. A moment that cannot be kept is told, and
- * hinders nothing. FAILED: moments with names are in the way, a node is missing whose disk has
- * some, or that kernel could not run the world anyway; said, and all are still there. TIMED_OUT: said. */
+/* Call it before the first node gets `kernel`, with a current `status`. Failure to create a restore
+ * point is only a notice. FAILED, with none dropped: some are named, a node that has some is down,
+ * or that kernel could not run the world. TIMED_OUT. Both are reported. */
 MUST_CHECK enum outcome releases_prepare(const struct cluster *cluster,
                                          const struct cluster_status *status, const char *kernel);
 

@@ -1,6 +1,5 @@
-/* `eidolon rewind`: the whole world goes back to a moment, on all nodes, wholly or not at all. It
- * asks first. A world that is stopped, or hangs, goes back like any other. Whatever fails is
- * said. */
+/* `eidolon rewind`: after asking, atomically rolls the world back to a restore point on all nodes,
+ * even if it is stopped or hangs. Every failure is reported. */
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
