@@ -1,17 +1,16 @@
-/* What stands in a backup, below its seal (encrypted_file.h): all that a new cluster needs to go on.
+/* The plaintext of a backup (encrypted_file.h): all that a new cluster needs to resume the world.
  *
- *   struct backup_facts
- *   struct world_record         of the epoch that ended then
- *   owner_bytes, public_bytes   DIR/ssh/owner and owner.pub, as they were. Of a cluster on hosts a zero
- *                               and directory_bytes stand behind the first one: struct backup_directory,
- *                               then the lines of DIR/cluster. Release 0.2 reads up to the zero
- *   page_count times struct backup_page, in ascending order of pages
- *   the content of each of these pages, 4096 bytes
+ * 1. struct backup_facts
+ * 2. struct world_record of the last epoch
+ * 3. DIR/ssh/owner (owner_bytes). For a cluster on hosts this ends with a NUL and directory_bytes
+ *    more: struct backup_directory, then the text of DIR/cluster. Release 0.2 stops at the NUL.
+ * 4. DIR/ssh/owner.pub (public_bytes)
+ * 5. page_count times struct backup_page, in ascending order
+ * 6. the content of each of these pages, 4096 bytes
  *
- * So its length is that of the pages that the world has used, whatever the disks hold. A restored
- * cluster draws a sealing key and identities of its own; those of the first one are there for who has
- * lost its folder while it runs on (restore_directory.h). Little-endian, no gaps.
- * New fields come where zeros stand, and zero means what was meant before. */
+ * So its length depends on the pages in use, not on the disks. A restored cluster generates its own
+ * encryption key and node identities; the original ones are only for restore_directory.h.
+ * Little-endian, no padding. New fields replace reserved zeros, and zero keeps the old meaning. */
 #ifndef EIDOLON_COMMAND_BACKUP_CONTENT_H
 #define EIDOLON_COMMAND_BACKUP_CONTENT_H
 
@@ -33,8 +32,8 @@ enum {
 struct backup_facts {
     uint32_t version;             /* BACKUP_VERSION */
     uint32_t bytes;               /* sizeof(struct backup_facts) */
-    char name[BACKUP_NAME_BYTES]; /* of the cluster's folder; text, ended by zero */
-    char release[16];             /* of the command that made it; the same */
+    char name[BACKUP_NAME_BYTES]; /* of the cluster's directory; NUL-terminated */
+    char release[16];             /* that wrote it; NUL-terminated */
     uint64_t made_s;              /* since 1970, by the clock of that machine */
     uint32_t nodes, memory_mib, world_memory_mib, disk_mib;
     uint32_t heartbeat_ms, election_timeout_ms, timers_fixed;
@@ -44,17 +43,17 @@ struct backup_facts {
     uint32_t owner_bytes, public_bytes;
     uint64_t digest; /* of record and pages, as the nodes have it */
     struct boot_ssh ssh;
-    uint32_t directory_bytes; /* 0: none; else of owner_bytes */
+    uint32_t directory_bytes; /* included in owner_bytes; 0: none */
     uint32_t world_program;   /* enum boot_world_program */
     uint32_t protection_keys; /* 0 or 1 */
-    uint32_t profile;         /* likewise (state/defaults.h) */
+    uint32_t profile;         /* see state/defaults.h */
     uint32_t cpu_level;       /* enum boot_cpu_level */
     uint32_t program_mib;     /* as in struct cluster */
-    uint32_t lost_pages;      /* that no disk could give: they are zeros here */
+    uint32_t lost_pages;      /* damaged on all disks, so zeros here */
     uint8_t reserved[36];     /* zero */
 };
 
-/* What the boot configurations of the nodes were made of, besides the lines of DIR/cluster. */
+/* The inputs of the nodes' boot configurations, besides DIR/cluster. */
 struct backup_directory {
     uint64_t history; /* include/boot_network.h */
     uint8_t sealing_key[32];
@@ -72,22 +71,22 @@ static_assert(offsetof(struct backup_facts, ssh) == 216, "layout of the file");
 static_assert(sizeof(struct backup_directory) == 200, "layout of the file");
 static_assert(sizeof(struct backup_page) == 16, "layout of the file");
 
-/* What stands before the pages' content. */
+/* All that precedes the pages' content. */
 struct backup_content {
     struct backup_facts facts;
     struct world_record record;
-    char owner[BACKUP_KEY_BYTES_MAX + 1], public[BACKUP_KEY_BYTES_MAX + 1]; /* ended by zero */
+    char owner[BACKUP_KEY_BYTES_MAX + 1], public[BACKUP_KEY_BYTES_MAX + 1]; /* C strings */
     struct backup_directory directory;
-    const char *lines; /* of DIR/cluster, ended by zero; NULL: it has no folder */
+    const char *lines; /* the text of DIR/cluster; NULL: not included */
     uint64_t *pages;   /* a bit for each page that follows; 32 KiB for a GiB, if touched */
     uint32_t next_page, end_page;
 };
 
-/* Exactly `bytes` more bytes of a backup. */
+/* Read exactly `bytes` more bytes of a backup. */
 typedef enum status backup_read_fn(void *context, void *data, size_t bytes);
 
-/* Read and check all of it; whether it makes a cluster is for create_cluster to say. Free it with
- * backup_content_free, also after a failure. UNKNOWN_VERSION, CORRUPT, NO_MEMORY, and what `read` says. */
+/* Read and check `content`; create_cluster validates the settings. Call backup_content_free, also
+ * after a failure. UNKNOWN_VERSION, CORRUPT, NO_MEMORY, or the status of `read`. */
 MUST_CHECK enum status backup_content_read(struct backup_content *content, backup_read_fn *read,
                                            void *context);
 /* The page whose content comes next in the file. False: there are no more. */

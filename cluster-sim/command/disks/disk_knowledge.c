@@ -139,7 +139,7 @@ static enum status take_part(struct replay *replay, struct assembly *assembly,
     return status;
 }
 
-/* The cluster was stopped while its world went back to a moment. */
+/* Replay a rewind that was in progress when the cluster stopped. */
 static enum status go_back(struct replay *replay, const struct moment_rewind *rewind)
 {
     if (store_file_pin_restore_point(replay->file, rewind->number) != STATUS_OK) {

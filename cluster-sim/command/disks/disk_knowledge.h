@@ -1,4 +1,4 @@
-/* What the disk of a node that is down knows of the world: its checkpoint, and the log behind it. */
+/* The Raft state on a stopped node's disk: its checkpoint, and the log that follows it. */
 #ifndef EIDOLON_COMMAND_DISK_KNOWLEDGE_H
 #define EIDOLON_COMMAND_DISK_KNOWLEDGE_H
 
@@ -9,8 +9,8 @@
 #include "include/disk_format.h"
 #include "replicate/world/world_record.h"
 
-/* Who has the higher last term, then the higher last index, knows more. The one that knows most of a
- * majority of disks knows all that was committed, as it could lead them (Raft, section 5.4.1). */
+/* The log with the higher last term, then the higher last index, is more up to date. The most
+ * up-to-date log of a majority has all committed entries (Raft, section 5.4.1). */
 struct disk_knowledge {
     struct log *log; /* lives as long as the store file */
     uint64_t term, index;
@@ -22,15 +22,15 @@ struct disk_knowledge {
 MUST_CHECK enum status disk_knowledge_open(struct disk_knowledge *out, struct store_file *file,
                                            char reason[REASON_BYTES_MAX]);
 
-/* Who belongs to the cluster, by the newest list that the disk has: it counts from when it is
- * written, not from its commit (Raft, section 6). CORRUPT, IO_ERROR. */
+/* The cluster's members, from the latest configuration on the disk. A configuration takes effect
+ * when it is written, not when it is committed (Raft, section 6). CORRUPT, IO_ERROR. */
 MUST_CHECK enum status disk_knowledge_members(const struct disk_knowledge *knowledge,
                                               struct store_file *file,
                                               struct disk_member members[DISK_MEMBERS_MAX],
                                               uint32_t *count);
 
 /* Add the log's changes to `pages`, a view of the file's pinned image. No page is read, so the
- * caller verifies *digest. EMPTY: there is no world. Otherwise what does not apply. */
+ * caller verifies *digest. EMPTY: there is no world. Other errors: an entry cannot be applied. */
 MUST_CHECK enum status disk_knowledge_apply(const struct disk_knowledge *knowledge,
                                             struct store_file *file, struct page_view *pages,
                                             struct world_record *record, uint64_t *digest);

@@ -35,7 +35,7 @@ static uint64_t checksum_of(const struct encrypted_header *header)
     return hash64(ENCRYPTED_MAGIC, header, offsetof(struct encrypted_header, checksum));
 }
 
-/* The key of the stream, and what tells whether the passphrase was right. NO_MEMORY. */
+/* Derive the stream's key and the check value for the passphrase. NO_MEMORY. */
 static enum status derive(const char *passphrase, const struct encrypted_header *header,
                           uint8_t key[KEY_BYTES], uint8_t check[16])
 {
@@ -88,7 +88,7 @@ int encrypted_writer_open(struct encrypted_writer **out, int descriptor, const c
         error = secrets_draw_bytes(header->stream, sizeof header->stream);
     }
     if (error == 0) {
-        /* Both ends begin alike; the library's own way in would draw the header by itself. */
+        /* Both directions start in the same state; init_push would generate its own header. */
         crypto_secretstream_xchacha20poly1305_init_pull(&writer->stream, header->stream, key);
         header->checksum = checksum_of(header);
         error = file_write_all(descriptor, header, sizeof *header);

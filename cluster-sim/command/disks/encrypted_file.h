@@ -1,13 +1,12 @@
-/* A file that only a passphrase opens: a stream of bytes, compressed, then encrypted in pieces.
+/* A passphrase-protected file, used for backups: a byte stream, compressed, then encrypted.
  *
- * Layout: struct encrypted_header, then pieces of ENCRYPTED_PIECE_BYTES and what libsodium's secretstream
- * (XChaCha20-Poly1305) adds to each; the last one may be shorter and is marked as the last. Inside
- * stands one frame of Zstandard. The key is made of the passphrase by Argon2id with the strength that
- * the version names.
+ * Layout: struct encrypted_header, then chunks of ENCRYPTED_PIECE_BYTES plus the overhead of
+ * libsodium's secretstream (XChaCha20-Poly1305). The last chunk may be shorter and is tagged as
+ * final. The plaintext is one Zstandard frame. Argon2id derives the key from the passphrase; the
+ * version determines its cost: a third of a second and 256 MiB for each guess.
  *
- * Promises: nothing that was altered, swapped, cut off or added is ever given to the reader; memory is
- * bounded, whatever the file says. Who tries passphrases pays for each a third of a second and 256 MiB.
- * Functions work on a descriptor at its present place and leave closing it to the caller. */
+ * The reader never returns altered, reordered, truncated or appended data, and its memory is
+ * bounded for any input. Functions use the descriptor's current offset; the caller closes it. */
 #ifndef EIDOLON_COMMAND_DISKS_ENCRYPTED_FILE_H
 #define EIDOLON_COMMAND_DISKS_ENCRYPTED_FILE_H
 
@@ -26,7 +25,7 @@ struct encrypted_header {
     uint32_t version;
     uint32_t bytes;     /* sizeof(struct encrypted_header) */
     uint8_t salt[16];   /* of Argon2id */
-    uint8_t check[16];  /* made of the key: tells a wrong passphrase from damage */
+    uint8_t check[16];  /* derived with the key: detects a wrong passphrase */
     uint8_t stream[24]; /* header of the secretstream */
     uint64_t checksum;  /* hash64(ENCRYPTED_MAGIC, everything before this field) */
 };
@@ -36,24 +35,24 @@ static_assert(sizeof(struct encrypted_header) == 80, "layout of the file");
 struct encrypted_writer;
 struct encrypted_reader;
 
-/* The library of cryptography is ready (secrets_prepare). All return 0 or an errno value. */
+/* Call secrets_prepare first. All return 0 or an errno value. */
 MUST_CHECK int encrypted_writer_open(struct encrypted_writer **out, int descriptor,
                                      const char *passphrase);
 MUST_CHECK int encrypted_write(struct encrypted_writer *writer, const void *data, size_t bytes);
-/* The end: without it the file opens to nobody. */
+/* Write the final chunk, without which readers reject the file. */
 MUST_CHECK int encrypted_writer_end(struct encrypted_writer *writer);
 void encrypted_writer_free(struct encrypted_writer *writer);
 
-/* FOREIGN: no such file. UNKNOWN_VERSION: a newer release's. CORRUPT: its beginning is damaged.
- * TRUNCATED: it ends within that. IO_ERROR. Nothing here seeks, so a pipe will do. */
+/* FOREIGN: not this format. UNKNOWN_VERSION: from a newer release. CORRUPT, TRUNCATED: the header
+ * is damaged or incomplete. IO_ERROR. No function seeks, so a pipe works. */
 MUST_CHECK enum status encrypted_read_header(int descriptor, struct encrypted_header *header);
-/* After that; it reads nothing itself. REFUSED: the passphrase is another one. NO_MEMORY. */
+/* Derive the key for that header; reads nothing. REFUSED: wrong passphrase. NO_MEMORY. */
 MUST_CHECK enum status encrypted_reader_open(struct encrypted_reader **out, int descriptor,
                                              const struct encrypted_header *header,
                                              const char *passphrase);
-/* Exactly `bytes` bytes. CORRUPT: altered, or it holds less. TRUNCATED: the file was cut. IO_ERROR. */
+/* Read exactly `bytes`. CORRUPT: altered, or too little content. TRUNCATED. IO_ERROR. */
 MUST_CHECK enum status encrypted_read(struct encrypted_reader *reader, void *data, size_t bytes);
-/* All has been read: is nothing behind it? */
+/* After the last read, verify that no data remains. */
 MUST_CHECK enum status encrypted_reader_end(struct encrypted_reader *reader);
 void encrypted_reader_free(struct encrypted_reader *reader);
 

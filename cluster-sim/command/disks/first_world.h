@@ -1,11 +1,11 @@
-/* A world on the first disks of a cluster, which goes on with it instead of giving birth to one.
+/* Writes an existing world to a new cluster's initial disks, so that the cluster resumes it.
  *
- * The pages stream through the nodes' own store code, which seals them with that cluster's key. If
- * they do not add up to the world's digest, no disk results.
+ * The pages stream through the nodes' own store code, which encrypts them with that cluster's key.
+ * If they do not match the world's digest, no disk results.
  *
- * All nodes have the same blocks, and each its own superblocks. Nodes on hosts get both with their
- * bundles (bundle.h): nodeN/first-disk has the superblocks, and the file `first-world` all other
- * blocks that are not zeros, in ascending order. */
+ * The nodes' disks differ only in their superblocks. Nodes on hosts get theirs in bundles
+ * (bundle.h): nodeN/first-disk has the superblocks, and the file `first-world` all other nonzero
+ * blocks, in ascending order. */
 #ifndef EIDOLON_COMMAND_FIRST_WORLD_H
 #define EIDOLON_COMMAND_FIRST_WORLD_H
 
@@ -21,8 +21,8 @@
 
 #define FIRST_WORLD_FILE "first-world"
 
-/* A cluster that takes the place of another one begins so far above the last term that is known of
- * there. No node of the old disks has come so far: a term costs an election. */
+/* A cluster that replaces another starts this many Raft terms above the last known one. No node
+ * with an old disk can have got that far, as each term takes an election. */
 enum { FIRST_WORLD_TERMS_BETWEEN = 1000 };
 
 struct first_world_block {
@@ -36,34 +36,32 @@ struct first_world {
     const struct world_record *record; /* both are read after the last page */
     const uint64_t *digest;
     uint32_t page_count; /* for progress */
-    uint64_t
-        term; /* the cluster begins with it: 1, or above all that its nodes' disks had before */
-    unsigned alone; /* 0: all nodes begin with the world; otherwise only this one does, as the first
-                     * member, and the others join */
+    uint64_t term;       /* initial Raft term: 1, or above all on the old disks */
+    /* The only initial member, which the others join; 0: all nodes start with the world. */
+    unsigned alone;
     /* The next page, in ascending order. EMPTY: there are no more. */
     enum status (*next)(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES]);
     void *context;
 };
 
-/* A block of zeros is none on a disk, and a page of zeros none of a world. */
+/* Is it all zeros? Such blocks and pages are not stored. */
 bool first_world_is_zero(const uint8_t content[DISK_BLOCK_BYTES]);
 
-/* Fill the first disks of the cluster, in whose folder we work, and which has its boot
- * configurations and, if its nodes stand on this machine, the disks that disk_write_first made.
- * *error 0: the status is OK, CORRUPT (the image is not what the digest says) or what `next` said.
- * Otherwise IO_ERROR, for that errno value. */
+/* Fill the initial disks. The working directory is the cluster's, with its boot configurations and,
+ * for a local cluster, the disks from disk_write_first. If *error is 0: OK, CORRUPT (digest
+ * mismatch) or the status of `next`. Otherwise IO_ERROR, and *error is the errno value. */
 MUST_CHECK enum status first_world_put(const struct cluster *cluster,
                                        const struct cluster_secrets *secrets,
                                        const struct first_world *world, int *error);
 
-/* The same. Returns 0 or an errno value; EIO: it cannot be read, or its pages do not give its image.
- * ECANCELED: `next` said CLOSED. */
+/* As first_world_put, but returns 0 or an errno value. EIO: the world is unreadable or does not
+ * match its digest. ECANCELED: `next` returned CLOSED. */
 MUST_CHECK int first_world_write(const struct cluster *cluster,
                                  const struct cluster_secrets *secrets,
                                  const struct first_world *world);
 
-/* Write the blocks that `data`, the content of such a file, has into the disk image `path`. Durable.
- * Returns 0 or an errno value; EINVAL: they are not what first_world_put writes. */
+/* Write the blocks in `data`, the content of FIRST_WORLD_FILE, to the disk image `path` and sync
+ * it. Returns 0 or an errno value; EINVAL: malformed. */
 MUST_CHECK int first_world_unpack(const char *path, const void *data, size_t bytes);
 
 #endif

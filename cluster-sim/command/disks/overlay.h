@@ -1,6 +1,6 @@
-/* A disk that lies over another one, for a temporary node: what the node writes goes into a sparse
- * file, and other blocks come from below. QEMU reaches it by the NBD protocol (fixed newstyle, simple
- * replies). Nothing is durable, and the disk below is never written. */
+/* A copy-on-write disk for a temporary node: writes go to a sparse file, and other blocks are read
+ * from the backing disk ("below"). QEMU reaches it by NBD (fixed newstyle, simple replies). Nothing
+ * is durable, and the backing disk is never written. */
 #ifndef EIDOLON_COMMAND_DISKS_OVERLAY_H
 #define EIDOLON_COMMAND_DISKS_OVERLAY_H
 

@@ -47,7 +47,7 @@ struct store_file {
 
 /* --- The machine --- */
 
-/* Time stands still: the store paces its steps for the sake of a world, and there is none here. */
+/* A constant clock: the store throttles itself for the sake of a world, and none runs here. */
 static uint64_t now_ns(void *context)
 {
     (void)context;
@@ -62,7 +62,7 @@ static void draw(void *context, void *buffer, size_t bytes)
     }
 }
 
-/* What the store would tell its node's log is told by who opened it. */
+/* Discard the store's log lines; the caller reports failures. */
 static void log_nothing(void *context, enum log_level level, const char *line)
 {
     (void)context;
@@ -140,8 +140,8 @@ static enum status put(int image, uint64_t offset, const void *buffer, size_t by
     return STATUS_OK;
 }
 
-/* A store that is opened writes its superblock again; another node's disk is only read.
- * This machine's disk works while later pages are sealed; fsync tells how that went. */
+/* Opening a store rewrites its superblock, but a disk opened for reading is never written.
+ * Writeback overlaps with the encryption of later pages; fsync reports its errors. */
 static enum status write_blocks(void *context, uint64_t offset, const void *buffer, size_t bytes)
 {
     struct store_file *file = context;

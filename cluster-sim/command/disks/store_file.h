@@ -1,9 +1,7 @@
-/* The page store of one node, read or written here by the nodes' own code
- * (replicate/store/store.h).
+/* Reads or writes a node's page store with the nodes' own code (replicate/store/store.h).
  *
- * Stands in the node's place behind the seam (include/machine.h): a disk that is an image file, and
- * nothing else of a machine. So what a backup takes is verified as a node verifies it, and what a
- * restore leaves is what a node would have written. */
+ * It implements only the disk of include/machine.h, on an image file. So a backup verifies blocks
+ * as a node does, and a restore writes what a node would have written. */
 #ifndef EIDOLON_COMMAND_STORE_FILE_H
 #define EIDOLON_COMMAND_STORE_FILE_H
 
@@ -25,8 +23,8 @@ struct store_source {
     uint64_t disk_bytes;
 };
 
-/* Open the store that `source` has, as that of the node whose boot configuration `boot` is. Its node
- * may run meanwhile: what it overwrites no longer verifies. `reason` says what was found.
+/* Open the store on `source` for reading, with its node's boot configuration. The node may be
+ * running: blocks that it overwrites fail verification. `reason` describes a failure.
  * CORRUPT: no superblock verifies. EMPTY: the disk is blank. IO_ERROR, NO_MEMORY. */
 MUST_CHECK enum status store_file_read(struct store_file **out, const struct store_source *source,
                                        const struct boot_config *boot,
@@ -45,8 +43,7 @@ bool store_file_is_damaged(const struct store_file *file);
 /* Has the disk become unreachable? Then all further reads fail. */
 bool store_file_is_cut_off(const struct store_file *file);
 
-/* The same as store_file_read for the first disk of a new node, to be written: the image
- * `path`. IO_ERROR, NO_MEMORY, CORRUPT. */
+/* Open `path`, the initial disk of a new node, for writing. IO_ERROR, NO_MEMORY, CORRUPT. */
 MUST_CHECK enum status store_file_write(struct store_file **out, const char *path,
                                         const struct boot_config *boot);
 
@@ -56,14 +53,14 @@ MUST_CHECK enum status store_file_prepare(struct store_file *file);
 /* Pin a restore point in place of the checkpoint. NOT_FOUND, CORRUPT: as store_moment_load. */
 MUST_CHECK enum status store_file_pin_restore_point(struct store_file *file, uint32_t number);
 
-/* Of the pinned image. `checks` counts only if its record's `checks_epoch` says so. */
+/* The pinned image's sums. `checks` is valid only if its record's `checks_epoch` says so. */
 struct image_sums store_file_pinned_sums(const struct store_file *file);
 
-/* What is written from now on goes to the first disk of one more node, too. Images count from 0, in
- * the order in which they came. Returns 0 or an errno value. */
+/* Mirror all further writes to another node's initial disk. Images are numbered from 0, in the
+ * order of addition. Returns 0 or an errno value. */
 MUST_CHECK int store_file_add_image(struct store_file *file, const char *path);
 
-/* Those of the cluster. */
+/* The cluster's encryption keys. */
 const struct seal_keys *store_file_keys(const struct store_file *file);
 const struct machine *store_file_machine(const struct store_file *file);
 struct store *store_file_store(const struct store_file *file);
@@ -73,12 +70,12 @@ void store_file_work(struct store_file *file);
 /* Why a write has failed: an errno value; 0: none has. */
 int store_file_error(const struct store_file *file);
 
-/* All nodes of a cluster may have the same blocks, and each its own superblocks: those of `node`. */
+/* Build the superblocks of `node`; all other blocks can be the same on every node. */
 enum { STORE_FILE_HEAD_BYTES = 2 * DISK_BLOCK_BYTES };
 void store_file_head(const struct store_file *file, unsigned node, uint64_t incarnation,
                      uint8_t head[STORE_FILE_HEAD_BYTES]);
 
-/* Give an image these, and make all of it durable. Returns 0 or an errno value. */
+/* Write those superblocks to an image, and sync it. Returns 0 or an errno value. */
 MUST_CHECK int store_file_finish(const struct store_file *file, unsigned image, unsigned node,
                                  uint64_t incarnation);
 
