@@ -1,6 +1,6 @@
-/* An object of a MicroPython world, as earlier releases made them, from then to now. The copy is
- * thrown away afterwards, so all else is removed from it, and what is left goes over as in a
- * renewal. It has a name that nobody can type until it is whole. */
+/* Copies an object of a MicroPython world from a restore point into the running world. All else is
+ * deleted from the temporary copy, and the rest is transferred as in a migration. Until it is
+ * complete, the object has a name that no user can type. */
 #include <stdio.h>
 #include <string.h>
 

@@ -4,7 +4,7 @@
 
 #include "cluster-sim/command/verbs/history/item.h"
 
-/* Begins in the directory of `way->then`. Every failure is reported. */
+/* Call it in the directory of `transfer->then`. Every failure is reported. */
 MUST_CHECK enum outcome item_carry_object(const struct item_transfer *transfer);
 
 #endif

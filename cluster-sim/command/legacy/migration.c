@@ -67,7 +67,7 @@ static enum outcome check_interrupt(void)
     return interrupted ? outcome_fail(OUTCOME_FAILED, "interrupted") : OUTCOME_OK;
 }
 
-/* Programs end as by Ctrl-C, so that they can put their things in order. */
+/* Interrupt programs as Ctrl-C does, so that they can clean up. */
 static const char end_programs_source[] = "import _thread, eidolon, time\n"
                                           "for _ in range(100):\n"
                                           "    left = 0\n"
@@ -84,7 +84,7 @@ static const char end_programs_source[] = "import _thread, eidolon, time\n"
                                           "else:\n"
                                           "    raise RuntimeError('a program does not end')\n";
 
-/* Do `work` with the world of the cluster in `folder`, which is started for it. */
+/* Start the cluster in `directory`, and call `work` on it. */
 static enum outcome with_world(const struct cluster *cluster, const char *directory,
                                enum outcome (*work)(struct cluster *, struct migration_objects *),
                                struct migration_objects *objects)
@@ -255,7 +255,7 @@ static enum outcome migrate_on_hosts(const struct cluster *cluster, const struct
     return outcome;
 }
 
-/* From here on the world stands still. */
+/* The world is paused from here on. */
 static enum outcome migrate(struct cluster *cluster, const struct wish *wish)
 {
     deadline_catch_signals(&interrupted);

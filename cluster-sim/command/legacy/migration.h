@@ -1,19 +1,19 @@
-/* A world of this release in place of an older one: `eidolon world renew`.
+/* `eidolon world renew`: replaces a MicroPython world with a world of this release.
  *
- * A world runs the program that it was born with, so what is new comes with a new world only. The
- * objects of the old one come along (migration_objects.h), its programs and connections do not.
+ * Such a world keeps the code of its first boot, so new features need a new world. Objects migrate
+ * (migration_objects.h); running programs and connections do not.
  *
- * The old world stands still from when its objects are read until the new one has them. Its disks are
- * not touched: the work is done on a copy (migration_cluster.h). So whatever fails, it goes on where it
- * was, with its connections; after a kill of this command, by the next `start`. */
+ * The old world is paused from the export until the import is complete. The work is done on a copy
+ * of its disks (migration_cluster.h), so after any failure it resumes with its connections; if this
+ * command is killed, at the next `start`. */
 #ifndef EIDOLON_COMMAND_LEGACY_MIGRATION_H
 #define EIDOLON_COMMAND_LEGACY_MIGRATION_H
 
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/defaults.h"
 
-/* The new one has the small system and CPython (carry/carry.h). `world_mib` 0: as large as it has to
- * be. `yes`: do not ask. FAILED: the old world goes on; said. */
+/* Migrate to the small system with CPython (carry/carry.h). `world_mib` 0: as large as needed.
+ * `yes`: do not ask. FAILED: reported; the old world continues. */
 MUST_CHECK enum outcome migration_command(struct cluster *cluster, unsigned world_mib,
                                           enum profile profile, bool yes);
 
@@ -21,7 +21,7 @@ MUST_CHECK enum outcome migration_command(struct cluster *cluster, unsigned worl
  * its world was reset. Returns as start_cluster. */
 MUST_CHECK enum outcome migration_afresh(struct cluster *cluster);
 
-/* Let the old world that is kept take its place again. The newer one is kept then. */
+/* Switch back to the saved old world, and save the newer one in its place. */
 MUST_CHECK enum outcome migration_back(struct cluster *cluster);
 
 #endif

@@ -54,7 +54,7 @@ int migration_copy_file(const char *from_path, const char *to_path)
     return error;
 }
 
-/* Copy a file of the cluster to the same place in `folder`; one that is missing is left out. */
+/* Copy a file of the cluster, if it exists, to the same path below `directory`. */
 static int copy_into(const char *directory, const char *path)
 {
     char to[PATH_MAX];

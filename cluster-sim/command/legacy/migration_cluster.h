@@ -1,10 +1,10 @@
-/* The clusters that `eidolon world renew` works with (inner_cluster.h). All functions work in DIR.
+/* The inner clusters of `eidolon world renew` (inner_cluster.h). All functions work in DIR.
  *
- *   DIR/renewal-old    an isolated copy of the old world: its programs are ended and its objects
- *                      read there, so that the old world itself stays as it is
- *   DIR/renewal-new    the new world, with the identity and the keys of the old one
- *   DIR/old-world      the old world, stopped, once the new one has replaced it (swap.h); it is
- *                      isolated, too, as two worlds would otherwise answer for one
+ *   `DIR/renewal-old`  an isolated copy of the old world, in which programs are ended and objects
+ *                      exported, so that the original stays unchanged
+ *   `DIR/renewal-new`  the new world, with the identity and the keys of the old one
+ *   `DIR/old-world`    the old world once it is replaced (swap.h): stopped, and isolated so that
+ *                      the two never answer for the same world
  *
  * Clusters on hosts have two more directories (migration_hosts.h). */
 #ifndef EIDOLON_COMMAND_LEGACY_MIGRATION_CLUSTER_H
@@ -14,15 +14,14 @@
 
 struct create_heritage;
 
-/* A new file with the same bytes and holes. Returns 0 or an errno value. */
+/* Copy to a new file, preserving holes. Returns 0 or an errno value. */
 MUST_CHECK int migration_copy_file(const char *from_path, const char *to_path);
 
-/* Make MIGRATION_OLD of the cluster, none of whose nodes runs. FAILED: said. */
+/* Copy the stopped cluster to MIGRATION_OLD. FAILED: reported. */
 MUST_CHECK enum outcome migration_copy_old(const struct cluster *cluster);
 
-/* Make MIGRATION_NEW: a world of `world_mib`. Nodes and disks are
- * larger than those of the old one where that needs it. USAGE: no world can have that size; said.
- * `heritage`: its `disks` puts a world on them. */
+/* Create MIGRATION_NEW for a world of `world_mib`, with larger nodes and disks if it needs them.
+ * `heritage->disks` writes the world. USAGE, reported: invalid size. */
 MUST_CHECK enum outcome migration_make_new(const struct cluster *cluster, unsigned world_mib,
                                            const struct create_heritage *heritage);
 

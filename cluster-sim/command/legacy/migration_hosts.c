@@ -28,7 +28,7 @@ struct moving {
     char owner[BACKUP_KEY_BYTES_MAX + 1], public[BACKUP_KEY_BYTES_MAX + 1];
 };
 
-/* That of the cluster in whose folder we work. */
+/* Open the world of the stopped cluster in the working directory. */
 static enum outcome take_up(const struct cluster *cluster, struct moving *moving)
 {
     char reason[REASON_BYTES_MAX] = "";

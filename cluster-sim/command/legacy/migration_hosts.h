@@ -1,31 +1,31 @@
-/* `eidolon world renew` of a cluster on hosts: its world comes to this machine, is renewed here like
- * that of any cluster on one machine (migration_cluster.h), and goes back.
+/* `eidolon world renew` for a cluster on hosts: its world is fetched to the workstation, migrated
+ * as a local one (migration_cluster.h), and sent back.
  *
- *   DIR/renewal-here     a cluster of one node on this machine, with the world of the hosts
- *   DIR/renewal-next     what DIR has for hosts and what they get: as `create` makes it, with a world
- *   DIR/newer-world      what is to be DIR/old-world
+ *   `DIR/renewal-here`  a local one-node cluster with the fetched world
+ *   `DIR/renewal-next`  the new configuration and bundles, as from `create`, with a world
+ *   `DIR/newer-world`   what will become DIR/old-world
  *
- * All hosts have their parts before anything changes. Then DIR/renewal.switch is written: from there
- * on DIR takes the parts for known that its hosts have not taken yet, and each takes its own when its
- * node is started (agents.h). Until then a host starts neither world.
+ * All hosts receive their bundles before anything changes. Writing MIGRATION_SWITCH commits: DIR
+ * then treats the new bundles as current, and each host installs its own when its node is started
+ * (agents.h). Until then a host starts neither world.
  *
- * A host that still has its old disk, whoever starts it, is no member of the new cluster, which begins
- * in a later term: so it joins anew, and the old world never speaks beside the new one.
+ * A node with an old disk is not a member of the new cluster, which starts in a later term. It has
+ * to rejoin, so the old world never runs beside the new one.
  *
- * All functions work in DIR, while all nodes are down. FAILED: said; nothing has changed. */
+ * All functions work in DIR, while all nodes are down. FAILED: reported; nothing has changed. */
 #ifndef EIDOLON_COMMAND_LEGACY_MIGRATION_HOSTS_H
 #define EIDOLON_COMMAND_LEGACY_MIGRATION_HOSTS_H
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Make MIGRATION_HERE. `*term`: the last one of the hosts' disks. */
+/* Create MIGRATION_HERE. `*term`: the last Raft term on the hosts' disks. */
 MUST_CHECK enum outcome migration_fetch(const struct cluster *cluster, uint64_t *term);
 
 /* The same where the hosts have no world. */
 MUST_CHECK enum outcome migration_fetch_nothing(const struct cluster *cluster);
 
-/* Let the hosts go on with the world of the cluster in `folder`, which stands on this machine, and let
- * MIGRATION_AWAY be MIGRATION_KEPT. The nodes stay down until they are started. */
+/* Send the world of the local cluster in `directory` to the hosts, and rename MIGRATION_AWAY to
+ * MIGRATION_KEPT. The nodes stay down. */
 MUST_CHECK enum outcome migration_deliver(const struct cluster *cluster, const char *directory,
                                           uint64_t term);
 

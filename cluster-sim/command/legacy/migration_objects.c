@@ -119,7 +119,7 @@ static enum outcome find_beginnings(const struct cluster *cluster, enum migratio
     return enough ? OUTCOME_OK : outcome_fail(OUTCOME_FAILED, "no memory for the world's objects");
 }
 
-/* Give the world the source that tells, and the modules that it has by itself. */
+/* Send the export script to the world, with the list of its built-in modules. */
 static enum outcome prepare(const struct cluster *cluster, enum migration_read how)
 {
     static char source[COMMAND_SOURCE_BYTES_MAX], known[COMMAND_SMALL_FILE_BYTES_MAX];
@@ -162,7 +162,7 @@ static enum outcome prepare(const struct cluster *cluster, enum migration_read h
     return outcome;
 }
 
-/* --- What it tells --- */
+/* --- The export --- */
 
 /* Show the last line of what the file has behind `bytes`: the exception. */
 static enum outcome fail_with_report(struct migration_objects *objects, enum outcome outcome)

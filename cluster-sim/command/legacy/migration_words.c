@@ -73,7 +73,7 @@ bool migration_find(const struct migration_objects *objects, struct migration_wo
     return found != 0;
 }
 
-/* --- Taking in what it tells --- */
+/* --- Indexing the export --- */
 
 /* A line in pieces: only keys are looked at, and contents may be long. */
 struct taker {

@@ -1,4 +1,4 @@
-/* What an old world told of its objects (migration_objects.h), word by word. */
+/* Parses an old world's export (migration_objects.h): a line of words for each object. */
 #ifndef EIDOLON_COMMAND_LEGACY_MIGRATION_WORDS_H
 #define EIDOLON_COMMAND_LEGACY_MIGRATION_WORDS_H
 
@@ -6,10 +6,10 @@
 
 #include "cluster-sim/command/legacy/migration_objects.h"
 
-/* In both worlds, while they are at it. */
+/* The temporary session that runs the script in each world. */
 #define MIGRATION_SESSION "eidolon-renewal"
 
-/* The two Python sources, each with a zero behind it. */
+/* The two Python scripts, NUL-terminated. */
 extern const char migration_out_source[], migration_in_source[];
 
 struct migration_word {
@@ -24,15 +24,15 @@ struct migration_line {
 /* Give the object of that key a number, if it has none. False: no memory. */
 MUST_CHECK bool migration_add(struct migration_objects *objects, uint64_t key, uint32_t parent);
 
-/* Take in the lines of the objects `from` to `to` - 1 from the file, and number what they name.
- * CORRUPT: they are something else, or not all there. NO_MEMORY. */
+/* Index the file's lines for the objects `from` to `to` - 1, and number the objects that they refer
+ * to. CORRUPT: lines are malformed or missing. NO_MEMORY. */
 MUST_CHECK enum status migration_take(struct migration_objects *objects, uint32_t from,
                                       uint32_t to);
 
-/* What follows the kind of object `number`. */
+/* The line of object `number`, after its kind. */
 struct migration_line migration_line(const struct migration_objects *objects, uint32_t number);
 
-/* False: the line is over. */
+/* False: end of line. */
 bool migration_next_word(struct migration_line *line, struct migration_word *word);
 
 /* Is it `@KEY`? */
@@ -42,7 +42,7 @@ bool migration_word_key(struct migration_word word, uint64_t *key);
 bool migration_find(const struct migration_objects *objects, struct migration_word word,
                     uint32_t *number);
 
-/* A text among the objects, as far as it fits. False: it is none, or was left out. */
+/* Copy a string object, truncated to fit. False: it is no string, or was omitted. */
 bool migration_text(const struct migration_objects *objects, uint32_t number, char *text,
                     size_t bytes);
 

@@ -1,4 +1,4 @@
-/* Objects into a new world, in the order and the pieces that migration_in.py takes. */
+/* Sends objects to a new world, in the order and the chunks that migration_in.py expects. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -61,7 +61,7 @@ enum outcome new_world_make_trial(const struct cluster *cluster,
                                      strerror(error));
 }
 
-/* By that a world that was born elsewhere knows that it has arrived. */
+/* A new history id lets a world that booted elsewhere detect its new cluster. */
 static int generate_history(const struct cluster *new)
 {
     struct boot_network drawn = {.magic = 0};
@@ -74,7 +74,7 @@ static int generate_history(const struct cluster *new)
     return error;
 }
 
-/* As `create` does. A world that cannot be born here takes the system when it starts. */
+/* As `create` does. If the world cannot boot here, `start` uploads its root file system. */
 static int give_system(void *context, const struct cluster *new,
                        const struct cluster_secrets *secrets)
 {

@@ -1,22 +1,21 @@
-/* The worlds with the small system that a renewal makes, in the folder MIGRATION_NEW
- * (migration_cluster.h). All functions work in the folder of `cluster`, and start nothing that
- * stays. FAILED: said. */
+/* Creates a migration's target cluster, with the small system, in MIGRATION_NEW (state/swap.h). All
+ * functions work in the directory of `cluster`, and leave no process. FAILED: reported. */
 #ifndef EIDOLON_COMMAND_CARRY_NEW_WORLD_H
 #define EIDOLON_COMMAND_CARRY_NEW_WORLD_H
 
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/state/defaults.h"
 
-/* Gather the files of the system, and what a world of this cluster is told with them. Once. */
+/* Prepare the root file system and this cluster's settings for it. Call it once. */
 MUST_CHECK enum outcome new_world_prepare(const struct cluster *cluster, enum profile profile,
                                           struct create_options *system);
 
-/* A cluster of one node that reaches nothing outside, to find out what cannot come. */
+/* Create an isolated one-node cluster, to find out which objects cannot migrate. */
 MUST_CHECK enum outcome new_world_make_trial(const struct cluster *cluster,
                                              const struct create_options *system,
                                              unsigned world_mib);
 
-/* The cluster that is to take the place of `cluster`, as by migration_make_new. */
+/* Create the cluster that will replace `cluster`, as migration_make_new does. */
 MUST_CHECK enum outcome new_world_make(const struct cluster *cluster,
                                        const struct create_options *system, unsigned world_mib);
 
