@@ -10,7 +10,7 @@
  *   file?      the name of the first file in it
  *   volumes    {NAME: {external: bool, at}}, those in use, by the name under which each is stored
  *   inactive   [SERVICE]: those whose profiles are not enabled
- *   services   {SERVICE: {...}}; each stands behind all that it depends on
+ *   services   {SERVICE: {...}}; each follows all that it depends on
  *
  * A service:
  *

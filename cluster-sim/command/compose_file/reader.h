@@ -1,7 +1,7 @@
 /* The state of one project_read: its memory, its variables and its messages.
  *
- * All memory of this folder belongs to the reader until reader_close, except JSON values, which
- * follow Jansson's rules. An error does not unwind: reading goes on, to report further ones. */
+ * All memory that these modules allocate belongs to the reader until reader_close, except JSON
+ * values, which follow Jansson's rules. Reading continues after an error, to report more. */
 #ifndef EIDOLON_COMMAND_COMPOSE_FILE_READER_H
 #define EIDOLON_COMMAND_COMPOSE_FILE_READER_H
 
