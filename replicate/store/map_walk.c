@@ -23,11 +23,11 @@ static void copy_family(const struct store *store, const union store_node *node,
 static uint64_t candidates_of(const struct store *store, const struct family *family,
                               const struct tree *other, uint64_t children)
 {
-    const uint32_t first_boot = writes_birth(store, other->root.nonce);
+    const uint32_t birth = writes_birth(store, other->root.nonce);
     for (uint64_t left = children; left != 0; left &= left - 1) {
         const uint32_t at = map_first_child(left);
         const uint64_t end = (family->index * STORE_FANOUT + at + 1) * map_span(family->level - 1);
-        if (family->births[at] > first_boot || end <= other->cursor) {
+        if (family->births[at] > birth || end <= other->cursor) {
             children &= ~(1ull << at);
         }
     }

@@ -66,10 +66,10 @@ bool holders_is_dropped(const struct store *store, const struct tree *tree)
 /* Sorted by age, so that no dropped image is newer than the one being released. */
 static void add_dropped(struct store *store, struct tree tree)
 {
-    const uint32_t first_boot = writes_birth(store, tree.root.nonce);
+    const uint32_t birth = writes_birth(store, tree.root.nonce);
     CHECK(store->dropped_count < DROPPED_MAX);
     uint32_t at = store->dropped_count++;
-    for (; at > 0 && writes_birth(store, store->dropped[at - 1].root.nonce) > first_boot; at--) {
+    for (; at > 0 && writes_birth(store, store->dropped[at - 1].root.nonce) > birth; at--) {
         store->dropped[at] = store->dropped[at - 1];
     }
     store->dropped[at] = tree;

@@ -1,4 +1,4 @@
-"""Newer code takes over a running world, its programs and their calls go on (renewal.h)."""
+"""Newer code takes over a running world, its programs and their calls go on (live_update.h)."""
 
 import os
 import re

@@ -386,13 +386,13 @@ void connection_serve(struct connection *connection, const struct poll_set *set)
     }
     serve_bytes(connection, came);
     if (connection->state != CONNECTION_FREE && connection->far_ended &&
-        connection->waiting_bytes == 0 && !connection->client_reported) {
-        connection->client_reported = true;
+        connection->waiting_bytes == 0 && !connection->client_got_eof) {
+        connection->client_got_eof = true;
         shutdown(connection->client, SHUT_WR);
     }
     if (connection->state == CONNECTION_RESET) {
         end_reset(connection);
-    } else if (connection->state == CONNECTION_OPEN && connection->client_reported &&
+    } else if (connection->state == CONNECTION_OPEN && connection->client_got_eof &&
                connection->client_ended) {
         leave_far(connection);
         release(connection);

@@ -27,12 +27,12 @@ struct connection {
     unsigned forward; /* the caller's identifier of the forward */
     int client;
     int poll_index;
-    struct tcp_pcb *far;  /* NULL: it has ended or is gone */
-    bool look;            /* read from the client even without POLLIN */
-    bool client_hung;     /* hangup or error on its socket; data may remain to be read */
-    bool client_full;     /* its send buffer is full */
-    bool client_ended;    /* we have read its end of file */
-    bool client_reported; /* we have sent it the end of file */
+    struct tcp_pcb *far; /* NULL: it has ended or is gone */
+    bool look;           /* read from the client even without POLLIN */
+    bool client_hung;    /* hangup or error on its socket; data may remain to be read */
+    bool client_full;    /* its send buffer is full */
+    bool client_ended;   /* we have read its end of file */
+    bool client_got_eof; /* we have sent it the end of file */
     bool far_ended;
     bool was_probed;
     uint64_t resent_ms;   /* when connection_knock last retransmitted its data */

@@ -86,8 +86,8 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
     }
 }
 
-enum outcome agents_report_monitor(const struct cluster *cluster,
-                                   const uint8_t public_key[IDENTITY_PUBLIC_BYTES])
+enum outcome agents_send_monitor(const struct cluster *cluster,
+                                 const uint8_t public_key[IDENTITY_PUBLIC_BYTES])
 {
     char digits[2 * IDENTITY_PUBLIC_BYTES + 1], line[sizeof digits + 16];
     enum outcome outcome = OUTCOME_OK;
@@ -185,7 +185,7 @@ enum outcome agents_start_node(const struct cluster *cluster, unsigned node)
     return outcome;
 }
 
-enum outcome agents_report_node(const struct cluster *cluster, unsigned node, const char *verb)
+enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node, const char *verb)
 {
     char line[32];
     (void)cluster;
@@ -226,7 +226,7 @@ enum status agents_check_sizes(const struct cluster *cluster, unsigned node)
                                       : STATUS_STALE;
 }
 
-void agents_report_all(const struct cluster *cluster, const char *verb, unsigned *silent)
+void agents_send_to_all(const struct cluster *cluster, const char *verb, unsigned *silent)
 {
     char line[32];
     (void)snprintf(line, sizeof line, "agent %s", verb);

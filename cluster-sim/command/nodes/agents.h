@@ -27,8 +27,8 @@ MUST_CHECK enum outcome agents_start_node(const struct cluster *cluster, unsigne
 
 /* Send `verb` to the node's agent: leave, stop, kill, lose-disk or `lose-disk keep`. For an old
  * agent, leave falls back to stop. FAILED, TIMED_OUT: reported. */
-MUST_CHECK enum outcome agents_report_node(const struct cluster *cluster, unsigned node,
-                                           const char *verb);
+MUST_CHECK enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node,
+                                            const char *verb);
 
 /* Resize a stopped node to the sizes of `cluster`. FAILED, TIMED_OUT: reported. */
 MUST_CHECK enum outcome agents_resize_node(const struct cluster *cluster, unsigned node);
@@ -50,7 +50,7 @@ MUST_CHECK enum outcome agents_give_bundles(const struct cluster *cluster, const
 MUST_CHECK enum outcome agents_drop_bundles(const struct cluster *cluster);
 
 /* Send `verb` (start or stop) to all at once. Silent hosts are reported, and counted in *silent. */
-void agents_report_all(const struct cluster *cluster, const char *verb, unsigned *silent);
+void agents_send_to_all(const struct cluster *cluster, const char *verb, unsigned *silent);
 
 /* Add all agents' events from `since_ms` on. `reasons`: for each node why its events are missing,
  * or NULL; valid until the next call. */
@@ -59,8 +59,8 @@ void agents_list_events(const struct cluster *cluster, struct event_list *list, 
 
 /* Make `public_key` the read-only key (monitor.h), revoking the previous one. DEGRADED: a host was
  * not updated. FAILED: this key was revoked. Both are reported. */
-MUST_CHECK enum outcome agents_report_monitor(const struct cluster *cluster,
-                                              const uint8_t public_key[IDENTITY_PUBLIC_BYTES]);
+MUST_CHECK enum outcome agents_send_monitor(const struct cluster *cluster,
+                                            const uint8_t public_key[IDENTITY_PUBLIC_BYTES]);
 
 /* Record the time of a backup on all reachable hosts. */
 void agents_note_backup(const struct cluster *cluster);

@@ -31,7 +31,7 @@ static enum outcome start_all(const struct cluster *cluster,
     (void)interrupted; /* all requests are sent at once */
     unsigned silent;
     progress("starting the nodes on their hosts");
-    agents_report_all(cluster, "start", &silent);
+    agents_send_to_all(cluster, "start", &silent);
     bool known = silent < cluster->nodes;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         known = known || bundle_node_is_known(node);
@@ -50,7 +50,7 @@ static enum outcome halt_all(const struct cluster *cluster, const char *note)
     unsigned silent = 0;
     enum outcome outcome = background_process_start(cluster);
     if (outcome == OUTCOME_OK) {
-        agents_report_all(cluster, "stop", &silent);
+        agents_send_to_all(cluster, "stop", &silent);
     }
     return silent == 0 ? outcome
                        : outcome_fail(OUTCOME_DEGRADED,
@@ -67,7 +67,7 @@ static enum outcome halt_present(struct cluster *cluster, const char *note,
     (void)note;
     for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
         if (!absent[node]) {
-            outcome = agents_report_node(cluster, node, "stop");
+            outcome = agents_send_to_node(cluster, node, "stop");
         }
     }
     return outcome;
@@ -82,7 +82,7 @@ static enum outcome start(struct cluster *cluster, unsigned node)
 static enum outcome report_agent(const struct cluster *cluster, unsigned node, const char *verb)
 {
     TRY(background_process_need(cluster));
-    return agents_report_node(cluster, node, verb);
+    return agents_send_to_node(cluster, node, verb);
 }
 
 static enum outcome stop(struct cluster *cluster, unsigned node)

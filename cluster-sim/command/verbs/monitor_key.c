@@ -95,7 +95,7 @@ static enum outcome monitor_command(struct cluster *cluster, const struct argume
     /* Last, so that a command that fails revokes nothing. */
     TRY(keep_key(cluster, &key));
     identity_from_seed(&identity, key.seed);
-    enum outcome outcome = agents_report_monitor(cluster, identity.public_key);
+    enum outcome outcome = agents_send_monitor(cluster, identity.public_key);
     identity_wipe(&identity);
     explicit_bzero(&key, sizeof key);
     if (directory != NULL && outcome != OUTCOME_FAILED) {

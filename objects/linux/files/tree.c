@@ -39,7 +39,7 @@ struct walk {
 };
 
 /* Returns the bytes of the next name; 0: there is none, and *slash: there was one behind the last. */
-static size_t next_alias(struct walk *walk, const char **name, bool *slash)
+static size_t next_name(struct walk *walk, const char **name, bool *slash)
 {
     for (*slash = false;; walk->depth--) {
         const char **rest = &walk->rests[walk->depth];
@@ -221,7 +221,7 @@ int64_t tree_search(const struct search *search, const char *path, struct path_l
     const char *name;
     struct path first = *path == '/' ? search->root : search->from;
     *lookup = (struct path_lookup){.inode = first.inode, .mount = first.mount};
-    for (size_t bytes; (bytes = next_alias(&walk, &name, &lookup->slash)) > 0;) {
+    for (size_t bytes; (bytes = next_name(&walk, &name, &lookup->slash)) > 0;) {
         int64_t error = go_on(&walk, name, bytes, lookup);
         if (error != 0)
             return error;

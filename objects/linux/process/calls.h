@@ -79,7 +79,7 @@ int64_t linux_ioprio_get(int which, int id);
 int64_t linux_membarrier(int command, unsigned flags);
 int64_t linux_sched_getaffinity(int id, size_t bytes, uint64_t mask);
 int64_t linux_sched_setaffinity(int id, size_t bytes, uint64_t mask);
-int64_t linux_getcpu(uint64_t processor, uint64_t inode);
+int64_t linux_getcpu(uint64_t processor, uint64_t numa_node);
 
 /* rlimit.c */
 int64_t linux_prlimit64(int id, unsigned resource, uint64_t new, uint64_t old);

@@ -63,11 +63,11 @@ int64_t linux_sched_setaffinity(int id, size_t bytes, uint64_t mask)
     return (first & 1) != 0 ? 0 : -EINVAL;
 }
 
-int64_t linux_getcpu(uint64_t processor, uint64_t inode)
+int64_t linux_getcpu(uint64_t processor, uint64_t numa_node)
 {
     const uint32_t first = 0;
     return (processor == 0 || program_give(processor, &first, sizeof first)) &&
-                   (inode == 0 || program_give(inode, &first, sizeof first))
+                   (numa_node == 0 || program_give(numa_node, &first, sizeof first))
                ? 0
                : -EFAULT;
 }

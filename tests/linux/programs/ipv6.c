@@ -13,7 +13,7 @@ static void tell(const char *what, long result)
            result < 0 ? strerror(errno) : "");
 }
 
-static void report_address(const char *what, const struct sockaddr_in6 *address, socklen_t bytes)
+static void tell_address(const char *what, const struct sockaddr_in6 *address, socklen_t bytes)
 {
     char text[INET6_ADDRSTRLEN];
     printf("%s: %s, %u bytes\n", what, inet_ntop(AF_INET6, &address->sin6_addr, text, sizeof text),
@@ -28,7 +28,7 @@ static int bound(int type, int only_ipv6, struct in6_addr where, uint16_t *port)
     tell("V6ONLY", setsockopt(number, IPPROTO_IPV6, IPV6_V6ONLY, &only_ipv6, sizeof only_ipv6));
     tell("bind", bind(number, (struct sockaddr *)&address, bytes));
     tell("getsockname", getsockname(number, (struct sockaddr *)&address, &bytes));
-    report_address("it is", &address, bytes);
+    tell_address("it is", &address, bytes);
     *port = address.sin6_port;
     return number;
 }
@@ -50,10 +50,10 @@ static void take(int from)
     struct sockaddr_in6 address;
     socklen_t bytes = sizeof address;
     int number = accept(from, (struct sockaddr *)&address, &bytes);
-    report_address("came from", &address, bytes);
+    tell_address("came from", &address, bytes);
     bytes = sizeof address;
     tell("getsockname", getsockname(number, (struct sockaddr *)&address, &bytes));
-    report_address("to", &address, bytes);
+    tell_address("to", &address, bytes);
     close(number);
 }
 
@@ -80,12 +80,12 @@ int main(void)
     int one = client(SOCK_DGRAM, AF_INET, port), other = client(SOCK_DGRAM, AF_INET6, port);
     tell("send", send(one, "four", 4, 0));
     tell("recvfrom", recvfrom(server, text, 7, 0, (struct sockaddr *)&address, &bytes));
-    report_address(text, &address, bytes);
+    tell_address(text, &address, bytes);
     tell("answer", sendto(server, "yes", 3, 0, (struct sockaddr *)&address, bytes));
     tell("recv", recv(one, text, 7, 0));
     tell("send", send(other, "six", 3, 0));
     memset(text, 0, sizeof text);
     tell("recvfrom", recvfrom(server, text, 7, 0, (struct sockaddr *)&address, &bytes));
-    report_address(text, &address, bytes);
+    tell_address(text, &address, bytes);
     return 0;
 }

@@ -28,7 +28,7 @@ int main(void)
     }
     SAY(syscall(SYS_set_mempolicy, 99, &first, 2l));
     SAY(syscall(SYS_set_mempolicy, MPOL_BIND, nowhere, 2l));
-    show(NULL, MPOL_F_INODE);
+    show(NULL, MPOL_F_NODE);
     SAY(syscall(SYS_set_mempolicy, MPOL_INTERLEAVE, &first, 2l));
     SAY(munmap(pages + 8192, 4096));
     SAY(syscall(SYS_mbind, pages + 1, 1l, (long)MPOL_BIND, &first, 2l, 0));

@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static void report_status(const char *what, int status)
+static void tell_status(const char *what, int status)
 {
     if (WIFEXITED(status))
         printf("%s: exited %d\n", what, WEXITSTATUS(status));
@@ -32,7 +32,7 @@ static void wait_and_tell(const char *what, pid_t child, int options)
     int status = 0;
     pid_t ended = waitpid(child, &status, options);
     if (ended == child)
-        report_status(what, status);
+        tell_status(what, status);
     else
         printf("%s: %d, %s\n", what, ended, ended < 0 ? strerror(errno) : "nothing");
 }

@@ -51,7 +51,7 @@ static void *changes(void *unused)
     return unused;
 }
 
-static void report_of_child(void)
+static void tell_of_child(void)
 {
     tell("  its child");
 }
@@ -61,7 +61,7 @@ static void *goes_apart(void *flags)
     SAY(unshare((int)*(long *)flags));
     in_thread(changes, 0);
     tell("  the thread");
-    in_child(report_of_child);
+    in_child(tell_of_child);
     return NULL;
 }
 

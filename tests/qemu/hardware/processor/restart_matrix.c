@@ -24,7 +24,7 @@ enum {
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
 /* Machine code that is only copied, so it is assembled among the constants. */
-struct extent {
+struct piece {
     const char *name;
     const uint8_t *first, *end;
     bool may_straddle; /* its operand may cross the boundary of a page */
@@ -37,7 +37,7 @@ struct extent {
                          "8: .intel_syntax noprefix\n" code "\n.att_syntax\n"   \
                          "9: .popsection\nlea 8b(%%rip), %0; lea 9b(%%rip), %1" \
                          : "=r"(first), "=r"(end));                             \
-        (struct extent){label, first, end, straddles};                          \
+        (struct piece){label, first, end, straddles};                           \
     })
 #define NAMED(name, code) PIECE(name, code, false)
 #define ALIGNED(code) PIECE(code, code, false)
@@ -117,22 +117,22 @@ static enum verdict judge(const uint8_t *code, bool may_straddle)
     return worst;
 }
 
-static uint8_t *append(uint8_t *at, struct extent extent)
+static uint8_t *append(uint8_t *at, struct piece piece)
 {
-    memcpy(at, extent.first, (size_t)(extent.end - extent.first));
-    return at + (extent.end - extent.first);
+    memcpy(at, piece.first, (size_t)(piece.end - piece.first));
+    return at + (piece.end - piece.first);
 }
 
 /* Write a function of one `struct state *` to `code`. */
-static void assemble(uint8_t *code, struct extent setter, bool jumps, struct extent writer)
+static void assemble(uint8_t *code, struct piece setter, bool jumps, struct piece writer)
 {
-    const struct extent prologue = NAMED(
+    const struct piece prologue = NAMED(
         "", "push rbx; push rbp; mov r8, rdi; mov rax, [r8]; mov rdx, [r8+8]; mov rcx, [r8+16];"
             "mov rbx, [r8+24]; mov rdi, [r8+32]; mov rsi, [r8+40]; fninit; fild qword ptr [r8];"
             "fldpi; movdqu xmm0, [r8]; pcmpeqb xmm1, xmm1; movq xmm2, rax; movq xmm3, rdx;"
             "mov r9, rbx; add r9, 77; jmp 1f; 1:");
-    const struct extent jump = NAMED("", "jmp 1f; 1:");
-    const struct extent epilogue =
+    const struct piece jump = NAMED("", "jmp 1f; 1:");
+    const struct piece epilogue =
         NAMED("", "pushfq; pop qword ptr [r8+56]; mov [r8], rax; mov [r8+8], rdx; mov [r8+16], rcx;"
                   "mov [r8+24], rbx; mov [r8+32], rdi; mov [r8+40], rsi; fnstsw [r8+48]; fninit;"
                   "pop rbp; pop rbx; ret");
@@ -149,9 +149,9 @@ static uint8_t *map(size_t bytes)
 }
 
 /* Run `writer` behind each setter, without and with a jump, and count the verdicts. */
-static void check_writer(struct extent writer, unsigned counts[VERDICTS])
+static void check_writer(struct piece writer, unsigned counts[VERDICTS])
 {
-    const struct extent setters[] = {
+    const struct piece setters[] = {
         NAMED("test", "test rax, rax"),
         NAMED("cmp", "cmp rax, rdx"),
         NAMED("add", "add rax, rdx"),
@@ -196,7 +196,7 @@ static void handle_faults(void)
 int main(void)
 {
     /* clang-format off */
-    const struct extent writers[] = {
+    const struct piece writers[] = {
         SET("o"), SET("no"), SET("b"), SET("ae"), SET("e"), SET("ne"), SET("be"), SET("a"),
         SET("s"), SET("ns"), SET("p"), SET("np"), SET("l"), SET("ge"), SET("le"), SET("g"),
         ANY("mov [rdi], rdx"), ANY("add [rdi], rdx"), ANY("adc [rdi], rdx"), ANY("sub [rdi], edx"),
