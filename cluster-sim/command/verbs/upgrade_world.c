@@ -90,11 +90,13 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
         TRY(upgrade_control(cluster, status));
     }
     const bool serves_page = look.python >= PYTHON_THERE && look.screen != SCREEN_UNTOLD;
+    /* Free memory includes the share that is reserved for programs, which files cannot use. */
+    const unsigned needed_mib = PAGE_FREE_MIB + cluster->world_memory_mib / 16;
     if (serves_page &&
-        (look.free_bytes >> 20 < PAGE_FREE_MIB || upgrade_page(cluster) != OUTCOME_OK)) {
-        progress("warning: the desktop's page is not updated; that needs %d MiB free in the world, "
+        (look.free_bytes >> 20 < needed_mib || upgrade_page(cluster) != OUTCOME_OK)) {
+        progress("warning: the desktop's page is not updated; that needs %u MiB free in the world, "
                  "and a writable /usr/lib/eidolon; then: %s upgrade %s",
-                 PAGE_FREE_MIB, command_name(), cluster->shown);
+                 needed_mib, command_name(), cluster->shown);
     }
     return add_python(cluster, &look);
 }
