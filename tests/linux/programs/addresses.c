@@ -40,7 +40,7 @@ static void places(int file)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     int ends[2], file = open("file", O_CREAT | O_RDWR, 0644);
     both("a file", file);
     places(file);

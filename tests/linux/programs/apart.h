@@ -23,7 +23,7 @@ static inline void go_apart(void)
 static inline const char *enter_memory(void)
 {
     go_apart();
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     if (mount("own", folder, "tmpfs", 0, "mode=755") != 0 || chdir(folder) != 0)
         exit(1);
     return folder;

@@ -28,7 +28,7 @@ static void list(const char *path)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     int file = open("file", O_CREAT | O_RDWR, 0644);
     SAY(symlink("file", "link"));
     SAY(setxattr("file", "user.one", "value", 5, 0));

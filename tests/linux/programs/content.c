@@ -195,7 +195,7 @@ static void too_long(void)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     memset(page, 'p', sizeof page);
     holes();
     reserved();

@@ -105,7 +105,7 @@ static void names(void)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     const int file = open("file", O_CREAT | O_RDWR, 0600), counter = eventfd(0, 0);
     uint64_t value = 3;
     const struct iovec twice[] = {{&value, 8}, {&value, 8}};

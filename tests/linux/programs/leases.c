@@ -17,7 +17,7 @@ static void await_notice(int file)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     const int writer = creat("file", 0600), file = open("file", O_RDONLY);
     (void)sigaddset(&notices, SIGUSR1);
     (void)sigprocmask(SIG_BLOCK, &notices, NULL);

@@ -97,7 +97,7 @@ static void of_files(void)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     file = open("file", O_CREAT | O_RDWR, 0644);
     ranges();
     circle();

@@ -18,7 +18,7 @@ static int set_from(gid_t first, unsigned count)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     const int file = open("file", O_CREAT | O_RDWR, 0600);
     gid_t ids[COUNT];
     SAY(fchown(file, 1000, 0));

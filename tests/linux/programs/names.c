@@ -188,7 +188,7 @@ static void bad_addresses(void)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     umask(022);
     folders();
     hard_links();

@@ -114,7 +114,7 @@ static void of_own(void)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     as_root();
     umask(0);
     make("secret", 0600, 0);

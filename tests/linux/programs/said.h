@@ -30,7 +30,7 @@ static inline int remove_one(const char *path, const struct stat *told, int kind
 }
 
 /* Work in a new folder, which is gone with all that is in it when the program has ended its work. */
-static inline const char *enter_folder(void)
+static inline const char *enter_directory(void)
 {
     static char folder[] = "/tmp/said-XXXXXX";
     if (mkdtemp(folder) == NULL || chdir(folder) != 0)

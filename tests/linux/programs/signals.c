@@ -297,7 +297,7 @@ static void behind_an_error(void)
 }
 
 /* A process's folder in /proc stands for it, and no other folder does. */
-static void by_folder(void)
+static void by_directory(void)
 {
     int own = open("/proc/self", O_DIRECTORY), other = open("/proc", O_DIRECTORY);
     handle(SIGUSR1, note, 0);
@@ -318,7 +318,7 @@ int main(void)
     suspended();
     to_threads();
     behind_an_error();
-    by_folder();
+    by_directory();
     errors();
     return 0;
 }

@@ -83,7 +83,7 @@ static void watch_thread(void)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     struct stat state;
     SAY(futex(&lock, FUTEX_WAIT_REQUEUE_PI, 0, 0, &lock));
     SAY(futex(&condition, FUTEX_WAIT_REQUEUE_PI, 1, 0, &lock));

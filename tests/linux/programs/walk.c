@@ -64,7 +64,7 @@ static int note(const char *path, const struct stat *told, int kind, struct FTW 
 
 int main(int arguments, char **words)
 {
-    const char *folder = arguments > 1 ? NULL : enter_folder();
+    const char *folder = arguments > 1 ? NULL : enter_directory();
     umask(0);
     if (folder == NULL && chdir(words[1]) != 0)
         return 1;

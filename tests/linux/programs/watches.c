@@ -25,7 +25,7 @@ static void tell(const char *after)
 
 int main(void)
 {
-    const char *folder = enter_folder();
+    const char *folder = enter_directory();
     char byte;
     watcher = inotify_init1(IN_NONBLOCK);
     mkdir("watched", 0755);

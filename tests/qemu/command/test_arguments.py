@@ -117,7 +117,7 @@ ARGUMENTS = {
     "world acknowledge": {},
     "world reset": {},
     "world renew": {"--system": "DIR --back --system small => leave --system",
-                    "--memory": "DIR --memory 0 => not 0", "--yes": "renewal all_objects_come",
+                    "--memory": "DIR --memory 0 => not 0", "--yes": "migration all_objects_come",
                     "--back": "DIR --back --memory 256 => --back brings"},
     "node stop": NODE,
     "node start": NODE,
