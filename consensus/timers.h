@@ -1,18 +1,21 @@
 /* Adaptive Raft timers: the election timeout follows the measured delay of heartbeats.
  *
- * The default configuration suits a busy machine. Under load the leader sends heartbeats faster,
- * and followers measure their delay. Capped at the configured value, the timeout is the longer of:
+ * The default configuration suits a busy machine. While the log grows, the leader sends heartbeats
+ * faster, and followers measure their delay. Capped at the configured value, the timeout is the
+ * longer of:
  *   - the heartbeat interval + TIMERS_STALL_MS + twice the longest delay of the last seconds;
  *   - twice the sum of the interval and the longest delay of the last minute. Delays just after a
  *     start or an election are left out, because they do not recur. A silence that deposed a live
  *     leader counts double.
  * A node without measurements uses the configured timeout. If it has joined a running cluster, it
- * trusts the measurements of the others, and supports their candidacy early.
+ * votes for another candidate after a shorter silence (timers_support_ms), since that one has
+ * measured.
  * While the log is idle, the configured interval applies, so that nodes can sleep. Each node
  * detects that itself; followers do so first, to avoid false timeouts.
  * Timers that the user has set do not adapt (boot_config_adapts).
  *
- * All times are those of consensus/awake.h. Safety never depends on a timer. */
+ * Times come from a clock that pauses while this node is stalled (consensus/awake.h). Safety never
+ * depends on a timer. */
 #ifndef EIDOLON_CONSENSUS_TIMERS_H
 #define EIDOLON_CONSENSUS_TIMERS_H
 
@@ -22,12 +25,13 @@
 #include "include/boot_config.h"
 
 enum {
-    /* The heartbeat interval under load, if the timers adapt. */
+    /* The heartbeat interval while the log grows, if the timers adapt. */
     TIMERS_HEARTBEAT_MS = 15,
     /* The log is idle after this long without an entry. */
     TIMERS_QUIET_MS_LEADER = 3000,
     TIMERS_QUIET_MS_FOLLOWER = 2000,
-    /* The shortest timeout: four heartbeats. */
+    /* The minimum of timers_support_ms: four heartbeats. An adapted election timeout is at least
+     * TIMERS_HEARTBEAT_MS + TIMERS_STALL_MS. */
     TIMERS_ELECTION_MS_MIN = 60,
     /* A leader may stall so long without warning. Emulated nodes stall for 10 to 30 ms on a quiet
      * machine, and for twice that on a busy one. */

@@ -5,9 +5,11 @@
  *
  * The signal ends the whole process, as by default, if the interpreter cannot be trusted to
  * continue: it came from another process, or in the first thread, or during a garbage collection;
- * the lock of malloc is held; or the recovery itself fails. The Linux layer then keeps a restore
- * point (objects/world/python/loss.h). A stack overflow in such a place gets some more stack first,
- * so that it recurs in a harmless one. */
+ * the lock of malloc is held; or the recovery itself fails. The Linux layer then takes a restore
+ * point before it frees the process (objects/world/python/loss.h).
+ *
+ * A thread that overflows its stack in libc, in a collection, or while it takes or drops the GIL
+ * gets some more stack, so that it overflows again where recovery is safe. */
 #ifndef OBJECTS_PYTHON_CRASHES_H
 #define OBJECTS_PYTHON_CRASHES_H
 

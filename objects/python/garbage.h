@@ -6,8 +6,9 @@
  *
  *   - when three quarters of the memory that was free after the last one is used;
  *   - after an allocation fails;
- *   - when a program has ended and much has changed, unless that would delay a control loop or a
- *     busy session.
+ *   - when a session's program has ended and the old generation has grown by a quarter, unless a
+ *     thread waits for the GIL or has priority for it, as a control loop does (lock.h).
+ *     Low memory then causes one, too.
  *
  * No work is done without allocation. See limits.h. */
 #ifndef OBJECTS_PYTHON_GARBAGE_H
@@ -29,7 +30,8 @@ PyObject *garbage_tidy(PyObject *module, PyObject *none);
 
 /* Is the calling thread inside a collection? Async-signal-safe. */
 bool garbage_is_collecting_here(void);
-/* Suspend collection for CRASH_CALM_OBJECTS allocations after this one. Async-signal-safe. */
+/* Start no further collection until CRASH_CALM_OBJECTS objects are allocated, so that a stack
+ * overflow inside the current one recurs outside it (crashes.h). Async-signal-safe. */
 void garbage_postpone(void);
 
 #endif

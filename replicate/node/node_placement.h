@@ -2,7 +2,7 @@
  *
  *   the leader                       hands the world over
  *   has a slow or silent disk        at once
- *   has lost the gateway             once the target has had 3 answers in a row
+ *   cannot reach the IP gateway      once that has answered 3 of the target's ARP probes in a row
  *   is far from a majority           once the target has been much nearer for 30 s
  *
  * A healthy leader never does, so the world does not move back. Each move for gateway or distance
@@ -17,16 +17,18 @@
 struct node;
 
 struct node_placement {
-    uint64_t looked_ns, looked_bytes; /* the last look, and the traffic with peers until then */
-    uint64_t far_ns;                  /* for how long a nearer voter has been there */
-    bool is_chosen;                   /* although it was far */
+    /* time of the last periodic check; bytes sent to peers by then */
+    uint64_t looked_ns, looked_bytes;
+    uint64_t far_ns; /* for how long a nearer voter has been there */
+    bool is_chosen;  /* although it was far */
     unsigned relapses;
     uint64_t relapsed_ns;
     uint64_t retry_ns; /* no handover begins before this */
 };
 
-/* The best voter to hand the world to: by gateway, steady link, round trip, and length of its log.
- * It has its image and a healthy disk. 0: there is none. */
+/* The best voter to hand the world to. It must have a healthy disk and a nearly current copy of the
+ * world. Preferred, in order: it reaches the gateway, its link does not flap, it is near a
+ * majority, its log is longest. 0: there is none. */
 unsigned node_best_target(const struct node *node);
 
 /* The owner has moved the world here: the request `stay` of include/management.h. */

@@ -1,6 +1,6 @@
 /* Reads or writes a node's page store with the nodes' own code (replicate/store/store.h).
  *
- * It implements only the disk of include/machine.h, on an image file. So a backup verifies blocks
+ * It implements only the disk of include/machine.h, on a disk file. So a backup verifies blocks
  * as a node does, and a restore writes what a node would have written. */
 #ifndef EIDOLON_COMMAND_STORE_FILE_H
 #define EIDOLON_COMMAND_STORE_FILE_H
@@ -34,11 +34,12 @@ MUST_CHECK enum status store_file_read(struct store_file **out, const struct sto
  * again. The disks of a cluster begin as equal copies, and each block is verified as always. */
 void store_file_use_mirror(struct store_file *file, struct store_file *mirror);
 
-/* Whether a read of a bad sector fails with IO_ERROR. At first it gives zeros. */
+/* Set whether a read of a bad sector fails with IO_ERROR. By default it returns zeros. */
 void store_file_fail_bad_sectors(struct store_file *file, bool fails);
 /* How many reads of its source have failed so far. */
 uint64_t store_file_failed_reads(const struct store_file *file);
-/* Is its record, its table or the root of its map damaged (replicate/store/store_rescue.h)? */
+/* Did it open only through replicate/store/store_rescue.h? Then the checkpoint's record (registers
+ * and metadata), the table of restore points or the root of the page map is damaged. */
 bool store_file_is_damaged(const struct store_file *file);
 /* Has the disk become unreachable? Then all further reads fail. */
 bool store_file_is_cut_off(const struct store_file *file);
@@ -47,17 +48,20 @@ bool store_file_is_cut_off(const struct store_file *file);
 MUST_CHECK enum status store_file_write(struct store_file **out, const char *path,
                                         const struct boot_config *boot);
 
-/* Make the store ready for an import. IO_ERROR. */
+/* Finish the store's background work, so that store_import_page can add pages. IO_ERROR. */
 MUST_CHECK enum status store_file_prepare(struct store_file *file);
 
-/* Pin a restore point in place of the checkpoint. NOT_FOUND, CORRUPT: as store_moment_load. */
+/* Pin a restore point: select it as the state to read (replicate/store/store_transfer.h). By
+ * default the checkpoint, the latest stored state, is pinned. NOT_FOUND, CORRUPT: as
+ * store_moment_load. */
 MUST_CHECK enum status store_file_pin_restore_point(struct store_file *file, uint32_t number);
 
-/* The pinned image's sums. `checks` is valid only if its record's `checks_epoch` says so. */
+/* The sums of the pinned state's page hashes (`digest`) and page checksums (`checks`). `checks` is
+ * valid only if `checks_epoch` is that state's epoch (replicate/world/world_record.h). */
 struct image_sums store_file_pinned_sums(const struct store_file *file);
 
-/* Mirror all further writes to another node's initial disk. Images are numbered from 0, in the
- * order of addition. Returns 0 or an errno value. */
+/* Mirror all further writes to another node's initial disk file. The files are numbered from 0, in
+ * the order of addition. Returns 0 or an errno value. */
 MUST_CHECK int store_file_add_image(struct store_file *file, const char *path);
 
 /* The cluster's encryption keys. */
@@ -75,7 +79,7 @@ enum { STORE_FILE_HEAD_BYTES = 2 * DISK_BLOCK_BYTES };
 void store_file_head(const struct store_file *file, unsigned node, uint64_t incarnation,
                      uint8_t head[STORE_FILE_HEAD_BYTES]);
 
-/* Write those superblocks to an image, and sync it. Returns 0 or an errno value. */
+/* Write those superblocks to disk file number `image`, and sync it. Returns 0 or an errno value. */
 MUST_CHECK int store_file_finish(const struct store_file *file, unsigned image, unsigned node,
                                  uint64_t incarnation);
 

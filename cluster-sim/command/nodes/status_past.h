@@ -21,7 +21,9 @@ struct node_past {
     uint64_t memory_used, memory_bytes; /* of the world */
     uint64_t memory_room;               /* the node's capacity for it; 0: not reported */
     uint64_t disk_bytes, free_bytes;    /* disk used (0: not reported); free in its page store */
-    unsigned lost_points, oldest_lost;  /* named and undo points on no disk; the first's number */
+    /* How many restore points are on no disk, and the oldest one's number. Counts only named ones
+     * and undo points, which are taken before a rewind, upgrade or the like (docs/history.md). */
+    unsigned lost_points, oldest_lost;
 };
 
 /* Parse a line of a node's `status` (include/management.h). Unrelated lines are ignored. */

@@ -5,17 +5,21 @@
 #include "cluster-sim/command/state/cluster.h"
 
 #define SYSTEM_FILE "system.tar"
-#define SETTINGS_FILE "system.settings"      /* in the cluster's directory */
-#define SETTINGS_RENAME_FILE "system.rename" /* a tar with a clone's name, until it is applied */
-#define COMPOSE_LOCK_FILE "compose.lock"     /* held by `up` and `down` */
-#define COMPOSE_FORWARDS_FILE "compose.forwards" /* the persistent forwards that `up` made */
+#define SETTINGS_FILE "system.settings" /* in the cluster's directory */
+/* A tar that sets a cloned world's hostname. `start` unpacks it there, then deletes it. */
+#define SETTINGS_RENAME_FILE "system.rename"
+#define COMPOSE_LOCK_FILE "compose.lock" /* held by `up` and `down` */
+/* Lists the persistent port forwards that `eidolon up` made for Compose services. */
+#define COMPOSE_FORWARDS_FILE "compose.forwards"
 #define ERASED_DISK_FILE "disk.img.erased" /* in nodeN: the last disk that `lose-disk` replaced */
 
-/* The name of a node's bundle in the cluster's directory: HOST.node. Returns `name`. */
+/* The name of a node's bundle, the file that installs it on its host (disks/bundle.h): HOST.node,
+ * in the cluster's directory. Returns `name`. */
 const char *bundle_name(const struct cluster *cluster, unsigned node,
                         char name[COMMAND_HOST_NAME_BYTES_MAX + 8]);
 
-/* Keep the file `path` as SYSTEM_FILE in the working directory. Returns 0 or an errno value. */
+/* Copy or link `path`, the tar of the world's root file system, to SYSTEM_FILE in the working
+ * directory. Returns 0 or an errno value. */
 MUST_CHECK int system_file_keep(const char *path);
 
 /* Make that durable. Returns 0 or an errno value. */

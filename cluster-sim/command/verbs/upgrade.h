@@ -2,9 +2,9 @@
  *
  * Nodes restart with the new kernel one at a time (rolling.h); one that is already down goes first.
  * The only state is which kernel each node runs, so the next call resumes an interrupted upgrade.
- * If a node stays unhealthy, all roll back to DIR/kernel.before. The background process keeps
- * running, with its connections; if it is of release 0.2.0, each node gets a guard
- * (nodes/guard.h). */
+ * If a node stays unhealthy, all roll back to DIR/kernel.before. The cluster's background process
+ * (its switch and port forwards, network/background.h) keeps running, with its connections; that of
+ * release 0.2.0 lacks an access check, so each node then gets a packet filter (nodes/guard.h). */
 #ifndef EIDOLON_COMMAND_UPGRADE_H
 #define EIDOLON_COMMAND_UPGRADE_H
 
@@ -12,7 +12,8 @@
 
 /* Upgrade all nodes to the kernel `named`, a path as the caller sees it; NULL: this command's.
  * FAILED: rolled back, refused without a change, or interrupted. NO_QUORUM: the cluster is stopped,
- * or too few nodes run. DEGRADED: it stayed unhealthy beforehand, or is so now. All reported. */
+ * or too few nodes run. DEGRADED: the wait for a healthy cluster timed out, or a node is unhealthy
+ * and no rollback fixed it. All reported. */
 MUST_CHECK enum outcome upgrade_cluster(struct cluster *cluster, const char *named);
 
 #endif

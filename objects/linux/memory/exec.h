@@ -8,8 +8,9 @@ struct inode;
 struct process;
 struct registers;
 
-/* An exec by the Linux layer itself: loads `inode`, or `path` if that is NULL, and sets the initial
- * `registers`. Returns 0 or -errno; after an error the process is unchanged or exiting. */
+/* Starts a program without a system call, like Linux's kernel_execve: loads `inode`, or `path` if
+ * that is NULL, and sets the initial `registers`. Returns 0 or -errno; after an error the process
+ * is unchanged or exiting. */
 int64_t exec_load(struct process *process, struct inode *inode, const char *path,
                   const char *const *arguments, const char *const *environment,
                   struct registers *registers);

@@ -18,10 +18,12 @@ void frames_init(uint64_t base, uint64_t end);
 /* Extends the memory to `end`. False: the increase is too small to yield any frame. */
 bool frames_grow(uint64_t end);
 
-/* Allocates contiguous zeroed frames for a file, with one reference each. 0: no room; the last
- * frames are kept for programs. May move other pages (compaction.h). */
+/* Allocates contiguous zeroed frames for a file, with one reference each. 0: no room; besides
+ * root's reserve, files leave a share free for programs (FRAMES_KEPT_SHARE). May move other pages
+ * (compaction.h). */
 uint64_t frames_take(uint64_t count);
-/* As frames_take, but never in the far window: for stacks and buffers of kernel calls. */
+/* As frames_take, for stacks and buffers of kernel calls. Most of those calls reject the far
+ * window, the memory beyond ABI_NEAR_BYTES (include/abi_paging.h), so this avoids it. */
 uint64_t frames_take_near(uint64_t count);
 /* Allocates an unmovable frame. It comes from the top, so that it splits no run. */
 uint64_t frames_take_pinned(void);
@@ -33,7 +35,7 @@ uint64_t frames_take_some(uint64_t *count);
 void frame_share(uint64_t frame);
 bool frame_is_shared(uint64_t frame);
 uint32_t frame_user_count(uint64_t frame);
-/* The address of the reference count, for a probe. */
+/* The address of the reference count, to test whether it is in the node's RAM (paging_probe). */
 const void *frame_count_address(uint64_t frame);
 bool frame_is_reserved(uint64_t frame);
 /* Drops one reference to each. */
@@ -58,11 +60,11 @@ uint64_t frames_longest_run(void);
 enum frame_visit { VISIT_CONTINUE, VISIT_SKIP, VISIT_STOP };
 typedef enum frame_visit frame_visitor(uint64_t *frame, bool is_table, bool is_pinned);
 
-/* For the sweep, the world's memory is divided into sections. */
+/* Free frames are discarded in the background (sweep.h), one section of memory at a time. */
 #define FRAMES_SECTION_BYTES (4ull << 20)
 uint64_t frames_section_count(void);
-/* Discards the section's free frames, and adds their number to *discarded. False: its counts are
- * not resident, and their read has begun. */
+/* Has the kernel drop the contents of the section's free frames, like MADV_DONTNEED, and adds their
+ * number to *discarded. False: its reference counts are being paged in; call again later. */
 bool frames_discard_section(uint64_t section, uint64_t *discarded);
 
 uint64_t frames_free(void);

@@ -15,7 +15,8 @@ struct elf_image {
 };
 
 /* Validates the file; the functions below rely on it. 0; -ENOEXEC: not an executable for this
- * machine; -ENOMEM: its fixed addresses collide with the world's own memory. */
+ * machine; -ENOMEM: its fixed addresses collide with [ABI_WORLD_BASE, ABI_OWN_END), where the Linux
+ * layer and its page frames are mapped (include/abi.h). */
 int64_t image_check(const struct inode *inode);
 
 /* Reads PT_INTERP; an empty path: none. 0 or -ENOEXEC. */
@@ -24,8 +25,8 @@ int64_t image_loader(const struct inode *inode, char *path, size_t bytes_max);
 /* Whether PT_GNU_STACK asks for an executable stack. */
 bool image_executes_stack(const struct inode *inode);
 
-/* Maps it into the entered space, at `from` if it is position-independent. 0; -ENOMEM; -EINVAL:
- * inconsistent headers. */
+/* Maps it into `space`, which must be the current address space (space_enter), at `from` if it is
+ * position-independent. 0; -ENOMEM; -EINVAL: inconsistent headers. */
 int64_t image_map(struct space *space, struct inode *inode, uint64_t from, struct elf_image *image);
 
 #endif

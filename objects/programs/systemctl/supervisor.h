@@ -1,6 +1,6 @@
 /* A service's supervisor: one process that starts it, logs its output, and restarts it when it
- * exits (systemd.service(5)). While the service runs, it sleeps without a timeout (IDLE).
- * SIGTERM makes it stop the service and exit.
+ * exits (systemd.service(5)). While the service runs, it sleeps without a timeout, so that an idle
+ * world stays idle. SIGTERM makes it stop the service and exit.
  *
  * | phase   | the supervisor                               | then                                |
  * |---------|----------------------------------------------|-------------------------------------|
@@ -26,8 +26,9 @@ bool keeper_begin(const char *name);
 /* Stops the service's supervisor, if any, and waits for it. */
 void keeper_end(const char *name);
 
-/* The main function when invoked as SERVICES_SUPERVISOR. `takes_over`: it replaces its parent
- * (handover.h). Returns the exit code. */
+/* The main function when this binary runs under the name SERVICES_SUPERVISOR. `takes_over`: it
+ * replaces its parent, a supervisor that runs an older binary (handover.h). Returns the exit
+ * code. */
 int supervisor_main(bool takes_over);
 
 #endif

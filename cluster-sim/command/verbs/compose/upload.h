@@ -1,5 +1,6 @@
 /* Files for a world, collected as tar archives on this machine and sent when all are there. Paths
- * are relative to the store, or absolute. Errors: rootfs/scratch.h. */
+ * are absolute, or relative to the world's directory CONTAINER_STORE (include/container_store.h). A
+ * returned string is an error text; NULL: success. */
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_UPLOAD_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_UPLOAD_H
 
@@ -9,9 +10,9 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "include/container_network.h"
 
-/* Zeros are an empty one. */
+/* Initialize it to zeros. */
 struct upload {
-    struct stretch tars[BRIDGE_HOST_LAST + 1]; /* one ends behind each image */
+    struct stretch tars[BRIDGE_HOST_LAST + 1]; /* one per container image, one for the rest */
     size_t count;
     struct archive *writer; /* of the last one; NULL: it has ended */
     uint64_t bytes;         /* that the files take in the world */
@@ -22,10 +23,11 @@ const char *upload_add(struct upload *upload, const char *path, const struct sta
                        const char *link, struct stretch content);
 const char *upload_add_text(struct upload *upload, const char *path, const struct stat *facts,
                             const char *text, size_t bytes);
-/* What follows goes into another archive; each is bounded as a scratch file is. */
+/* Finish the current archive, as each is limited to ROOTFS_UNPACKED_MIB_MAX. The next file starts a
+ * new one. */
 const char *upload_split(struct upload *upload);
 
-/* With progress. It is empty afterwards. FAILED: reported. */
+/* Unpack the archives in the world, printing progress, and empty `upload`. FAILED: reported. */
 MUST_CHECK enum outcome upload_send(struct upload *upload, const struct cluster *cluster);
 
 /* For `facts`: a regular file of root's. */

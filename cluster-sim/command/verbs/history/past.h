@@ -36,10 +36,11 @@ struct past {
  * release adds. False: malformed. */
 MUST_CHECK bool past_parse(struct past *past, const char *answer);
 
-/* From a disk's list, which is checked. */
+/* Fill `past` from a list that was read from a node's disk and has passed moment_list_check. */
 void past_take_list(struct past *past, const struct moment_list *list);
 
-/* A letter, then letters, digits, `.`, `_` and `-`; and no word that past_find knows otherwise. */
+/* Is `text` a valid name for a restore point? It must match `[A-Za-z][A-Za-z0-9._-]*`, and be
+ * neither `last` nor `yesterday`. */
 bool past_is_name(const char *text);
 
 /* Find the restore point that `text` selects at the time `now`:
