@@ -46,10 +46,6 @@ static enum outcome do_command(const struct command *command, int count, char **
     if (!command->looks && monitor_is_here()) {
         return monitor_refuse(&cluster);
     }
-    if (command->micropython_exit != 0 &&
-        defaults_require_linux(&cluster, command->name) != OUTCOME_OK) {
-        return (enum outcome)command->micropython_exit;
-    }
     if (command->prompt && !defaults_of(&cluster)->has_prompt) {
         TRY(system_need_python(&cluster, command->name));
     }

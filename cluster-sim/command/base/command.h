@@ -22,9 +22,8 @@ struct command {
     const char *example; /* what follows `eidolon`; one line */
 
     const struct command_option *deadline; /* the option that limits its run time, or NULL */
-    int micropython_exit; /* the exit status with which it refuses a MicroPython world; 0: none */
-    bool prompt;          /* it needs Python, which not every Linux world has */
-    bool looks;           /* read-only, so allowed with the monitor's key (monitor.h) */
+    bool prompt;                           /* it needs Python, which not every Linux world has */
+    bool looks; /* read-only, so allowed with the monitor's key (monitor.h) */
 
     /* The handler: one of these is set. All but the first get the cluster that DIR names; `node` is
      * the argument NODE. */

@@ -17,6 +17,7 @@
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
 
 const struct command_option shell_session_option = {
@@ -456,6 +457,9 @@ enum outcome shell_command(struct cluster *cluster, const struct arguments *argu
                                           .count = given ? arguments->rest_count : 2,
                                           .logs_in = !given,
                                           .decides_on_sigterm = true};
+    if (defaults_require_linux(cluster, "shell") != OUTCOME_OK) {
+        return (enum outcome)SHELL_FAILED;
+    }
     const char *session = arguments_option(arguments, &shell_session_option);
     return (enum outcome)(session == NULL ? shell_run(&program)
                                           : run_in_session(&program, session));

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/status/status_services.h"
 #include "cluster-sim/command/verbs/cold_reboot.h"
 #include "include/boot_config.h"
@@ -99,6 +100,7 @@ static enum outcome command_world_reboot(struct cluster *cluster, const struct a
     struct system_look look = {.boots = 0};
     const bool at_once = arguments_has(arguments, &force_option);
     bool has_loss = false;
+    TRY(defaults_require_linux(cluster, WHAT));
     if (arguments_has(arguments, &cold_option)) {
         TRY(cold_reboot(cluster, at_once, &has_loss));
     } else {
@@ -130,6 +132,5 @@ const struct command cmd_world_reboot = {
         "read, and then exits with 3. If it is interrupted, run it again.",
     .options = {&force_option, &cold_option},
     .example = "world reboot demo",
-    .micropython_exit = OUTCOME_FAILED,
     .with = command_world_reboot,
 };

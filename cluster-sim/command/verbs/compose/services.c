@@ -231,6 +231,5 @@ const struct command cmd_shell = {
                "is the program's, or 255 if the world was not reached.",
     .options = {&shell_session_option, &service_option, &user_option},
     .example = "shell demo -- ls -l /etc",
-    .micropython_exit = SHELL_FAILED,
     .with = run_shell,
 };
