@@ -6,7 +6,7 @@
  *   is far from a majority           once the target has been much nearer for 30 s
  *
  * A healthy leader never does, so the world does not move back. Each move for gateway or distance
- * doubles the two numbers on that node, and each hour without one halves them. A node that the owner
+ * doubles both numbers on that node, and each hour without one halves them. A node that the owner
  * has chosen although it was far keeps the world. */
 #ifndef EIDOLON_REPLICATE_NODE_PLACEMENT_H
 #define EIDOLON_REPLICATE_NODE_PLACEMENT_H

@@ -70,7 +70,7 @@ struct node_ops {
     bool (*find_kernel)(const struct cluster_status *status, unsigned node, char path[PATH_MAX]);
     /* Let the node, which is down, take `cluster->kernel` at its next start. */
     enum outcome (*give_kernel)(const struct cluster *cluster, unsigned node);
-    /* Replace the files of all nodes but the `absent` ones with those of MIGRATION_NEXT (swap.h). */
+    /* Replace the files of all but the `absent` nodes with those of MIGRATION_NEXT (swap.h). */
     enum outcome (*replace_all)(const struct cluster *cluster,
                                 const bool absent[COMMAND_NODES_MAX + 1]);
 

@@ -11,7 +11,7 @@
 MUST_CHECK enum outcome rootfs_prepare(const struct arguments *arguments,
                                        struct create_options *options);
 
-/* The same for the small system with Python, whatever the sizes are. `options` has its directory. */
+/* The same for the small system with Python, of any size. `options` has its directory. */
 MUST_CHECK enum outcome rootfs_prepare_small(struct create_options *options);
 
 extern const struct command_option create_size_option, create_memory_option,

@@ -1,4 +1,4 @@
-/* The file `node`, which marks a host's directory for one node (agent/node_directory.h). All functions
+/* The file `node` marks a host's directory for one node (agent/node_directory.h). All functions
  * work in that directory. */
 #ifndef EIDOLON_COMMAND_STATE_NODE_IDENTITY_H
 #define EIDOLON_COMMAND_STATE_NODE_IDENTITY_H

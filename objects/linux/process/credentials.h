@@ -46,7 +46,7 @@ bool credentials_has_group(const struct credentials *cred, uint32_t group);
 int64_t credentials_permit(const struct credentials *cred, const struct inode *inode,
                            unsigned wanted);
 bool credentials_own_inode(const struct inode *inode);
-/* Whether the current task may see another's memory and files, by its own ids REAL or FILE_SYSTEM. */
+/* Whether the current task may see another's memory and files, by its ids REAL or FILE_SYSTEM. */
 bool credentials_may_ptrace(const struct credentials *other, unsigned by);
 /* Whether all real, effective and saved ids of `other` are the current task's ids `by`. */
 bool credentials_is_same_user(const struct credentials *other, unsigned by);

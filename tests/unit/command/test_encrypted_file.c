@@ -1,4 +1,4 @@
-/* A file that only a passphrase opens (cluster-sim/command/disks/encrypted_file.h): whatever is done to it, nobody
+/* A file that only a passphrase opens (disks/encrypted_file.h): whatever is done to it, nobody
  * reads from it what was not written. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* What an old world tells of its objects (cluster-sim/command/legacy/migration_words.h), also where it is no such
+/* What an old world tells of its objects (legacy/migration_words.h), also where it is no such
  * thing. */
 #include <setjmp.h>
 #include <stdarg.h>
