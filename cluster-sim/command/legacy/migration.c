@@ -311,6 +311,7 @@ static enum outcome start_again(struct cluster *cluster)
 {
     static struct cluster before;
     before = *cluster;
+    deadline_extend(DEADLINE_CHANGE_S); /* the interrupted step may have used it up */
     enum outcome outcome = cluster_enter(cluster, before.directory);
     text_copy(cluster->shown, sizeof cluster->shown, before.shown);
     return outcome == OUTCOME_OK ? start_cluster(cluster, START_WHILE_PROGRESS, migration_afresh)
