@@ -108,6 +108,7 @@ class Terminal(BrowserTest):
 
 class Messages(BrowserTest):
     def test_fragments_that_are_too_long_together_end_their_socket(self):
+        self.enter()
         socket = self.open("/ws")
         socket.send(TEXT, b" " * 20000, last=False)
         socket.send(0, b" " * 13000)
