@@ -43,7 +43,7 @@ class Releases:
         self.before_going_back(cluster)
         cluster.command("history", "drop", "mine")
         self.assertExit(cluster.try_command(*back, timeout_s=600), OK)
-        self.assertExit(cluster.try_command("history"), FAILED, "keeps no restore points", "upgrade")
+        self.assertExit(cluster.try_command("history"), FAILED, "no restore points", "upgrade")
         self.assertWhole(cluster)
 
     def before_going_back(self, cluster):
@@ -61,7 +61,7 @@ class OneOfSecondRelease(Releases, unittest.TestCase):
             kernel = file.read()
         with open(other, "wb") as file:
             file.write(kernel + b"\0")
-        self.assertExit(cluster.try_command("upgrade", "--to", other), OK, "is kept as restore point")
+        self.assertExit(cluster.try_command("upgrade", "--to", other), OK, "kept as restore point")
         self.assertEqual([moment["kind"] for moment in cluster.moments()],
                          ["named", "rewind", "upgrade"])
 

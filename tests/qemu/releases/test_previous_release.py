@@ -121,7 +121,7 @@ class Upgrade:
 
     def update_linux_layer(self, cluster):
         """`upgrade` also succeeds if the new code refuses the world's state. So ask the world:
-        `x 1` says that it runs its kernel's code already (objects/world/port/port_live_update.c)."""
+        `x 1` says that it runs its kernel's code already (port_live_update.c)."""
         said = cluster.command("upgrade", timeout_s=UPGRADE_S)
         with contextlib.closing(cluster.connect("renew")) as world:
             world.wait_for("p 1\n")
