@@ -23,6 +23,8 @@ CUT = ("world_defect", "__stack_chk_fail", "world_check_failed", "process_contin
        "resume_after_exit")
 # Their pointer is a frame_visitor, and compaction.c has the only one.
 FRAME_WALKERS, FRAME_VISITOR = ("visit_table", "visit_below"), "visit"
+# Hooks of entry/subsystems.h, each with its only caller.
+HOOKS = {"populate_tree": "devices_init"}
 
 
 class Function:
@@ -63,6 +65,10 @@ class Image:
         self.targets = [address for address, source in zip(taken, sources)
                         if re.search("objects/(linux|network)/|lwip", source)
                         and not re.match("linux_|entry_|task_begin", self.functions[address].name)]
+        addresses = {function.name: address for address, function in self.functions.items()}
+        for hook, caller in HOOKS.items():
+            self.targets.remove(addresses[hook])
+            self.functions[addresses[caller]].callees.add(addresses[hook])
 
     @functools.cache
     def deepest(self, address, pointer_calls):
