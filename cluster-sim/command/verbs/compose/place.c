@@ -32,7 +32,7 @@ const struct command_option up_accel_option = {
 
 static const struct command_option *const create_options[] = {
     &up_size_option, &up_memory_option, &up_nodes_option, &up_cpu_option, &up_accel_option};
-enum { CREATE_OPTIONS = sizeof create_options / sizeof *create_options };
+enum { CREATE_OPTIONS = sizeof create_options / sizeof(void *) };
 
 static enum outcome refuse_legacy(struct cluster *cluster)
 {
