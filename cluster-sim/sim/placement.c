@@ -98,6 +98,7 @@ static void try_flapping_link(struct sim *sim)
         sim_crash(&sim->nodes[2], SIM_SECOND);
         script_await_health(sim);
     }
+    script_pass_ms(sim, 3000); /* health does not imply that two followers have reconnected */
     for (unsigned turn = 0; turn < LINK_FLAPS; turn++) {
         script_expect_no_status(&sim->nodes[1], "flapping");
         sim_cut(sim, 1, 2, SIM_SECOND);
