@@ -19,7 +19,7 @@
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/history/history.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
-#include "cluster-sim/command/verbs/history/objects.h"
+#include "cluster-sim/command/verbs/objects/restore.h"
 #include "objects/world/services/places.h"
 
 #define WHAT "world reboot --cold"

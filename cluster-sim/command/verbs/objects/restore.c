@@ -1,4 +1,4 @@
-#include "cluster-sim/command/verbs/history/objects.h"
+#include "cluster-sim/command/verbs/objects/restore.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -30,7 +30,7 @@ enum {
 };
 
 __asm__(".section .rodata\n"
-        "objects_source: .incbin \"cluster-sim/command/verbs/history/objects.py\"\n.byte 0\n"
+        "objects_source: .incbin \"cluster-sim/command/verbs/objects/restore.py\"\n.byte 0\n"
         ".previous\n");
 extern const char objects_source[];
 

@@ -1,9 +1,9 @@
 /* `eidolon object restore`: all Python objects of a restore point come into the running world.
  *
  * Files stay as they are, and nothing of the present is overwritten. A copy of the world of then
- * exports the objects (copy.h); objects.py does the work in both worlds. Failures are reported. */
-#ifndef EIDOLON_COMMAND_HISTORY_OBJECTS_H
-#define EIDOLON_COMMAND_HISTORY_OBJECTS_H
+ * exports the objects (copy.h); restore.py does the work in both worlds. Failures are reported. */
+#ifndef EIDOLON_COMMAND_OBJECTS_RESTORE_H
+#define EIDOLON_COMMAND_OBJECTS_RESTORE_H
 
 #include "cluster-sim/command/state/cluster.h"
 

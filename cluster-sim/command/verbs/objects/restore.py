@@ -1,6 +1,6 @@
 """`object restore`: all objects of a restore point come into the present world's Python.
 
-The command (objects.c) runs this source in a copy of the restore point, where it calls `Export`,
+The command (restore.c) runs this source in a copy of the restore point, where it calls `Export`,
 and in the present, where it calls `Import`. It is part of the command because a world keeps the
 Python with which it was created.
 
