@@ -468,6 +468,8 @@ def install() -> None:
             return
         channel.answers.update(later=send_later, look=lambda: send(lambda copy: False),
                                send=lambda key: send_whole(known.get(key)), do=do_for_other)
+        channel.answers["uses_other_version"] = (
+            lambda *asked: imports.own_part("update").uses_other_version(*asked))
         channel.slow.add("do")
         channel.install()
         folders.copies = imports.shared[__name__]

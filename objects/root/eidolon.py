@@ -143,6 +143,20 @@ def resolver(address: str | None = None) -> str | None:
     return None
 
 
+# --- Classes
+
+
+def update(cls: type) -> type:
+    """Move all instances of earlier classes with this module and name to `cls`, and return it.
+
+    `cls.__upgrade__(self)`, if defined, converts each. If that raises, no instance changes."""
+    if hasattr(_sys.modules["builtins"], "Directory"):
+        _sessions_part("imports").own_part("update").update(cls)
+    else:
+        __import__("_sessions.update").update.update(cls)
+    return cls
+
+
 # --- Sessions and threads
 
 

@@ -1,4 +1,4 @@
-"""The examples of docs/python.md and docs/objects.md, typed as they stand."""
+"""The examples of the pages about Python and objects, typed as they stand."""
 import doctest
 import os
 import unittest
@@ -9,7 +9,7 @@ from world import TOP, World
 class ManualTest(unittest.TestCase):
     def test_examples_print_what_the_manual_says(self):
         examples = []
-        for name in "python.md", "objects.md":
+        for name in "python.md", "objects.md", "object-updates.md":
             with open(os.path.join(TOP, "docs", name)) as page:
                 examples += doctest.DocTestParser().get_examples(page.read())
         self.assertGreater(len(examples), 15)

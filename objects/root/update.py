@@ -1,0 +1,485 @@
+"""`eidolon.update`: moves the instances of earlier classes to a new one (docs/object-updates.md).
+
+1. `Update.attempt` does all that can fail, and records how to undo it. Ctrl-C reaches it.
+2. `Update.undo` or `Update.finish` follows, with signals deferred.
+
+It also runs in a `python3` process without sessions, so it imports none of their modules."""
+
+from __future__ import annotations
+
+import _thread
+import abc
+import collections
+import contextlib
+import dis
+import enum
+import gc
+import itertools
+import operator
+import os
+import sys
+import weakref
+from collections.abc import Iterator
+from types import CellType, CodeType, CoroutineType, FunctionType, GeneratorType, MethodType
+from typing import Any
+
+import _world
+
+from _sessions import heap, snapshot
+from _sessions.heap import MISSING, Private
+
+IMMUTABLE_TYPE = 1 << 8
+WAIT_S = 30  # for another update, and for the answer of another interpreter
+UNDO_RESERVE_BYTES = 1 << 20
+KEY_DEPTH_MAX = 8  # of an instance within a key of a dict or set
+
+set_class = vars(object)["__class__"].__set__
+set_bases = vars(type)["__bases__"].__set__
+shared = sys.modules  # this module is imported outside any session
+updating = _thread.RLock()
+installed: weakref.WeakSet[type] = weakref.WeakSet()
+retired: weakref.WeakSet[type] = weakref.WeakSet()
+
+
+def update(cls: Any) -> None:
+    if not isinstance(cls, type) or cls.__flags__ & IMMUTABLE_TYPE:
+        raise TypeError(f"update() takes a class that is written in Python, not {cls!r:.80}")
+    if cls in retired:
+        raise refusal(cls, "this version was replaced. Run its definition again to return to it")
+    if not updating.acquire(timeout=WAIT_S):
+        raise TimeoutError("another update has not ended: see eidolon.threads()")
+    try:
+        copies = shared.get("_sessions.copies")
+        if copies is not None:
+            check_other_interpreters(cls, copies)
+        records = [] if copies is None else read_records(cls, copies)
+        if len(versions(cls.__module__, cls.__qualname__)) > 1:
+            gc.unfreeze()
+            gc.collect()  # garbage must be neither converted nor a reason to fail
+            server = shared.get("_rpc.scheduler")
+            with contextlib.nullcontext() if server is None else server.paused():
+                _world.sheltered(Update(cls).run)
+            write_records(records, copies)
+    finally:
+        updating.release()
+
+
+def refusal(cls: type, reason: str) -> TypeError:
+    return TypeError(f"cannot update {cls.__qualname__}: {reason}")
+
+
+def versions(module: str, name: str) -> Private:
+    return Private(cls for cls in heap.subclasses([object])
+                   if cls.__qualname__ == name and vars(cls).get("__module__") == module)
+
+
+# --- What a class consists of
+
+
+def code_of(value: Any) -> list[CodeType]:
+    """Return the code of a method or property, with that of wrapped and nested functions."""
+    parts: list[Any] = [value.fget, value.fset, value.fdel] if type(value) is property else [value]
+    for part in parts:
+        is_bound = type(part) in (classmethod, staticmethod)
+        inner = part.__func__ if is_bound else heap.attributes(part).get("__wrapped__")
+        if inner is not None and inner not in parts:
+            parts.append(inner)
+    codes = [part.__code__ for part in parts if type(part) is FunctionType]
+    for code in codes:
+        codes += [one for one in code.co_consts if type(one) is CodeType]
+    return codes
+
+
+def fingerprint(value: object) -> list[Any]:
+    """Equal for equal code, wherever it is in its file."""
+    return [(code.co_code, code.co_names,
+             [one for one in code.co_consts if type(one) is not CodeType])
+            for code in code_of(value)]
+
+
+def class_fingerprint(cls: type) -> dict[str, Any]:
+    state = assigned_names(cls)
+    return {name: value if type(value) in snapshot.SCALARS else fingerprint(value)
+            for name, value in vars(cls).items()
+            if code_of(value) or not name.endswith("_") and name not in state}
+
+
+def assigned_names(cls: type) -> set[str]:
+    """Return the attributes that methods assign through the class, as in `cls.count += 1`."""
+    found = set()
+    for code in snapshot.flatten(map(code_of, vars(cls).values())):
+        steps = [one for one in dis.get_instructions(code) if one.opname != "EXTENDED_ARG"]
+        for at, step in enumerate(steps[:-2]):
+            is_class = step.argval in (cls.__name__, "cls", "__class__") or (
+                step.opname == "CALL" and steps[at - 3].argval == "type")
+            first, second = steps[at + 1:at + 3]
+            if is_class and first.opname == "STORE_ATTR":
+                found.add(first.argval)
+            elif is_class and (first.opname, second.opname) == ("COPY", "LOAD_ATTR"):
+                found.add(second.argval)
+    return found
+
+
+def state_names(old: type, new: type) -> list[str]:
+    """Return the class attributes whose values the new class takes over."""
+    names = vars(new).get("__keep__")
+    if names is not None:
+        if type(names) not in (tuple, list) or not all(type(name) is str for name in names):
+            raise refusal(new, "__keep__ must be a tuple of attribute names")
+        for name in names:
+            if name not in vars(old) and name not in vars(new):
+                raise refusal(new, f"__keep__ names {name!r}, which neither version has")
+        return [name for name in names if name in vars(old)]
+    assigned = assigned_names(old)
+
+    def is_state(name: str, value: object) -> bool:
+        fresh = vars(new).get(name, MISSING)
+        if name[:1] == name[-1:] == "_" or any(hasattr(type(one), "__get__")
+                                               for one in (value, fresh)):
+            return False
+        if fresh is MISSING:
+            return name != "_abc_impl" and (name in assigned or not hasattr(new, name))
+        is_empty = type(fresh) is type(value) and hasattr(fresh, "clear") and not fresh
+        return name in assigned or is_empty or type(fresh) in (
+            itertools.count, _thread.LockType, type(updating))
+
+    return [name for name, value in vars(old).items() if is_state(name, value)]
+
+
+def fields_of(cls: type) -> dict[str, Any]:
+    if not hasattr(cls, "__dataclass_fields__"):
+        return {}
+    return {field.name: field for field in shared["dataclasses"].fields(cls)}
+
+
+def check_compatible(old: Any, new: Any) -> None:
+    """Python itself checks the memory layout."""
+    if missing := getattr(new, "__abstractmethods__", None):
+        raise refusal(new, f"it has instances, so it must implement {', '.join(sorted(missing))}")
+    if issubclass(old, tuple) and getattr(old, "_fields", ()) != getattr(new, "_fields", ()):
+        raise refusal(new, "the fields of existing tuples cannot change. Use a new class name")
+    if issubclass(old, enum.Enum) != issubclass(new, enum.Enum):
+        raise refusal(new, "only one of its versions is an enum. Use a new class name")
+    for name, member in old.__members__.items() if issubclass(old, enum.Enum) else ():
+        if name not in new.__members__ or new[name].value != member.value:
+            raise refusal(new, f"objects may hold its member {name}. Keep that, with its value")
+
+
+def hash_of(obj: object) -> int | None:
+    try:
+        return 0 if type(obj).__hash__ is object.__hash__ else hash(obj)  # 0 needs no memory
+    except (TypeError, AttributeError):
+        return None
+
+
+def keys_of(obj: Any) -> list[Any]:
+    bases: tuple[Any, ...] = (dict, set, frozenset)
+    return next((list(base.__iter__(obj)) for base in bases if issubclass(type(obj), base)), [])
+
+
+def is_fixed(table: object) -> bool:
+    """It cannot be rehashed. An OrderedDict needs the old hashes to find its order."""
+    return isinstance(table, (frozenset, collections.OrderedDict))
+
+
+def retire(old: type, new: type) -> None:
+    """Forward to the new class, for the references that could not be replaced."""
+    def create(cls: type, /, *arguments: object, **keywords: object) -> object:
+        if cls not in retired:
+            raise TypeError(f"{cls.__name__} derives from a replaced version of {new.__name__}")
+        return new(*arguments, **keywords)
+
+    values = shared.get("_sessions.values")
+    if values is not None:
+        # Instances that arrive with other code get a class of their own, for the next update.
+        is_same = class_fingerprint(old) == class_fingerprint(new)
+        for token in [token for token, cls in list(values.classes.items()) if cls is old]:
+            del values.classes[token]
+            if is_same:
+                values.classes[token], values.tokens[new] = new, token
+    for name, value in list(vars(old).items()):
+        if code_of(value) and name[:2] != "__" and hasattr(new, name):
+            type.__setattr__(old, name, getattr(new, name))
+    type.__setattr__(old, "__new__", staticmethod(create))
+    retired.add(old)
+
+
+def copy_registrations(old: Private, new: type) -> None:
+    """Repeat each ABC.register that involved an old class."""
+    successors = dict.fromkeys(map(id, old), new)
+    for base in heap.subclasses([object]):
+        for reference in shared["_abc"]._get_dump(base)[0] if "_abc_impl" in vars(base) else ():
+            pair = base, reference()
+            parent, child = (successors.get(id(one), one) for one in pair)
+            if (parent, child) != pair and child is not None and isinstance(parent, abc.ABCMeta):
+                parent.register(child)
+
+
+# --- The transaction
+
+
+class Update:
+    def __init__(self, new: Any) -> None:
+        self.new = new
+        self.converts = hasattr(new, "__upgrade__")
+        self.old = Private(cls for cls in versions(new.__module__, new.__qualname__)
+                           if cls not in new.__mro__)
+        self.old_ids = set(map(id, self.old))
+        self.family = heap.subclasses(self.old)
+        # Parallel lists: the instances, and the classes and hashes that they had.
+        self.objects, self.classes, self.hashes = Private(), Private(), Private()
+        self.saved = snapshot.Snapshot()
+        self.swaps = Private()
+        self.old_bases = Private()
+        self.reserve = bytearray(UNDO_RESERVE_BYTES)
+
+    def run(self) -> None:
+        try:
+            tables = _world.exposed(self.attempt)
+        except BaseException as error:
+            del self.reserve
+            while True:
+                with contextlib.suppress(KeyboardInterrupt):  # only sessions can defer it
+                    self.undo()
+                    break
+            error.add_note(f"{self.new.__qualname__} was not updated.")
+            raise
+        else:
+            self.finish(tables)
+        finally:
+            vars(self).clear()  # a traceback may outlive the instances
+
+    def attempt(self) -> Private:
+        new = self.new
+        if heap.instances([cls for cls in versions(new.__module__, new.__qualname__)
+                           if cls in new.__mro__[1:]]):
+            raise refusal(new, "it derives from its earlier version. Define the whole class again")
+        if not self.old:
+            return Private()
+        upgrade = fingerprint(getattr(new, "__upgrade__", None))
+        converted = {id(cls) for cls in self.family for base in cls.__mro__
+                     if upgrade and fingerprint(vars(base).get("__upgrade__")) == upgrade}
+        self.add(heap.instances(self.family))
+        main = self.main_version()
+        self.keep_state(main)
+        plan = heap.plan_replacement(*self.replacements(main))
+        self.switch(plan)
+        for step in plan:
+            self.swap(*step)
+        if late := heap.instances(self.old):  # other threads have created these since the search
+            self.add(late)
+            self.switch(Private())
+        for obj, cls in zip(self.objects, self.classes) if self.converts else ():
+            if id(cls) not in converted:
+                if isinstance(new.__upgrade__(obj), (CoroutineType, GeneratorType)):
+                    raise refusal(new, "__upgrade__ must be neither async nor a generator")
+        self.add_fields()
+        return self.tables_to_rehash()
+
+    def add(self, objects: Private) -> None:
+        for cls in set(map(type, objects)):
+            if id(cls) in self.old_ids:
+                check_compatible(cls, self.new)
+        if self.converts or issubclass(self.new, enum.Enum):
+            self.saved.add(objects)
+        self.hashes += map(hash_of, objects)
+        self.classes += map(type, objects)
+        self.objects += objects
+
+    def swap(self, function: Any, *arguments: object) -> None:
+        self.swaps.append((function, *arguments))
+        function(*arguments)
+
+    def main_version(self) -> Any:
+        """Return the version whose state counts: the last update's, or the one most in use."""
+        if self.new in installed:
+            return self.new
+        return max(self.old, key=lambda cls: (
+            cls not in retired, cls in installed,
+            sum(map(self.classes.count, heap.subclasses([cls])))))
+
+    def keep_state(self, main: type) -> None:
+        for name in state_names(main, self.new):
+            value = vars(main)[name]
+            self.saved.add([value] if self.converts else [])
+            self.swap(heap.swap_class_attribute, self.new, name,
+                      vars(self.new).get(name, MISSING), value)
+
+    def replacements(self, main: Any) -> tuple[Private, Private]:
+        """Return the old classes, bound methods and enum members, and what replaces each."""
+        old, new = Private(self.old), Private([self.new] * len(self.old))
+        for before, after in itertools.chain(self.bound_methods(), self.enum_members(main)):
+            old.append(before)
+            new.append(after)
+        return old, new
+
+    def bound_methods(self) -> Iterator[tuple[Any, Any]]:
+        def functions_of(cls: type) -> dict[str, Any]:
+            return {name: value.__func__ if type(value) is classmethod else value
+                    for base in reversed(cls.__mro__) for name, value in vars(base).items()
+                    if type(value) in (FunctionType, classmethod)}
+
+        current, family = functions_of(self.new), set(map(id, self.family))
+        successors = {id(function): (function, current[name]) for cls in self.old
+                      for name, function in functions_of(cls).items() if name in current}
+        for method in heap.referrers([pair[0] for pair in successors.values()]):
+            if type(method) is MethodType and id(method.__func__) in successors:
+                owner = method.__self__
+                if id(owner) in family or id(type(owner)) in family:
+                    owner = self.new if id(owner) in self.old_ids else owner
+                    yield method, MethodType(successors[id(method.__func__)][1], owner)
+
+    def enum_members(self, main: Any) -> Iterator[tuple[Any, Any]]:
+        """Members are compared by identity, so those of the main version stay in use."""
+        for member in self.objects if issubclass(self.new, enum.Enum) else ():
+            fresh = self.new(member.value)
+            vars(member).update(vars(fresh))
+            vars(member).pop("_inverted_", None)  # a flag's cache
+            try:
+                kept = main(member.value)
+            except ValueError:
+                kept = fresh
+            yield (fresh if kept is member else member), kept
+
+    def switch(self, plan: Private) -> None:
+        """Change classes, bases and the cells that super() reads. One loop in C does it, so that no
+        other thread finds them inconsistent."""
+        steps = Private()
+        for cls in self.family:
+            bases = Private(self.new if id(one) in self.old_ids else one for one in cls.__bases__)
+            if id(cls) not in self.old_ids and tuple(bases) != cls.__bases__:
+                self.old_bases.append((set_bases, cls, cls.__bases__))
+                steps.append((set_bases, cls, tuple(bases)))
+        for function, cell, slot, old, new in plan:
+            if type(cell) is CellType and new is self.new:
+                self.swaps.append((function, cell, slot, old, new))
+                steps.append((slot.__set__, cell, new))
+        direct = [obj for obj in self.objects if id(type(obj)) in self.old_ids]
+        try:
+            any(itertools.chain(map(set_class, direct, itertools.repeat(self.new)),
+                                itertools.starmap(operator.call, steps)))
+        except TypeError as error:
+            if self.new.__itemsize__ and self.new.__dictoffset__:
+                raise refusal(self.new, "Python cannot change the class of an int, bytes or tuple "
+                              "that has a __dict__. Assign the new methods to type(instance)"
+                              ) from None
+            raise refusal(self.new, f"existing instances or subclasses do not fit it ({error}). "
+                          "Keep its __slots__ and built-in base, or use a new class name") from None
+
+    def add_fields(self) -> None:
+        """Give a dataclass's new fields their defaults."""
+        fields = fields_of(self.new)
+        added = {id(cls): fields.keys() - fields_of(cls).keys() for cls in self.family}
+        for obj, cls in zip(self.objects, self.classes) if fields else ():
+            for name in added[id(cls)]:
+                if hasattr(obj, name):
+                    continue
+                if not callable(fields[name].default_factory):
+                    raise refusal(self.new, f"existing instances lack the field {name}. "
+                                  "Give it a default, or set it in __upgrade__")
+                self.saved.add([obj])
+                object.__setattr__(obj, name, fields[name].default_factory())
+
+    def tables_to_rehash(self) -> Private:
+        """Return the dicts and sets with keys whose hashes have changed, having checked those."""
+        keys = [obj for obj, before in zip(self.objects, self.hashes) if hash_of(obj) != before]
+        changed = set(map(id, keys))
+        ids, tables = set(changed), {}
+        for _ in range(KEY_DEPTH_MAX):
+            holders, keys = heap.referrers(keys), []
+            for holder in holders:
+                cls = type(holder)
+                if not ids.isdisjoint(map(id, keys_of(holder))):
+                    tables[id(holder)] = holder
+                # A dict may hold the attributes of a key.
+                if id(holder) not in ids and (cls is dict or cls.__hash__ not in (
+                        None, object.__hash__)):
+                    ids.add(id(holder))
+                    keys.append(holder)
+        for table in tables.values():
+            self.check_keys(table, not changed.isdisjoint(map(id, keys_of(table))))
+        return Private(table for table in tables.values() if not is_fixed(table))
+
+    def check_keys(self, table: Any, changed: bool) -> None:
+        keys = keys_of(table)
+        if None in map(hash_of, keys):
+            problem = "would not be hashable"
+        elif len(set(keys)) < len(keys):
+            problem = "would become equal"
+        elif is_fixed(table) and (changed or not all(key in table for key in keys)):
+            problem = "would change their hashes"
+        else:
+            return
+        raise refusal(self.new, f"instances that are keys of a {type(table).__name__} {problem}. "
+                      "Keep __eq__ and __hash__, or remove these keys first")
+
+    def undo(self) -> None:
+        self.saved.seen.clear()
+        cells = [(slot.__set__, cell, old) for _, cell, slot, old, new in self.swaps
+                 if type(cell) is CellType and new is self.new]
+        any(itertools.chain(map(set_class, self.objects, self.classes),
+                            itertools.starmap(operator.call, self.old_bases + cells)))
+        for function, holder, key, old, new in reversed(self.swaps):
+            function(holder, key, new, old)
+        self.saved.restore()
+
+    def finish(self, tables: Private) -> None:
+        del self.reserve, self.saved
+        for table in tables:
+            heap.refill(table, list(dict.items(table) if isinstance(table, dict) else table))
+        for cls in self.old:
+            retire(cls, self.new)
+        copy_registrations(self.old, self.new)
+        for cls in heap.subclasses([self.new]):
+            abc.update_abstractmethods(cls)
+        installed.add(self.new)
+
+
+# --- The interpreters of control loops
+
+
+def uses_other_version(module: str, name: str, wanted: dict[str, Any]) -> bool:
+    """Answers `check_other_interpreters`."""
+    def is_used() -> bool:
+        return bool(heap.instances(heap.subclasses(
+            cls for cls in versions(module, name) if class_fingerprint(cls) != wanted)))
+
+    if not is_used():
+        return False
+    gc.collect()
+    return is_used()
+
+
+def check_other_interpreters(cls: type, copies: Any) -> None:
+    """Two heaps cannot change in one step, and a merge of two versions would lose changes."""
+    for name in os.listdir(copies.nodes.SHARED) if copies.folders.has_marks else ():
+        prefix, _, number = name.partition("-")
+        if prefix != "python" or int(number) == copies.session.PLANT:
+            continue
+        with contextlib.suppress(copies.channel.Gone):
+            if copies.channel.ask(int(number), "uses_other_version", cls.__module__,
+                                  cls.__qualname__, class_fingerprint(cls), seconds=WAIT_S):
+                raise refusal(cls, "a control loop has its own process, and instances exist outside"
+                              " this one. End the loop's session, update, and start the loop again")
+
+
+def read_records(cls: type, copies: Any) -> list[Any]:
+    """Load the shared objects that mention the class, since some exist only as files so far."""
+    nodes = copies.nodes
+    keys: list[Any] = []
+    for name in os.listdir(nodes.SHARED):
+        if name.isdigit() or name in (*nodes.SYSTEM, "lib"):
+            record = copies.read_record(nodes.SHARED + name)[1]
+            if record and record[2] == copies.VALUE and cls.__qualname__.encode() in record[3]:
+                keys.append(int(name) if name.isdigit() else name)
+    paths = [*nodes.find({key for key in keys if type(key) is int}).values(),
+             *("/" + key for key in keys if type(key) is str)] if keys else []
+    for directory, name in map(os.path.split, paths):
+        shared["_sessions.tree"].look(copies.values.directory_at(directory), name)
+    return [copies.known[key] for key in keys if key in copies.known]
+
+
+def write_records(records: list[Any], copies: Any) -> None:
+    for copy in records:
+        copy.is_assigned = copy.is_assigned or copies.values.is_fixed(copy.value())
+        copies.exchange(copy)
