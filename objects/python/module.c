@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <sys/inotify.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 
 #include "objects/python/ahead.h"
@@ -214,6 +215,13 @@ static PyObject *watch(PyObject *module, PyObject *arguments)
     return PyLong_FromLong(file);
 }
 
+static PyObject *name_calls_thread(PyObject *module, PyObject *none)
+{
+    (void)module, (void)none;
+    return prctl(PR_SET_NAME, PYTHON_CALLS_THREAD) == 0 ? Py_NewRef(Py_None)
+                                                        : PyErr_SetFromErrno(PyExc_OSError);
+}
+
 static PyMethodDef functions[] = {
     {"ask", world_ask, METH_VARARGS, NULL},
     {"wait", world_wait, METH_VARARGS, NULL},
@@ -224,6 +232,7 @@ static PyMethodDef functions[] = {
     {"number_of", number_of, METH_O, NULL},
     {"node_of", node_of, METH_O, NULL},
     {"watch", watch, METH_VARARGS, NULL},
+    {"name_calls_thread", name_calls_thread, METH_NOARGS, NULL},
     {"await_world", ahead_await_world, METH_NOARGS, NULL},
     {"slots", contexts_name_slots, METH_O, NULL},
     {"enter", contexts_enter, METH_O, NULL},

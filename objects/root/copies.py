@@ -35,6 +35,7 @@ if TYPE_CHECKING:
 
     Key = int | str  # the number of a mark; a name in `root` that a folder of the system has
 
+COPIES_MAX = 2000  # each takes a page for its record, and time in every scan
 UNASKED_BYTES_MAX = 64 << 10  # of a record; a larger one is written once somebody wants it
 SMALL_BYTES_MAX = 4 << 10  # the end of each scan or line compares such a one
 CALM_TIMES = 10
@@ -298,7 +299,8 @@ def use(copy: Copy) -> None:
 def note_assigned(directory: Directory, name: str) -> None:
     """Amid a change of the tree; `send_assigned` follows."""
     key = key_of(directory, name)
-    if key is not None and folders.has_marks and (key in known or has_plants()):
+    if key is not None and folders.has_marks and (
+            key in known or len(known) < COPIES_MAX and has_plants()):
         copy = copy_of(key, directory, name)
         copy.is_assigned = True
         assigned.append(copy)

@@ -18,6 +18,7 @@ _STATUS = _struct.Struct("<2I3Q20I")  # struct abi_status
 _MOMENT = _struct.Struct("<2Q16s32s")  # struct abi_moment
 _MOVE_MS = _END_MS = 10_000
 _END_STEP_S = 0.01
+_OF_RPC = ("CallError", "Lost", "connect", "grant", "revoke", "root", "serve", "token")  # on demand
 
 
 def _fact(which: int) -> int:
@@ -44,10 +45,19 @@ def _sessions_part(name: str) -> Any:
     return getattr(__import__("_sessions." + name), name)
 
 
-def __getattr__(name: str) -> str:
-    if name != "release":
+def __getattr__(name: str) -> Any:
+    in_session = hasattr(_sys.modules["builtins"], "Directory")
+    if name == "release":
+        return _text(_world.RELEASE)
+    if name == "root" and in_session:
+        return _sessions_part("tree").root
+    if name not in _OF_RPC:
         raise AttributeError(f"module 'eidolon' has no attribute {name!r}")
-    return _text(_world.RELEASE)
+    return getattr(__import__("_rpc.api").api, name)
+
+
+def __dir__() -> list[str]:
+    return [*globals(), *_OF_RPC]
 
 
 # --- The cluster
@@ -208,9 +218,12 @@ def _signal(request: int, number: int) -> None:
         raise ValueError("no such thread") from None
 
 
-def interrupt(number: int) -> None:
-    """Ctrl-C for the thread that `threads` lists by this number."""
-    _signal(_world.INTERRUPT, number)
+def interrupt(number: object) -> None:
+    """Ctrl-C for the thread that `threads` lists by this number, or for the calls to an object."""
+    if isinstance(number, int):
+        _signal(_world.INTERRUPT, number)
+    else:
+        _sessions_part("calls").interrupt(number)
 
 
 def end(number: int) -> None:

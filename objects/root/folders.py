@@ -22,13 +22,14 @@ if TYPE_CHECKING:
 
     from _sessions.tree import Directory
 
-MARKS_MAX = 2000  # each takes memory of the personality; further objects have none
+# Beyond MARKS_MIN, marks take at most half of the free memory above SPARE_BYTES.
+MARKS_MIN, MARK_BYTES, SPARE_BYTES = 2000, 600, 32 << 20
 
 root: Directory  # `tree` sets it
 changing = _thread.RLock()
 begun = ended = 0  # changes: who finds a name missing knows by them that it is not amid one
 by_number: dict[int, _weakref.ReferenceType[Directory]] = {}  # of its folder, and of its marks
-marks: set[int] = set()
+marks: dict[int, str] = {}  # the name of each
 has_marks = True  # not in a fork, whose objects are copies
 copies: Any = None  # that module, once a plant has had an interpreter of its own
 set_own = object.__setattr__
@@ -181,13 +182,21 @@ def leave_above(directory: Directory) -> tuple[Directory, str] | None:
 # --- Marks
 
 
+def has_room_for_mark() -> bool:
+    return len(marks) < MARKS_MIN or len(marks) * MARK_BYTES + SPARE_BYTES < (
+        _world.ask(_world.FACT, _world.FACT_MEMORY)
+        - _world.ask(_world.FACT, _world.FACT_MEMORY_USED))
+
+
 def set_mark(directory: Directory, name: str, place: str) -> None:
-    if not has_marks or len(marks) >= MARKS_MAX:
+    if not has_marks:
         return
     try:
+        if not has_room_for_mark():
+            return os.setxattr(str(directory._path), nodes.UNLISTED, b"")
         if not marks:
             nodes.loose_place()  # by that folder a later interpreter knows that marks may be left
-        os.mknod(place, nodes.MARK)
+        os.mknod(place, nodes.MARK, nodes.MARK_DEVICE)
     except OSError:
         return  # an object needs none
     note_mark(directory, name, _world.node_of(place))
@@ -197,13 +206,13 @@ def set_mark(directory: Directory, name: str, place: str) -> None:
 
 def note_mark(directory: Directory, name: str, number: int) -> None:
     directory._marks[name] = number
-    marks.add(number)
+    marks[number] = name
     by_number[number] = _weakref.ref(directory)
 
 
 def forget_mark(directory: Directory, name: str) -> int:
     number = directory._marks.pop(name, 0)
-    marks.discard(number)
+    marks.pop(number, None)
     by_number.pop(number, None)
     return number
 
@@ -217,11 +226,23 @@ def is_marked(directory: Directory, name: str) -> bool:
     return name in directory._objects
 
 
+def lost_marks(directory: Directory, path: str | None) -> list[str]:
+    """One pass over a large directory is cheaper than a system call for each mark."""
+    if path is None:
+        return list(directory._marks)
+    if len(directory._marks) > MARKS_MIN:
+        with os.scandir(path) as entries:
+            found = sum(directory._marks.get(entry.name) == entry.inode() for entry in entries)
+        if found == len(directory._marks):
+            return []
+    return [name for name, number in directory._marks.items()
+            if _world.node_of(path + name) != number]
+
+
 def follow_marks(directory: Directory) -> None:
     """An object goes where its mark was moved, and goes when that was removed."""
     path = path_of(directory)
-    lost = [name for name, number in directory._marks.items()
-            if has_marks and (path is None or _world.node_of(path + name) != number)]
+    lost = lost_marks(directory, path) if has_marks else []
     objects = {forget_mark(directory, name): (name, directory._objects.pop(name)) for name in lost}
     found = nodes.find(set(objects)) if objects else {}
     for number, (name, value) in objects.items():
@@ -251,7 +272,7 @@ def follow_stray(place: str) -> None:
 
 def is_stray(place: str) -> bool:
     try:
-        return os.lstat(place).st_mode == nodes.MARK
+        return nodes.is_mark_status(os.lstat(place))
     except OSError:
         return False
 
@@ -374,7 +395,7 @@ def clear_remains() -> None:
     for entry in nodes.entries_of(LOOSE):
         if copies is None or not os.path.exists("/proc/" + entry.name.partition("-")[0]):
             nodes.remove(entry.path)
-    for entry in [entry for entry in nodes.of_users() if nodes.is_mark(entry)]:
+    for entry in [entry for entry in nodes.of_users() if nodes.is_mark(entry, of_any_release=True)]:
         if copies is None or not copies.outlives(entry.inode()):
             nodes.remove(entry.path)
     if copies is None:

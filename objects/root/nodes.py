@@ -10,7 +10,7 @@ import stat
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Container, Iterator
     from typing import Any
 
 # The system's own, directly below `root`. Users keep things of theirs only in the first ones.
@@ -21,7 +21,9 @@ LOOSE = "/usr/lib/eidolon/loose/"  # what was taken out of the tree, and lives o
 SHARED = "/usr/lib/eidolon/shared/"  # what interpreters have for one another (`copies`)
 NAME_BYTES_MAX = 255
 PIECE = 1 << 16  # letters that are written at once: a long text needs no room for a copy
-MARK = stat.S_IFSOCK  # without any rights: it stands for an object
+# objects/linux/sockets/unix_objects.h
+MARK, MARK_DEVICE = stat.S_IFSOCK | 0o600, 0xe1d0  # of an object's socket
+CALLS_SOCKET, UNLISTED = "/usr/lib/eidolon/objects", "trusted.eidolon.objects"
 # An attribute of a file whose content would be taken for the other kind.
 KIND, TEXT, BYTES = "user.eidolon.kind", b"text", b"bytes"
 NOTHING: Any = object()
@@ -65,21 +67,34 @@ def is_own_loose(path: str) -> bool:
 # --- Folders
 
 
-def entries_of(path: str) -> list[os.DirEntry[str]]:
+def entries_of(path: str, without: Container[str] = ()) -> list[os.DirEntry[str]]:
     try:
         with os.scandir(path) as entries:
-            return list(entries)
+            return [entry for entry in entries if entry.name not in without]
     except (FileNotFoundError, NotADirectoryError):
         return []
 
 
-def is_mark(entry: os.DirEntry[str]) -> bool:
+def is_socket(path: str) -> bool:
+    try:
+        return stat.S_ISSOCK(os.stat(path).st_mode)
+    except OSError:
+        return False
+
+
+def is_mark_status(status: os.stat_result) -> bool:
+    return stat.S_ISSOCK(status.st_mode) and status.st_rdev == MARK_DEVICE
+
+
+def is_mark(entry: os.DirEntry[str], of_any_release: bool = False) -> bool:
+    """Before release 0.12, a mark was a socket without permissions."""
     if entry.is_symlink() or entry.is_file() or entry.is_dir():  # known without a call
         return False
     try:
-        return entry.stat().st_mode == MARK
+        status = entry.stat()
     except FileNotFoundError:
         return False
+    return is_mark_status(status) or of_any_release and status.st_mode == stat.S_IFSOCK
 
 
 def below(path: str) -> Iterator[os.DirEntry[str]]:

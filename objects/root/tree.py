@@ -13,7 +13,7 @@ import os
 
 import _world
 
-from _sessions import folders, nodes
+from _sessions import folders, imports, nodes
 from _sessions.folders import (bind, change, folder_in, forget_folders, forget_mark, is_marked,
                                is_stray, path_of, place_of, set_mark)
 from _sessions.nodes import LOOSE, NOTHING
@@ -177,6 +177,8 @@ def look_closely(directory: Directory, name: str, reads: bool) -> Any:
         folders.follow_stray(place)
     if place is None or name in directory._objects or is_stray(place):
         return directory._objects.get(name, NOTHING)
+    if reads and nodes.is_socket(place):
+        return imports.own_module("_rpc.client").Proxy(place)
     return nodes.read(place) if reads else None if _world.node_of(place) else NOTHING
 
 
@@ -311,7 +313,7 @@ def store(directory: Directory, name: str, value: Any) -> None:
 def list_names(directory: Directory) -> list[str]:
     folders.follow_marks(directory)
     files = set()
-    for entry in nodes.entries_of(directory._path) if directory._path else ():
+    for entry in nodes.entries_of(directory._path, directory._marks) if directory._path else ():
         if entry.name in directory._marks or directory is root and nodes.is_of_system(entry.name):
             continue
         if nodes.is_mark(entry):

@@ -84,7 +84,7 @@ class SftpTest(unittest.TestCase):
         self.assertEqual(listed[0], "Remote working directory: /shop")
         each = [line.split(maxsplit=8) for line in listed[1:]]
         kinds = {words[8]: (words[0], words[4]) for words in each if words[8] not in (".", "..")}
-        self.assertEqual(kinds, {"a b": ("-rw-r--r--", "4"), "n": ("s---------", "0")})
+        self.assertEqual(kinds, {"a b": ("-rw-r--r--", "4"), "n": ("srw-------", "0")})
 
     def test_sftp_changes_the_tree(self):
         self.world.exec("root.a = 'one'; root.b = 'two'")

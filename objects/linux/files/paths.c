@@ -279,7 +279,9 @@ int64_t linux_mknodat(int from, uint64_t path, uint32_t mode, uint32_t device)
         error = -EPERM;
     if (error == 0)
         error = add(&lookup, type | (mode & 07777), &inode);
-    if (error == 0 && (type == S_IFCHR || type == S_IFBLK))
+    const bool is_object = type == S_IFSOCK && device == OBJECT_SOCKET_DEVICE &&
+                           credentials_capable(credentials_current(), CAP_MKNOD);
+    if (error == 0 && (type == S_IFCHR || type == S_IFBLK || is_object))
         inode->rdev = device;
     if (error == 0 && type == S_IFCHR)
         inode->device = device_of(device);

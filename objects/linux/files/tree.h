@@ -19,6 +19,9 @@ struct pipe_packets;
 struct volume;
 struct watch;
 
+/* As the `rdev` of a socket, which is otherwise 0: it is an object (sockets/unix_objects.h). */
+#define OBJECT_SOCKET_DEVICE 0xe1d0u
+
 struct inode {
     uint32_t mode;
     uint32_t uid, gid;

@@ -120,7 +120,7 @@ static int64_t connect_datagrams(struct end *end, const struct address *address)
 {
     struct end *other = NULL;
     bool leaves = address->bytes >= sizeof address->family && address->family == AF_UNSPEC;
-    int64_t error = leaves ? 0 : find_end(address, &end->socket, &other);
+    int64_t error = leaves ? 0 : find_end(address, &end->socket, &other, NULL);
     if (error != 0)
         return error;
     if (other != NULL && other->peer != NULL && other->peer != end)
@@ -158,7 +158,8 @@ static int64_t unix_connect(struct socket *socket, const struct address *address
     unix_autobind(socket);
     if (socket->type == SOCK_DGRAM)
         return connect_datagrams(end, address);
-    int64_t error = find_end(address, socket, &listener);
+    struct address object_name = {.bytes = 0};
+    int64_t error = find_end(address, socket, &listener, &object_name);
     if (error != 0)
         return error;
     if (!listener->socket.listens || (listener->socket.shut & RCV_SHUTDOWN) != 0)
@@ -178,6 +179,8 @@ static int64_t unix_connect(struct socket *socket, const struct address *address
     }
     socket_set_netns(other, listener->socket.netns);
     unix_queue_connection(listener, socket, other);
+    if (object_name.bytes != 0)
+        end_of(other)->name = object_name;
     return 0;
 }
 

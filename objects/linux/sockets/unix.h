@@ -68,8 +68,10 @@ int64_t unix_bind(struct socket *socket, const struct address *address);
 void unix_autobind(struct socket *socket);
 int64_t unix_name(const struct socket *socket, bool peer, struct address *address);
 /* Look up the socket bound to `address`, as `socket` sees it. -EINVAL or a path lookup error;
- * -ECONNREFUSED: none is bound; -EPROTOTYPE: it has another type. */
-int64_t find_end(const struct address *address, const struct socket *socket, struct end **found);
+ * -ECONNREFUSED: none is bound; -EPROTOTYPE: it has another type. With `object_name` it also finds
+ * objects, and only then writes that name (unix_objects.h). */
+int64_t find_end(const struct address *address, const struct socket *socket, struct end **found,
+                 struct address *object_name);
 void drop_name(struct end *end);
 
 int64_t unix_send(struct socket *socket, const void *data, size_t bytes,

@@ -11,6 +11,7 @@
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/unix.h"
+#include "objects/linux/sockets/unix_objects.h"
 
 struct abstract_names {
     uint64_t key; /* of the hash, so that no program can choose names that collide; 0: none yet */
@@ -81,7 +82,8 @@ static struct end *find_named(const struct address *address, const struct socket
     return NULL;
 }
 
-int64_t find_end(const struct address *address, const struct socket *socket, struct end **found)
+int64_t find_end(const struct address *address, const struct socket *socket, struct end **found,
+                 struct address *object_name)
 {
     struct path_lookup lookup;
     int64_t error = check(address);
@@ -91,12 +93,15 @@ int64_t find_end(const struct address *address, const struct socket *socket, str
         *found = find_named(address, socket);
     } else {
         error = find_path(address, true, &lookup);
-        if (error != 0 || lookup.inode == NULL)
-            return error != 0 ? error : -ENOENT;
-        error = credentials_permit(credentials_current(), lookup.inode, MAY_WRITE);
+        if (error == 0 && lookup.inode != NULL)
+            error = credentials_permit(credentials_current(), lookup.inode, MAY_WRITE);
         if (error != 0)
             return error;
-        *found = S_ISSOCK(lookup.inode->mode) ? lookup.inode->bound : NULL;
+        *found = lookup.inode != NULL && S_ISSOCK(lookup.inode->mode) ? lookup.inode->bound : NULL;
+        if (*found == NULL && object_name != NULL)
+            *found = unix_object_listener(&lookup, object_name);
+        if (*found == NULL && lookup.inode == NULL)
+            return -ENOENT;
     }
     if (*found == NULL)
         return -ECONNREFUSED;

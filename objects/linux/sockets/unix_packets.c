@@ -157,7 +157,7 @@ static int64_t find_receiver(struct end *end, const struct ancillary *ancillary,
                              struct end **receiver)
 {
     if (ancillary != NULL && ancillary->address.bytes > 0 && end->socket.type == SOCK_DGRAM) {
-        int64_t error = find_end(&ancillary->address, &end->socket, receiver);
+        int64_t error = find_end(&ancillary->address, &end->socket, receiver, NULL);
         if (error != 0)
             return error;
     } else if (end->peer == NULL) {

@@ -148,13 +148,17 @@ def of_library(name: str) -> Any:
         _world.enter(context)
 
 
-def own_part(name: str) -> Any:
-    """A module of this package that not each world needs. It meets no module of a user's."""
+def own_module(name: str) -> Any:
+    """A module of ours that not each world needs. It meets no module of a user's."""
     context = _world.enter(first_context)
     try:
-        return getattr(__import__("_sessions." + name), name)
+        return __import__(name, fromlist=["__name__"])
     finally:
         _world.enter(context)
+
+
+def own_part(name: str) -> Any:
+    return own_module("_sessions." + name)
 
 
 def forward_records(logging: Any) -> None:

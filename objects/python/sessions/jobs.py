@@ -12,8 +12,8 @@ import time
 
 import _world
 
-from _sessions import (crashes, folders, former, imports, listing, nodes, process, programs,
-                       prompt, session, threads, tree)
+from _sessions import (calls, crashes, folders, former, imports, listing, nodes, process,
+                       programs, prompt, session, threads, tree)
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -89,8 +89,9 @@ def recover(number: int, frames: list[tuple[CodeType, int]]) -> None:
     """The calling thread has got this fatal signal, and has abandoned all that it was doing."""
     job = crashes.clean_up(number, frames, sessions)
     if job is None:
-        return
-    if job.thread.ident != _thread.get_ident():
+        calls.recover(number)
+        threads.leave()
+    elif job.thread.ident != _thread.get_ident():
         threads.finish()
     elif job.is_prompt:
         job.session.prompt_runs.release()
@@ -166,6 +167,7 @@ def join_others() -> None:
     else:
         folders.clear_remains()
         _world.contain_crashes(recover)
+        calls.listen()
 
 
 def reseed() -> None:
@@ -186,6 +188,7 @@ def install() -> None:
     process.install()
     threads.install()
     former.install()
+    calls.install(sessions)
     imports.install(_world.slots(session.SLOTS))
     gc.collect()
     gc.freeze()

@@ -17,7 +17,7 @@ import time
 
 import _world
 
-from _sessions import session
+from _sessions import imports, session
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -30,6 +30,7 @@ FATAL = (_signal.SIGSEGV, _signal.SIGBUS, _signal.SIGABRT, _signal.SIGILL, _sign
 # They would do it to all sessions.
 REFUSED = ("chroot", "execv", "execve", "setegid", "seteuid", "setgid", "setgroups",
            "setregid", "setresgid", "setresuid", "setreuid", "setuid", "initgroups")
+WITHOUT_JOB = ("_exit", *REFUSED)  # ours also in a method that another process calls
 plain: dict[str, Callable[..., Any]] = {}  # what stood in the place of each of ours
 sockets: dict[int, tuple[Any, int]] = {}  # by descriptor: each weakly, with its session's `id`
 
@@ -61,8 +62,8 @@ def set_wakeup(number: int, *, warn_on_full_buffer: bool = True) -> int:
 
 
 def handle(number: int, frame: object) -> None:
-    job = session.current()
-    if job.thread.ident != _thread.get_ident():
+    job = session.jobs.get(_thread.get_ident())
+    if job is None or job.thread.ident != _thread.get_ident():
         raise KeyboardInterrupt
     handler = get_handler(number)
     if callable(handler):
@@ -227,7 +228,9 @@ def put_in_place(module: object, name: str, ours: Callable[..., Any]) -> None:
     theirs = plain[name] = getattr(module, name)
 
     def choose(*arguments: Any, **keywords: Any) -> Any:
-        is_ours = session.job_here() is not None and session.is_interpreter()
+        is_users = session.job_here() is not None or (
+            name in WITHOUT_JOB and sys.modules is not imports.shared)
+        is_ours = is_users and session.is_interpreter()
         return (ours if is_ours else theirs)(*arguments, **keywords)
 
     choose.__name__ = choose.__qualname__ = name

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import codecs
+import errno
 import os
 import sys
 import traceback
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 OURS = os.path.dirname(os.path.dirname(__file__))
-HIDDEN = (f"{OURS}/_sessions/", f"{OURS}/eidolon.py", f"{OURS}/_control.py",
+HIDDEN = (f"{OURS}/_sessions/", f"{OURS}/_rpc/", f"{OURS}/eidolon.py", f"{OURS}/_control.py",
           f"{sys.base_prefix}/lib/python311.zip/codeop")
 HOW_TO_LEAVE = "The session lives on. Ctrl-] detaches from it; sys.exit() ends it."
 
@@ -60,7 +61,11 @@ def words_of(error: BaseException) -> str:
 
 def say_failure(text: str) -> None:
     content = text.encode("utf-8", "backslashreplace")
-    _world.ask(_world.FAILURE, 0, content)
+    try:
+        _world.ask(_world.FAILURE, 0, content)
+    except OSError as error:
+        if error.errno != errno.ENXIO:  # a thread without a session writes to the node's log
+            raise
     _world.write_errors(content)
 
 

@@ -17,6 +17,8 @@
 #define PYTHON_PLACE "/usr/lib/eidolon/python"
 #define PYTHON_PROGRAM PYTHON_PLACE "/bin/python3"
 #define PYTHON_SERVES "--serve-sessions" /* its only argument when the world starts it */
+/* The name of threads that have no seat, but run users' methods for other processes. */
+#define PYTHON_CALLS_THREAD "object calls"
 
 /* Thread-directed signals: Ctrl-C once, and Ctrl-C at every step until the program ends. */
 #define PYTHON_SIGNAL_INTERRUPT 62

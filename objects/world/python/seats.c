@@ -1,6 +1,7 @@
 #include "objects/world/python/seats.h"
 
 #include <linux/stat.h>
+#include <string.h>
 
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/budget.h"
@@ -143,7 +144,7 @@ void seats_pause(void)
         if (!process->is_builtin || process->actions[PYTHON_SIGNAL_STAND].handler <= HANDLER_IGNORE)
             continue;
         task->thread->running = false;
-        if (task->seat.session != NULL)
+        if (task->seat.session != NULL || strcmp(task->name, PYTHON_CALLS_THREAD) == 0)
             signal_send(task->process, task, PYTHON_SIGNAL_STAND);
     }
 }

@@ -1,0 +1,124 @@
+"""Calls from other processes to the objects of the shared interpreter.
+
+The Linux layer leads a connection to any object's socket to one listener, and names the object in
+the local address (objects/linux/sockets/unix_objects.h). So an object costs no descriptor or thread.
+Until the first call, one thread waits for it, and no server is loaded."""
+
+from __future__ import annotations
+
+import _signal
+import _socket
+import os
+import select
+import time
+
+import _world
+
+from _sessions import folders, imports, nodes, session, threads
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+BACKLOG = 1024
+SHORTAGE_S = 0.1
+SESSION_KEY = -1  # among the sessions, of the one in whose context methods run
+
+
+def start_thread(function: Callable[[], object], context: list[object]) -> None:
+    """The thread belongs to no session, so it outlives the one that happens to start it."""
+    def run() -> None:
+        try:
+            _world.ask(_world.DONE)
+        except ProcessLookupError:
+            pass  # its creator had no session either
+        _world.name_calls_thread()
+        _world.enter(context)
+        try:
+            function()
+        finally:
+            threads.leave()
+
+    threads.start_plain(run, ())
+
+
+def run_method(function: Callable[[], Any]) -> Any:
+    """As a line at a prompt: it can be interrupted, and others then see its changes."""
+    try:
+        _world.forget_interrupts()
+        if folders.copies is not None:
+            folders.copies.take_news()
+        return _world.exposed(function)
+    finally:
+        if folders.copies is not None:
+            folders.copies.end_program()
+        try:
+            _world.ask(_world.POKE)
+        except FileNotFoundError:
+            pass  # there is no desktop
+
+
+def adapt_scheduler(scheduler: Any, sessions: dict[int, session.Session]) -> None:
+    context = sessions.setdefault(SESSION_KEY, session.Session()).context
+    scheduler.start_thread = lambda function: start_thread(function, context)
+
+
+def await_first_call(listener: _socket.socket) -> None:
+    poll = select.poll()
+    poll.register(listener, select.POLLIN)
+    while poll.poll():
+        try:
+            imports.own_part("targets").serve(listener)
+            return
+        except (OSError, MemoryError, RuntimeError, ImportError):
+            time.sleep(SHORTAGE_S)  # the caller waits until there is memory
+
+
+def install(sessions: dict[int, session.Session]) -> None:
+    """In every interpreter, since each can give out references."""
+    imports.after_import.update({
+        "_rpc.scheduler": lambda scheduler: adapt_scheduler(scheduler, sessions),
+        "_rpc.requests": lambda requests: setattr(requests, "run_method", run_method),
+        "_rpc.access": lambda access: imports.own_part("interfaces")})
+
+
+def listen() -> None:
+    listener = _socket.socket(_socket.AF_UNIX)
+    try:
+        nodes.remove(nodes.CALLS_SOCKET)
+        listener.bind(nodes.CALLS_SOCKET)
+        os.chmod(nodes.CALLS_SOCKET, 0o600)
+        listener.listen(BACKLOG)
+        os.register_at_fork(after_in_child=listener.close)
+        start_thread(lambda: await_first_call(listener), imports.first_context)
+    except (OSError, RuntimeError) as error:  # a full world must still get its prompt
+        listener.close()
+        _world.write_errors(f"Python's objects cannot be called: {error}\n".encode())
+
+
+def interrupt(target: object) -> None:
+    scheduler = imports.shared.get("_rpc.scheduler")
+    found = scheduler.threads_in(target) if scheduler else []
+    if not found:
+        raise ValueError("no call runs on this object")
+    for thread in found:
+        _world.send(thread, _signal.SIGINT)
+
+
+def recover(number: int) -> None:
+    """Ends the call, if any, in which this thread has got a fatal signal."""
+    scheduler = imports.shared.get("_rpc.scheduler")
+    if scheduler is not None:
+        scheduler.abandon(f"the method has crashed: {_signal.strsignal(number)}")
+
+
+def saved_references() -> object:
+    """For a pickle that also holds the objects. None: there are none."""
+    references = imports.shared.get("_rpc.references")
+    return references and list(references.table.values()) or None
+
+
+def restore_references(saved: Any) -> None:
+    if saved:
+        imports.own_module("_rpc.references").restore(saved)

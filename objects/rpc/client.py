@@ -1,0 +1,284 @@
+"""Proxies, and the connections behind them. An *address* is an absolute path or a token."""
+
+from __future__ import annotations
+
+import _socket
+import collections
+import os
+import time
+
+from _rpc import access, codec, errors, limits, references, scheduler, sockets
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+    from typing import Any
+
+RECEIVE_BYTES = 64 << 10
+
+
+class Proxy:
+    """An object in another process. It has no public names of its own."""
+
+    __slots__ = ("_address", "_timeout", "__weakref__")
+    _address: str
+    _timeout: float | None
+
+    def __init__(self, address: str, timeout: float | None = None) -> None:
+        object.__setattr__(self, "_address", address)
+        object.__setattr__(self, "_timeout", timeout)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Proxy, (self._address, self._timeout)
+
+    def __repr__(self) -> str:
+        if is_path(self._address):
+            return f"<object at {self._address}>"
+        return f"<reference to an object of {references.server_of(self._address)}>"
+
+    def __eq__(self, other: object) -> bool:
+        return type(other) is Proxy and other._address == self._address
+
+    def __hash__(self) -> int:
+        return hash(self._address)
+
+    def __bool__(self) -> bool:
+        return True
+
+    def __dir__(self) -> list[str]:
+        return list(learn_names(self) or ())
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(f"{name!r} is private")
+        names = known_names.get(identity_of(self._address), {})
+        if names is not None and name not in names:
+            names = learn_names(self)
+        if names is None or names.get(name):
+            return bound(self, name)
+        return invoke(self, "rpc.get", [name])
+
+    def __setattr__(self, name: str, value: object) -> None:
+        invoke(self, "rpc.set", [name, value])
+
+    def __call__(self, /, *arguments: object, **keywords: object) -> Any:
+        return bound(self, "rpc.call")(*arguments, **keywords)
+
+    def __getitem__(self, key: object) -> Any:
+        return invoke(self, "rpc.getitem", [key])
+
+    def __setitem__(self, key: object, value: object) -> None:
+        invoke(self, "rpc.setitem", [key, value])
+
+    def __delitem__(self, key: object) -> None:
+        invoke(self, "rpc.delitem", [key])
+
+    def __contains__(self, key: object) -> bool:
+        return bool(invoke(self, "rpc.contains", [key]))
+
+    def __len__(self) -> int:
+        return int(invoke(self, "rpc.len", []))
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(invoke(self, "rpc.iter", []))
+
+
+# For each object, whether a name is a method. None: it has no `rpc.describe`, so all are.
+known_names: dict[object, dict[str, bool] | None] = {}
+idle: collections.deque[Connection] = collections.deque(maxlen=limits.IDLE_CONNECTIONS)
+os.register_at_fork(after_in_child=idle.clear)
+
+
+def is_path(address: str) -> bool:
+    return address.startswith("/")
+
+
+def identity_of(address: str) -> object:
+    """It changes when a socket is replaced, or its permissions change."""
+    try:
+        status = os.stat(address) if is_path(address) else None
+    except OSError:
+        status = None  # connecting will report it
+    return address, status and (status.st_ino, status.st_ctime_ns)
+
+
+def learn_names(proxy: Proxy) -> dict[str, bool] | None:
+    names, identity = None, identity_of(proxy._address)
+    try:
+        description = call(proxy, "rpc.describe", [])
+    except errors.CallError as error:
+        if error.code not in (errors.NO_METHOD, errors.FAILED):
+            raise
+        description = None
+    if type(description) is dict and type(description.get("methods")) is list:
+        names = {**dict.fromkeys(description.get("values", ()), False),
+                 **dict.fromkeys(description["methods"], True)}
+    if len(known_names) >= limits.KNOWN_OBJECTS:
+        known_names.clear()
+    known_names[identity] = names
+    return names
+
+
+def bound(proxy: Proxy, name: str) -> Callable[..., Any]:
+    def method(*arguments: object, **keywords: object) -> Any:
+        if arguments and keywords:
+            raise TypeError(f"{name}() takes positional or keyword arguments, but not both")
+        return invoke(proxy, name, keywords or arguments)
+    method.__name__ = method.__qualname__ = name
+    return method
+
+
+# --- Values
+
+
+def of_token(token: str) -> object:
+    """This process's own object comes back as itself. A grant stays revocable and limited."""
+    reference = references.table.get(token)
+    return Proxy(token) if reference is None or reference.is_grant else reference.target
+
+
+def token_of(value: Any, user: int) -> str:
+    """The reference under which `user` gets this object. Raises TypeError if it may have none."""
+    if type(value) is not Proxy:
+        access.interface_of(value).check_exportable()
+        return references.shared(value, user).token
+    if not is_path(value._address):
+        return value._address
+    return token_in(call(value, "rpc.reference", []))
+
+
+def token_in(result: Any) -> str:
+    token = result.get("$ref") if type(result) is dict else None
+    if type(token) is not str or not codec.TOKEN.fullmatch(token):
+        raise TypeError("the object's server has returned no valid reference")
+    return token
+
+
+def invoke(proxy: Proxy, method: str, params: Any) -> Any:
+    """As `call`, but with Python's values."""
+    encoder = codec.Encoder(lambda value: {"$ref": token_of(value, os.geteuid())})
+    result = call(proxy, method, encoder.encode(params, codec.ENVELOPE_LEVELS - 1))
+    try:
+        return codec.decode(result, of_token)
+    except ValueError as error:
+        message = f"{method} has run, but its result has an {error}"
+        raise errors.exception_for(errors.UNSENDABLE, message) from None
+
+
+# --- Connections
+
+
+def request_line(method: str, params: object) -> bytes:
+    """A connection carries one request at a time, and is closed unless that is answered."""
+    return codec.serialize({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}) + b"\n"
+
+
+def seconds_until(deadline: float | None) -> float | None:
+    if deadline is None:
+        return None
+    seconds = deadline - time.monotonic()
+    if seconds <= 0:
+        raise TimeoutError("timed out")
+    return seconds
+
+
+def set_deadline(socket: _socket.socket, deadline: float | None) -> None:
+    if deadline is not None or socket.gettimeout() is not None:
+        socket.settimeout(seconds_until(deadline))
+
+
+def receive(socket: _socket.socket, deadline: float | None) -> Any:
+    line = bytearray()
+    while not line.endswith(b"\n"):
+        set_deadline(socket, deadline)
+        if not (piece := socket.recv(RECEIVE_BYTES)):
+            raise ValueError("the connection was closed")
+        line += piece
+        if len(line) > limits.MESSAGE_BYTES + 1:
+            raise ValueError(f"it is longer than {limits.MESSAGE_BYTES} bytes")
+    reply = codec.parse(line)
+    if type(reply) is not dict:
+        raise ValueError("it is not a JSON object")
+    return reply
+
+
+class Connection:
+    def __init__(self, path: str, identity: object, deadline: float | None) -> None:
+        self.socket = sockets.connect(path, seconds_until(deadline))
+        self.identity = identity
+        self.is_reusable = False
+
+    def __del__(self) -> None:
+        if hasattr(self, "socket"):
+            self.socket.close()
+
+    def exchange(self, line: bytes, deadline: float | None) -> Any:
+        """Raises REPLACED if the request may be repeated."""
+        self.is_reusable = False
+        try:
+            set_deadline(self.socket, deadline)
+            self.socket.sendall(line, _socket.MSG_NOSIGNAL)
+        except ConnectionError:
+            raise errors.exception_for(errors.REPLACED, "the server takes no request") from None
+        try:
+            reply = receive(self.socket, deadline)
+        except (ValueError, ConnectionError) as error:
+            raise errors.exception_for(errors.LOST, f"no valid reply: {error}") from None
+        if reply.get("error") is None and "result" in reply:
+            self.is_reusable = True
+            return reply["result"]
+        failure = errors.from_json(reply.get("error"))
+        self.is_reusable = failure.code in (errors.FAILED, errors.NO_METHOD)
+        raise failure
+
+
+def open_reference(token: str, identity: object, deadline: float | None) -> Connection:
+    path = f"{sockets.references_directory()}/{references.server_of(token)}"
+    try:
+        connection = Connection(path, identity, deadline)
+        if sockets.peer_user(connection.socket) != int(token.partition("-")[0]):
+            raise ConnectionRefusedError
+    except (FileNotFoundError, ConnectionRefusedError):
+        raise errors.exception_for(errors.GONE, "the reference's server has ended") from None
+    connection.exchange(request_line("rpc.open", [token]), deadline)
+    return connection
+
+
+def take_connection(address: str, deadline: float | None) -> Connection:
+    identity = identity_of(address)
+    for connection in list(idle):
+        if connection.identity == identity:
+            try:
+                idle.remove(connection)
+                return connection
+            except ValueError:
+                continue  # another thread has taken it
+    if is_path(address):
+        return Connection(address, identity, deadline)
+    return open_reference(address, identity, deadline)
+
+
+def deliver(address: str, line: bytes, deadline: float | None) -> Any:
+    connection = take_connection(address, deadline)
+    try:
+        return connection.exchange(line, deadline)
+    finally:
+        if connection.is_reusable:
+            idle.append(connection)
+        else:
+            connection.socket.close()
+
+
+def call(proxy: Proxy, method: str, params: object, timeout: float | None = None) -> Any:
+    """Takes and returns plain JSON. Raises CallError, TimeoutError, or the OSError of connect."""
+    line = request_line(method, params)
+    timeout = proxy._timeout if timeout is None else timeout
+    deadline = None if timeout is None else time.monotonic() + timeout
+    with scheduler.suspended():
+        for _ in range(limits.IDLE_CONNECTIONS + limits.DELIVERY_ATTEMPTS):
+            try:
+                return deliver(proxy._address, line, deadline)
+            except errors.CallError as error:
+                if error.code != errors.REPLACED:
+                    raise
+    raise errors.exception_for(errors.LIMIT, f"the server of {proxy!r} closes every connection")

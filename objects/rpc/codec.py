@@ -1,0 +1,196 @@
+"""Lines, JSON and Python's values. Input is untrusted: whatever is wrong raises ValueError."""
+
+from __future__ import annotations
+
+import binascii
+import collections.abc
+import enum
+import json
+import math
+import os
+import re
+
+from _rpc import limits
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+TOKEN = re.compile(r"(0|[1-9][0-9]{0,9})-[0-9a-f]{16}\.[0-9a-f]{32}")
+STRUCTURE = re.compile(rb'"[^"]*"|([\[{])|([\]}])|(,)')
+OPENING, CLOSING, COMMA = 1, 2, 3  # its groups
+MAPPINGS = (dict, collections.OrderedDict, collections.defaultdict, collections.Counter)
+SEQUENCES = (list, tuple, set, frozenset, range, collections.deque, collections.abc.MappingView)
+# By name, since importing these modules would cost every world memory.
+TAG_OF_CLASS = {"decimal.Decimal": "$decimal", "datetime.date": "$date",
+                "datetime.datetime": "$datetime"}
+ENVELOPE_LEVELS = 3  # a batch, a message, its parameters
+
+
+def refuse_constant(name: str) -> None:
+    raise ValueError(f'{name} is not JSON; write {{"$float": "nan"}}, "inf" or "-inf"')
+
+
+read_json = json.JSONDecoder(parse_constant=refuse_constant).decode
+write_json = json.JSONEncoder(ensure_ascii=False, check_circular=False, allow_nan=False,
+                              separators=(",", ":")).encode
+
+
+def check_structure(line: bytes) -> None:
+    """The parser recurses on the C stack, and a program may have raised the recursion limit."""
+    if line.count(b"[") + line.count(b"{") <= limits.NESTING and len(line) <= limits.VALUES:
+        return
+    depth = count = 0
+    for match in STRUCTURE.finditer(line.replace(b"\\\\", b"").replace(b'\\"', b"")):
+        depth += (match.lastindex == OPENING) - (match.lastindex == CLOSING)
+        count += match.lastindex in (OPENING, COMMA)
+        if depth > limits.NESTING:
+            raise ValueError(f"it has more than {limits.NESTING} levels of nesting")
+        if count > limits.VALUES:
+            raise ValueError(f"it has more than {limits.VALUES} values")
+
+
+def parse(line: bytes) -> Any:
+    check_structure(line)
+    return read_json(line.decode())
+
+
+def serialize(message: object, bytes_max: int = limits.MESSAGE_BYTES) -> bytes:
+    """Without a newline. A lone surrogate becomes its JSON escape."""
+    line = write_json(message).encode("utf-8", "backslashreplace")
+    if len(line) > bytes_max:
+        raise ValueError(f"a message has at most {limits.MESSAGE_BYTES} bytes")
+    return line
+
+
+def is_tagged(mapping: dict[str, Any]) -> bool:
+    return len(mapping) == 1 and next(iter(mapping)).startswith("$")
+
+
+# --- From JSON. These recurse as deep as `parse` allows.
+
+
+def decode(value: Any, of_token: Callable[[str], object]) -> Any:
+    if type(value) is list:
+        return [decode(item, of_token) for item in value]
+    if type(value) is not dict:
+        return value
+    if not is_tagged(value):
+        return {key: decode(item, of_token) for key, item in value.items()}
+    (tag, content), = value.items()
+    try:
+        if tag == "$map" and type(content) is list:
+            return decode_map(decode(content, of_token))
+        if type(content) is not str:
+            raise ValueError("its content has the wrong type")
+        if tag == "$ref" and TOKEN.fullmatch(content):
+            return of_token(content)
+        return decode_scalar(tag, content)
+    except (ValueError, TypeError, ArithmeticError) as error:
+        raise ValueError(f"invalid {tag[:20]}: {error}") from None
+
+
+def hashable(key: object) -> object:
+    return tuple(map(hashable, key)) if type(key) is list else key
+
+
+def decode_map(pairs: list[Any]) -> dict[object, object]:
+    if not all(type(pair) is list and len(pair) == 2 for pair in pairs):
+        raise ValueError("it must be an array of pairs")
+    keys = [hashable(key) for key, _ in pairs]
+    if len(keys) - len(set(map(hash, keys))) > limits.HASH_COLLISIONS:
+        raise ValueError("too many keys have the same hash")
+    return {key: pair[1] for key, pair in zip(keys, pairs)}
+
+
+def decode_scalar(tag: str, text: str) -> object:
+    if tag == "$bytes":
+        content = binascii.a2b_base64(text)
+        if binascii.b2a_base64(content, newline=False).decode() != text:
+            raise ValueError("it is not base64")
+        return content
+    if len(text) > limits.DIGITS:
+        raise ValueError(f"it has more than {limits.DIGITS} characters")
+    if tag in ("$int", "$float"):
+        return int(text) if tag == "$int" else float(text)
+    if tag in ("$date", "$datetime"):
+        import datetime
+
+        return getattr(datetime, tag[1:]).fromisoformat(text)
+    if tag == "$decimal":
+        import decimal
+
+        number = decimal.Decimal(text)
+        if abs(number.adjusted()) > limits.DIGITS:
+            raise ValueError(f"its exponent is beyond {limits.DIGITS}")
+        return number
+    raise ValueError("it is not a token" if tag == "$ref" else "there is no such tag")
+
+
+# --- To JSON
+
+
+def is_sequence(kind: type) -> bool:
+    """A user's subclass has methods and state of its own, unless it is a tuple."""
+    return issubclass(kind, tuple) or (
+        issubclass(kind, SEQUENCES) and kind.__module__.startswith(("builtins", "collections")))
+
+
+class Encoder:
+    """`of_object` gives the JSON for what does not go by value, or raises TypeError."""
+
+    def __init__(self, of_object: Callable[[Any], object],
+                 bytes_max: int = limits.MESSAGE_BYTES) -> None:
+        self.of_object = of_object
+        self.bytes_left, self.values_left = bytes_max, limits.VALUES
+
+    def spend(self, characters: int, values: int = 0) -> None:
+        """Before anything is copied: shared parts can make a small object's JSON huge."""
+        self.bytes_left -= characters + 2 * values
+        self.values_left -= values
+        if self.bytes_left < 0 or self.values_left < 0:
+            raise ValueError(f"a message has at most {limits.MESSAGE_BYTES} bytes and "
+                             f"{limits.VALUES} values")
+
+    def encode(self, value: Any, depth: int = ENVELOPE_LEVELS) -> Any:
+        kind = type(value)
+        if value is None or kind is bool:
+            return value
+        if depth >= limits.NESTING:
+            raise ValueError(f"it contains itself, or has more than {limits.NESTING} levels")
+        if issubclass(kind, enum.Enum):
+            return self.encode(value.value, depth + 1)
+        if issubclass(kind, str):
+            self.spend(len(value))
+            return value
+        if issubclass(kind, int):
+            return value if -1 << 63 <= value < 1 << 63 else self.tagged("$int", str(int(value)))
+        if issubclass(kind, float):
+            return value if math.isfinite(value) else {"$float": str(float(value))}
+        if issubclass(kind, (bytes, bytearray)):
+            self.spend(len(value) * 4 // 3)
+            return {"$bytes": binascii.b2a_base64(value, newline=False).decode()}
+        if kind in MAPPINGS:
+            return self.encode_mapping(value, depth)
+        if is_sequence(kind):
+            self.spend(0, len(value))
+            return [self.encode(item, depth + 1) for item in list(value)]
+        name = f"{kind.__module__}.{kind.__name__}"
+        if name in TAG_OF_CLASS:
+            return self.tagged(TAG_OF_CLASS[name], str(value).replace(" ", "T"))
+        if name == "uuid.UUID" or name.startswith("pathlib.") and issubclass(kind, os.PathLike):
+            return self.encode(str(value), depth)
+        return self.of_object(value)
+
+    def tagged(self, tag: str, text: str) -> dict[str, str]:
+        self.spend(len(text))
+        return {tag: text}
+
+    def encode_mapping(self, mapping: dict[Any, Any], depth: int) -> dict[str, Any]:
+        self.spend(0, len(mapping))
+        mapping = dict(mapping)  # other threads may change it
+        if not all(type(key) is str for key in mapping) or is_tagged(mapping):
+            return {"$map": [self.encode(pair, depth + 2) for pair in mapping.items()]}
+        self.spend(sum(map(len, mapping)))
+        return {key: self.encode(item, depth + 1) for key, item in mapping.items()}

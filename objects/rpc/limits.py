@@ -1,0 +1,49 @@
+"""Bounds of the object protocol. An *owner* is root or the user that the server runs as."""
+
+import os
+
+MESSAGE_BYTES = 4 << 20  # a small world has 32 MiB free, and holds a message about three times
+UNOPENED_BYTES = 512  # every user can connect to the socket of references
+NESTING = 64
+VALUES = 500_000  # in a message: each takes up to 30 times the memory of its text
+BATCH = 1000
+DIGITS = 4300  # of a number; conversion takes quadratic time
+HASH_COLLISIONS = 1000  # among the keys of a mapping, for the same reason
+ERROR_CHARACTERS = 2000
+NAMES_BYTES = 2048  # of all names that a limited reference permits
+
+DESCRIBED_NAMES = 200
+DESCRIBED_BYTES = 2048  # of each value
+
+CONNECTIONS = 768  # of all users: below the usual RLIMIT_NOFILE
+IDLE_CONNECTIONS = 8  # that a client keeps
+KNOWN_OBJECTS = 256  # whose method names a client remembers
+DELIVERY_ATTEMPTS = 8  # of a request that no server has started
+
+THREADS = 64
+THREADS_FOR_OTHERS = 48  # for all users together who are not owners
+IDLE_THREADS = 2
+THREAD_WAIT_S = 30  # then a call fails, which ends a cycle that is longer than THREADS
+QUEUED_CALLS = 256  # at one object, so that a stuck one cannot take all connections
+PAUSE_S = 10  # for running methods to return
+HANDOVER_S = 30
+
+
+class Quota:
+    """What one user may hold at a server."""
+
+    def __init__(self, references: int, connections: int, threads: int, buffered: int) -> None:
+        self.references, self.connections = references, connections
+        self.threads, self.buffered_bytes = threads, buffered
+
+
+OF_OWNER = Quota(references=200_000, connections=512, threads=THREADS, buffered=32 << 20)
+OF_OTHER = Quota(references=10_000, connections=64, threads=16, buffered=8 << 20)
+
+
+def is_owner(user: int) -> bool:
+    return user == 0 or user == os.geteuid()
+
+
+def quota_of(user: int) -> Quota:
+    return OF_OWNER if is_owner(user) else OF_OTHER

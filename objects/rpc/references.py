@@ -1,0 +1,138 @@
+"""The references that this process has given out. Each keeps its object alive."""
+
+from __future__ import annotations
+
+import _thread
+import collections
+import os
+
+from _rpc import errors, limits
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable
+
+
+class Reference:
+    """`object upgrade` pickles these, so the slots are a stored format."""
+
+    __slots__ = ("token", "target", "user", "is_grant", "names", "parent")
+
+    def __init__(self, target: object, user: int, is_grant: bool = False,
+                 names: str | None = None, parent: str = "") -> None:
+        self.token = f"{server_name()}.{os.urandom(16).hex()}"
+        self.target, self.user, self.is_grant = target, user, is_grant
+        self.names = names  # those that it permits, with spaces between; None: all
+        self.parent = parent  # the token through which it was granted
+
+    def permits(self, name: object) -> bool:
+        return self.names is None or name in self.names.split()
+
+
+lock = _thread.RLock()
+table: dict[str, Reference] = {}
+by_holder: dict[tuple[int, int], Reference] = {}  # by user and id() of the object; no grants
+children: dict[str, set[str]] = {}
+counts: collections.Counter[int] = collections.Counter()
+server_names: list[str] = []  # more than one after `restore`
+
+
+def forget_in_child() -> None:
+    global lock
+    lock = _thread.RLock()
+    for collection in (table, by_holder, children, counts, server_names):
+        collection.clear()  # type: ignore[attr-defined]
+
+
+os.register_at_fork(after_in_child=forget_in_child)
+
+
+def server_of(token: str) -> str:
+    return token.partition(".")[0]
+
+
+def listen(name: str) -> None:
+    from _rpc import server  # a process that only calls does not load it
+
+    if name not in server_names:
+        server.listen_for_references(name)
+        server_names.append(name)
+
+
+def server_name() -> str:
+    if not server_names:
+        listen(f"{os.geteuid()}-{os.urandom(8).hex()}")
+    return server_names[0]
+
+
+def add(reference: Reference) -> Reference:
+    limit = limits.quota_of(reference.user).references
+    if counts[reference.user] >= limit:
+        raise errors.Refusal(errors.LIMIT, f"user {reference.user} has {limit} references at this "
+                             "server; release some")
+    table[reference.token] = reference
+    counts[reference.user] += 1
+    if not reference.is_grant:
+        by_holder[reference.user, id(reference.target)] = reference
+    if reference.parent:
+        children.setdefault(reference.parent, set()).add(reference.token)
+    return reference
+
+
+def find(token: str) -> Reference:
+    reference = table.get(token)
+    if reference is None:
+        raise errors.Refusal(errors.GONE, "the reference is unknown, or has been revoked")
+    return reference
+
+
+def shared(target: object, user: int) -> Reference:
+    with lock:
+        return by_holder.get((user, id(target))) or add(Reference(target, user))
+
+
+def grant(target: object, user: int, names: object, parent: Reference | None = None) -> Reference:
+    """`names` is a caller's input: a list of strings, or None for all that `parent` permits."""
+    permitted = parent.names if parent else None
+    if names is not None:
+        if type(names) is not list or not all(
+                type(name) is str and name.split() == [name] for name in names):
+            raise errors.Refusal(errors.PARAMETERS, "a grant takes an array of names")
+        permitted = " ".join(names)
+        if len(permitted.encode("utf-8", "replace")) > limits.NAMES_BYTES:
+            raise errors.Refusal(errors.LIMIT, f"the names exceed {limits.NAMES_BYTES} bytes")
+        if parent and not all(map(parent.permits, names)):
+            raise errors.Refusal(errors.DENIED, "a grant cannot permit more than its reference")
+    with lock:
+        through = find(parent.token).token if parent else ""
+        return add(Reference(target, user, True, permitted, through))
+
+
+def release(tokens: Iterable[str]) -> int:
+    """Ends these and all that were granted through them. Returns their number."""
+    ended, waiting = [], list(tokens)  # destructors run after the lock is released
+    with lock:
+        while waiting:
+            reference = table.pop(waiting.pop(), None)
+            if reference is None:
+                continue
+            ended.append(reference)
+            counts[reference.user] -= 1
+            if by_holder.get(holder := (reference.user, id(reference.target))) is reference:
+                del by_holder[holder]
+            children.get(reference.parent, set()).discard(reference.token)
+            waiting += children.pop(reference.token, ())
+    return len(ended)
+
+
+def revoke(matches: Callable[[Reference], bool]) -> int:
+    return release(reference.token for reference in list(table.values()) if matches(reference))
+
+
+def restore(saved: Iterable[Reference]) -> None:
+    """Takes over the references of a process that has ended."""
+    with lock:
+        for reference in saved:
+            if reference.token not in table and reference.target is not None:
+                listen(server_of(reference.token))
+                add(reference)

@@ -1,0 +1,228 @@
+"""Answers one line of a caller. It does no I/O of its own."""
+
+from __future__ import annotations
+
+import math
+import types
+
+from _rpc import access, client, codec, errors, limits, references
+from _rpc.errors import Refusal
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+ALWAYS_PERMITTED = ("rpc.describe", "rpc.reference", "rpc.grant", "rpc.release")
+FOR_OWNERS = ("rpc.revoke", "rpc.handover", "rpc.retire")
+
+
+class Caller:
+    """One connection's user and object. `find_named` returns the object, or raises Refusal."""
+
+    def __init__(self, user: int, find_named: Callable[[], object] | None) -> None:
+        self.user, self.find_named = user, find_named
+        self.token = ""  # after `rpc.open`
+
+    def is_open(self) -> bool:
+        return bool(self.token or self.find_named)
+
+    def find(self) -> object:
+        if self.token:
+            return references.find(self.token).target
+        if self.find_named is None:
+            raise Refusal(errors.DENIED, "the first request must be rpc.open, with a token")
+        return self.find_named()
+
+    def hand_over(self, identifier: object) -> object:
+        """Answers `rpc.handover`. Returns the ID of the `rpc.retire` that has followed."""
+        raise Refusal(errors.NO_METHOD, "this object has no server to replace; use eidolon.update")
+
+
+def run_plainly(function: Callable[[], Any]) -> Any:
+    return function()
+
+
+run_method = run_plainly  # the interpreter of sessions replaces it
+
+
+def result_line(identifier: object, result: object, bytes_max: int = limits.MESSAGE_BYTES) -> bytes:
+    return codec.serialize({"jsonrpc": "2.0", "id": identifier, "result": result}, bytes_max)
+
+
+def error_line(identifier: object, error: BaseException) -> bytes:
+    return codec.serialize({"jsonrpc": "2.0", "id": identifier, "error": errors.to_json(error)})
+
+
+def is_identifier(value: Any) -> bool:
+    return (value is None or type(value) is int or type(value) is float and math.isfinite(value)
+            or type(value) is str and len(value) <= limits.ERROR_CHARACTERS)
+
+
+def is_request(message: Any) -> bool:
+    return (type(message) is dict and message.get("jsonrpc") == "2.0"
+            and type(message.get("method")) is str and is_identifier(message.get("id"))
+            and type(message.get("params", [])) in (list, dict))
+
+
+def answer(caller: Caller, target: object, line: bytes,
+           bytes_max: int = limits.MESSAGE_BYTES) -> bytes:
+    """Returns the reply without its newline; it is empty for notifications.
+
+    `target` is the caller's object, or the Refusal that each request gets."""
+    try:
+        message = codec.parse(line)
+    except ValueError as error:
+        return error_line(None, Refusal(errors.PARSE, f"invalid JSON: {error}"))
+    except MemoryError:
+        return error_line(None, Refusal(errors.LIMIT, "the server has no memory for this request"))
+    if type(message) is not list:
+        return Request(caller, target, message, bytes_max).answer()
+    if not 0 < len(message) <= limits.BATCH:
+        return error_line(None, Refusal(errors.INVALID, f"a batch has 1 to {limits.BATCH} requests"))
+    replies = []
+    for one in message:
+        replies.append(Request(caller, target, one, bytes_max - 2, in_batch=True).answer())
+        bytes_max -= len(replies[-1]) + 1
+    return b"[%s]" % b",".join(filter(None, replies)) if any(replies) else b""
+
+
+def apply(function: Callable[..., Any], params: Any) -> Any:
+    """Tells wrong parameters from a TypeError inside the method."""
+    if type(params) is dict and not all(map(access.is_public, params)):
+        raise Refusal(errors.PARAMETERS, "a parameter's name cannot begin with _")
+    try:
+        result = function(**params) if type(params) is dict else function(*params)
+    except TypeError as error:
+        is_python = isinstance(getattr(function, "__func__", function), types.FunctionType)
+        if is_python and error.__traceback__ and error.__traceback__.tb_next is None:
+            raise Refusal(errors.PARAMETERS, str(error)) from None
+        raise
+    if type(result) is types.CoroutineType:
+        import asyncio
+
+        return asyncio.run(result) if asyncio.iscoroutinefunction(function) else result
+    return result
+
+
+class Request:
+    def __init__(self, caller: Caller, target: Any, message: Any, bytes_max: int,
+                 in_batch: bool = False) -> None:
+        self.caller, self.target, self.message = caller, target, message
+        self.bytes_max, self.in_batch = bytes_max, in_batch
+        self.reference: references.Reference | None = None
+        self.new_tokens: list[str] = []
+
+    def answer(self) -> bytes:
+        message = self.message
+        if not is_request(message):
+            given = message.get("id") if type(message) is dict else None
+            return error_line(given if is_identifier(given) else None, Refusal(
+                errors.INVALID, 'a request has "jsonrpc": "2.0", a "method", and optionally an '
+                '"id" and an array or object of "params"'))
+        try:
+            result, is_json = self.perform(message["method"], message.get("params", []))
+        except BaseException as error:
+            return error_line(message["id"], error) if "id" in message else b""
+        return self.reply(result, is_json) if "id" in message else b""
+
+    def reply(self, result: object, is_json: bool) -> bytes:
+        try:
+            if not is_json:
+                result = codec.Encoder(self.reference_to, self.bytes_max).encode(result)
+            return result_line(self.message["id"], result, self.bytes_max)
+        except Exception as error:
+            references.release(self.new_tokens)
+            return error_line(self.message["id"], Refusal(
+                errors.UNSENDABLE, "the call has run, but its result cannot be sent: "
+                + (str(error) or type(error).__name__)))
+
+    def reference_to(self, value: object) -> dict[str, str]:
+        if value is self.target and self.reference is not None:
+            return {"$ref": self.reference.token}
+        user = self.caller.user
+        is_new = type(value) is not client.Proxy and (user, id(value)) not in references.by_holder
+        token = client.token_of(value, user)
+        if is_new:
+            self.new_tokens.append(token)
+        return {"$ref": token}
+
+    def permits(self, name: object) -> bool:
+        return self.reference is None or self.reference.permits(name)
+
+    def check(self, method: str, params: Any) -> None:
+        if type(self.target) is Refusal:
+            raise self.target.with_traceback(None)
+        if self.caller.token:  # an earlier request of the batch may have released it
+            self.reference = references.find(self.caller.token)
+        if method in FOR_OWNERS and (self.reference or not limits.is_owner(self.caller.user)):
+            raise Refusal(errors.DENIED, f"{method} is for the server's user, by the object's name")
+        reads = method == "rpc.get" and type(params) is list and len(params) == 1
+        if not (method in ALWAYS_PERMITTED or self.permits(method)
+                or reads and self.permits(params[0])):
+            raise Refusal(errors.DENIED,
+                          f"this reference does not permit {params[0] if reads else method!r}")
+
+    def perform(self, method: str, params: Any) -> tuple[Any, bool]:
+        """Returns the result, and whether that is JSON already."""
+        if self.in_batch and method in ("rpc.open", "rpc.handover"):
+            raise Refusal(errors.INVALID, f"{method} cannot be part of a batch")
+        if method == "rpc.open":
+            return apply(self.rpc_open, params), True
+        self.check(method, params)
+        interface = access.interface_of(self.target)
+        interface.check_reachable()
+        if method in (*ALWAYS_PERMITTED, *FOR_OWNERS):
+            return apply(getattr(self, method.replace(".", "_")), params), True
+        if type(self.target) is client.Proxy:
+            return run_method(lambda: self.forward(method, params)), True
+        function = interface.method(method)
+        try:
+            params = ({name: codec.decode(value, client.of_token) for name, value in params.items()}
+                      if type(params) is dict else codec.decode(params, client.of_token))
+        except ValueError as error:
+            raise Refusal(errors.PARAMETERS, str(error)) from None
+        return run_method(lambda: apply(function, params)), False
+
+    def forward(self, method: str, params: object) -> Any:
+        """The object is a proxy that has been given a name."""
+        try:
+            return client.call(self.target, method, params)
+        except errors.CallError as error:
+            raise error if error.code == errors.FAILED else Refusal(error.code, str(error))
+
+    # --- Built-in methods
+
+    def rpc_open(self, token: object, /) -> None:
+        if type(self.target) is Refusal and self.target.code == errors.REPLACED:
+            raise self.target
+        self.caller.token = references.find(token if type(token) is str else "").token
+
+    def rpc_describe(self) -> Any:
+        if type(self.target) is client.Proxy:
+            return self.forward("rpc.describe", [])
+        return access.interface_of(self.target).describe(self.permits)
+
+    def rpc_reference(self) -> dict[str, str]:
+        return {"$ref": (self.reference or references.shared(self.target, self.caller.user)).token}
+
+    def rpc_grant(self, names: object = None, /) -> dict[str, str]:
+        if type(self.target) is client.Proxy:  # its results could reveal a wider reference
+            raise Refusal(errors.DENIED, "this is a second name; grant at the object's own server")
+        return {"$ref": references.grant(self.target, self.caller.user, names, self.reference).token}
+
+    def rpc_release(self) -> None:
+        if self.reference is None:
+            raise Refusal(errors.DENIED, "rpc.release needs a reference, not a name")
+        if self.caller.user != self.reference.user and not limits.is_owner(self.caller.user):
+            raise Refusal(errors.DENIED, "another user has received this reference")
+        references.release([self.reference.token])
+
+    def rpc_revoke(self) -> int:
+        return references.revoke(lambda reference: reference.target is self.target)
+
+    def rpc_handover(self) -> None:
+        self.message["id"] = self.caller.hand_over(self.message.get("id"))
+
+    def rpc_retire(self, path: object, /) -> None:
+        raise Refusal(errors.DENIED, "no handover is in progress on this connection")
