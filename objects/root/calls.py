@@ -1,8 +1,8 @@
 """Calls from other processes to the objects of the shared interpreter.
 
 The Linux layer leads a connection to any object's socket to one listener, and names the object in
-the local address (objects/linux/sockets/unix_objects.h). So an object costs no descriptor or thread.
-Until the first call, one thread waits for it, and no server is loaded."""
+the local address (objects/linux/sockets/unix_objects.h). So an object costs no descriptor or
+thread. Until the first call, one thread waits for it, and no server is loaded."""
 
 from __future__ import annotations
 

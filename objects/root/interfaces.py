@@ -129,7 +129,8 @@ class DirectoryInterface(access.Interface):
         description: dict[str, Any] = super().describe(permits)
         subclass = access.Interface(self.directory)
         description["class"] = subclass.kind.__name__
-        description["methods"] += filter(permits, filter(subclass.may_call, subclass.member_names()))
+        description["methods"] += [name for name in subclass.member_names()
+                                   if subclass.may_call(name) and permits(name)]
         return description
 
 

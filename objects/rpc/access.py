@@ -77,7 +77,7 @@ class Interface:
 
     def unknown(self, what: str, name: object) -> errors.Refusal:
         return errors.Refusal(errors.NO_METHOD,
-                              f"{self.kind.__name__} has no public {what} {name!r}")
+                              f"{self.kind.__name__} has no public {what} {preview(name)!r}")
 
     def member(self, name: str) -> tuple[type, Any]:
         """With the class that defines it. No code of the object runs."""
@@ -162,7 +162,7 @@ class Interface:
         return description
 
 
-special: dict[str, type[Interface]] = {}  # by the class's name; the interpreter of sessions fills it
+special: dict[str, type[Interface]] = {}  # by class name; the interpreter of sessions fills it
 
 
 def interface_of(target: object) -> Interface:

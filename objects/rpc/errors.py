@@ -14,10 +14,13 @@ if TYPE_CHECKING:
 PARSE, INVALID, NO_METHOD, PARAMETERS, UNSENDABLE = -32700, -32600, -32601, -32602, -32603
 FAILED, DENIED, GONE, LIMIT, LOST, REPLACED = range(-32000, -32006, -1)
 
-BUILT_IN_OF_CODE = {NO_METHOD: AttributeError, PARAMETERS: TypeError, DENIED: PermissionError,
-                    GONE: ReferenceError}
+BUILT_IN_OF_CODE: dict[int, Any] = {NO_METHOD: AttributeError, PARAMETERS: TypeError,
+                                    DENIED: PermissionError, GONE: ReferenceError}
 # They would end the caller's loop silently, or cannot be made from a message.
 NEVER_RAISED = ("StopIteration", "StopAsyncIteration", "ExceptionGroup")
+BUILT_IN_OF_NAME: dict[str, Any] = {
+    name: kind for name, kind in vars(builtins).items()
+    if isinstance(kind, type) and issubclass(kind, Exception) and name not in NEVER_RAISED}
 
 
 class Refusal(Exception):
@@ -63,8 +66,8 @@ def exception_for(code: int, message: str, name: str = "") -> CallError:
     """It is also an instance of the built-in exception `name`, if there is one."""
     if code == LOST:
         return Lost(message, code)
-    built_in = BUILT_IN_OF_CODE.get(code) or vars(builtins).get(name)
-    if isinstance(built_in, type) and issubclass(built_in, Exception) and name not in NEVER_RAISED:
+    built_in = BUILT_IN_OF_CODE.get(code) or BUILT_IN_OF_NAME.get(name)
+    if built_in is not None:
         return combined_with(built_in)(message, code, name)
     return CallError(message, code, name)
 

@@ -79,7 +79,7 @@ def answer(caller: Caller, target: object, line: bytes,
     if type(message) is not list:
         return Request(caller, target, message, bytes_max).answer()
     if not 0 < len(message) <= limits.BATCH:
-        return error_line(None, Refusal(errors.INVALID, f"a batch has 1 to {limits.BATCH} requests"))
+        return error_line(None, Refusal(errors.INVALID, f"a batch has 1 to {limits.BATCH} calls"))
     replies = []
     for one in message:
         replies.append(Request(caller, target, one, bytes_max - 2, in_batch=True).answer())
@@ -98,7 +98,7 @@ def apply(function: Callable[..., Any], params: Any) -> Any:
         if is_python and error.__traceback__ and error.__traceback__.tb_next is None:
             raise Refusal(errors.PARAMETERS, str(error)) from None
         raise
-    if type(result) is types.CoroutineType:
+    if isinstance(result, types.CoroutineType):
         import asyncio
 
         return asyncio.run(result) if asyncio.iscoroutinefunction(function) else result
@@ -209,7 +209,8 @@ class Request:
     def rpc_grant(self, names: object = None, /) -> dict[str, str]:
         if type(self.target) is client.Proxy:  # its results could reveal a wider reference
             raise Refusal(errors.DENIED, "this is a second name; grant at the object's own server")
-        return {"$ref": references.grant(self.target, self.caller.user, names, self.reference).token}
+        granted = references.grant(self.target, self.caller.user, names, self.reference)
+        return {"$ref": granted.token}
 
     def rpc_release(self) -> None:
         if self.reference is None:

@@ -100,7 +100,8 @@ def suspended() -> Iterator[None]:
     finally:
         with pool.changed:
             call.is_resuming = True
-            pool.changed.wait_for(lambda: call.key not in pool.running and all(pool.pauses))
+            while call.key in pool.running or not all(pool.pauses):
+                pool.changed.wait()
             call.is_resuming = False
             pool.running[call.key] = call
 

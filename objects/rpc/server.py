@@ -38,7 +38,7 @@ class Connection:
         self.caller = greet(self)
 
     def held_bytes(self) -> int:
-        return len(self.input) + len(self.line) + (len(self.output) and len(self.output.obj))
+        return len(self.input) + len(self.line) + memoryview(self.output.obj).nbytes
 
     def room_bytes(self) -> int:
         """What its user's other connections leave for this one."""

@@ -37,7 +37,8 @@ class Permissions(ObjectsTest):
                   | {raw("rpc.get", name) for name in ("_pin", "__dict__", "deposit", 1)}
                   | {raw("rpc.set", name, 1) for name in ("_pin", "__class__", "deposit", "new")}
                   | {Raw("/text")("format", raw("rpc.reference"))})
-            print({raw("rpc.get", name) for name in "module frame kind run steps names file".split()})
+            print({raw("rpc.get", name)
+                   for name in "module frame kind run steps names file".split()})
             print({Raw("/module")("getpid"), Raw("/steps")("rpc.get", "gi_frame")})
             print("secret" in str(raw("rpc.describe")), raw("echo", {"$ref": "/acct"}))
             """, "{-32601}\n{-32603}\n{-32001}\nFalse -32602")
@@ -52,7 +53,7 @@ class Permissions(ObjectsTest):
             print(shop.till.deposit(1), shop.keys(), code(lambda: setattr(shop, "link", "x")))
             print(*(code(lambda: shop[name]) for name in ("_key", "link", "public", "top", "..")))
             """, "1 ['link', 'note', 'public', 'till', 'top'] -32001\n"
-            "-32601 -32001 -32603 -32603 -32000", ANN)
+                   "-32601 -32001 -32603 -32603 -32000", ANN)
 
 
 class References(ObjectsTest):
@@ -71,7 +72,8 @@ class References(ObjectsTest):
             limited = eidolon.grant(root.acct, ["itself", "echo", "balance"])
             copy = eidolon.grant(limited)
             print(copy.balance, dir(copy), copy.itself() == copy == root.acct.echo(copy))
-            print({code(one) for one in (lambda: copy.deposit(1), lambda: setattr(copy, "balance", 1),
+            print({code(one) for one in (lambda: copy.deposit(1),
+                                         lambda: setattr(copy, "balance", 1),
                                          lambda: eidolon.grant(copy, ["deposit"]))})
             eidolon.revoke(limited)
             print(code(lambda: copy.echo(1)))

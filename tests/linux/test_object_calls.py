@@ -149,10 +149,11 @@ class Served(ObjectsTest):
         self.assertRegex(self.finish(self.command("list")), r"/counter +Counter +count=3")
 
     def test_crossing_cycles_do_not_deadlock(self):
-        self.value("Account.bounce = lambda self, other, depth: depth and other.bounce(self, depth)")
+        self.value("Account.bounce = lambda self, other, n: n and other.bounce(self, n)")
         self.gives("""
             refs = [Raw(path)("rpc.reference") for path in ("/counter", "/acct")]
-            calls = [Raw(path).send("bounce", ref, 5) for path, ref in zip(("/acct", "/counter"), refs)]
+            calls = [Raw(path).send("bounce", ref, 5)
+                     for path, ref in zip(("/acct", "/counter"), refs)]
             print([call.reply() for call in calls])""", "[5, 5]")
 
     def test_a_new_version_takes_over_without_losing_a_call(self):
@@ -182,4 +183,5 @@ class LittleMemory(ObjectsTest):
         self.gives("""print(os.path.exists("/many/o2099"), root.many.o2099.deposit(1),
             Raw("/many/o2100")("echo", 1))""", "False 2100 -32002")
         self.gives("print(code(lambda: Raw('/many/o2099')))", "FileNotFoundError", ANN)
-        self.assertEqual(len(json.loads(self.finish(self.command("list", "/many", "-ojson")))), 2100)
+        listing = json.loads(self.finish(self.command("list", "/many", "-o", "json")))
+        self.assertEqual(len(listing), 2100)
