@@ -9,6 +9,7 @@
 #   lib/eidolon/desktop.deb        what `create --system desktop` adds to a Debian
 #   lib/eidolon/container          the runtime that `up` sends into a world
 #   lib/eidolon/demo/              `eidolon demo`
+#   include/eidolon.h, lib/libeidolon.a, lib/pkgconfig/eidolon.pc     the C library for objects
 #   share/man, share/bash-completion, share/zsh     made of `eidolon help`
 #   share/doc/eidolon/             manual, licences, and how our QEMU is built
 
@@ -49,6 +50,10 @@ install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/pack
 	$(quiet)install -m 644 $(build)/kernel.elf "$(prefix)/lib/eidolon/kernel.elf"
 	$(quiet)install -m 644 $(build)/{python.tar,desktop.deb,container} "$(prefix)/lib/eidolon"
 	$(quiet)[ ! -f $(build)/small.tar ] || install -m 644 $(build)/small.tar "$(prefix)/lib/eidolon/small.tar"
+	$(quiet)for file in $(libeidolon_files); do \
+		install -D -m 644 $(build)/libeidolon/$$file "$(prefix)/$$file" || exit 1; \
+	done
+	$(quiet)install -D -m 644 -t "$(prefix)/share/doc/eidolon/examples" $(wildcard objects/examples/*.*)
 	$(quiet)install -m 644 $(demo_files) "$(prefix)/lib/eidolon/demo"
 	$(quiet)install -m 644 $(build)/packaging/eidolon.1 "$(prefix)/share/man/man1/eidolon.1"
 	$(quiet)install -m 644 $(build)/packaging/completion.bash "$(prefix)/share/bash-completion/completions/eidolon"
@@ -61,6 +66,7 @@ uninstall:
 	rm -f "$(prefix)"/lib/eidolon/{$(notdir $(qemu)),kernel.elf,python.tar,small.tar,desktop.deb,container}
 	rm -f $(foreach file,$(notdir $(demo_files)),"$(prefix)/lib/eidolon/demo/$(file)")
 	rm -f "$(prefix)"/lib/eidolon/demo/__pycache__/demo_cluster.*.pyc
+	rm -f $(foreach file,$(libeidolon_files),"$(prefix)/$(file)")
 	rm -rf "$(prefix)/share/doc/eidolon"
 	$(quiet)for directory in "$(prefix)"/lib/eidolon{/demo/__pycache__,/demo,}; do \
 		[ ! -d "$$directory" ] || rmdir --ignore-fail-on-non-empty "$$directory"; \

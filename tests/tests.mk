@@ -312,7 +312,7 @@ test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 	@BUILD=$(abspath $(build)) tests/linux/run earlier_release
 
 # tests/lint/run, with the flags of each variant. Clang does not know two of gcc's options.
-lint_host_flags = $(own_flags) $(own_flags_host) $(lwip_flags_host)
+lint_host_flags = $(own_flags) $(own_flags_host) $(lwip_flags_host) -I$(build)/libeidolon/include
 lint_guest_flags = $(own_flags) $(filter-out -mmemcpy-strategy=% -mmemset-strategy=%,$(guest_flags)) $(own_flags_guest)
 lint_linux_flags = $(own_flags) $(filter-out -mmemcpy-strategy=% -mmemset-strategy=%,$(linux_flags)) $(own_flags_linux)
 # All files, or FILES.

@@ -251,6 +251,7 @@ static const struct command cmd_guard = {
 
 /* --- The table --- */
 
+extern const struct command cmd_call, cmd_object_list, cmd_object_show;
 extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_monitor_key, cmd_up,
     cmd_down, cmd_ps, cmd_shell, cmd_attach, cmd_ssh, cmd_exec, cmd_run, cmd_session_list,
     cmd_session_show, cmd_session_end, cmd_put, cmd_history_keep, cmd_history_drop, cmd_history,
@@ -264,7 +265,8 @@ extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_
 /* clang-format off */
 const struct command *const commands[] = {
     &cmd_create, &cmd_deploy, &cmd_start, &cmd_status, &cmd_events, &cmd_monitor_key, &cmd_up,
-    &cmd_down, &cmd_ps, &cmd_shell, &cmd_attach, &cmd_ssh, &cmd_exec, &cmd_run, &cmd_session_list,
+    &cmd_down, &cmd_ps, &cmd_shell, &cmd_attach, &cmd_ssh, &cmd_exec, &cmd_run,
+    &cmd_call, &cmd_object_list, &cmd_object_show, &cmd_session_list,
     &cmd_session_show, &cmd_session_end, &cmd_put, &cmd_get, &cmd_history_keep, &cmd_history_drop,
     &cmd_history, &cmd_rewind, &cmd_object_restore, &cmd_desktop, &cmd_screen, &cmd_forward_list,
     &cmd_forward_remove, &cmd_forward, &cmd_move, &cmd_ntp, &cmd_upgrade, &cmd_resize, &cmd_scrub,

@@ -38,7 +38,8 @@ $(build)/cpython/library.zip: objects/python/pack $(cpython_stamp)
 python_archive := $(build)/python.tar
 $(python_archive): objects/python/pack $(build)/cpython/python3 $(build)/cpython/library.zip $(cpython_modules) $(page)
 	$(call say,MAKE,'$@')
-	$(quiet)$(cpython_run) $< all $@ $(addprefix $(build)/cpython/,python3 library.zip) $(dir $(page))
+	$(quiet)$(cpython_run) $< all $@ $(addprefix $(build)/cpython/,python3 library.zip) $(dir $(page)) \
+		$(world_command) $(build)/libeidolon
 
 $(build)/eidolon: | $(python_archive)
 

@@ -249,6 +249,11 @@ static enum outcome refuse_word(const struct shape *shape, const char *text,
                         command_name(), command->name, arguments_usage(command));
 }
 
+static bool is_negative_value(const struct command *command, const char *text)
+{
+    return text[1] >= '0' && text[1] <= '9' && strstr(command->form, "[VALUE...]") != NULL;
+}
+
 bool arguments_is_help(const char *text)
 {
     return strcmp(text, "--help") == 0 || strcmp(text, "-h") == 0;
@@ -277,7 +282,7 @@ enum outcome arguments_take(struct arguments *arguments, const struct command *c
             arguments->help = true;
             return OUTCOME_OK;
         } else if (options_over || texts[at][0] != '-' || texts[at][1] == 0 ||
-                   command->options[0] == NULL) {
+                   command->options[0] == NULL || is_negative_value(command, texts[at])) {
             if (arguments->word_count == shape.most) {
                 return refuse_word(&shape, texts[at], command);
             }

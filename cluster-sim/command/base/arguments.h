@@ -6,6 +6,7 @@
  *   FILE|OPTION                      the word or the option, but not both
  *   [-- COMMAND...]                  everything after `--` is passed through unparsed
  *   FILE [ARGUMENT...]               so is everything after FILE, including options
+ *   [VALUE...]                       any words, including negative numbers
  *
  * The name of a word or value gives its type: N, MIB, MS, S and PORT are integers, a SIZE may have
  * a unit (amount.h), `table|json` is a choice, and anything else (`ADDRESS|none`, too) is text.

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "include/object_command.h"
 #include "objects/core/console.h"
 #include "objects/linux/files/tree.h"
 #include "objects/world/services/limits.h"
@@ -92,6 +93,19 @@ static void offer_commands(void)
     offer_link(SERVICES_COMMANDS "/halt");
 }
 
+/* /usr/bin comes late in PATH, so a user's own `eidolon` wins. With an older Python the links
+ * dangle until `object upgrade`. */
+static void offer_object_tools(void)
+{
+    static const char command[] = "/usr/bin/eidolon", package[] = "/usr/lib/pkgconfig/eidolon.pc";
+    if (own_inode("/usr/lib/eidolon/python", true) == NULL)
+        return;
+    if (own_inode(command, false) == NULL && own_inode("/bin/eidolon", false) == NULL)
+        own_link(command, OBJECT_COMMAND);
+    if (own_inode(package, false) == NULL)
+        own_link(package, OBJECT_PKG_CONFIG);
+}
+
 static bool is_other_program(const char *path)
 {
     const struct inode *inode = own_inode(path, true);
@@ -104,6 +118,7 @@ void program_prepare_boot(bool for_systemd)
     if (!own_has_content(old, systemctl_image, image_bytes()))
         (void)install(old != NULL && !is_of_a_release(old));
     own_remove(SYSTEMD_SOCKET);
+    offer_object_tools();
     offer_commands();
     if (own_inode("/usr/sbin/invoke-rc.d", true) != NULL)
         offer_link("/sbin/init"); /* without one it starts and stops nothing for packages */
@@ -140,6 +155,7 @@ static unsigned mark_supervisors(void)
 
 bool program_upgrade(void)
 {
+    offer_object_tools();
     const struct inode *old = own_inode(SERVICES_PROGRAM, false);
     if (own_has_content(old, systemctl_image, image_bytes()))
         return true;

@@ -16,7 +16,7 @@ import lab
 from lab import ROOT
 
 # What `make install` needs of a build folder.
-BUILT = ("container", "cpython",
+BUILT = ("container", "cpython", "libeidolon", "musl",
          "desktop.deb", "eidolon", "guest", "host", "include", "kernel.elf", "linux",
          "linux.elf", "page", "python.tar", "qemu-licences", "qemu-system-x86_64", "setup.stamp",
          "small.tar", "third-party", "world")

@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/capture.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/verbs/compose/limits.h"
@@ -76,28 +76,6 @@ static void take_line(json_t *report, const char *line, json_t **service)
     } else if (sscanf(line, "free %18lld", &bytes) == 1) {
         json_object_set_new(report, "free", json_integer(bytes));
     }
-}
-
-/* A file that cannot grow: the world is not trusted to end its output. */
-static int open_capture(off_t bytes_max)
-{
-    const int file = memfd_create("report", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-    const bool is_bounded =
-        file >= 0 && ftruncate(file, bytes_max) == 0 && fcntl(file, F_ADD_SEALS, F_SEAL_GROW) == 0;
-    CHECK(is_bounded);
-    return file;
-}
-
-/* Returns its text, which the caller frees. */
-static char *close_capture(int file)
-{
-    const size_t bytes = (size_t)lseek(file, 0, SEEK_CUR);
-    char *text = calloc(1, bytes + 1);
-    CHECK(text != NULL);
-    const ssize_t got = pread(file, text, bytes, 0);
-    CHECK(got == (ssize_t)bytes);
-    close(file);
-    return text;
 }
 
 /* Records that cannot be read are null: only `up` needs them. */

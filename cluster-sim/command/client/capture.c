@@ -1,0 +1,29 @@
+#include "cluster-sim/command/client/capture.h"
+
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "include/check.h"
+
+int open_capture(off_t bytes_max)
+{
+    const int file = memfd_create("report", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    const bool is_bounded =
+        file >= 0 && ftruncate(file, bytes_max) == 0 && fcntl(file, F_ADD_SEALS, F_SEAL_GROW) == 0;
+    CHECK(is_bounded);
+    return file;
+}
+
+char *close_capture(int file)
+{
+    const size_t bytes = (size_t)lseek(file, 0, SEEK_CUR);
+    char *text = calloc(1, bytes + 1);
+    CHECK(text != NULL);
+    const ssize_t got = pread(file, text, bytes, 0);
+    CHECK(got == (ssize_t)bytes);
+    close(file);
+    return text;
+}
