@@ -15,6 +15,7 @@ for an object that is large, the first time, and for one that cannot go by value
 from __future__ import annotations
 
 import _thread
+import itertools
 import marshal
 import os
 import sys
@@ -432,10 +433,15 @@ def send_later() -> None:
 def share_all() -> list[Copy]:
     """A plant is about to begin. Returns the copies of the objects that are here."""
     with folders.changing:
-        for directory in folders.known_below(folders.root):
-            for name in list(directory._objects):
-                if key_of(directory, name) not in known:
-                    note_assigned(directory, name)
+        in_tree = set(folders.known_below(folders.root))
+        oldest_first = ((folders.owner_of(key), name) for key, name in folders.marks.copy().items())
+        unmarked = [(folders.root, name) for name in list(folders.root._objects)
+                    if isinstance(key_of(folders.root, name), str)]
+        for directory, name in itertools.chain(unmarked, oldest_first):
+            if len(known) >= COPIES_MAX:
+                break
+            if directory and directory in in_tree and key_of(directory, name) not in known:
+                note_assigned(directory, name)
     end_program()
     assigned.clear()
     return [copy for copy in list(known.values()) if copy.owner == session.PLANT and copy.version]

@@ -102,6 +102,10 @@ class DirectoryInterface(access.Interface):
         except errors.Refusal as refusal:
             raise TypeError(str(refusal)) from None
 
+    def may_call(self, name: str) -> bool:
+        """An entry hides the method of its name, as in Python."""
+        return super().may_call(name) and name not in self.directory
+
     def method(self, name: str) -> Any:
         subclass = access.Interface(self.directory)
         return subclass.method(name) if subclass.may_call(name) else super().method(name)

@@ -95,7 +95,11 @@ class Interface:
 
     def may_call(self, name: str) -> bool:
         return is_public(name) and self.is_method(name) and not (
-            name in FORMATTERS and is_library(self.member(name)[0].__module__))
+            name in FORMATTERS and not self.is_users_method(name))
+
+    def is_users_method(self, name: str) -> bool:
+        definer = self.target if name == "rpc.call" else self.member(name)[0]
+        return not is_library(getattr(definer, "__module__", None) or "builtins")
 
     def method(self, name: str) -> Any:
         if name in ITEM_METHODS:

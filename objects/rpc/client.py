@@ -20,16 +20,18 @@ RECEIVE_BYTES = 64 << 10
 class Proxy:
     """An object in another process. It has no public names of its own."""
 
-    __slots__ = ("_address", "_timeout", "__weakref__")
+    __slots__ = ("_address", "_timeout", "_grant", "__weakref__")
     _address: str
     _timeout: float | None
+    _grant: str  # the token of the grant through which a caller has passed it, if any
 
-    def __init__(self, address: str, timeout: float | None = None) -> None:
+    def __init__(self, address: str, timeout: float | None = None, grant: str = "") -> None:
         object.__setattr__(self, "_address", address)
         object.__setattr__(self, "_timeout", timeout)
+        object.__setattr__(self, "_grant", grant)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return Proxy, (self._address, self._timeout)
+        return Proxy, (self._address, self._timeout, self._grant)
 
     def __repr__(self) -> str:
         if is_path(self._address):
@@ -131,10 +133,19 @@ def bound(proxy: Proxy, name: str) -> Callable[..., Any]:
 # --- Values
 
 
-def of_token(token: str) -> object:
-    """This process's own object comes back as itself. A grant stays revocable and limited."""
+def user_of(address: str) -> int:
+    """The user of a reference's server. A path is this process's own choice, and so is trusted."""
+    return os.geteuid() if is_path(address) else int(address.partition("-")[0])
+
+
+def of_token(token: str, sender: int, grant: str, for_users_code: bool = True) -> object:
+    """This process's own object comes back as itself, unless that would bypass an access rule:
+    for a grant, or where a stranger has a library read the object or a Directory."""
     reference = references.table.get(token)
-    return Proxy(token) if reference is None or reference.is_grant else reference.target
+    if reference is not None and not reference.is_grant and (limits.is_owner(sender) or (
+            for_users_code and type(access.interface_of(reference.target)) is access.Interface)):
+        return reference.target
+    return Proxy(token, None, grant)
 
 
 def token_of(value: Any, user: int) -> str:
@@ -154,12 +165,26 @@ def token_in(result: Any) -> str:
     return token
 
 
+def as_argument(value: object, proxy: Proxy) -> dict[str, str]:
+    """A callback gets no more of an object than the grant through which it was registered."""
+    grant = references.table.get(proxy._grant)
+    if grant is not None and grant.target is value:
+        return {"$ref": grant.token}
+    if grant is None and proxy._grant:
+        raise errors.exception_for(errors.GONE, "this callback's grant has been revoked")
+    try:
+        return {"$ref": token_of(value, user_of(proxy._address))}
+    except errors.Refusal as refusal:
+        raise errors.exception_for(refusal.code, str(refusal)) from None
+
+
 def invoke(proxy: Proxy, method: str, params: Any) -> Any:
     """As `call`, but with Python's values."""
-    encoder = codec.Encoder(lambda value: {"$ref": token_of(value, os.geteuid())})
+    encoder = codec.Encoder(lambda value: as_argument(value, proxy))
     result = call(proxy, method, encoder.encode(params, codec.ENVELOPE_LEVELS - 1))
     try:
-        return codec.decode(result, of_token)
+        return codec.decode(
+            result, lambda token: of_token(token, user_of(proxy._address), proxy._grant))
     except ValueError as error:
         message = f"{method} has run, but its result has an {error}"
         raise errors.exception_for(errors.UNSENDABLE, message) from None
@@ -236,7 +261,7 @@ def open_reference(token: str, identity: object, deadline: float | None) -> Conn
     path = f"{sockets.references_directory()}/{references.server_of(token)}"
     try:
         connection = Connection(path, identity, deadline)
-        if sockets.peer_user(connection.socket) != int(token.partition("-")[0]):
+        if sockets.peer_user(connection.socket) != user_of(token):
             raise ConnectionRefusedError
     except (FileNotFoundError, ConnectionRefusedError):
         raise errors.exception_for(errors.GONE, "the reference's server has ended") from None
@@ -273,8 +298,11 @@ def call(proxy: Proxy, method: str, params: object, timeout: float | None = None
     """Takes and returns plain JSON. Raises CallError, TimeoutError, or the OSError of connect."""
     line = request_line(method, params)
     timeout = proxy._timeout if timeout is None else timeout
+    stranger = None
+    if scheduler.current() is not None and not limits.is_owner(user := user_of(proxy._address)):
+        stranger, timeout = user, limits.CALLBACK_S if timeout is None else timeout
     deadline = None if timeout is None else time.monotonic() + timeout
-    with scheduler.suspended():
+    with scheduler.suspended(stranger):
         for _ in range(limits.IDLE_CONNECTIONS + limits.DELIVERY_ATTEMPTS):
             try:
                 return deliver(proxy._address, line, deadline)

@@ -37,9 +37,9 @@ write_json = json.JSONEncoder(ensure_ascii=False, check_circular=False, allow_na
                               separators=(",", ":")).encode
 
 
-def check_structure(line: bytes) -> None:
+def check_structure(line: bytes, values_max: int) -> None:
     """The parser recurses on the C stack, and a program may have raised the recursion limit."""
-    if line.count(b"[") + line.count(b"{") <= limits.NESTING and len(line) <= limits.VALUES:
+    if line.count(b"[") + line.count(b"{") <= limits.NESTING and len(line) <= values_max:
         return
     depth = count = 0
     for match in STRUCTURE.finditer(line.replace(b"\\\\", b"").replace(b'\\"', b"")):
@@ -47,12 +47,12 @@ def check_structure(line: bytes) -> None:
         count += match.lastindex in (OPENING, COMMA)
         if depth > limits.NESTING:
             raise ValueError(f"it has more than {limits.NESTING} levels of nesting")
-        if count > limits.VALUES:
-            raise ValueError(f"it has more than {limits.VALUES} values")
+        if count > values_max:
+            raise ValueError(f"it has more than {values_max} values")
 
 
-def parse(line: bytes) -> Any:
-    check_structure(line)
+def parse(line: bytes, values_max: int = limits.VALUES) -> Any:
+    check_structure(line, values_max)
     return read_json(line.decode())
 
 
@@ -99,7 +99,7 @@ def decode_map(pairs: list[Any]) -> dict[object, object]:
     if not all(type(pair) is list and len(pair) == 2 for pair in pairs):
         raise ValueError("it must be an array of pairs")
     keys = [hashable(key) for key, _ in pairs]
-    if len(keys) - len(set(map(hash, keys))) > limits.HASH_COLLISIONS:
+    if max(collections.Counter(map(hash, keys)).values(), default=0) > limits.KEYS_PER_HASH:
         raise ValueError("too many keys have the same hash")
     return {key: pair[1] for key, pair in zip(keys, pairs)}
 

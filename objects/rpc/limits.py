@@ -8,7 +8,7 @@ NESTING = 64
 VALUES = 500_000  # in a message: each takes up to 30 times the memory of its text
 BATCH = 1000
 DIGITS = 4300  # of a number; conversion takes quadratic time
-HASH_COLLISIONS = 1000  # among the keys of a mapping, for the same reason
+KEYS_PER_HASH = 8  # in a mapping, for the same reason
 ERROR_CHARACTERS = 2000
 NAMES_BYTES = 2048  # of all names that a limited reference permits
 
@@ -24,7 +24,8 @@ THREADS = 64
 THREADS_FOR_OTHERS = 48  # for all users together who are not owners
 IDLE_THREADS = 2
 THREAD_WAIT_S = 30  # then a call fails, which ends a cycle that is longer than THREADS
-QUEUED_CALLS = 256  # at one object, so that a stuck one cannot take all connections
+CALLBACK_S = 60  # for which a method waits at a reference of a user who is no owner
+LOCK_LOOK_S, LOCK_LOOK_MAX_S = 0.002, 1.0  # between looks at a call that another waits for
 PAUSE_S = 10  # for running methods to return
 HANDOVER_S = 30
 
@@ -32,13 +33,15 @@ HANDOVER_S = 30
 class Quota:
     """What one user may hold at a server."""
 
-    def __init__(self, references: int, connections: int, threads: int, buffered: int) -> None:
-        self.references, self.connections = references, connections
-        self.threads, self.buffered_bytes = threads, buffered
+    def __init__(self, references: int, connections: int, threads: int, buffered_bytes: int,
+                 values: int) -> None:
+        self.references, self.connections, self.threads = references, connections, threads
+        self.buffered_bytes, self.values = buffered_bytes, values
+        self.queued_calls = connections * 3 // 4  # at one object: a stuck one leaves the rest
 
 
-OF_OWNER = Quota(references=200_000, connections=512, threads=THREADS, buffered=32 << 20)
-OF_OTHER = Quota(references=10_000, connections=64, threads=16, buffered=8 << 20)
+OF_OWNER = Quota(200_000, connections=512, threads=THREADS, buffered_bytes=32 << 20, values=VALUES)
+OF_OTHER = Quota(10_000, connections=64, threads=16, buffered_bytes=8 << 20, values=50_000)
 
 
 def is_owner(user: int) -> bool:

@@ -71,7 +71,7 @@ def answer(caller: Caller, target: object, line: bytes,
 
     `target` is the caller's object, or the Refusal that each request gets."""
     try:
-        message = codec.parse(line)
+        message = codec.parse(line, limits.quota_of(caller.user).values)
     except ValueError as error:
         return error_line(None, Refusal(errors.PARSE, f"invalid JSON: {error}"))
     except MemoryError:
@@ -177,12 +177,20 @@ class Request:
         if type(self.target) is client.Proxy:
             return run_method(lambda: self.forward(method, params)), True
         function = interface.method(method)
+        params = self.decode(params, interface.is_users_method(method))
+        return run_method(lambda: apply(function, params)), False
+
+    def decode(self, params: Any, for_users_code: bool) -> Any:
+        def of_token(token: str) -> object:
+            return client.of_token(token, self.caller.user, grant, for_users_code)
+
+        grant = self.reference.token if self.reference and self.reference.is_grant else ""
         try:
-            params = ({name: codec.decode(value, client.of_token) for name, value in params.items()}
-                      if type(params) is dict else codec.decode(params, client.of_token))
+            if type(params) is dict:
+                return {name: codec.decode(value, of_token) for name, value in params.items()}
+            return codec.decode(params, of_token)
         except ValueError as error:
             raise Refusal(errors.PARAMETERS, str(error)) from None
-        return run_method(lambda: apply(function, params)), False
 
     def forward(self, method: str, params: object) -> Any:
         """The object is a proxy that has been given a name."""

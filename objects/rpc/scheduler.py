@@ -1,16 +1,19 @@
 """Runs calls on a bounded pool of threads, one at a time for each object.
 
-1. `running` has at most one call for each object. A call leaves it while it waits for a call of its
-   own (`suspended`), so cycles cannot deadlock, and returns before any new call starts.
-2. A call that waits for its object holds no thread.
-3. No timer runs unless a call waits for a thread."""
+1. A call is *running* unless it waits for a call of its own (`suspended`). No call starts beside a
+   running one of its object, so cycles cannot deadlock.
+2. A suspended call resumes before any new one starts. It waits for the running one, unless that
+   waits for a lock, which the suspended call may hold.
+3. A call that waits for its object holds no thread."""
 
 from __future__ import annotations
 
 import _queue
 import _thread
 import contextlib
+import opcode
 import os
+import sys
 import threading
 import time
 
@@ -30,7 +33,8 @@ class Call:
         self.user, self.run, self.refuse = user, run, refuse
         self.key = 0  # the id() of its object, once that is known
         self.native_thread = 0
-        self.is_resuming = self.is_deferred = False
+        self.is_running = self.is_resuming = self.is_deferred = False
+        self.callee: int | None = None  # the user, if no owner, whose reference it is calling
         self.deadline = 0.0  # set while it waits for a thread
 
 
@@ -39,7 +43,6 @@ class Pool:
         self.changed = threading.Condition()
         self.waiting: list[Call] = []
         self.started: set[Call] = set()
-        self.running: dict[int, Call] = {}
         self.by_thread: dict[int, Call] = {}
         self.handed: Any = _queue.SimpleQueue()
         self.idle_threads = 0
@@ -73,37 +76,35 @@ def claim(target: object) -> bool:
         call = pool.by_thread[_thread.get_ident()]
         if call.key == id(target):
             return True
-        release(call)
-        call.key = id(target)
-        if is_free(call.key):
-            pool.running[call.key] = call
+        call.is_running, call.key = is_free(id(target)), id(target)
+        if call.is_running:
             return True
-        if sum(other.key == call.key for other in pool.waiting) >= limits.QUEUED_CALLS:
-            raise errors.Refusal(errors.LIMIT, f"{limits.QUEUED_CALLS} calls wait for this object")
+        limit = limits.quota_of(call.user).queued_calls
+        if sum((other.key, other.user) == (call.key, call.user) for other in pool.waiting) >= limit:
+            raise errors.Refusal(errors.LIMIT, f"{limit} calls of yours wait for this object")
         call.is_deferred = True
         return False
 
 
 @contextlib.contextmanager
-def suspended() -> Iterator[None]:
+def suspended(callee: int | None) -> Iterator[None]:
     """Lets other calls run on this thread's object meanwhile."""
     call = current()
-    if call is None or pool.running.get(call.key) is not call:
+    if call is None or not call.is_running:
         yield
         return
     with pool.changed:
-        release(call)
+        limit = limits.OF_OTHER.threads
+        if callee is not None and sum(other.callee == callee for other in pool.started) >= limit:
+            raise errors.exception_for(errors.LIMIT, f"{limit} methods wait for user {callee}")
+        call.is_running, call.callee = False, callee
         refused = dispatch()
     refuse_all(refused)
     try:
         yield
     finally:
         with pool.changed:
-            call.is_resuming = True
-            while call.key in pool.running or not all(pool.pauses):
-                pool.changed.wait()
-            call.is_resuming = False
-            pool.running[call.key] = call
+            resume(call)
 
 
 @contextlib.contextmanager
@@ -112,7 +113,7 @@ def paused(drains: bool = False) -> Iterator[None]:
 
     Raises TimeoutError if one does not return."""
     def is_quiet() -> bool:
-        return all(call is own for call in (pool.started if drains else pool.running.values()))
+        return all(call is own for call in pool.started if drains or call.is_running)
 
     own = pool.by_thread.pop(_thread.get_ident(), None)  # it must not wait for its own pause
     pool.pauses.append(drains)
@@ -148,7 +149,6 @@ def finish(may_idle: bool) -> bool:
     with pool.changed:
         call = pool.by_thread.pop(_thread.get_ident())
         pool.started.remove(call)
-        release(call)
         if call.is_deferred:
             call.is_deferred = False
             pool.waiting.append(call)
@@ -194,14 +194,37 @@ def refuse_all(calls: list[Call]) -> None:
 # --- With the pool's lock
 
 
-def release(call: Call) -> None:
-    if pool.running.get(call.key) is call:
-        del pool.running[call.key]
-
-
 def is_free(key: int) -> bool:
-    return key not in pool.running and not pool.pauses and not any(
-        call.is_resuming and call.key == key for call in pool.started)
+    return not pool.pauses and not any(
+        call.key == key and (call.is_running or call.is_resuming) for call in pool.started)
+
+
+def lock_wait_of(call: Call) -> object:
+    """Where its thread stands, if it can wait for a lock there. Python's locks name no owner."""
+    thread = next((thread for thread, one in list(pool.by_thread.items()) if one is call), 0)
+    frame = sys._current_frames().get(thread)
+    if frame is None:
+        return None
+    code = frame.f_code
+    takes_lock = opcode.opname[code.co_code[frame.f_lasti]].endswith("_WITH") or (
+        "acquire" in code.co_names or "__enter__" in code.co_names)
+    user = frame.f_back if frame.f_globals is vars(threading) and frame.f_back else frame
+    is_ours = user.f_globals.get("__package__") in ("_rpc", "_sessions", "importlib")
+    return (frame, frame.f_lasti) if takes_lock and not is_ours else None
+
+
+def resume(call: Call) -> None:
+    call.is_resuming, call.callee = True, None
+    before: list[object] = []
+    seconds = limits.LOCK_LOOK_S
+    while True:
+        waits = [lock_wait_of(other) for other in pool.started
+                 if other.key == call.key and other.is_running]
+        if all(pool.pauses) and (not waits or all(waits) and waits == before):
+            break
+        pool.changed.wait(seconds)
+        before, seconds = waits, min(2 * seconds, limits.LOCK_LOOK_MAX_S)
+    call.is_resuming, call.is_running = False, True
 
 
 def try_start(function: Callable[[], None]) -> bool:
@@ -227,15 +250,16 @@ def dispatch() -> list[Call]:
     """Starts the calls that can start. Returns those that must be refused."""
     pool.changed.notify_all()
     refused = []
+    busy = set()
     for call in list(pool.waiting):
-        if not is_free(call.key):
+        if call.key in busy or not is_free(call.key):
+            busy.add(call.key)
             call.deadline = 0
         elif take_thread(call.user):
             call.deadline = 0
             pool.waiting.remove(call)
             pool.started.add(call)
-            if call.key:
-                pool.running[call.key] = call
+            call.is_running = call.key != 0
             pool.handed.put(call)
         else:
             call.deadline = call.deadline or time.monotonic() + limits.THREAD_WAIT_S

@@ -55,6 +55,19 @@ class Permissions(ObjectsTest):
             """, "1 ['link', 'note', 'public', 'till', 'top'] -32001\n"
                    "-32601 -32001 -32603 -32603 -32000", ANN)
 
+    def test_a_library_method_reads_a_reference_by_the_same_rules(self):
+        self.value("""
+            root.shop = Directory(); root.shop._key, root.shop.tea = "k", 1
+            root.acct.shop, root.table = root.shop, {}
+            Account.__repr__ = lambda self: self._pin""")
+        self.shell("chmod 666 /acct /table")
+        self.gives("""
+            root.table.update(root.acct.shop)
+            try:
+                root.table.pop(root.acct)
+            except KeyError as error:
+                print(root.table.copy(), "secret" in str(error))""", "{'tea': 1} False", ANN)
+
 
 class References(ObjectsTest):
     def test_one_is_passed_on_and_comes_back_as_its_object(self):
@@ -78,6 +91,14 @@ class References(ObjectsTest):
             eidolon.revoke(limited)
             print(code(lambda: copy.echo(1)))
             """, "0 ['balance', 'echo', 'itself'] True\n{-32001}\n-32002")
+
+    def test_a_callback_gets_no_more_than_its_grant(self):
+        token = self.value("""
+            Account.watch = lambda self, callback: callback(self)
+            print(eidolon.token(eidolon.grant(root.acct, ["watch"])))""")
+        self.gives(f"""
+            callback = eidolon.grant(lambda account: code(lambda: account.deposit(1)))
+            print(eidolon.connect("{token}").watch(callback))""", "-32001", ANN)
 
     def test_revoking_an_object_frees_it(self):
         token = self.value("import weakref; one = Account(); print(eidolon.token(one))")
@@ -131,6 +152,27 @@ class Limits(ObjectsTest):
             heads = [raw.socket.recv(40, socket.MSG_PEEK) for raw in unread]
             print(root.acct.deposit(1), sum(b"result" in head for head in heads), silent[0].reply())
             """, "2 2 -32005", ANN)
+
+    def test_a_reference_that_never_answers_holds_few_threads(self):
+        self.value("Account.size = lambda self: len(self.balance); root.acct.full = False")
+        silent = self.start("""
+            name = f"{os.getuid()}-" + "b" * 16
+            listener = socket.socket(socket.AF_UNIX)
+            listener.bind("/usr/lib/eidolon/references/" + name); listener.listen()
+            root.acct.balance = eidolon.connect(name + "." + "b" * 32)
+            held = [listener.accept() for _ in range(16)]
+            root.acct.full = True
+            while root.acct.full: time.sleep(0.05)""", ANN)
+        self.until("root.acct.balance")
+        self.gives("""
+            calls = [Raw("/acct").send("size") for _ in range(16)]
+            while not root.acct.full: time.sleep(0.05)
+            try:
+                root.acct.size()
+            except eidolon.CallError as error:
+                print(error)
+            root.acct.full = False""", f"16 methods wait for user {ANN}")
+        self.finish(silent)
 
     def test_one_user_cannot_take_all_threads(self):
         self.value("""

@@ -76,8 +76,8 @@ class Interpreter(ObjectsTest):
                 return before
             Account.add = add""")
         self.gives("""
-            callers = [Raw("/acct").send("add") for _ in range(150)]
-            print(sorted(raw.reply() for raw in callers) == list(range(150)))""", "True")
+            callers = [Raw("/acct").send("add") for _ in range(70)]
+            print(sorted(raw.reply() for raw in callers) == list(range(70)))""", "True")
 
     def test_a_stuck_method_blocks_only_its_object_and_can_be_interrupted(self):
         self.value("""
@@ -86,7 +86,7 @@ class Interpreter(ObjectsTest):
         stuck = self.start("print(code(root.acct.hang))")
         self.until("root.acct.balance")
         self.gives("""
-            waiting = [Raw("/acct").send("echo", 1) for _ in range(100)]
+            waiting = [Raw("/acct").send("echo", 1) for _ in range(70)]
             print(root.other.deposit(1), code(lambda: eidolon.connect("/acct", 0.05).balance))
             """, "1 TimeoutError")
         self.value("eidolon.interrupt(root.acct)")
@@ -155,6 +155,27 @@ class Served(ObjectsTest):
             calls = [Raw(path).send("bounce", ref, 5)
                      for path, ref in zip(("/acct", "/counter"), refs)]
             print([call.reply() for call in calls])""", "[5, 5]")
+
+    def test_a_method_may_hold_a_lock_while_it_calls_out(self):
+        self.value("""
+            def count(self, lock=threading.Lock()):
+                with lock:
+                    self.balance = root.counter.add(1)
+                    return self.balance
+            Account.count = count""")
+        self.gives("""
+            calls = [Raw("/acct").send("count") for _ in range(5)]
+            print(sorted(call.reply() for call in calls))""", "[1, 2, 3, 4, 5]")
+
+    def test_a_method_resumes_only_when_no_other_runs(self):
+        self.value("""
+            def alone(self):
+                self.balance += 1; time.sleep(0.02); self.balance -= 1
+                return self.balance
+            Account.count = lambda self: alone(self) + root.counter.add(0) + alone(self)""")
+        self.gives("""
+            calls = [Raw("/acct").send("count") for _ in range(5)]
+            print(sum(call.reply() for call in calls))""", "0")
 
     def test_a_new_version_takes_over_without_losing_a_call(self):
         self.value("os.chmod('/counter', 0o666)")

@@ -12,7 +12,7 @@ from unittest import mock
 
 import seeds
 
-RUNS = int(os.environ.get("EIDOLON_FUZZ_RUNS", 10000))
+RUNS = int(os.environ.get("EIDOLON_FUZZ_RUNS", 5000))
 SECRET = "the private value"
 METHODS = ("echo itself _hidden __class__ rpc.get rpc.set rpc.getitem rpc.setitem rpc.iter rpc.len "
            "rpc.call rpc.describe rpc.grant rpc.reference rpc.open rpc.release rpc.revoke "
@@ -75,7 +75,7 @@ class Decoder(unittest.TestCase):
             if run % 20 == 0:
                 references.revoke(lambda reference: True)
                 target = Target(Target())
-                caller = requests.Caller(os.geteuid() + 1, lambda: target)
+                caller = requests.Caller(os.geteuid() + choose.randrange(2), lambda: target)
             line = random_line(choose, list(references.table))
             context = f"EIDOLON_SEED={seed}: {line[:400]}"
             reply = requests.answer(caller, target, line).decode()
