@@ -27,11 +27,15 @@ and in a world with a system:
     shell(name)         begins a login shell as a session, and returns its name. OSError: why not
     screens()           the users who can have a graphical session
     end(process, force) SIGTERM, or SIGKILL
+    proxy(path)         a proxy for the socket there
+    is_object(proxy)    whether it is known to speak the object protocol; it sends nothing
+    call(proxy, method, params, seconds)    as `_rpc.client.call`
+    poke()              makes `receive` return (0, None) at once
 
 There `receive` heeds only programs of sessions; others by files that were looked at since it last
-gave (0, None), and all if `programs` was called since.
+gave (0, None), and all if `programs` or `heed_all` was called since.
 
-All but `receive` return at once, and may be called from other threads. Bounds: `limits`."""
+Only `receive` and `call` wait. All but `receive` may be called from any thread. Bounds: `limits`."""
 
 from __future__ import annotations
 

@@ -186,6 +186,41 @@ def failures() -> list[tuple[str, int, int, str]]:
     return found
 
 
+# --- Objects of other processes
+
+
+def proxy(path: str) -> Any:
+    return imports.own_module("_rpc.client").Proxy(path)
+
+
+def call(target: Any, method: str, params: object, seconds: float) -> Any:
+    return imports.own_module("_rpc.client").call(target, method, params, seconds)
+
+
+def is_object(target: Any) -> bool:
+    """Our servers bind a temporary name and rename it. Only the peer's address shows that name, and
+    connecting can start a service, so sockets that still have their own names are left alone."""
+    path = target._address
+    if not path.startswith("/"):
+        return True
+    try:
+        with open("/proc/net/unix", "rb") as table:
+            name = os.fsencode(os.path.basename(os.path.realpath(path))) + b"\n"
+            if any(line.endswith((b"/" + name, b" " + name)) for line in table):
+                return False
+        connection = imports.own_module("_rpc.sockets").connect(path, 0)
+        try:
+            return os.path.basename(os.fsdecode(connection.getpeername())).startswith(".object-")
+        finally:
+            connection.close()
+    except OSError:
+        return False
+
+
+def heed_all() -> None:
+    interest.has_programs = True
+
+
 # --- The system
 
 

@@ -31,3 +31,14 @@ BYTES_STEP, MS_STEP = 100000, 100  # of what a program uses: a smaller change is
 PAUSE_MS = 200  # between two looks at what programs changed: each push costs some 8 KB of log
 PAUSE_SHARE = 10  # and ten times what the last look took, so that looking costs a tenth at most
 SCREENS_MAX = 64  # users whose screens the menu offers
+
+# Objects of other processes
+SERVED_ICONS_MAX = 256  # whose classes are fetched without opening them
+SERVED_NAMES_MAX = 200  # values, and methods, of each: together the rows of an inspector
+SERVED_TEXT_MAX = 2048  # characters of a value
+SERVED_BYTES_MAX = 128 * 1024  # roughly, of all values of an open one
+SERVED_CALL_S = 60  # then a stalled server no longer counts towards CALLS_MAX
+DESCRIBE_S = 3  # other objects' descriptions wait meanwhile
+DESCRIBE_RETRY_S = 10  # doubles with each failure, or late answers would cause endless retries
+CONFIRM_S = 2  # longer than the gaps within a burst of activity, such as typing
+SETTLE_S_MIN, SETTLE_S_MAX = 0.01, 0.05  # for servers to block again after their replies

@@ -6,6 +6,7 @@ from __future__ import annotations
 from __future__ import annotations
 
 import _thread
+import contextlib
 import json
 import time
 
@@ -25,6 +26,7 @@ from .limits import (
     WAITED_MS_MAX,
 )
 from .plots import Plots, now_ms
+from .served import Servers
 from .shown import contents_of, cut, kind_of, plain, show
 from .things import GONE, Refused, Things, check_name, check_path
 from .watching import Watching
@@ -40,6 +42,7 @@ class Desktop:
     def __init__(self, browser: Any, root: Any, folder: Any) -> None:
         self.browser = browser
         self.things = Things(root, folder)
+        self.servers = self.things.servers = Servers(browser)
         self.watching = Watching(browser.send, self._look)
         self.plots = Plots()
         self.trends = plant.Trends()
@@ -85,6 +88,8 @@ class Desktop:
 
     def look(self) -> None:
         """Programs have run: tell what they changed."""
+        if not self.servers.begin_refresh():
+            return
         self._notice_moves()
         plotted = self._plotted()
         self.plots.keep([name for name, window in plotted])
@@ -94,6 +99,7 @@ class Desktop:
             except Exception:
                 pass  # it is gone, or raises: there is no point then
         self.watching.refresh_all()
+        self.servers.end_refresh()
 
     def _notice_moves(self) -> None:
         count, stood_ms = self.browser.resumed()
@@ -234,6 +240,9 @@ class Desktop:
         if not isinstance(path, str):
             check_path(path)
         self.watching.begin(client, path)
+        if self.servers.watched and not isinstance(path, str):
+            with contextlib.suppress(Exception):  # its window shows that it is gone, or raises
+                self.servers.retry(self.things.find(path))
 
     def op_unwatch(self, client: int, request: dict) -> None:
         self.watching.end(client, request.get("path"))
@@ -267,6 +276,7 @@ class Desktop:
         holder, old = self.things.find(path[:-1]), self.things.find(path)
         if not is_text(old):
             raise Refused("That is no longer a text.")
+        self.things.check_local(path)
         text = file_of(old)
         edit = [request.get("at"), request.get("remove"), request.get("text")]
         texts.edit(text, *edit)
@@ -277,13 +287,16 @@ class Desktop:
         self.watching.touched(path)
         return {"rev": watched.rev}
 
-    def op_set(self, client: int, request: dict) -> None:
+    def op_set(self, client: int, request: dict) -> Any:
         path, value = check_path(request.get("path")), request.get("value")
         if not path:
             raise Refused("Invalid path.")
         holder, old = self.things.find(path[:-1]), self.things.find(path)
         if isinstance(old, float) and type(value) is int:
             value = float(value)
+        if served := self.servers.find(holder):
+            return self._call_beside(client, request, served.method("rpc.set"), [path[-1], value])
+        self.things.check_local(path)
         if isinstance(old, tuple) or self.things.is_folder(old):
             raise Refused("That cannot be changed as a whole.")
         if self.things.is_folder(holder):

@@ -37,6 +37,8 @@ def kind_of(things: Things, name: Any, value: Any) -> str:
         return "program" if isinstance(name, str) and name.endswith(".py") else "text"
     if things.is_folder(value):
         return "folder"
+    if things.servers.find(value):
+        return "object"
     if callable(value):
         return "code"
     return _KINDS.get(type(value)) or "object"
@@ -80,6 +82,8 @@ def size_of(kind: str, value: Any) -> int:
 def show(things: Things, name: Any, value: Any) -> list:
     """[kind, line, size, type]"""
     kind = kind_of(things, name, value)
+    if kind == "object" and (served := things.servers.find(value)):
+        return [kind, cut(served.line), 0, served.type]
     try:
         line = line_of(kind, value)
     except Exception as error:
@@ -108,6 +112,8 @@ def contents_of(things: Things, kind: str, value: Any) -> dict:
         pairs = [pair for pair in value.items() if type(pair[0]) in (str, int)]
     elif kind == "list":
         pairs = enumerate(value)
+    elif kind == "object" and (served := things.servers.find(value, opens=True)):
+        pairs = served.members.items()
     elif kind in ("object", "code"):
         pairs = _attributes(value)
     shown: dict[Any, list] = {}

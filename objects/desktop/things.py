@@ -45,6 +45,7 @@ def check_name(name: Any) -> str:
 class Things:
     def __init__(self, root: Any, folder: Any) -> None:
         self.root, self.folder = root, folder
+        self.servers: Any = None  # the desktop's served.Servers
         # What undo puts back: (what, steps, (old path, new path) or None). A step is (folder, name,
         # value before, state after).
         self.undone: list[Any] = []
@@ -60,6 +61,8 @@ class Things:
             return holder.get(key, GONE)
         if isinstance(holder, (list, tuple)):
             return holder[key] if isinstance(key, int) and 0 <= key < len(holder) else GONE
+        if served := self.servers.find(holder, opens=True):
+            return served.members.get(key, GONE)
         return getattr(holder, key, GONE) if isinstance(key, str) else GONE
 
     def find(self, path: Any) -> Any:
@@ -69,6 +72,11 @@ class Things:
             if value is GONE:
                 raise Refused("%s no longer exists." % key)
         return value
+
+    def check_local(self, path: list) -> None:
+        """Refuse to change what is only a copy of another process's value."""
+        if any(self.servers.find(self.find(path[:end])) for end in range(1, len(path))):
+            raise Refused("That belongs to another process. Change it by calling a method.")
 
     def find_folder(self, path: Any) -> Any:
         folder = self.find(path)
@@ -171,7 +179,7 @@ class Things:
                 made[name] = self.copy_of(thing, depth - 1)
             return made
         if type(value) is file:
-            return value.copy()
+            return self.servers.find(value).proxy if value.socket() else value.copy()
         if type(value) is list:
             return [self.copy_of(thing, depth - 1) for thing in value]
         if type(value) is dict:

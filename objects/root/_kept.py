@@ -134,6 +134,11 @@ class file(tree.Kept):
             os.chmod(new, self._rights)
         return new
 
+    def socket(self) -> tuple[str, int] | None:
+        """Its path and inode, if it is a socket."""
+        place = self._place()
+        return (place, self._number) if nodes.is_socket(place) else None
+
     # --- Content
 
     def changes(self) -> tuple[int, int]:

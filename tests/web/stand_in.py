@@ -35,6 +35,9 @@ class File:
     def __eq__(self, other):
         return self is other or (type(other) is File and self.data == other.data)
 
+    def socket(self):
+        return None
+
     def read(self, at, most):
         return bytes(self.data[at:at + most])
 
