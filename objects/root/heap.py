@@ -86,7 +86,7 @@ def attributes(obj: object) -> dict[str, Any]:
 
 def slots(cls: type) -> list[Any]:
     return [slot for base in cls.__mro__ if "__slots__" in vars(base)
-            for slot in vars(base).values() if type(slot) is MemberDescriptorType]
+            for slot in vars(base).copy().values() if type(slot) is MemberDescriptorType]
 
 
 def read_slot(obj: object, slot: Any) -> Any:

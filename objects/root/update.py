@@ -18,6 +18,7 @@ import itertools
 import operator
 import os
 import sys
+import time
 import weakref
 from collections.abc import Iterator
 from types import CellType, CodeType, CoroutineType, FunctionType, GeneratorType, MethodType
@@ -100,14 +101,14 @@ def fingerprint(value: object) -> list[Any]:
 def class_fingerprint(cls: type) -> dict[str, Any]:
     state = assigned_names(cls)
     return {name: value if type(value) in snapshot.SCALARS else fingerprint(value)
-            for name, value in vars(cls).items()
+            for name, value in vars(cls).copy().items()
             if code_of(value) or not name.endswith("_") and name not in state}
 
 
 def assigned_names(cls: type) -> set[str]:
     """Return the attributes that methods assign through the class, as in `cls.count += 1`."""
     found = set()
-    for code in snapshot.flatten(map(code_of, vars(cls).values())):
+    for code in snapshot.flatten(map(code_of, vars(cls).copy().values())):
         steps = [one for one in dis.get_instructions(code) if one.opname != "EXTENDED_ARG"]
         for at, step in enumerate(steps[:-2]):
             is_class = step.argval in (cls.__name__, "cls", "__class__") or (
@@ -143,7 +144,7 @@ def state_names(old: type, new: type) -> list[str]:
         return name in assigned or is_empty or type(fresh) in (
             itertools.count, _thread.LockType, type(updating))
 
-    return [name for name, value in vars(old).items() if is_state(name, value)]
+    return [name for name, value in vars(old).copy().items() if is_state(name, value)]
 
 
 def fields_of(cls: type) -> dict[str, Any]:
@@ -197,7 +198,7 @@ def retire(old: type, new: type) -> None:
             del values.classes[token]
             if is_same:
                 values.classes[token], values.tokens[new] = new, token
-    for name, value in list(vars(old).items()):
+    for name, value in vars(old).copy().items():
         if code_of(value) and name[:2] != "__" and hasattr(new, name):
             type.__setattr__(old, name, getattr(new, name))
     type.__setattr__(old, "__new__", staticmethod(create))
@@ -316,7 +317,7 @@ class Update:
     def bound_methods(self) -> Iterator[tuple[Any, Any]]:
         def functions_of(cls: type) -> dict[str, Any]:
             return {name: value.__func__ if type(value) is classmethod else value
-                    for base in reversed(cls.__mro__) for name, value in vars(base).items()
+                    for base in reversed(cls.__mro__) for name, value in vars(base).copy().items()
                     if type(value) in (FunctionType, classmethod)}
 
         current, family = functions_of(self.new), set(map(id, self.family))
@@ -457,10 +458,20 @@ def check_other_interpreters(cls: type, copies: Any) -> None:
         if prefix != "python" or int(number) == copies.session.PLANT:
             continue
         with contextlib.suppress(copies.channel.Gone):
+            await_end_without_session(int(number), copies.channel)
             if copies.channel.ask(int(number), "uses_other_version", cls.__module__,
                                   cls.__qualname__, class_fingerprint(cls), seconds=WAIT_S):
                 raise refusal(cls, "a control loop has its own process, and instances exist outside"
                               " this one. End the loop's session, update, and start the loop again")
+
+
+def await_end_without_session(number: int, channel: Any) -> None:
+    """An interpreter outlives its session briefly, to write its last records. Raises Gone then."""
+    sessions = shared["_sessions.imports"].own_module("eidolon")._numbers_of_sessions().values()
+    deadline = time.monotonic() + WAIT_S
+    while number and number not in sessions and time.monotonic() < deadline:
+        channel.ask(number, "send", None, seconds=WAIT_S)  # sends nothing
+        time.sleep(channel.PUT_OFF_S)
 
 
 def read_records(cls: type, copies: Any) -> list[Any]:
@@ -476,7 +487,7 @@ def read_records(cls: type, copies: Any) -> list[Any]:
              *("/" + key for key in keys if type(key) is str)] if keys else []
     for directory, name in map(os.path.split, paths):
         shared["_sessions.tree"].look(copies.values.directory_at(directory), name)
-    return [copies.known[key] for key in keys if key in copies.known]
+    return list(filter(None, map(copies.known.get, keys)))
 
 
 def write_records(records: list[Any], copies: Any) -> None:

@@ -63,3 +63,10 @@ class UpdateTest(WorldTest):
         self.raises("End the loop's session", NEW)
         self.run_source("eidolon.stop('loop')\n" + NEW)
         self.assertEqual(self.world.value("root.a.get()"), "100")
+
+    def test_call_from_outside_waits_for_the_conversion(self):
+        self.run_source(OLD + "root.a = Account(); import eidolon; eidolon.connect('/a').get()")
+        self.assertEqual(self.run_source(NEW + """\
+  try: print(eidolon.connect('/a', timeout=0.3).get())
+  except TimeoutError: print('waits')
+print(eidolon.connect('/a').get())"""), "waits\n100\n")
