@@ -29,6 +29,7 @@ NAME_MAX = 24  # of a session: `-2` fits behind it
 # Of inotify: names in a folder; and its files, too. Each watch adds to the last, and tells once.
 OF_NAMES, OF_FILES = 0xA0000FC0, 0xA0000FC6
 ORDINARY_USERS = range(1000, 60000)  # Debian Policy, 9.2.2
+BOUND_AS = (".object-", ".eidolon-")  # temporary names of sockets: objects/rpc, objects/libeidolon
 WORDS_BYTES_MAX = 400  # of a program's arguments
 
 
@@ -210,7 +211,7 @@ def is_object(target: Any) -> bool:
                 return False
         connection = imports.own_module("_rpc.sockets").connect(path, 0)
         try:
-            return os.path.basename(os.fsdecode(connection.getpeername())).startswith(".object-")
+            return os.path.basename(os.fsdecode(connection.getpeername())).startswith(BOUND_AS)
         finally:
             connection.close()
     except OSError:

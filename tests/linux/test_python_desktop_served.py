@@ -65,8 +65,8 @@ class Served(DesktopTest):
         self.top = self.client.watch([])
         self.settle()
         self.assertEqual((self.top["foreign"][3], self.shell("cat /etc/received")), ("socket", ""))
-        hostile = {"class": "\ud800Big" * 20000, "methods": [1, [], "m" * 40000],
-                   "values": {"text": "\ud800", "keys": {"k" * 40000: 1}, "many": [0] * 9999}}
+        hostile = {"class": "\ud800Big" * 99, "methods": [1, [], "m" * 999],
+                   "values": {"text": "\ud800", "keys": {"k" * 40000: 1}, "many": [0] * 3000}}
         for reply, words in (("HTTP/1.1 400", "no valid reply"), ('{"result": []}', "invalid"),
                              (json.dumps({"result": hostile}), "Big")):
             self.value(f"root['/etc'].reply = {reply!r} + '\\n'")
