@@ -35,7 +35,7 @@ and in a world with a system:
 There `receive` heeds only programs of sessions; others by files that were looked at since it last
 gave (0, None), and all if `programs` or `heed_all` was called since.
 
-Only `receive` and `call` wait. All but `receive` may be called from any thread. Bounds: `limits`."""
+Only `receive` and `call` wait. All but `receive` work in any thread. Bounds: `limits`."""
 
 from __future__ import annotations
 

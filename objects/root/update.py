@@ -58,9 +58,11 @@ def update(cls: Any) -> None:
             gc.unfreeze()
             gc.collect()  # garbage must be neither converted nor a reason to fail
             server = shared.get("_rpc.scheduler")
-            with contextlib.nullcontext() if server is None else server.paused():
-                _world.sheltered(Update(cls).run)
-            write_records(records, copies)
+            try:
+                with contextlib.nullcontext() if server is None else server.paused():
+                    _world.sheltered(Update(cls).run)
+            finally:  # also after an undo: another thread may have written a record meanwhile
+                write_records(records, copies)
     finally:
         updating.release()
 
