@@ -109,6 +109,15 @@ $(build)/asan/tests/unit/test_compose_identity: \
 	$(call objects_of,asan,cluster-sim/command/verbs/compose/identity.c)
 $(build)/asan/tests/unit/test_compose_identity: test_uses := -ljansson
 
+# libeidolon. The test chooses callers' user IDs; the fuzzer has no sockets, and knows the secrets.
+$(build)/asan/tests/unit/test_libeidolon: \
+	$(call objects_of,asan,$(libeidolon_sources) tests/unit/objects/object_servers.c)
+$(build)/asan/tests/unit/test_libeidolon: \
+	test_uses := -ljansson -Wl,--wrap=socket_peer,--wrap=deadline_after
+$(build)/fuzz/tests/fuzz/fuzz_rpc: $(call objects_of,fuzz, \
+	$(patsubst %,objects/libeidolon/%.c,buffer decode dispatch encode error registry token))
+$(build)/fuzz/tests/fuzz/fuzz_rpc: test_uses := -ljansson -Wl,--wrap=getentropy
+
 # Which moment a user means, and what a node tells of them.
 $(build)/asan/tests/unit/test_past: $(call objects_of,asan, \
 	cluster-sim/command/verbs/history/past.c \

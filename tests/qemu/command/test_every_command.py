@@ -18,6 +18,7 @@ import compose_project
 import conversations
 import lab
 import programs
+import test_calls
 import test_help
 import test_python_loss
 import test_readme
@@ -436,6 +437,7 @@ class Coverage(unittest.TestCase):
     def test_each_command_of_the_table_has_a_test(self):
         covered = {command
                    for tests in (OneNode, ThreeNodes, HostsWithoutRoot, test_readme.Make,
+                                 test_calls.Calls,
                                  test_screen_access.Access, test_python_loss.PythonLoss)
                    for test in vars(tests).values() for command in getattr(test, "commands", ())}
         self.assertEqual(set(test_help.forms()), covered)

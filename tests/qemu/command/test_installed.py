@@ -12,6 +12,7 @@ import tempfile
 import unittest
 import zipfile
 
+import c_objects
 import lab
 from lab import ROOT
 
@@ -93,6 +94,13 @@ class TestPackage(lab.TestCase):
                  for name, content in unpacked(path.name, path.read_bytes())
                  for pattern in patterns if (match := re.search(os.fsencode(pattern), content))]
         self.assertEqual([], found)
+
+    def test_the_installed_example_links_with_the_installed_library(self):
+        caller = c_objects.build(f"{self.prefix}/share/doc/eidolon/examples/caller.c",
+                                 self.folder(), self.prefix)
+        self.assertExit(lab.eidolon(f"{self.place}/missing", program=caller), 1, "cannot connect")
+        exported = run("nm", "-gj", "--defined-only", f"{self.prefix}/lib/libeidolon.a").split()
+        self.assertEqual([name for name in exported if not name.startswith("eidolon")], [])
 
     def test_demo_finds_its_files_and_uses_this_command(self):
         """Without QEMU it ends at once; the whole of it takes too long for a test."""

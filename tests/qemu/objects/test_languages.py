@@ -1,0 +1,116 @@
+"""The examples of objects/examples call and serve in a world, on this machine's runtimes."""
+
+import glob
+import json
+import os
+import shutil
+import subprocess
+import tarfile
+
+import c_objects
+import lab
+import system_files
+from c_objects import EXAMPLES
+from lab import FAILED, ROOT
+
+GSON = "/usr/share/java/gson.jar"
+LIBRARIES = "/usr/lib/x86_64-linux-gnu"
+TALLY = """
+class Tally:
+    def add(self, amount): return 40 + amount
+root.tally = Tally()
+"""
+
+
+def files(*patterns):
+    """The files that match, and the libraries that they load."""
+    found = {path for pattern in patterns for path in glob.glob(pattern, recursive=True)
+             if os.path.isfile(path)}
+    loaded = subprocess.run(["ldd", *(path for path in found
+                                      if path.endswith(".so") or os.access(path, os.X_OK))],
+                            capture_output=True, text=True).stdout  # it fails for scripts
+    return found | {os.path.normpath(word) for word in loaded.split()
+                    if word.startswith("/") and not word.endswith(":")}
+
+
+class Languages(lab.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        subprocess.run([f"{ROOT}/third-party/setup.sh", "packages-languages"], check=True)
+
+    def setUp(self):
+        self.app = self.folder()
+
+    def start(self, paths):
+        """The small system with these files of this machine, and self.app as /app."""
+        system = shutil.copy(f"{ROOT}/build/small.tar", self.folder())
+        with tarfile.open(system, "a", dereference=True) as archive:
+            for path in sorted(paths):
+                archive.add(path)
+            archive.add(self.app, "app")
+        cluster = self.cluster(nodes=1, system=system)
+        cluster.execute(TALLY)
+        return cluster
+
+    def check_serves(self, cluster, command):
+        c_objects.serve(cluster, command, "/counter", deadline_s=300, pause_s=5)
+        self.assertEqual(cluster.command("shell", "--", "stat", "-c", "%a", "/counter"), "600\n")
+        self.assertEqual(cluster.command("call", "/counter", "add", 5), "5\n")
+        for words in ["add", "five"], ["fly"]:
+            self.assertExit(cluster.try_command("call", "/counter", *words), FAILED)
+        self.assertEqual(cluster.execute("print(root.counter.add(1), root.counter.count)"), "6 6\n")
+        shown = json.loads(cluster.command("object", "show", "/counter", "-o", "json"))
+        self.assertEqual((shown["class"], shown["values"]), ("Counter", {"count": 6}))
+        cluster.stop()
+        cluster.start()
+        self.assertEqual(cluster.command("call", "/counter", "add", 1), "7\n")
+
+    def check(self, command, paths):
+        cluster = self.start(paths)
+        call = ["shell", "--", *command.split(), "/tally", "add"]
+        self.assertEqual(cluster.command(*call, "[2]"), "42\n")
+        self.assertExit(cluster.try_command(*call, '["two"]'), 1, "unsupported operand")
+        self.check_serves(cluster, command)
+
+    def test_ruby(self):
+        shutil.copy(f"{EXAMPLES}/counter.rb", self.app)
+        loaded = system_files.said("/usr/bin/ruby", "--disable-gems", "-rjson", "-rsocket", "-e",
+                                   "puts $LOADED_FEATURES")
+        self.check("ruby --disable-gems /app/counter.rb", files("/usr/bin/ruby", *loaded.split()))
+
+    def test_java(self):
+        subprocess.run(["javac", "-cp", GSON, "-d", self.app, f"{EXAMPLES}/Counter.java"],
+                       check=True)
+        subprocess.run(["jlink", "--add-modules", "java.base", "--output", f"{self.app}/java"],
+                       check=True)
+        needed = files(GSON, f"{self.app}/java/**/*.so")
+        self.check(f"/app/java/bin/java -Xint -Xmx32m -cp {GSON}:/app Counter",
+                   {path for path in needed if not path.startswith(self.app)})
+
+    def test_c_sharp(self):
+        subprocess.run(["mcs", "-r:System.Json", f"-out:{self.app}/Counter.exe",
+                        f"{EXAMPLES}/Counter.cs"], check=True)
+        assemblies = ("System", "System.Core", "System.Json", "System.Configuration", "System.Xml")
+        self.check("mono /app/Counter.exe", files(
+            "/usr/bin/mono", "/etc/mono/**", "/usr/lib/libmono-native.so",
+            "/usr/lib/mono/4.5/mscorlib.dll*",
+            *(f"/usr/lib/mono/gac/{name}/*/*.dll" for name in assemblies)))
+
+    def test_c_is_compiled_inside_the_world(self):
+        """With the files of Debian's gcc, pkgconf and libjansson-dev."""
+        for source in c_objects.COUNTER, c_objects.CALLER:
+            shutil.copy(source, self.app)
+        headers = system_files.said("/usr/bin/gcc", "-M", f"{ROOT}/objects/libeidolon/eidolon.h")
+        compiler = ("cc1", "collect2", "crt*.o", "liblto_plugin.so", "lto-wrapper", "libgcc*")
+        libraries = ("*crt?.o", "libc.so", "libc_nonshared.a", "libgcc_s.so.1", "libjansson.so*",
+                     "pkgconfig/jansson.pc")
+        cluster = self.start(files(
+            *(f"/usr/bin/{name}" for name in ("gcc", "as", "ld", "pkg-config")),
+            *(word for word in headers.split() if word.startswith("/usr/")),
+            *(f"/usr/lib*/gcc/x86_64-linux-gnu/*/{name}" for name in compiler),
+            *(f"{LIBRARIES}/{name}" for name in libraries)))
+        for name in "counter", "caller":
+            cluster.command("shell", "--", "sh", "-c", f"gcc /app/{name}.c -o /app/{name} "
+                            "$(pkg-config --cflags --libs eidolon)")
+        self.assertEqual(cluster.command("shell", "--", "/app/caller", "/tally"), "41\n")
+        self.check_serves(cluster, "/app/counter")
