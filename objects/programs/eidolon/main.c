@@ -64,7 +64,7 @@ static const struct subcommand {
     {"object", "show", run_in_python,
      "eidolon object show OBJECT [-o table|json]\n"
      "  Show the class, methods and values of an object.\n"},
-    {NULL},
+    {0},
 };
 
 static bool is(const char *word, const char *expected)

@@ -97,7 +97,7 @@ class TestPackage(lab.TestCase):
 
     def test_the_installed_example_links_with_the_installed_library(self):
         caller = c_objects.build(f"{self.prefix}/share/doc/eidolon/examples/caller.c",
-                                 self.folder(), self.prefix)
+                                 self.place, self.prefix)
         self.assertExit(lab.eidolon(f"{self.place}/missing", program=caller), 1, "cannot connect")
         exported = run("nm", "-gj", "--defined-only", f"{self.prefix}/lib/libeidolon.a").split()
         self.assertEqual([name for name in exported if not name.startswith("eidolon")], [])

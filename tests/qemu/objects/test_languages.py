@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import tarfile
+import tempfile
 
 import c_objects
 import lab
@@ -39,11 +40,14 @@ class Languages(lab.TestCase):
         subprocess.run([f"{ROOT}/third-party/setup.sh", "packages-languages"], check=True)
 
     def setUp(self):
-        self.app = self.folder()
+        self.place = tempfile.mkdtemp(prefix="eidolon-")
+        self.addCleanup(shutil.rmtree, self.place)
+        self.app = f"{self.place}/app"
+        os.mkdir(self.app)
 
     def start(self, paths):
         """The small system with these files of this machine, and self.app as /app."""
-        system = shutil.copy(f"{ROOT}/build/small.tar", self.folder())
+        system = shutil.copy(f"{ROOT}/build/small.tar", self.place)
         with tarfile.open(system, "a", dereference=True) as archive:
             for path in sorted(paths):
                 archive.add(path)
