@@ -27,7 +27,8 @@ enum world_notice { NOTICE_OBJECTS = 1, NOTICE_CRASH_LOOPS, NOTICE_FULL };
 
 /* Set a notice of the world itself, evicting a session's if necessary:
  *
- *   - objects lost_ms N point N    when Python ended, since 1970; the restore point before, or 0
+ *   - objects lost_ms N point N    when Python ended, since 1970; the restore point before, or 0.
+ *                                  `upgrade 1` follows during `object upgrade`
  *   - crash-loop NAME...           services that keep restarting
  *   - full                        little space is left for files
  *

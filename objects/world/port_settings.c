@@ -1,9 +1,10 @@
 /* `set isolation-on`, `set isolation-off`: switch process isolation. `set acknowledged`: the owner
  * has seen that the world was damaged (health.h) or has lost its objects (python/loss.h).
  * `set restored-N`: those of restore point N are back. `set reboot`, `set forced-reboot`: begin a
- * reboot (boot/boot.h).
+ * reboot (boot/boot.h). include/object_upgrade.h has three more.
  *
  * The world says `p 1`, the version of this protocol, then `x 0`, or `r BYTES` with a reason. */
+#include "include/object_upgrade.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/isolation.h"
@@ -26,6 +27,14 @@ static const char *apply(struct word word)
     if (word_is(word, "acknowledged")) {
         health_acknowledge();
         loss_acknowledge();
+        return NULL;
+    }
+    if (word_is(word, OBJECT_UPGRADE_BEGIN))
+        return loss_begin_upgrade();
+    if (word_is(word, OBJECT_UPGRADE_QUERY))
+        return loss_query_upgrade();
+    if (word_is(word, OBJECT_UPGRADE_FINISH)) {
+        loss_finish_upgrade();
         return NULL;
     }
     struct word rest = word;

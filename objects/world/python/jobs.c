@@ -133,6 +133,11 @@ static void start(struct job *job)
         take_as_shared(process);
 }
 
+struct process *jobs_shared_process(void)
+{
+    return python == NULL ? NULL : process_of(python->process);
+}
+
 bool jobs_is_shared(const struct process *process)
 {
     return python != NULL && process->id == python->process;
@@ -170,7 +175,8 @@ void jobs_lose_interpreter(const struct process *process)
         }
         if (is_shared)
             plants_forget(session);
-        own->has_names = own->is_known = false;
+        if (!loss_is_upgrading())
+            own->has_names = own->is_known = false;
         own->charge = 0;
     }
 }
@@ -413,7 +419,10 @@ static void start_if_needed(struct job *job)
 {
     const bool is_for_shared = plants_process_of(job->thread->session) == 0;
     job->awaits_start = is_for_shared && interpreter_is_ending();
-    if (is_for_shared && python->process == 0)
+    const char *refusal = loss_refusal_for(job->thread->session);
+    if (refusal != NULL)
+        fail(job, refusal);
+    else if (is_for_shared && python->process == 0)
         start(job);
 }
 

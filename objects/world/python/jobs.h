@@ -47,6 +47,8 @@ int64_t jobs_call_others_back(void);
 void jobs_call_own_back(void);
 /* Wakes the interpreters to check for jobs. */
 void jobs_note_news(void);
+/* NULL: it does not run. */
+struct process *jobs_shared_process(void);
 /* Is it the interpreter that sessions share? */
 bool jobs_is_shared(const struct process *process);
 

@@ -5,16 +5,19 @@
 #include <string.h>
 
 #include "include/abi_crashes.h"
+#include "include/object_upgrade.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/history.h"
 #include "objects/core/state.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/session/notices.h"
 #include "objects/session/session.h"
 #include "objects/world/python/jobs.h"
 #include "objects/world/python/limits.h"
+#include "objects/world/python/plants.h"
 #include "objects/world/python/revival.h"
 #include "objects/world/python/seats.h"
 
@@ -36,9 +39,10 @@ struct loss {
     bool is_unused;
     bool is_caught; /* the culprit has come to loss_hold_task; without one, any task has */
     /* The first loss that was neither restored nor acknowledged. */
-    uint32_t point;   /* 0: none was kept */
-    uint64_t lost_ms; /* since 1970; 0: there is no such loss */
-    uint64_t reserved[4];
+    uint32_t point;    /* 0: none was kept */
+    uint64_t lost_ms;  /* since 1970; 0: there is no such loss */
+    bool is_upgrading; /* that loss is planned; before `lost_ms` is set, the end under way is */
+    uint64_t reserved[3];
 };
 
 STATE_VARIABLE(struct loss, last_loss);
@@ -75,6 +79,11 @@ static bool is_held(void)
     return LOSS->stage == LOSS_AWAITS_POINT || LOSS->stage == LOSS_AWAITS_REVIVAL;
 }
 
+static bool is_planned(void)
+{
+    return LOSS->is_upgrading && LOSS->lost_ms == 0;
+}
+
 bool loss_hold_task(void)
 {
     const struct task *task = task_current();
@@ -95,6 +104,13 @@ static void release_tasks(enum loss_stage stage)
     task_event(LOSS);
 }
 
+static void cancel_end(void)
+{
+    LOSS->stage = LOSS_AWAITS_REVIVAL;
+    if (is_planned())
+        LOSS->is_upgrading = false;
+}
+
 static void ask_for_point(void)
 {
     if (LOSS->epoch == 0)
@@ -104,8 +120,12 @@ static void ask_for_point(void)
      * The answer is then not about this end, and the next round revives the interpreter. */
     if (history_is_new())
         return;
-    if (LOSS->result != -ABI_EAGAIN ||
-        ++LOSS->asked == PYTHON_CRASH_POINT_WAIT_MS / PYTHON_CRASH_POINT_ASK_MS)
+    if (LOSS->result == -ABI_EAGAIN &&
+        ++LOSS->asked < PYTHON_CRASH_POINT_WAIT_MS / PYTHON_CRASH_POINT_ASK_MS)
+        return;
+    if (is_planned() && LOSS->result <= 0)
+        cancel_end();
+    else
         release_tasks(LOSS_DECIDED);
 }
 
@@ -128,7 +148,7 @@ void loss_begin_history(void)
 {
     if (!is_held())
         return;
-    LOSS->stage = LOSS_AWAITS_REVIVAL;
+    cancel_end();
     LOSS->due_ns = 0;
 }
 
@@ -148,7 +168,8 @@ static void set_notice(uint64_t lost_ms, uint32_t point)
     LOSS->lost_ms = lost_ms;
     LOSS->point = point;
     if (lost_ms != 0)
-        (void)snprintf(text, sizeof text, "- objects lost_ms %lu point %u", lost_ms, point);
+        (void)snprintf(text, sizeof text, "- objects lost_ms %lu point %u%s", lost_ms, point,
+                       LOSS->is_upgrading ? " upgrade 1" : "");
     notice_put_of_world(NOTICE_OBJECTS, text);
 }
 
@@ -182,6 +203,10 @@ static void describe_loss(const char *how, char *sentence, size_t bytes)
         (void)snprintf(sentence + used, bytes - (size_t)used,
                        "No restore point was kept: %s. For earlier ones: eidolon history DIR",
                        obstacle_of(result));
+    if (is_planned() && result > 0)
+        (void)snprintf(sentence, bytes,
+                       "The world's Python has stopped for `eidolon object upgrade`. Its programs "
+                       "have ended, and its objects move to the new one.");
     if (LOSS->lost_ms == 0 || (LOSS->point == 0 && result > 0))
         set_notice((uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0) / NS_PER_MS,
                    result > 0 ? (uint32_t)result : 0);
@@ -191,7 +216,7 @@ void loss_report(const struct process *process, char *sentence, size_t bytes)
 {
     char how[32];
     const bool by_signal = (process->status & 127) != 0, is_shared = jobs_is_shared(process);
-    const bool is_loss = is_shared && !LOSS->is_unused;
+    const bool is_loss = is_shared && !LOSS->is_unused, was_planned = is_planned();
     (void)snprintf(how, sizeof how, "%s %d", by_signal ? "by signal" : "with status",
                    by_signal ? process->status & 127 : process->status >> 8 & 255);
     if (is_loss)
@@ -207,7 +232,7 @@ void loss_report(const struct process *process, char *sentence, size_t bytes)
             "This plant's Python has ended %s. The variables of its session are gone, "
             "and its control loops have stopped. For restore points: eidolon history DIR",
             how);
-    log_event(sentence, is_loss);
+    log_event(sentence, is_loss && !was_planned);
     if (is_shared) {
         LOSS->stage = LOSS_NONE;
         LOSS->process = 0;
@@ -234,11 +259,54 @@ int64_t loss_report_crash(uint64_t signal, uint64_t buffer, uint64_t bytes)
 
 void loss_acknowledge(void)
 {
+    loss_finish_upgrade();
     set_notice(0, 0);
 }
 
 void loss_note_restored(uint64_t number)
 {
+    if (LOSS->is_upgrading && !jobs_have_interpreter()) /* the new one has ended, too */
+        return;
     if (number == LOSS->point || LOSS->point == 0)
         loss_acknowledge();
+}
+
+/* --- A planned end ---------------------------------------------------------------------------- */
+
+const char *loss_begin_upgrade(void)
+{
+    struct process *process = jobs_shared_process();
+    if (LOSS->lost_ms != 0 || process == NULL || process->ending || LOSS->is_unused)
+        return "the world's Python has just ended by itself";
+    if (plants_count() > 0)
+        return OBJECT_UPGRADE_BUSY;
+    LOSS->is_upgrading = true;
+    process_end(process, SIGKILL);
+    return NULL;
+}
+
+const char *loss_query_upgrade(void)
+{
+    return is_planned() ? OBJECT_UPGRADE_BUSY : LOSS->is_upgrading ? NULL : OBJECT_UPGRADE_NONE;
+}
+
+void loss_finish_upgrade(void)
+{
+    if (is_planned())
+        return;
+    LOSS->is_upgrading = false;
+    set_notice(LOSS->lost_ms, LOSS->point);
+}
+
+bool loss_is_upgrading(void)
+{
+    return LOSS->is_upgrading;
+}
+
+const char *loss_refusal_for(const struct session *session)
+{
+    if (!LOSS->is_upgrading || strcmp(session_name(session), OBJECT_RESTORE_SESSION) == 0)
+        return NULL;
+    return "The world's Python is being upgraded, so nothing was run. Try again later. If the "
+           "upgrade was interrupted: eidolon object upgrade DIR\n";
 }

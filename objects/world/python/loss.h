@@ -6,6 +6,8 @@
  * - The end is an event, and a notice until the objects are restored or the owner acknowledges it.
  * - The first crash point since then is not replaced.
  * - A world that starts from a crash point has its interpreter back (revival.h).
+ * - An upgrade ends it only with a crash point. Until that is finished or acknowledged, only
+ *   OBJECT_RESTORE_SESSION runs Python, so no program sees half the files or an empty `root`.
  *
  * This asks nothing of the interpreter, so it also holds for that of an earlier release. */
 #ifndef OBJECTS_WORLD_PYTHON_LOSS_H
@@ -16,6 +18,7 @@
 #include <stdint.h>
 
 struct process;
+struct session;
 
 /* A shared interpreter starts. Until loss_note_use it has nothing to lose. */
 void loss_note_start(void);
@@ -35,6 +38,15 @@ void loss_begin_history(void);
 void loss_report(const struct process *process, char *sentence, size_t bytes);
 /* PYTHON_CRASHED, for the current task. */
 int64_t loss_report_crash(uint64_t signal, uint64_t buffer, uint64_t bytes);
+
+/* The requests of include/object_upgrade.h. Each returns its refusal, or NULL. */
+const char *loss_begin_upgrade(void);
+const char *loss_query_upgrade(void);
+void loss_finish_upgrade(void);
+
+bool loss_is_upgrading(void);
+/* Why `session` cannot start a job now, as a line; or NULL. */
+const char *loss_refusal_for(const struct session *session);
 
 /* The owner has seen the loss. */
 void loss_acknowledge(void);
