@@ -105,6 +105,14 @@ void tar_add_program(struct tar_writer *tar, const char *path, const char *name)
     add_file(tar, path, name, 0755);
 }
 
+void tar_add_entry(struct tar_writer *tar, struct archive_entry *entry, const void *content)
+{
+    const size_t bytes = (size_t)archive_entry_size(entry);
+    if (tar->error == 0 && check(tar, tar->archive, archive_write_header(tar->archive, entry))) {
+        check(tar, tar->archive, archive_write_data(tar->archive, content, bytes));
+    }
+}
+
 void tar_add_members(struct tar_writer *tar, const char *path, const char *prefix,
                      const char *except)
 {
@@ -136,9 +144,15 @@ enum outcome tar_send(struct tar_writer *tar, const struct cluster *cluster, con
             ? system_add(cluster, what, fileno(tar->file))
             : outcome_fail(OUTCOME_FAILED, "%s failed: cannot copy %s to a temporary archive: %s",
                            what, source, strerror(tar->error));
+    tar_discard(tar);
+    return outcome;
+}
+
+void tar_discard(struct tar_writer *tar)
+{
     archive_write_free(tar->archive);
     if (tar->file != NULL) {
         (void)fclose(tar->file);
     }
-    return outcome;
+    *tar = (struct tar_writer){.file = NULL};
 }

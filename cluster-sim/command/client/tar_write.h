@@ -24,11 +24,15 @@ void tar_add_tree(struct tar_writer *tar, const char *path, const char *name,
                   transfer_filter *filter, unsigned depth);
 /* Add one file, and make it executable. */
 void tar_add_program(struct tar_writer *tar, const char *path, const char *name);
+/* Add a member with all of its `content`. */
+struct archive_entry;
+void tar_add_entry(struct tar_writer *tar, struct archive_entry *entry, const void *content);
 /* Copy the members of the archive `path` that begin with `prefix`, but not the one named
  * `except`. */
 void tar_add_members(struct tar_writer *tar, const char *path, const char *prefix,
                      const char *except);
 
+void tar_discard(struct tar_writer *tar);
 /* Send the archive and free it. Failures are reported, with the command `what` and its `source`. */
 MUST_CHECK enum outcome tar_send(struct tar_writer *tar, const struct cluster *cluster,
                                  const char *what, const char *source);

@@ -46,6 +46,7 @@ static const char *refusal_of(const struct getting *getting, enum status status)
     if (remote_is_system(getting->remote->cluster)) {
         return status == STATUS_EXISTS
                    ? "it is neither a file nor a directory, or a link to a directory within another"
+                     "; for an object, use `object export`"
                : status == STATUS_REFUSED ? "it cannot be read"
                                           : status_sentence(status);
     }

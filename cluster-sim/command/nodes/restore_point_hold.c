@@ -15,6 +15,7 @@ enum { RENEW_MS = 60000 };
 static struct hold {
     uint32_t number; /* 0: there is none */
     unsigned nodes;
+    unsigned nested; /* further holds of the same restore point */
     unsigned long long token;
     uint64_t renew_ms;
     int directory;
@@ -39,6 +40,10 @@ static void report_nodes(const char *verb)
 
 void restore_point_hold_begin(const struct cluster *cluster, uint32_t number)
 {
+    if (hold.number == number) {
+        hold.nested++;
+        return;
+    }
     CHECK(hold.number == 0);
     hold = (struct hold){.number = number,
                          .nodes = cluster->nodes,
@@ -83,6 +88,10 @@ void restore_point_hold_end(const struct cluster *cluster)
 {
     unsigned answers = 0;
     bool is_read = false;
+    if (hold.nested > 0) {
+        hold.nested--;
+        return;
+    }
     report_nodes("release");
     for (unsigned at = 0; at < hold.nodes; at++) {
         answers += calls[at].status == STATUS_OK;

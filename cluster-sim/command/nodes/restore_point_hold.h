@@ -9,7 +9,7 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Hold `number`. Works in the cluster's directory. */
+/* Hold `number`; holds of the same one nest. Works in the cluster's directory. */
 void restore_point_hold_begin(const struct cluster *cluster, uint32_t number);
 
 /* Keep the present as a temporary restore point, hold it, and return its number. 0: it cannot be

@@ -274,7 +274,8 @@ enum outcome rolling_lock(const struct cluster *cluster)
     }
     return error == EWOULDBLOCK
                ? outcome_fail(OUTCOME_FAILED,
-                              "another upgrade or resize of %s is in progress, or a cold reboot",
+                              "another upgrade or resize of %s is in progress, or a cold reboot "
+                              "or an import of objects",
                               cluster->shown)
                : outcome_fail(OUTCOME_FAILED, "cannot lock %s/upgrade.lock: %s", cluster->shown,
                               strerror(error));

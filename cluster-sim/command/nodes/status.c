@@ -113,6 +113,7 @@ static void parse_notice(struct node_status *node, const char *line)
         if (strncmp(notice->text, "- objects ", 10) == 0) {
             node->health.objects_lost_ms = get_number(notice->text, "lost_ms");
             node->health.objects_point = get_number(notice->text, "point");
+            node->health.objects_upgrading = get_number(notice->text, "upgrade") == 1;
         }
     }
 }

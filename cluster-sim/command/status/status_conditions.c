@@ -36,7 +36,14 @@ static void derive_from_world(struct node_status *node)
     if (health->exhausted[0] != 0) {
         add(node, CONDITION_WORLD_EXHAUSTED, "the world has run out of: %s", health->exhausted);
     }
-    if (health->objects_lost_ms != 0) {
+    if (health->objects_upgrading) {
+        struct condition *moving =
+            add(node, CONDITION_OBJECTS_LOST,
+                "the world's Python is being upgraded, and its objects are not back yet (%s)",
+                timestamp_text(health->objects_lost_ms / 1000, when));
+        moving->number = health->objects_point;
+        moving->first_step = "if that was interrupted, finish it: eidolon object upgrade DIR\n";
+    } else if (health->objects_lost_ms != 0) {
         struct condition *lost = add(node, CONDITION_OBJECTS_LOST,
                                      "the world's Python has ended, and its objects are gone (%s)",
                                      timestamp_text(health->objects_lost_ms / 1000, when));

@@ -107,36 +107,12 @@ static enum outcome check_nodes(const struct cluster *cluster)
     return OUTCOME_OK;
 }
 
-/* Of each disk, with that of the scheduled restore points that are older than all others. */
-static uint64_t available_bytes(const struct cluster *cluster)
-{
-    static struct past past;
-    uint64_t bytes = UINT64_MAX;
-    const uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_MISSING_MS;
-    enum status result;
-    while ((result = nodes_look(cluster, &status, &past)) == STATUS_OK && past.is_counting &&
-           clock_ms() < deadline_ms) {
-        sleep_ms(LOOK_MS);
-    }
-    status_collect(cluster, &status);
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        const struct node_status *about = &status.nodes[node];
-        bytes = about->answered && about->past.free_bytes < bytes ? about->past.free_bytes : bytes;
-    }
-    for (unsigned at = 0; result == STATUS_OK && !past.is_counting && at < past.count &&
-                          past.points[at].kind == MOMENT_SCHEDULED;
-         at++) {
-        bytes += past.points[at].bytes;
-    }
-    return bytes;
-}
-
 /* The new files share no block with the old ones, and a full disk would drop the marker.
  * `copies_here`: how many more of them this machine must hold, besides those of its nodes. */
 static enum outcome check_room(const struct cluster *cluster, uint64_t bytes, unsigned copies_here)
 {
     const uint64_t mib = ((bytes + bytes / OVERHEAD_SHARE) >> 20) + FRESH_WORLD_MIB;
-    const uint64_t free_mib = available_bytes(cluster) >> 20;
+    const uint64_t free_mib = nodes_available_bytes(cluster) >> 20;
     if (free_mib < mib) {
         return outcome_fail(OUTCOME_FAILED,
                             WHAT " refused: each disk needs %" PRIu64 " MiB for a second copy of "
@@ -263,6 +239,12 @@ static enum outcome suspend(const struct cluster *cluster)
 static enum outcome shut_down(struct reboot *reboot, const struct system_look *look, bool at_once)
 {
     const struct cluster *cluster = reboot->cluster;
+    if (status.nodes[status.host].health.objects_upgrading) {
+        return outcome_fail(OUTCOME_FAILED,
+                            WHAT " refused: Python's objects are being moved; to finish that: %s "
+                                 "object upgrade %s",
+                            command_name(), cluster->shown);
+    }
     TRY(check_room(cluster, look->files_bytes, 1));
     if (!at_once && look->boots != 0 && look->has_services &&
         strcmp(look->boot_state, "halted") != 0) {

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/verbs/objects/python_files.h"
 #include "cluster-sim/command/verbs/upgrade_control.h"
 
 enum { PAGE_FREE_MIB = 4 }; /* with less, a file of the web page might be left incomplete */
@@ -97,6 +98,15 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
         progress("warning: the desktop's page is not updated; that needs %u MiB free in the world, "
                  "and a writable /usr/lib/eidolon; then: %s upgrade %s",
                  needed_mib, command_name(), cluster->shown);
+    }
+    struct python_files files = {.is_current = true};
+    if (look.python >= PYTHON_THERE && sentence[0] == 0) {
+        TRY(python_files_look(cluster, "upgrade", &files));
+    }
+    if (!files.is_current) {
+        printf("the world keeps its older Python and OpenSSL; to move its objects into this "
+               "release's: %s object upgrade %s\n",
+               command_name(), cluster->shown);
     }
     return add_python(cluster, &look);
 }

@@ -8,6 +8,7 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/verbs/history/nodes.h"
 
 /* Older code would take the request for input to a prompt, so the node is asked first. */
 static enum outcome require_new_code(const struct cluster *cluster, const char *what)
@@ -50,8 +51,31 @@ static enum outcome command_world_isolation(struct cluster *cluster,
     return OUTCOME_OK;
 }
 
+/* It can be abandoned only when its restore point is gone. */
+static enum outcome refuse_during_upgrade(const struct cluster *cluster)
+{
+    static struct cluster_status status;
+    static struct past past;
+    TRY(status_await_world(cluster, &status, "world acknowledge", 0));
+    const struct world_health *health = &status.nodes[status.host].health;
+    if (!health->objects_upgrading) {
+        return OUTCOME_OK;
+    }
+    TRY(nodes_list(cluster, "world acknowledge", &past));
+    for (unsigned at = 0; at < past.count; at++) {
+        if (past.points[at].number == health->objects_point) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "world acknowledge refused: Python's objects are being moved; to "
+                                "finish that: %s object upgrade %s",
+                                command_name(), cluster->shown);
+        }
+    }
+    return OUTCOME_OK;
+}
+
 static enum outcome command_world_acknowledge(const struct cluster *cluster)
 {
+    TRY(refuse_during_upgrade(cluster));
     TRY(ask(cluster, "world acknowledge", "set acknowledged\n"));
     printf("the world no longer counts as damaged\n");
     return OUTCOME_OK;

@@ -20,6 +20,7 @@ import lab
 import programs
 import test_calls
 import test_help
+import test_object_transfer
 import test_python_loss
 import test_readme
 import test_screen_access
@@ -438,6 +439,7 @@ class Coverage(unittest.TestCase):
         covered = {command
                    for tests in (OneNode, ThreeNodes, HostsWithoutRoot, test_readme.Make,
                                  test_calls.Calls,
+                                 test_object_transfer.Archives, test_object_transfer.Upgrade,
                                  test_screen_access.Access, test_python_loss.PythonLoss)
                    for test in vars(tests).values() for command in getattr(test, "commands", ())}
         self.assertEqual(set(test_help.forms()), covered)

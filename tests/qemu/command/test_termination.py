@@ -24,6 +24,7 @@ COMMANDS = {
     "monitor-key": "monitor", "ssh": "-- true", "exec": "1", "run": "wait.sh", "put": "wait.sh",
     "session show": "main", "session end": "main", "get": "/etc/passwd got", "history keep": "new",
     "history drop": "1", "rewind": "1 --yes", "object restore": "1", "forward": "80",
+    "object upgrade": "--yes", "object export": "/ exported", "object import": "wait.sh /new",
     "forward remove": "80", "move": "1", "resize": "--memory 512", "world isolation": "on",
     "world renew": "--yes", "node start": "1", "node lose-disk": "1", "node manage": "1 status",
     "fault cut": "1 outside", "fault isolate": "1", "log": "--service any", "capture": "--stop",

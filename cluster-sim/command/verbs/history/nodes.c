@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/node_ops.h"
@@ -148,4 +149,29 @@ enum outcome nodes_fail(const struct cluster *cluster, const char *what, enum st
                         "%s failed: %s; nothing was changed; look at: %s %s %s", what, reason,
                         command_name(), status == STATUS_UNSUPPORTED ? "status" : "history",
                         cluster->shown);
+}
+
+uint64_t nodes_available_bytes(const struct cluster *cluster)
+{
+    static struct past past;
+    static struct cluster_status status;
+    status_collect(cluster, &status);
+    uint64_t bytes = UINT64_MAX;
+    const uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_MISSING_MS;
+    enum status result;
+    while ((result = nodes_look(cluster, &status, &past)) == STATUS_OK && past.is_counting &&
+           clock_ms() < deadline_ms) {
+        sleep_ms(COMMAND_BACKUP_ASK_MS);
+    }
+    status_collect(cluster, &status);
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &status.nodes[node];
+        bytes = about->answered && about->past.free_bytes < bytes ? about->past.free_bytes : bytes;
+    }
+    for (unsigned at = 0; result == STATUS_OK && !past.is_counting && at < past.count &&
+                          past.points[at].kind == MOMENT_SCHEDULED;
+         at++) {
+        bytes += past.points[at].bytes;
+    }
+    return bytes;
 }

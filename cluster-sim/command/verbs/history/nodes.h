@@ -21,6 +21,9 @@ MUST_CHECK enum outcome nodes_list(const struct cluster *cluster, const char *wh
 MUST_CHECK enum outcome nodes_await_leader(const struct cluster *cluster, const char *what,
                                            struct cluster_status *status);
 
+/* Free space of the fullest disk, plus that of scheduled restore points older than all others. */
+uint64_t nodes_available_bytes(const struct cluster *cluster);
+
 /* Say why nodes_change failed. */
 MUST_CHECK enum outcome nodes_fail(const struct cluster *cluster, const char *what,
                                    enum status status, const struct background_call *call);

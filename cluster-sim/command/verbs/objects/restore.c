@@ -1,339 +1,188 @@
 #include "cluster-sim/command/verbs/objects/restore.h"
 
-#include <errno.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
-#include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/rootfs/scratch.h"
-#include "cluster-sim/command/state/event_file.h"
-#include "cluster-sim/command/verbs/history/copy.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/verbs/history/history.h"
+#include "cluster-sim/command/verbs/objects/script.h"
 #include "cluster-sim/command/verbs/world_settings.h"
-#include "include/event.h"
+#include "include/object_upgrade.h"
 
-#define COMMAND "object restore"
-#define SESSION "eidolon-restore" /* in both worlds */
+enum { PASSES_MAX = 3 };
 
-enum {
-    START_S = 60, /* for the copy's Python to answer: PYTHON_REVIVAL_WATCH_MS */
-    PASSES_MAX = 3,
-    COPY_EXTRA_MIB = 128, /* the world of then may have been out of memory */
-};
-
-__asm__(".section .rodata\n"
-        "objects_source: .incbin \"cluster-sim/command/verbs/objects/restore.py\"\n.byte 0\n"
-        ".previous\n");
-extern const char objects_source[];
+enum occasion { ON_REQUEST, AFTER_COLD_REBOOT, FOR_UPGRADE };
 
 struct restoring {
-    struct cluster *cluster;
-    struct restore_point point;
-    struct copy copy;
-    bool is_cold; /* the present has none of the old sessions and interpreters */
-    char source[COMMAND_SOURCE_BYTES_MAX];
+    struct script script;
+    enum occasion occasion;
+    bool is_last_state; /* of its interpreter, which thus has revoked no reference since */
     char sessions[COMMAND_SESSION_NAME_BYTES_MAX * 64]; /* of the present */
     char plan[COMMAND_SOURCE_BYTES_MAX / 2];
-    char *answer;     /* from malloc: all but the last line of what a world printed last, */
-    const char *last; /* ... and that line */
-    FILE *lines;      /* of the export */
 };
 
-static enum outcome fail(const struct restoring *restoring, const char *why)
+static const char *python_bool(bool value)
 {
-    const unsigned long long number = restoring->point.number;
-    return outcome_fail(OUTCOME_FAILED,
-                        COMMAND " failed: %.400s; the restore point is unchanged, so try again, or "
-                                "look at it in a clone: %s restore %s NEW_DIR --at %llu",
-                        why, command_name(), restoring->cluster->shown, number);
-}
-
-/* --- Python in both worlds --- */
-
-static struct exec_request request_for(const struct cluster *world, const char *source)
-{
-    return (struct exec_request){.cluster = world,
-                                 .what = COMMAND,
-                                 .target = SESSION,
-                                 .source = source,
-                                 .bytes = strlen(source)};
-}
-
-static void split_answer(struct restoring *restoring)
-{
-    char *text = restoring->answer;
-    size_t end = text == NULL ? 0 : strlen(text);
-    while (end > 0 && strchr("\r\n", text[end - 1]) != NULL) {
-        text[--end] = 0;
-    }
-    char *before = end == 0 ? NULL : strrchr(text, '\n');
-    restoring->last = end == 0 ? "" : before == NULL ? text : before + 1;
-    if (before != NULL) {
-        *before = 0;
-    }
-}
-
-/* In the directory of `world`. */
-__attribute__((format(printf, 3, 4))) static enum outcome
-run(struct restoring *restoring, const struct cluster *world, const char *format, ...)
-{
-    va_list arguments;
-    size_t bytes;
-    va_start(arguments, format);
-    (void)vsnprintf(restoring->source, sizeof restoring->source, format, arguments);
-    va_end(arguments);
-    struct exec_request request = request_for(world, restoring->source);
-    request.timeout_s = world == restoring->cluster ? 0 : START_S;
-    free(restoring->answer);
-    restoring->answer = NULL;
-    enum outcome outcome = exec_ask(&request, &restoring->answer, &bytes);
-    split_answer(restoring);
-    return outcome == OUTCOME_OK || *restoring->last == 0 ? outcome
-                                                          : fail(restoring, restoring->last);
-}
-
-/* What follows `word` and a space in the last line. NULL: that begins otherwise. */
-static const char *after(const struct restoring *restoring, const char *word)
-{
-    const size_t bytes = strlen(word);
-    const bool fits = strncmp(restoring->last, word, bytes) == 0 && restoring->last[bytes] == ' ';
-    return fits ? restoring->last + bytes + 1 : NULL;
-}
-
-/* The next line of the export that begins with `kind` and a space, without those. NULL: none. */
-static const char *next_line(struct restoring *restoring, char kind)
-{
-    static char line[COMMAND_SOURCE_BYTES_MAX - 32];
-    while (fgets(line, sizeof line, restoring->lines) != NULL) {
-        if (line[0] == kind && line[1] == ' ') {
-            line[strcspn(line, "\r\n")] = 0;
-            return line + 2;
-        }
-    }
-    return NULL;
-}
-
-/* --- The copy --- */
-
-/* A new interpreter would answer, too, and have no objects. */
-static bool copy_lost_python(void)
-{
-    struct event_list list = {.count = 0};
-    bool has_lost = false;
-    event_list_load(&list, 1, 0);
-    for (size_t at = 0; at < list.count; at++) {
-        has_lost = has_lost || (list.events[at].level == EVENT_ERROR &&
-                                strcmp(list.events[at].kind, EVENT_PYTHON) == 0);
-    }
-    event_list_free(&list);
-    return has_lost;
-}
-
-static enum outcome begin_export(struct restoring *restoring)
-{
-    const struct cluster *then = &restoring->copy.cluster;
-    TRY(run(restoring, then, "%s", objects_source));
-    if (copy_lost_python()) {
-        return fail(restoring, "the Python of that restore point is too damaged to run");
-    }
-    return OUTCOME_OK;
-}
-
-static enum outcome export_objects(struct restoring *restoring, bool is_first)
-{
-    char line[512] = "the copy of that restore point has ended";
-    (void)snprintf(restoring->source, sizeof restoring->source, "%s%s%sexport.send(%s)",
-                   is_first ? "export = Export('" : "", is_first ? restoring->sessions : "",
-                   is_first ? "'); " : "", restoring->plan);
-    struct exec_request request = request_for(&restoring->copy.cluster, restoring->source);
-    request.output = restoring->lines;
-    request.output_bytes_max = UINT64_MAX / 2;
-    if (fseeko(restoring->lines, 0, SEEK_SET) != 0 || ftruncate(fileno(restoring->lines), 0) != 0) {
-        return fail(restoring, strerror(errno));
-    }
-    enum outcome outcome = exec_send(&request);
-    if (fflush(restoring->lines) != 0 || fseeko(restoring->lines, 0, SEEK_SET) != 0) {
-        return fail(restoring, strerror(errno));
-    }
-    while (outcome != OUTCOME_OK && fgets(line, sizeof line, restoring->lines) != NULL) {
-    }
-    line[strcspn(line, "\r\n")] = 0;
-    return outcome == OUTCOME_OK ? outcome : fail(restoring, line);
-}
-
-/* --- The present --- */
-
-static enum outcome import(struct restoring *restoring, bool is_first)
-{
-    enum outcome outcome = OUTCOME_OK;
-    const char *piece;
-    while (outcome == OUTCOME_OK && (piece = next_line(restoring, 'p')) != NULL) {
-        outcome = run(restoring, restoring->cluster, "coming.take('%s')", piece);
-    }
-    return outcome == OUTCOME_OK ? run(restoring, restoring->cluster, "coming.finish(%s, %s)",
-                                       restoring->plan, is_first ? "True" : "False")
-                                 : outcome;
+    return value ? "True" : "False";
 }
 
 static enum outcome begin_import(struct restoring *restoring)
 {
-    TRY(run(restoring, restoring->cluster, "%s\ncoming = Import(%llu)", objects_source,
-            (unsigned long long)restoring->point.number));
-    if (after(restoring, "sessions") != NULL) {
-        text_copy(restoring->sessions, sizeof restoring->sessions, after(restoring, "sessions"));
-    }
+    struct script *script = &restoring->script;
+    TRY(script_run(script, script->cluster, "%s\ncoming = Import(%" PRIu64 ", %" PRIu64 ", %s)",
+                   script_restore, script->point.number, script->point.time_ms,
+                   python_bool(restoring->occasion == FOR_UPGRADE)));
+    const char *sessions = script_after(script, "sessions");
+    text_copy(restoring->sessions, sizeof restoring->sessions, sessions != NULL ? sessions : "");
     return OUTCOME_OK;
 }
 
-/* Those of the copy that have variables. Begins in the copy's directory. */
+/* Those that prepare_last_export has just named. */
 static enum outcome create_sessions(struct restoring *restoring)
 {
+    struct script *script = &restoring->script;
     char names[sizeof restoring->sessions] = "", *rest = NULL;
-    TRY(run(restoring, &restoring->copy.cluster, "prepare_cold_export()"));
-    if (after(restoring, "sessions") != NULL) {
-        text_copy(names, sizeof names, after(restoring, "sessions"));
+    for (const char *line; (line = script_next_line(script, 's')) != NULL;) {
+        text_copy(names, sizeof names, line);
     }
-    TRY(copy_turn_to(restoring->cluster));
+    TRY(copy_turn_to(script->cluster));
     for (const char *name = strtok_r(names, " ", &rest); name != NULL;
          name = strtok_r(NULL, " ", &rest)) {
-        struct exec_request request = request_for(restoring->cluster, "pass");
-        request.target = name;
+        struct exec_request request = {.cluster = script->cluster,
+                                       .what = script->what,
+                                       .target = name,
+                                       .source = "pass",
+                                       .bytes = strlen("pass")};
         TRY(strlen(name) <= COMMAND_SESSION_NAME_BYTES_MAX && strchr(name, '/') == NULL
                 ? exec_send(&request)
-                : fail(restoring, "a session has an invalid name"));
+                : script_fail(script, "a session has an invalid name"));
     }
     return begin_import(restoring);
 }
 
-/* Begins in the copy's directory. */
-static enum outcome carry(struct restoring *restoring)
+static enum outcome carry(void *context)
 {
-    TRY(begin_export(restoring));
-    if (restoring->is_cold) {
+    struct restoring *restoring = context;
+    struct script *script = &restoring->script;
+    if (restoring->occasion != ON_REQUEST) {
+        TRY(script_collect(script, "prepare_last_export()"));
+    }
+    if (restoring->occasion == AFTER_COLD_REBOOT) {
         TRY(create_sessions(restoring));
     }
-    const char *plan = "[]", *note;
+    TRY(script_collect(script, "export = export_all('%s'.split(), %s)", restoring->sessions,
+                       python_bool(restoring->is_last_state)));
+    const char *plan = "[]";
     for (unsigned pass = 0; plan != NULL && pass < PASSES_MAX; pass++) {
         text_copy(restoring->plan, sizeof restoring->plan, plan);
-        TRY(copy_turn_to(&restoring->copy.cluster));
-        TRY(export_objects(restoring, pass == 0));
-        TRY(copy_turn_to(restoring->cluster));
-        TRY(import(restoring, pass == 0));
-        plan = after(restoring, "again");
+        TRY(script_collect(script, "export.send(%s)", restoring->plan));
+        for (const char *piece; (piece = script_next_line(script, 'p')) != NULL;) {
+            TRY(script_run(script, script->cluster, "coming.take('%s')", piece));
+        }
+        TRY(script_run(script, script->cluster, "coming.finish(%s, %s)", restoring->plan,
+                       python_bool(pass == 0)));
+        plan = script_after(script, "again");
     }
-    if (fseeko(restoring->lines, 0, SEEK_SET) != 0) {
-        return fail(restoring, strerror(errno));
-    }
-    while ((note = next_line(restoring, '-')) != NULL) {
-        progress("%s", note);
-    }
+    script_print_notes(script, stderr);
     return OUTCOME_OK;
-}
-
-static enum outcome carry_from_any_disk(struct restoring *restoring)
-{
-    struct copy *copy = &restoring->copy;
-    struct cluster *cluster = restoring->cluster;
-    copy->extra_mib = COPY_EXTRA_MIB;
-    for (;;) {
-        enum outcome outcome = copy_open(copy, cluster, &restoring->point);
-        outcome = outcome == OUTCOME_OK ? carry(restoring) : outcome;
-        const bool is_damaged = outcome != OUTCOME_OK && copy_met_damage(copy, cluster);
-        copy_close(copy);
-        if (copy_turn_to(cluster) != OUTCOME_OK) {
-            return OUTCOME_FAILED;
-        }
-        if (!is_damaged) {
-            return outcome;
-        }
-        copy->is_whole = !copy_has_next_disk(copy, cluster, &restoring->point);
-        progress("the disk of node %u has it damaged, or cannot be read; %s", copy->node,
-                 copy->is_whole ? "copying the restore point from all disks"
-                                : "trying the next one");
-    }
-}
-
-static enum outcome restore(struct restoring *restoring)
-{
-    char which[PAST_TEXT_BYTES];
-    struct stretch file = {.file = -1};
-    scratch_choose(restoring->cluster->directory);
-    const char *wrong = scratch_new(&file);
-    restoring->lines = wrong == NULL ? fdopen(file.file, "w+") : NULL;
-    if (restoring->lines == NULL) {
-        return fail(restoring, wrong != NULL ? wrong : strerror(errno));
-    }
-    progress("reading %s", restore_point_text(&restoring->point, which));
-    enum outcome outcome = carry_from_any_disk(restoring);
-    (void)fclose(restoring->lines);
-    return outcome;
 }
 
 static enum outcome conclude(const struct restoring *restoring)
 {
-    const struct cluster *cluster = restoring->cluster;
-    printf("%s\n", restoring->answer);
+    char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES];
+    const struct script *script = &restoring->script;
+    const struct cluster *cluster = script->cluster;
+    printf("%s\n", script->answer);
     (void)fflush(stdout);
-    if (restoring->copy.has_loss) {
+    if (!script->copy.has_loss && strcmp(script->last, "complete") == 0) {
+        return command_world_note_restored(cluster, script->point.number);
+    }
+    if (restoring->occasion == FOR_UPGRADE) {
+        TRY(system_request(cluster, script->what, "set " OBJECT_UPGRADE_FINISH "\n", line,
+                           refusal));
+    }
+    if (script->copy.has_loss) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "the objects may be damaged: the restore point has zeros in place of "
                             "the pages named above; check them, then: %s world acknowledge %s",
                             command_name(), cluster->shown);
     }
-    if (strcmp(restoring->last, "complete") == 0) {
-        return command_world_note_restored(cluster, restoring->point.number);
-    }
     return outcome_fail(OUTCOME_FAILED,
                         "some objects are not restored; they are still in a clone: %s restore %s "
                         "NEW_DIR --at %llu; to continue without them: %s world acknowledge %s",
-                        command_name(), cluster->shown, (unsigned long long)restoring->point.number,
+                        command_name(), cluster->shown, (unsigned long long)script->point.number,
                         command_name(), cluster->shown);
 }
 
-static enum outcome restore_from(struct cluster *cluster, const char *point, bool is_cold)
+static enum outcome check_world(struct restoring *restoring)
 {
-    static struct restoring restoring;
+    static struct cluster_status status;
+    const struct script *script = &restoring->script;
+    const struct cluster *cluster = script->cluster;
     struct system_look look;
-    restoring.cluster = cluster;
-    restoring.is_cold = is_cold;
-    TRY(history_find(cluster, COMMAND, point, &restoring.point));
-    TRY(system_ask(cluster, COMMAND, &look));
+    TRY(system_ask(cluster, script->what, &look));
     if (look.python < PYTHON_THERE) {
         return outcome_fail(OUTCOME_FAILED,
-                            COMMAND " needs a world with CPython; for one object of another: %s "
-                                    "get %s OBJECT --at MOMENT --to OBJECT",
+                            "object restore needs a world with CPython; for one object of another: "
+                            "%s get %s OBJECT --at MOMENT --to OBJECT",
                             command_name(), cluster->shown);
     }
+    TRY(status_await_world(cluster, &status, script->what, 0));
+    const struct world_health *health = &status.nodes[status.host].health;
+    if (health->objects_upgrading && restoring->occasion != FOR_UPGRADE) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "object restore refused: the world's Python is being upgraded; to "
+                            "finish that: %s object upgrade %s",
+                            command_name(), cluster->shown);
+    }
+    restoring->is_last_state =
+        restoring->occasion != ON_REQUEST || health->objects_point == script->point.number;
+    return OUTCOME_OK;
+}
+
+static enum outcome restore_from(struct cluster *cluster, const char *point, enum occasion occasion)
+{
+    static struct restoring restoring;
+    char which[PAST_TEXT_BYTES];
+    struct script *script = &restoring.script;
+    *script = (struct script){.cluster = cluster,
+                              .what = occasion == FOR_UPGRADE ? "object upgrade" : "object restore",
+                              .session = OBJECT_RESTORE_SESSION};
+    restoring.occasion = occasion;
+    TRY(history_find(cluster, script->what, point, &script->point));
+    TRY(check_world(&restoring));
     enum outcome outcome = begin_import(&restoring);
-    if (outcome == OUTCOME_OK && after(&restoring, "sessions") != NULL) {
-        outcome = restore(&restoring);
+    if (outcome == OUTCOME_OK && script_after(script, "sessions") != NULL) {
+        progress("reading %s", occasion == FOR_UPGRADE ? "the objects of the old Python"
+                                                       : restore_point_text(&script->point, which));
+        outcome = script_with_copy(script, carry, &restoring);
     }
     outcome = outcome == OUTCOME_OK ? conclude(&restoring) : outcome;
-    free(restoring.answer);
-    if (sessions_end_if_there(cluster, SESSION) != OUTCOME_OK) {
-        progress("to remove what is left of the work: %s session end %s " SESSION, command_name(),
-                 cluster->shown);
-    }
+    script_end(script);
     return outcome;
 }
 
 /* FAILED also if some objects could not be restored; the others are back then. */
 static enum outcome objects_restore(struct cluster *cluster, const struct arguments *arguments)
 {
-    return restore_from(cluster, arguments_word(arguments, 1), false);
+    return restore_from(cluster, arguments_word(arguments, 1), ON_REQUEST);
 }
 
 enum outcome objects_carry_over(struct cluster *cluster, const char *point)
 {
-    return restore_from(cluster, point, true);
+    return restore_from(cluster, point, AFTER_COLD_REBOOT);
+}
+
+enum outcome objects_finish_upgrade(struct cluster *cluster, uint64_t point)
+{
+    char number[24];
+    (void)snprintf(number, sizeof number, "%" PRIu64, point);
+    return restore_from(cluster, number, FOR_UPGRADE);
 }
 
 const struct command cmd_object_restore = {

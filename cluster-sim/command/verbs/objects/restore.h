@@ -11,4 +11,8 @@
  * control loops have written to `root`. */
 MUST_CHECK enum outcome objects_carry_over(struct cluster *cluster, const char *point);
 
+/* The same for `object upgrade`, whose pause of the sessions it ends. FAILED also if only some
+ * objects are missing. */
+MUST_CHECK enum outcome objects_finish_upgrade(struct cluster *cluster, uint64_t point);
+
 #endif

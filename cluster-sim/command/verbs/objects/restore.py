@@ -1,8 +1,7 @@
 """`object restore`: all objects of a restore point come into the present world's Python.
 
-The command (restore.c) runs this source in a copy of the restore point, where it calls `Export`,
-and in the present, where it calls `Import`. It is part of the command because a world keeps the
-Python with which it was created.
+The command (script.h) runs this source in a copy of the restore point, where it calls `export_all`,
+and in the present, where it calls `Import`. Either interpreter may be of an earlier release.
 
 All objects go in one pickle, so that what they share stays shared. If that fails, each one is tried
 alone, and then all go together but those that have failed. A *plan* says which step is next."""
@@ -11,14 +10,16 @@ from __future__ import annotations
 
 import _thread
 import binascii
+import collections
 import io
 import os
 import pickle
 import queue
+import stat
 import sys
 import threading
 import types
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 sessions_package: Any = __import__("_sessions")
@@ -26,19 +27,52 @@ past: Any = sessions_package.imports.own_part("past")
 world: Any = __import__("_world")
 eidolon: Any = __import__("eidolon")
 folders, jobs, nodes, tree, values = past.folders, past.jobs, past.nodes, past.tree, past.values
+calls: Any = sessions_package.imports.shared.get("_sessions.calls")  # since release 0.12
 
+# The version of the byte code, and that of Python for messages.
+BYTE_CODE = (int.from_bytes(__import__("_frozen_importlib_external").MAGIC_NUMBER, "little"),
+             "{}.{}".format(*sys.version_info))
+REFERENCES = ""  # the place of the entry that has the references given to other processes
+REFERENCES_RESTORED = "/usr/lib/eidolon/references-restored"  # the time of their restore point
+ACL = "system.posix_acl_access"
+LISTED_MAX = 100  # of the reasons why objects become None, and of the objects for each
+STALL_S = 600  # without a piece of the pickle
+BATCH = 100  # entries that get their names without interruption
+PICKLE_HOOKS = frozenset("__reduce__ __reduce_ex__ __getstate__ __getnewargs__ __getnewargs_ex__ "
+                         "__getattr__ __getattribute__".split())
+
+Permissions = tuple[int, int, int | None, bytes | None, int]  # user, group, mode, ACL; inode number
 Entry = tuple[str, str, Any]  # the path of a directory or the name of a session, a name, a value
 Plan = list[int] | None  # all together, but for the entries with these indexes; None: each alone
 
 
 def title_of(place: str, name: str) -> str:
+    if place == REFERENCES:
+        return "references"
     if not place.startswith("/"):
         return printable(f"session {place}: {name}")
     return printable("root" + place.replace("/", ".") + name)
 
 
 def printable(text: str) -> str:
-    return "".join(letter if letter.isprintable() else "?" for letter in text[:past.WORDS_MAX])
+    text = text[:past.WORDS_MAX]
+    return text if text.isprintable() else "".join(c if c.isprintable() else "?" for c in text)
+
+
+def require_byte_code(magic: int, version: str) -> None:
+    if magic != BYTE_CODE[0]:
+        sys.exit(f"these objects are from Python {version}, whose byte code this world's Python "
+                 f"{BYTE_CODE[1]} cannot run; use a world with that version")
+
+
+def acl_of(path: str) -> bytes | None:
+    return os.getxattr(path, ACL) if ACL in os.listxattr(path) else None
+
+
+def directories_to(places: Iterable[str]) -> list[str]:
+    """These and their ancestors but for `/`, parents first."""
+    return sorted({place[:end + 1] for place in set(places) for end in range(1, len(place))
+                   if place[end] == "/"})
 
 
 # --- In the copy
@@ -87,42 +121,116 @@ def read_records(copies: Any) -> Iterator[str]:
                 yield f"{title} is missing or outdated: only a control loop's process had it"
 
 
-cold_notes: list[str] = []
+def permissions_in_tree() -> dict[str, Permissions]:
+    """Of the objects' sockets unless they are the default, and of the directories above those."""
+    def read(path: str) -> Permissions:
+        facts = os.lstat(path)
+        is_unset = calls is None and facts.st_mode == stat.S_IFSOCK
+        mode = None if is_unset else stat.S_IMODE(facts.st_mode)
+        return facts.st_uid, facts.st_gid, mode, acl_of(path), facts.st_ino
+
+    defaults = (0, 0, None, None), (0, 0, 0o600 if calls else None, None)
+    found, places = {}, set()
+    for directory in list(folders.known_below(tree.root)):
+        if directory._marks and (path := path_in_tree(directory)):
+            for name in list(directory._marks):
+                if (one := read(path + name))[:4] not in defaults:
+                    found[path + name] = one
+                    places.add(path)
+    return found | {path: read(path) for path in directories_to(places)}
 
 
-def prepare_cold_export() -> None:
-    """Prints `sessions NAME...`: those that the present needs for their variables."""
-    folders.changing._at_fork_reinit()
+notes: list[str] = []  # for the user
+
+
+def read_other_interpreters() -> None:
+    folders.changing._at_fork_reinit()  # its holder never runs again
     if folders.copies is not None:
-        cold_notes.extend(read_records(folders.copies))
-        cold_notes.append("control loops have ended, with the variables of their sessions")
-    print("sessions", *(session for session, names in past.names_of_sessions().items()
-                        if session != eidolon.session() and variables_of(names)))
+        notes.extend(read_records(folders.copies))
+
+
+def prepare_last_export() -> None:
+    """No interpreter of the copy runs in the present. Prints `s NAME...`: sessions to create."""
+    read_other_interpreters()
+    if folders.copies is not None and folders.copies.has_plants():
+        notes.append("control loops have ended, with the variables of their sessions")
+    print("s", *(session for session, names in past.names_of_sessions().items()
+                 if session != eidolon.session() and variables_of(names)))
+
+
+def locate_in_tree(directory: Any) -> object:
+    path = path_in_tree(directory)
+    return None if path is None else ("directory", path)
+
+
+def export_all(sessions: list[str], with_references: bool) -> Export:
+    """`sessions`: those that the present has."""
+    folders.changing._at_fork_reinit()
+    sessions = [name for name in sessions if name != eidolon.session()]
+    entries = list(objects_in_tree())
+    for session, names in past.names_of_sessions().items():
+        if session in sessions:
+            entries += [(session, *variable) for variable in variables_of(names)]
+        elif session != eidolon.session() and variables_of(names):
+            notes.append(f"the session {session} has ended, so its variables are left out")
+    references = calls and calls.saved_references()
+    if references is not None and with_references:
+        entries.append((REFERENCES, "", references))
+    elif references is not None:
+        notes.append("references of that time are not restored: they may have been revoked since")
+    return Export(entries, sessions, locate_in_tree, permissions_in_tree())
+
+
+def is_plain(kind: type) -> bool:
+    """If one of its instances can be pickled, all can."""
+    return all(one.__flags__ & values.HEAP_TYPE and PICKLE_HOOKS.isdisjoint(vars(one))
+               and not values.is_library(one.__module__) for one in kind.__mro__[:-1])
 
 
 class Packer(past.Packer):  # type: ignore[misc]
+    def __init__(self, file: Any, export: Export) -> None:
+        super().__init__(file, None, export.sessions)
+        self.locate, self.named_modules = export.locate, export.modules
+        self.plain: dict[int, bool] = {}  # by the id of a class
+
     def place_of(self, thing: Any) -> object:
-        if type(thing) is not tree.Directory:
-            return super().place_of(thing)
-        path = path_in_tree(thing)
-        return None if path is None else ("directory", path)
+        if (kind := type(thing)) is dict and id(thing) in self.sessions:
+            return "session", self.sessions[id(thing)]
+        return self.locate(thing) if kind is tree.Directory else None
+
+    def reducer_override(self, thing: Any) -> Any:
+        key = id(type(thing))
+        if self.plain.get(key):
+            return NotImplemented
+        reduced = super().reducer_override(thing)
+        if key not in self.plain:
+            self.plain[key] = id(thing) not in self.left_out and is_plain(type(thing))
+        return reduced
+
+    def of_function(self, function: Any) -> Any:
+        """It keeps sharing its globals with a module that has a name."""
+        module = self.named_modules.get(id(function.__globals__))
+        self.modules = {} if module is None else {module.__name__: module}
+        return super().of_function(function)
+
+
+def print_pieces(pieces: Iterable[bytes]) -> None:
+    for piece in pieces:
+        print("p", binascii.b2a_base64(piece, newline=False).decode())
 
 
 class Export:
-    def __init__(self, sessions: str) -> None:
-        """`sessions`: the names of those that the present has."""
-        folders.changing._at_fork_reinit()  # its holder never runs again
+    def __init__(self, entries: list[Entry], sessions: list[str], locate: Callable[[Any], object],
+                 permissions: dict[str, Permissions]) -> None:
+        """`locate` gives the persistent ID of a Directory, or None if that goes by value."""
         values.tokens.clear()
-        self.sessions = [name for name in sessions.split() if name != eidolon.session()]
-        self.entries = list(objects_in_tree())
-        self.notes = list(cold_notes)
-        for session, names in past.names_of_sessions().items():
-            if session in self.sessions:
-                self.entries += [(session, *variable) for variable in variables_of(names)]
-            elif session != eidolon.session() and variables_of(names):
-                self.notes.append(f"the session {session} has ended, so its variables are left out")
+        self.entries, self.sessions, self.locate = entries, sessions, locate
+        self.permissions = permissions
+        self.modules = {id(vars(value)): value for _, _, value in entries
+                        if type(value) is type(sys) and value.__name__ != "__main__"}
         self.pieces: queue.Queue[bytes | None] = queue.Queue(1)
         self.left_out: dict[int, tuple[object, str]] = {}
+        self.error: BaseException | None = None  # that has ended the last pickle
 
     def write(self, content: Any) -> None:
         whole = pickle.PickleBuffer(content).raw()
@@ -132,7 +240,7 @@ class Export:
     def dump_alone(self, place: str, name: str, value: Any) -> None:
         file, reason = io.BytesIO(), ""
         try:
-            Packer(file, None, self.sessions).dump(value)
+            Packer(file, self).dump(value)
         except BaseException as error:
             file, reason = io.BytesIO(), repr(error)
         pickle.dump((place, name, reason, file.getvalue()), self, 5)
@@ -145,31 +253,47 @@ class Export:
                     self.dump_alone(*entry)
                 pickle.dump(None, self, 5)
             else:
-                packer, skipped = Packer(self, None, self.sessions), set(plan)
+                packer, skipped = Packer(self, self), set(plan)
                 self.left_out = packer.left_out
+                pickle.dump((BYTE_CODE, self.permissions), self, 5)
                 packer.dump([one for at, one in enumerate(self.entries) if at not in skipped])
+        except BaseException as error:
+            self.error = error
         finally:
             self.pieces.put(None)
 
-    def send(self, plan: Plan) -> None:
-        """Prints lines `p PIECE` for `Import.take`, and `- TEXT` for the user."""
+    def pieces_of(self, plan: Plan) -> Iterator[bytes]:
+        self.error = None
         stack_bytes = min(max(past.former.free_bytes() >> 22 << 20, past.STACK_BYTES_MIN),
                           past.STACK_BYTES_MAX)
         sys.setrecursionlimit(stack_bytes // past.LEVEL_BYTES)
         threading.stack_size(stack_bytes)
         _thread.start_new_thread(self.dump, (plan,))
-        while (piece := self.pieces.get()) is not None:
-            print("p", binascii.b2a_base64(piece, newline=False).decode())
-        for note in (*self.notes, *self.notes_on_left_out()):
+        try:
+            yield from iter(lambda: self.pieces.get(timeout=STALL_S), None)
+        except queue.Empty:
+            sys.exit("pickling makes no progress; a __getstate__ may be waiting for a lock")
+
+    def send(self, plan: Plan) -> None:
+        """Prints lines `p PIECE` for `Import.take`, and `- TEXT` for the user."""
+        print_pieces(self.pieces_of(plan))
+        self.print_notes()
+
+    def print_notes(self) -> None:
+        for note in (*notes, *self.notes_on_left_out()):
             print("-", note)
 
     def notes_on_left_out(self) -> Iterator[str]:
+        """By reason, so that many sockets do not hide one database."""
         if not self.left_out:
             return
-        listed = list(self.left_out)[:past.LISTED_MAX]
+        by_reason = collections.defaultdict(list)
+        for key, (_, reason) in self.left_out.items():
+            by_reason[reason].append(key)
+        listed = [key for keys in [*by_reason.values()][:LISTED_MAX] for key in keys[:LISTED_MAX]]
         top = types.SimpleNamespace(**{title_of(*one[:2]): one[2] for one in self.entries})
         places = past.places_of(set(listed), top, "")
-        yield f"what lives only in a running program is None ({len(self.left_out)} in all):"
+        yield f"what cannot leave its interpreter becomes None ({len(self.left_out)} in all):"
         for key in listed:
             yield "  " + printable(f"{places.get(key, '....')[1:]}: {self.left_out[key][1]}")
         if len(self.left_out) > len(listed):
@@ -183,19 +307,103 @@ def is_directory(above: Any, name: str) -> bool:
     return type(tree.look(above, name, False)) is tree.Directory
 
 
+def read_permissions(file: Any) -> Any:
+    """They come before the entries."""
+    byte_code, permissions = pickle.load(file)
+    require_byte_code(*byte_code)
+    return permissions
+
+
+def try_each(file: Any, at_place: Callable[[Any], Any]) -> dict[int, Entry]:
+    """Returns the entries that fail, by index, each with the reason as its value."""
+    failed = {}
+    entries: Iterator[Any] = iter(lambda: pickle.load(file), None)
+    for index, (place, name, reason, content) in enumerate(entries):
+        try:
+            if not reason:
+                values.read(io.BytesIO(content), at_place)
+        except Exception as error:
+            reason = repr(error)
+        if reason:
+            failed[index] = place, name, printable(reason)
+    return failed
+
+
+def set_permissions(path: str, inode: int, permissions: Permissions) -> None:
+    """By descriptor, since the directory's owner could put a link there meanwhile."""
+    user, group, mode, acl, _ = permissions
+    descriptor = os.open(path, os.O_PATH | os.O_NOFOLLOW)
+    try:
+        if os.fstat(descriptor).st_ino != inode:
+            raise FileExistsError("another file has taken its name")
+        link = f"/proc/self/fd/{descriptor}"
+        os.chown(link, user, group)
+        if acl is not None:
+            os.setxattr(link, ACL, acl)
+        elif acl_of(link) is not None:
+            os.removexattr(link, ACL)
+        os.chmod(link, stat.S_IMODE(nodes.MARK) if mode is None else mode)
+    finally:
+        os.close(descriptor)
+
+
+def add_quickly(directory: Any, name: str, value: Any) -> bool:
+    """Assigns an ordinary object to a free name, with few system calls. False: it is otherwise."""
+    if folders.copies is not None or type(value) is tree.Directory or tree.is_content(value):
+        return False
+    path = folders.place_of(directory, name)
+    if not path or name in directory._objects or name in directory._folders or world.node_of(path):
+        return False
+    directory._objects[name] = value
+    folders.set_mark(directory, name, path)
+    return True
+
+
+def socket_of(directory: Any, name: str) -> int:
+    """Its inode number. It is created if the interpreter has left it out to save memory."""
+    path = directory._path + name
+    if name not in directory._marks and not os.path.lexists(path):
+        os.mknod(path, nodes.MARK, getattr(nodes, "MARK_DEVICE", 0))
+        folders.note_mark(directory, name, world.node_of(path))
+    return int(directory._marks.get(name, 0))
+
+
+def remove_old_names(permissions: dict[str, Permissions]) -> None:
+    """Of a replaced Python: what it shared with control loops, and sockets of an earlier form."""
+    for entry in nodes.entries_of(nodes.SHARED):
+        if entry.is_file():
+            nodes.remove(entry.path)
+    for entry in [entry for entry in nodes.of_users() if not entry.is_file()]:
+        try:
+            facts = entry.stat(follow_symlinks=False)
+        except FileNotFoundError:
+            continue
+        is_known = entry.path in permissions and permissions[entry.path][4] == facts.st_ino
+        if is_known or nodes.is_mark(entry, of_any_release=True):
+            nodes.remove(entry.path)
+
+
 class Import:
     """Its last line of output is `sessions NAME...`, `again PLAN`, `complete` or `incomplete`."""
 
-    def __init__(self, number: int) -> None:
-        self.number = number
+    def __init__(self, number: int, time_ms: int, is_upgrade: bool) -> None:
+        self.number, self.time_ms, self.is_upgrade = number, time_ms, is_upgrade
         self.pieces = past.Pieces()
         self.sessions: dict[str, int] = eidolon._numbers_of_sessions()
-        self.failures: list[str] = []
-        self.lacks_objects = False  # below root
+        self.directories: dict[str, Any] = {}
         self.outcomes: dict[int, str] = vars(jobs).setdefault("restore_outcomes", {})
+        # Loaded objects outlive this session, so that the next command gives the rest their names.
+        self.unfinished: dict[int, Any] = vars(jobs).setdefault("unfinished_restores", {})
+        self.work = self.unfinished.get(number) or types.SimpleNamespace(
+            entries=collections.deque(), permissions={}, created={}, messages=[],
+            counts=collections.Counter(), outcome="complete")
         if number in self.outcomes:
             print(f"the objects of restore point {number} are already back; nothing was changed")
-        print(self.outcomes.get(number) or " ".join(["sessions", *self.sessions]))
+            print(self.outcomes[number])
+        elif number in self.unfinished:
+            self.put_all()
+        else:
+            print("sessions", *self.sessions)
 
     def take(self, piece: str) -> None:
         self.pieces.waiting.append(binascii.a2b_base64(piece))
@@ -214,77 +422,112 @@ class Import:
 
     def directory_at(self, path: str) -> Any:
         """It is created again if it has been deleted since."""
-        directory, names = tree.root, path.split("/")[1:-1]
-        if names and nodes.is_of_system(names[0]):
-            os.makedirs("/" + names[0], exist_ok=True)
-            directory = tree.root["/" + names.pop(0)]
-        for name in names:
+        if path in self.directories:
+            return self.directories[path]
+        directory = tree.root
+        for prefix in directories_to([path]):
+            name = prefix.split("/")[-2]
+            if directory is tree.root and nodes.is_of_system(name):
+                name = "/" + name
+                os.makedirs(name, exist_ok=True)
             while name in directory and not is_directory(directory, name):
                 name += f"_at_{self.number}"
             if name not in directory:
-                directory[name] = tree.Directory()
+                directory[name] = self.work.created[prefix] = tree.Directory()
             directory = directory[name]
-        return directory
+        return self.directories.setdefault(path, directory)
 
     def at_place(self, place: tuple[str, str]) -> Any:
         return self.directory_at(place[1]) if place[0] == "directory" else self.names_of(place[1])
 
-    def try_each(self, file: Any) -> list[int]:
-        """Returns the indexes of those that fail."""
-        failed = []
-        entries: Iterator[Any] = iter(lambda: pickle.load(file), None)
-        for index, (place, name, reason, content) in enumerate(entries):
-            try:
-                if not reason:
-                    values.read(io.BytesIO(content), self.at_place)
-            except Exception as error:
-                reason = repr(error)
-            if reason:
-                failed.append(index)
-                title = title_of(place, name)
-                self.failures.append(f"{title} is not restored: {printable(reason)}")
-                self.lacks_objects |= place.startswith("/")
-        return failed
+    def restore_permissions(self, old_path: str, path: str, inode: int) -> None:
+        try:
+            if old_path in self.work.permissions:
+                set_permissions(path, inode, self.work.permissions[old_path])
+        except OSError as error:
+            self.work.messages.append(printable(f"{path} lacks its old permissions: {error}"))
+            self.work.outcome = "incomplete"
 
     def put(self, place: str, name: str, value: Any) -> None:
         """Whatever has the name now keeps it."""
         is_variable = not place.startswith("/")
         into = self.names_of(place) if is_variable else self.directory_at(place)
-        if is_variable and into.get(name, nodes.NOTHING) is value:
+        if (into if is_variable else into._objects).get(name, nodes.NOTHING) is value and (
+                is_variable or self.is_upgrade):
             return
         free = name
-        while free in into:
-            free += f"_at_{self.number}"
-        into[free] = value
+        if is_variable or not add_quickly(into, name, value):
+            while free in into:
+                free += f"_at_{self.number}"
+            into[free] = value
+        if place + name in self.work.permissions and free in into._objects:
+            self.restore_permissions(place + name, into._path + free, socket_of(into, free))
         if free != name:
-            print(f"{title_of(place, name)} exists, so the restored one is named {printable(free)}")
+            self.work.messages.append(
+                f"{title_of(place, name)} exists, so the restored one is named {printable(free)}")
+
+    def put_references(self, references: object) -> None:
+        """Only once, since the interpreter that got them may have revoked some and then ended."""
+        if calls is None or nodes.read(REFERENCES_RESTORED) == str(self.time_ms):
+            self.work.outcome = "incomplete"
+            self.work.messages.append("references are not restored again: some may be revoked")
+            return
+        with open(REFERENCES_RESTORED, "w") as file:
+            file.write(str(self.time_ms))
+        calls.restore_references(references)
+
+    def put_batch(self) -> None:
+        for _ in range(min(BATCH, len(self.work.entries))):
+            place, name, value = self.work.entries[0]
+            if place == REFERENCES:
+                self.put_references(value)
+            elif place.startswith("/") or place in self.sessions:
+                self.put(place, name, value)
+                self.work.counts["/" if place.startswith("/") else place] += 1
+            self.work.entries.popleft()
 
     def announce(self, session: str) -> None:
         """By an empty program the Linux layer learns that the session has variables."""
         request = bytearray(f"{session}\0pass".encode() + bytes(past.WORDS_MAX))
         world.ask(world.BEGIN, world.BEGIN_BESIDE, request)
 
-    def put_all(self, entries: list[Entry]) -> None:
-        for entry in entries:
-            self.put(*entry)
-        self.outcomes[self.number] = "incomplete" if self.lacks_objects else "complete"
-        variables = [place for place, _, _ in entries if not place.startswith("/")]
-        for session in set(variables):
+    def put_all(self) -> None:
+        work = self.work
+        for place in {entry[0] for entry in work.entries if entry[0].startswith("/")}:
+            self.directory_at(place)
+        for path, directory in work.created.items():
+            self.restore_permissions(path, str(directory._path), directory._number)
+        while work.entries:
+            folders.change(self.put_batch)
+        for session in () if self.is_upgrade else work.counts.keys() - {"/"}:
             self.announce(session)
-        print(f"restored from restore point {self.number}: {len(entries) - len(variables)} objects "
-              f"below root, and {len(variables)} variables of sessions; files are unchanged")
-        print(*self.failures, self.outcomes[self.number], sep="\n")
+        self.outcomes[self.number] = work.outcome
+        del self.unfinished[self.number]
+        objects = work.counts.pop("/", 0)
+        amount = f"{objects} objects below root, and {work.counts.total()} variables of sessions"
+        print(f"moved {amount}" if self.is_upgrade else
+              f"restored from restore point {self.number}: {amount}; files are unchanged")
+        print(*work.messages, work.outcome, sep="\n")
 
     def finish(self, plan: Plan, is_first: bool) -> None:
         file, self.pieces = io.BufferedReader(self.pieces), past.Pieces()
         if plan is None:
-            print("again", self.try_each(file))
+            failed = try_each(file, self.at_place)
+            for place, name, reason in failed.values():
+                self.work.messages.append(f"{title_of(place, name)} is not restored: {reason}")
+                if place not in self.sessions:
+                    self.work.outcome = "incomplete"
+            print("again", list(failed))
             return
         try:
-            entries = values.read(file, self.at_place)
-        except Exception:
-            if not is_first:
+            self.work.permissions = read_permissions(file)
+            if self.is_upgrade and is_first:
+                remove_old_names(self.work.permissions)
+            self.work.entries = collections.deque(values.read(file, self.at_place))
+        except Exception as error:
+            if not is_first or self.is_upgrade and isinstance(error, MemoryError):
                 raise
             print("again None")
             return
-        self.put_all(entries)
+        self.unfinished[self.number] = self.work
+        self.put_all()
