@@ -5,13 +5,13 @@ from __future__ import annotations
 
 from __future__ import annotations
 
-from _kept import file, held
+from _kept import file, held, listing
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-__all__ = ["file", "held"]
+__all__ = ["file", "held", "listing"]
 
 LETTER_BYTES_MAX = 4
 

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from __future__ import annotations
 
-from .files import file, is_text, letters
+from .files import file, is_text, letters, listing
 from .limits import ITEMS_MAX, LINE_MAX
-from .things import Things
+from .things import GONE, Things
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -76,6 +76,8 @@ def size_of(kind: str, value: Any) -> int:
     """Bytes of a text, things in a folder; 0 for what has no size."""
     if type(value) is str:
         return len(bytes_of(value))
+    if kind == "folder":
+        return listing(value, ITEMS_MAX + 1)[1]
     return len(value) if type(value) is file or kind in _SIZED else 0
 
 
@@ -107,7 +109,8 @@ def contents_of(things: Things, kind: str, value: Any) -> dict:
     """What is in the thing, by its names: {key: [kind, line, size, type]}."""
     pairs: Any = ()
     if kind == "folder":
-        pairs = things.items(value)
+        found = ((name, things.look(value, name)) for name in listing(value, ITEMS_MAX + 1)[0])
+        pairs = (pair for pair in found if pair[1] is not GONE)
     elif kind == "dict":
         pairs = [pair for pair in value.items() if type(pair[0]) in (str, int)]
     elif kind == "list":

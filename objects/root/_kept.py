@@ -3,6 +3,7 @@ while the whole value of a long one would cost as much again. Programs get value
 
     held(folder, name)  what is there; of a file, that file: the same object while somebody has it
     file(value)         one that holds the str or bytes, and is in no folder
+    listing(directory, most)    its first names, and how many it has
 
 A file that is assigned in a Directory becomes one there. One that is deleted or replaced by way of
 a Directory lives on for who has it, and can be put back as it was. A pipe, a device or a link that
@@ -26,9 +27,11 @@ if TYPE_CHECKING:
 
 PIECE_BYTES = 1 << 16
 VERDICTS_MAX = 4096  # more than a window shows
+LISTINGS_MAX = 32  # one for each window
 APPENDED_BYTES = 1 << 20  # of a longer text that has grown only what is new is judged
 
 verdicts: dict[int, tuple[tuple[int, int], bool]] = {}  # of nodes: their changes, and is it a text?
+listings: dict[int, tuple[object, list[str], int]] = {}  # by inode: a version, names, their count
 # Hears of each folder before it is looked into (True) or counted (False).
 notice: Callable[[str, bool], None] | None = None
 
@@ -252,6 +255,22 @@ def link_or_copy(place: str, loose: str) -> bool:
 def tell_of(directory: tree.Directory, is_looked_into: bool) -> None:
     if notice is not None and directory._path is not None:
         notice(directory._path, is_looked_into)
+
+
+def listing(directory: tree.Directory, most: int) -> tuple[list[str], int]:
+    """A large directory is read again only when it has changed."""
+    count, version = len(directory._objects), None
+    if count > most and count == len(directory._marks) and (path := folders.path_of(directory)):
+        version = os.stat(path).st_ctime_ns, count, most
+    known = listings.get(directory._number)
+    if known is None or known[0] != version:
+        names = tree.names_in(directory)
+        known = version, names[:most], len(names)
+        if len(listings) >= LISTINGS_MAX:
+            listings.clear()
+        if version is not None:
+            listings[directory._number] = known
+    return known[1:]
 
 
 def held(folder: tree.Directory, name: str) -> Any:

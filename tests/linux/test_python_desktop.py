@@ -73,6 +73,12 @@ class Files(DesktopTest):
         self.settle()
         self.assertEqual(self.shell("cat /etc/looks"), before)
 
+    def test_a_large_directory_follows_a_rename(self):
+        self.value("root.many = many = Directory()\nfor n in range(3100): many[f'o{n}'] = n")
+        many = self.client.watch(["many"])
+        self.shell("mv many/o7 many/a")
+        self.client.until(lambda: many.get("a") == ["number", "7", 0, ""] and "o7" not in many)
+
     def test_an_edit_goes_into_the_file_that_programs_have_open(self):
         self.shell("echo one three > a; chmod 755 a; ln a b")
         self.client.edit(["a"], 4, 0, "tw\u00f6 ")

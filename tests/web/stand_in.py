@@ -363,6 +363,7 @@ class World:
         sys.modules["eidolon"] = module
         kept = types.ModuleType("_kept")
         kept.file, kept.held = File, lambda folder, name: folder._entries[name]
+        kept.listing = lambda directory, most: (list(directory.keys())[:most], len(directory))
         sys.modules["_kept"] = kept
         for name in [name for name in sys.modules if name.startswith("world_modules")]:
             del sys.modules[name]  # of an earlier world
