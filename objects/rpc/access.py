@@ -152,7 +152,8 @@ class Interface:
 
     def describe(self, permits: Callable[[str], bool]) -> dict[str, Any]:
         names = [name for name in self.attribute_names()
-                 if is_public(name) and (permits(name) or permits("rpc.get"))]
+                 if is_public(name) and codec.is_plain_key(name)
+                 and (permits(name) or permits("rpc.get"))]
         description: dict[str, Any] = {
             "class": self.kind.__name__,
             "methods": [name for name in self.member_names()

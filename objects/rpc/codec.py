@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 TOKEN = re.compile(r"(0|[1-9][0-9]{0,9})-[0-9a-f]{16}\.[0-9a-f]{32}")
 STRUCTURE = re.compile(rb'"[^"]*"|([\[{])|([\]}])|(,)')
 OPENING, CLOSING, COMMA = 1, 2, 3  # its groups
+SURROGATE = re.compile("[\ud800-\udfff]")  # strict parsers refuse these, and NUL in a key
 MAPPINGS = (dict, collections.OrderedDict, collections.defaultdict, collections.Counter)
 SEQUENCES = (list, tuple, set, frozenset, range, collections.deque, collections.abc.MappingView)
 # By name, since importing these modules would cost every world memory.
@@ -105,11 +106,11 @@ def decode_map(pairs: list[Any]) -> dict[object, object]:
 
 
 def decode_scalar(tag: str, text: str) -> object:
-    if tag == "$bytes":
+    if tag in ("$bytes", "$text"):
         content = binascii.a2b_base64(text)
         if binascii.b2a_base64(content, newline=False).decode() != text:
             raise ValueError("it is not base64")
-        return content
+        return content if tag == "$bytes" else content.decode("utf-8", "surrogatepass")
     if len(text) > limits.DIGITS:
         raise ValueError(f"it has more than {limits.DIGITS} characters")
     if tag in ("$int", "$float"):
@@ -129,6 +130,10 @@ def decode_scalar(tag: str, text: str) -> object:
 
 
 # --- To JSON
+
+
+def is_plain_key(key: object) -> bool:
+    return type(key) is str and "\0" not in key and (key.isascii() or not SURROGATE.search(key))
 
 
 def is_sequence(kind: type) -> bool:
@@ -162,6 +167,8 @@ class Encoder:
         if issubclass(kind, enum.Enum):
             return self.encode(value.value, depth + 1)
         if issubclass(kind, str):
+            if not value.isascii() and SURROGATE.search(value):
+                return {"$text": self.encode(value.encode("utf-8", "surrogatepass"))["$bytes"]}
             self.spend(len(value))
             return value
         if issubclass(kind, int):
@@ -190,7 +197,7 @@ class Encoder:
     def encode_mapping(self, mapping: dict[Any, Any], depth: int) -> dict[str, Any]:
         self.spend(0, len(mapping))
         mapping = dict(mapping)  # other threads may change it
-        if not all(type(key) is str for key in mapping) or is_tagged(mapping):
+        if not all(map(is_plain_key, mapping)) or is_tagged(mapping):
             return {"$map": [self.encode(pair, depth + 2) for pair in mapping.items()]}
         self.spend(sum(map(len, mapping)))
         return {key: self.encode(item, depth + 1) for key, item in mapping.items()}

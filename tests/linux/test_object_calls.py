@@ -39,7 +39,8 @@ class Interpreter(ObjectsTest):
                     b"\0\xff", {"$ref": "text"}, {1: 2, (3, 4): {}}, decimal.Decimal("1.50"),
                     datetime.date(2027, 1, 31), datetime.datetime(2027, 1, 31, 1), "[" * 999999]
             print(repr(root.acct.echo(sent)) == repr(sent), root.acct.echo(value=(1, {2})))
-            """, "True [1, [2]]")
+            print(Raw("/acct")("echo", {"\0": "\ud800"}))
+            """, "True [1, [2]]\n{'$map': [['\\x00', {'$text': '7aCA'}]]}")
 
     def test_exceptions_arrive_with_type_and_message(self):
         self.gives("""

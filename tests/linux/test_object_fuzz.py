@@ -17,7 +17,7 @@ SECRET = "the private value"
 METHODS = ("echo itself _hidden __class__ rpc.get rpc.set rpc.getitem rpc.setitem rpc.iter rpc.len "
            "rpc.call rpc.describe rpc.grant rpc.reference rpc.open rpc.release rpc.revoke "
            "rpc.handover rpc.retire").split()
-KEYS = "$ref $bytes $int $float $decimal $date $datetime $map $ value _key".split()
+KEYS = "$ref $bytes $text $int $float $decimal $date $datetime $map $ value _key".split()
 SCALARS = [None, True, 0, -1, 2**64, 1e308, "", "AAE=", "nan", "sNaN", "1e99999", "2027-01-31",
            "\ud800", "\0", '\\"[', "_secret", "__dict__", "frame", "child", "public", "echo"]
 PIECES = [b"[" * 70, b'{"a":' * 70, b'"', b"\\", b"\xff", b"NaN", b"1e999", b"9" * 5000, b"]", b","]
