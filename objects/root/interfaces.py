@@ -133,8 +133,7 @@ class DirectoryInterface(access.Interface):
         description: dict[str, Any] = super().describe(permits)
         subclass = access.Interface(self.directory)
         description["class"] = subclass.kind.__name__
-        description["methods"] += [name for name in subclass.member_names()
-                                   if subclass.may_call(name) and permits(name)]
+        description["methods"] += filter(permits, subclass.class_names()[0])
         return description
 
 

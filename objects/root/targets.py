@@ -68,6 +68,7 @@ def find_by_name(directory_inode: int, name: str) -> object:
 def descriptions_below(top: str) -> Iterator[str]:
     """Each as JSON. It leaves out what would have to wait for another process."""
     top = os.path.join(top, "")
+    known_classes: dict[type, Any] = {}
     for directory in folders.change(lambda: list(folders.known_below(tree.root))):
         path = folders.path_of(directory) if directory._objects else None
         if path is None or not path.startswith(top):
@@ -81,6 +82,8 @@ def descriptions_below(top: str) -> Iterator[str]:
             try:
                 interface = access.interface_of(value)
                 interface.check_reachable()
+                if type(interface) is access.Interface:
+                    interface.known_classes = known_classes
                 description = interface.describe(lambda name: True)
             except Exception as error:
                 description = {"error": errors.to_json(error)["message"]}

@@ -65,6 +65,7 @@ def preview(value: object) -> Any:
 class Interface:
     def __init__(self, target: Any) -> None:
         self.target, self.kind = target, type(target)
+        self.known_classes: dict[type, tuple[list[str], list[str]]] = {}  # a listing shares it
 
     def check_reachable(self) -> None:
         if issubclass(self.kind, UNREACHABLE):
@@ -132,14 +133,18 @@ class Interface:
         """One item too many makes the result fail, also for an endless iterator."""
         return [item for _, item in zip(range(limits.VALUES + 1), self.target)]
 
-    def member_names(self) -> Iterable[str]:
-        return sorted({name for base in self.kind.__mro__ for name in vars(base)
-                       if is_public(name)})
+    def class_names(self) -> tuple[list[str], list[str]]:
+        """Its public methods, and its public attributes."""
+        if self.kind not in self.known_classes:
+            names = sorted({name for base in self.kind.__mro__ for name in vars(base)
+                            if is_public(name)})
+            self.known_classes[self.kind] = list(filter(self.may_call, names)), [
+                name for name in names
+                if not self.is_method(name) and self.member(name)[0].__module__ != "builtins"]
+        return self.known_classes[self.kind]
 
     def attribute_names(self) -> Iterable[str]:
-        of_class = [name for name in self.member_names() if not self.is_method(name)
-                    and self.member(name)[0].__module__ != "builtins"]
-        return dict.fromkeys([*self.own_attributes(), *of_class])
+        return dict.fromkeys([*self.own_attributes(), *self.class_names()[1]])
 
     def shown(self, name: str) -> Any:
         """A property is not evaluated: proxies ask for descriptions on their own."""
@@ -156,8 +161,7 @@ class Interface:
                  and (permits(name) or permits("rpc.get"))]
         description: dict[str, Any] = {
             "class": self.kind.__name__,
-            "methods": [name for name in self.member_names()
-                        if self.may_call(name) and permits(name)],
+            "methods": list(filter(permits, self.class_names()[0])),
             "values": {name: self.shown(name) for name in names[:limits.DESCRIBED_NAMES]}}
         if len(names) > limits.DESCRIBED_NAMES:
             description["omitted"] = len(names) - limits.DESCRIBED_NAMES
