@@ -128,6 +128,8 @@ enum {
     /* What the management port may put in its place, to measure what snapshots cost: from faster than a commit to hardly ever. */
     DIRTY_AGE_US_MIN = 100,
     DIRTY_AGE_US_MAX = 10 * 1000 * 1000,
+    /* No client waits for log lines: fewer bytes of them do not end an epoch early. */
+    CONSOLE_PENDING_BYTES = 1024,
     /* A running world that produces output closes epochs no more often than this while one is in flight; a waiting one at once. */
     RUNNING_OUTPUT_INTERVAL_MS = 2,
     /* A world of programs gathers its answers for so many times as long as a commit takes, but no

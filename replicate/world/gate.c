@@ -20,6 +20,9 @@ struct gate_mark {
 
 enum { NOTICES_KEPT = EPOCHS_IN_FLIGHT_MAX + 1 };
 
+static_assert((EPOCHS_IN_FLIGHT_MAX + 2) * CONSOLE_PENDING_BYTES <= ABI_CONSOLE_BYTES / 2,
+              "deferred log lines leave room for a burst");
+
 struct gate {
     const struct machine *machine;
     uint32_t transmit_taken, transmit_released;
@@ -91,7 +94,8 @@ enum status gate_pending(const struct gate *gate, const struct image *image, boo
     struct abi_ring_state state;
     enum status status = read_produced(gate, image, &state);
     if (status == STATUS_OK) {
-        *pending = state.transmit_produced != gate->transmit_taken || state.console_produced != gate->console_taken;
+        *pending = state.transmit_produced != gate->transmit_taken ||
+                   state.console_produced - gate->console_taken >= CONSOLE_PENDING_BYTES;
     }
     return status;
 }

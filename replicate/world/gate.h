@@ -26,7 +26,7 @@ void gate_resume(struct gate *gate, uint32_t transmit_released, uint32_t console
 /* After gate_resume: report the health in the notices of `image`, which is committed, at once. */
 void gate_resume_health(struct gate *gate, const struct image *image);
 
-/* Has the world produced something that no closed epoch has taken yet? Reads the world's ring state. O(1).
+/* Does output wait for the open epoch: a frame, or CONSOLE_PENDING_BYTES of log lines? O(1).
  * INVALID: its counts break the ring's rule; the world must be stopped. */
 MUST_CHECK enum status gate_pending(const struct gate *gate, const struct image *image, bool *pending);
 

@@ -755,6 +755,32 @@ static void test_world_page_that_is_written_in_each_epoch_rarely_faults(void **s
     assert_int_equal(faults, 2);
 }
 
+static uint32_t epochs_after_logging(struct side *host, uint32_t bytes)
+{
+    const struct abi_ring_state ring = {.console_produced = bytes};
+    assert_true(side_poke(host, ABI_RING_STATE_ADDRESS, &ring, sizeof ring));
+    wait_and_settle(host);
+    return side_facts(host).in_flight;
+}
+
+static void test_world_log_line_waits_for_the_age_of_its_epoch(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = &sides->side[0];
+    sides_born(sides);
+    assert_int_equal(epochs_after_logging(host, CONSOLE_PENDING_BYTES - 1), 0);
+    sides_pass(sides, WAITING_DIRTY_AGE_MS + 1);
+    side_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 1);
+}
+
+static void test_world_many_log_lines_end_the_epoch(void **state)
+{
+    struct sides *sides = *state;
+    sides_born(sides);
+    assert_int_equal(epochs_after_logging(&sides->side[0], CONSOLE_PENDING_BYTES), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -795,6 +821,8 @@ int main(void)
         TEST(test_world_commit_call_names_the_epoch_that_covers_it),
         TEST(test_world_backlog_counts_faults_and_follows_an_epoch_to_its_commit),
         TEST(test_world_delta_size_grows_by_the_bytes_that_changed),
+        TEST(test_world_log_line_waits_for_the_age_of_its_epoch),
+        TEST(test_world_many_log_lines_end_the_epoch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
