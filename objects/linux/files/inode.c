@@ -26,6 +26,7 @@ struct inode *inode_new(uint32_t mode)
     const struct credentials *cred = credentials_current();
     inode->mode = mode;
     inode->ino = ++last_number;
+    inode->is_unmapped = true;
     inode->uid = cred->uids[FILE_SYSTEM];
     inode->gid = cred->gids[FILE_SYSTEM];
     inode_touch(inode);

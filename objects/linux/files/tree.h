@@ -56,7 +56,8 @@ struct inode {
     uint16_t seals;               /* F_SEAL_...; only a memfd gets any */
     bool takes_seals;
     struct pipe_packets *packets; /* of the pipe in `bound`; NULL: it never had any */
-    uint64_t reserved[2];
+    bool is_unmapped;             /* no region maps it; false: not known */
+    uint8_t reserved[15];
 };
 
 struct dentry {

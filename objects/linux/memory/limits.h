@@ -7,7 +7,7 @@
 #define REGIONS_MAX 65530u    /* per space: vm.max_map_count's default, as on Linux */
 #define REGIONS_HEIGHT_MAX 30 /* bound on a region tree's height: 1.44 log2(regions) */
 
-#define REGIONS_ALL_MAX (1u << 20) /* in all spaces: truncating a file scans them */
+#define REGIONS_ALL_MAX (1u << 20) /* in all spaces: truncating a mapped file scans them */
 
 #define PAGES_AHEAD 16       /* mapped per fault: most programs touch them soon */
 #define DISCARD_PAGES_MIN 64 /* shortest run discarded at once; others are soon reused */

@@ -110,6 +110,8 @@ int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
     region->first = at;
     region->end = at + bytes;
     region->offset = region->inode == NULL ? 0 : region->offset;
+    if (region->inode != NULL)
+        region->inode->is_unmapped = false;
     regions_add(&space->regions, region);
     space->bytes += bytes;
     space_merge_regions(space, at + bytes);

@@ -119,12 +119,13 @@ void space_release(struct space *space)
 /* Does spaces_forget_file for the regions from `region` on that begin below `end`, with one
  * invalidation in the kernel. Returns the next region. */
 static const struct region *forget_file(struct space *space, const struct region *region,
-                                        uint64_t end, const struct inode *inode)
+                                        uint64_t end, const struct inode *inode, bool *is_mapped)
 {
     uint64_t behind = PAGE_UP(inode->size), lowest = end, highest = 0;
     for (; region != NULL && region->first < end; region = region->next) {
         if (region->inode != inode)
             continue;
+        *is_mapped = true;
         uint64_t from = region->first;
         if (!region->shared && behind > region->offset)
             from += behind - region->offset;
@@ -135,13 +136,17 @@ static const struct region *forget_file(struct space *space, const struct region
     return region;
 }
 
-void spaces_forget_file(const struct inode *inode)
+void spaces_forget_file(struct inode *inode)
 {
+    if (inode->is_unmapped)
+        return;
+    bool is_mapped = false;
     for (struct space *space = spaces; space != NULL; space = space->next) {
         const struct region *region = space->regions.first;
-        region = forget_file(space, region, ABI_WORLD_BASE, inode);
-        (void)forget_file(space, region, PROGRAMS_END, inode);
+        region = forget_file(space, region, ABI_WORLD_BASE, inode, &is_mapped);
+        (void)forget_file(space, region, PROGRAMS_END, inode, &is_mapped);
     }
+    inode->is_unmapped = !is_mapped;
 }
 
 uint64_t space_bytes(const struct space *space)

@@ -683,6 +683,29 @@ static void test_space_gives_tables_back_that_hold_nothing(void **state)
     space_release(space);
 }
 
+static void test_truncation_visits_regions_only_of_a_mapped_file(void **state)
+{
+    (void)state;
+    file_first = frames_take(FILE_PAGES);
+    file = (struct inode){.open_count = 1, .size = PAGE_BYTES}; /* as of an earlier release */
+    struct space *parent = space_new();
+    spaces_forget_file(&file);
+    parent->regions.first = (struct region *)PAGE_BYTES; /* a visit would crash */
+    spaces_forget_file(&file);
+    parent->regions.first = NULL;
+
+    const struct region what = {.prot = PROT_READ, .shared = true, .inode = &file};
+    const uint64_t at = (uint64_t)space_map(parent, 0, PAGE_BYTES, false, &what);
+    struct space *child = space_fork(parent);
+    space_release(parent);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_true(space_reach(child, at, false));
+        spaces_forget_file(&file);
+        assert_false(space_holds(child, at));
+    }
+    space_release(child);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -714,6 +737,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_space_has_a_bound_of_regions, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_space_gives_tables_back_that_hold_nothing, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(test_truncation_visits_regions_only_of_a_mapped_file,
+                                        set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

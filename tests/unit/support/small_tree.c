@@ -99,7 +99,7 @@ uint64_t inode_now_ns(void)
     return ++now_ns;
 }
 
-void spaces_forget_file(const struct inode *inode)
+void spaces_forget_file(struct inode *inode)
 {
     (void)inode;
 }
