@@ -57,6 +57,24 @@ static void show_around(const struct heap_pages *heap, const struct space_view *
     }
 }
 
+/* After a write fault: also map the following pages, as long as they are writable already. */
+static void show_ahead(const struct heap_pages *heap, const struct space_view *view, uint32_t table,
+                       uint64_t address)
+{
+    const uint8_t *entries = world_memory_page_frame(NULL, table);
+    for (unsigned i = 1; entries != NULL && i < PLACES_AROUND; i++) {
+        const uint64_t at = address + i * ABI_PAGE_BYTES, index = at / ABI_PAGE_BYTES % ENTRIES;
+        uint64_t entry;
+        memcpy(&entry, entries + index * sizeof entry, sizeof entry);
+        if (index == 0 || at >= ABI_PROGRAMS_END || !world_rules_entry_maps(heap, entry) ||
+            (entry & ABI_ENTRY_WRITABLE) == 0 || !world_memory_writable(user_page_of(entry)) ||
+            !spaces_have_room(world_memory_spaces())) {
+            return;
+        }
+        show(view, at, entry);
+    }
+}
+
 /* Make the page resident, and writable if need be. False: a miss, or the world cannot continue. */
 static bool touch(struct user_access *access, uint32_t page, bool write)
 {
@@ -99,7 +117,9 @@ static bool fill(struct user_access *access, const struct user_exit *exit)
         target.overlaps ? space_look_overlapping(world_memory_spaces(), registers->space, address)
                         : space_look(world_memory_spaces(), registers->space, address);
     show(&view, address, entry);
-    if (!write) {
+    if (write) {
+        show_ahead(&access->heap, &view, table, address);
+    } else {
         show_around(&access->heap, &view, table, address);
     }
     return true;

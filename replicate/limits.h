@@ -40,6 +40,8 @@ enum {
      * locks and reference counts end as they began. Only in epochs of at most so many pages. */
     BUSY_LEASE_EPOCHS = 16,
     BUSY_LEASE_PAGES_MAX = 2 * BUSY_PAGES_MAX / 3,
+    /* Zero pages that become writable after one that faults. The Linux layer maps 16 at a time. */
+    WRITE_AHEAD_PAGES = 15,
     /* Pages that may differ from the checkpoint, discarded ones included: one checkpoint's most. */
     UNSAVED_PAGES_MAX = 65536,
     /* Frames that one eviction frees: its sweep and its flush cost the same for few. */

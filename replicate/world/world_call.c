@@ -97,7 +97,8 @@ static uint64_t call_commit(struct world *world, uint64_t epoch)
 static uint64_t call_backlog(const struct world *world)
 {
     static_assert(EPOCHS_IN_FLIGHT_MAX <= ABI_BACKLOG_IN_FLIGHT_MASK, "the count fits");
-    return abi_backlog_pack((struct abi_backlog){.faults = (uint32_t)world->write_faults,
+    const uint64_t dirtied = world->write_faults + world->pages_written_ahead;
+    return abi_backlog_pack((struct abi_backlog){.faults = (uint32_t)dirtied,
                                                  .in_flight = world->flight_count,
                                                  .committed = world->committed});
 }

@@ -282,6 +282,51 @@ static enum world_touch refuse_touch(struct world *world, enum status status, bo
     return WORLD_TOUCH_WAITS;
 }
 
+/* Was the page zeros when the open epoch began, and has been written to since? */
+static bool is_newly_filled(struct image *image, uint32_t page)
+{
+    return image_dirty_bytes(image, page * ABI_PAGE_BYTES) != NULL &&
+           image_page_hash(image, page) == 0;
+}
+
+static bool is_known_zero(struct image *image, uint32_t page)
+{
+    bool is_zero = false;
+    return image_knows(image, page) && image_is_zero(image, page, &is_zero) == STATUS_OK && is_zero;
+}
+
+/* A guess must not take room that a real write may need, nor pass a limit on writers. */
+static bool may_write_ahead(const struct world *world)
+{
+    const struct image *image = world->image;
+    return world->record.abi_version >= ABI_VERSION_PROGRAMS && world->paging->quota == 0 &&
+           image_dirty_pages(image) + WRITE_AHEAD_PAGES <=
+               DIRTY_PAGES_MAX / 2 + world->busy_pages &&
+           image_fits(image) && image_room(image) >= DIRTY_PAGES_MAX &&
+           image_pressure(image) < IMAGE_URGENT;
+}
+
+/* A writer that has filled a run of zero pages before `page` gets as many after it without a fault.
+ * They are DIRTY like any other page; one that stays zeros enters no delta. Reads nothing. */
+static void write_ahead(struct world *world, uint32_t page)
+{
+    struct image *image = world->image;
+    if (page < FIXED_PAGES + WRITE_AHEAD_PAGES || !is_newly_filled(image, page) ||
+        !is_newly_filled(image, page - 1) || !may_write_ahead(world) ||
+        is_known_zero(image, page - 1)) {
+        return;
+    }
+    for (uint32_t i = 1; i <= WRITE_AHEAD_PAGES && is_newly_filled(image, page - i); i++) {
+        const uint64_t place = (page + i) * ABI_PAGE_BYTES;
+        if (!world_allows(world, abi_address_of(place), true, false) ||
+            image_dirty_bytes(image, place) != NULL || !is_known_zero(image, page + i) ||
+            image_touch_write(image, page + i) != STATUS_OK) {
+            return;
+        }
+        world->pages_written_ahead++;
+    }
+}
+
 enum world_touch world_touch(struct world *world, uint32_t page, bool write, bool may_tell)
 {
     struct image *image = world->image;
@@ -302,6 +347,7 @@ enum world_touch world_touch(struct world *world, uint32_t page, bool write, boo
         world->write_faults++;
         world->paging->quota_used += uses_quota;
         world_mark_dirty(world);
+        write_ahead(world, page);
     }
     return WORLD_TOUCH_READY;
 }

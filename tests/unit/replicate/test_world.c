@@ -11,6 +11,7 @@
 #include "include/abi_rings.h"
 #include "replicate/limits.h"
 #include "replicate/world/world_internal.h"
+#include "replicate/world/world_paging.h"
 #include "tests/unit/support/world_sides.h"
 
 static bool wait_call(struct side *side, uint64_t deadline)
@@ -781,6 +782,53 @@ static void test_world_many_log_lines_end_the_epoch(void **state)
     assert_int_equal(epochs_after_logging(&sides->side[0], CONSOLE_PENDING_BYTES), 1);
 }
 
+enum { FILLED_PAGES = 320 };
+
+/* Writes to every `step`th page of a new world's heap. Returns the faults. */
+static uint64_t fill_heap(struct sides *sides, unsigned step, uint64_t quota)
+{
+    struct side *host = &sides->side[0];
+    sides_born(sides);
+    host->world->record.abi_version = ABI_VERSION_PROGRAMS;
+    world_paging_set_quota(host->world, quota);
+    for (unsigned i = 0; i < FILLED_PAGES; i++) {
+        assert_true(side_poke(host, side_heap(host) + ABI_PAGE_BYTES * i * step, "x", 1));
+    }
+    return side_facts(host).write_faults;
+}
+
+static void test_world_that_fills_zero_pages_in_order_rarely_faults(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = &sides->side[0], *follower = &sides->side[1];
+    uint64_t backlog;
+    assert_in_range(fill_heap(sides, 1, 0), 1, FILLED_PAGES / 16 + 5);
+    assert_true(world_call(host->world, ABI_CALL_BACKLOG, (const uint64_t[4]){0}, &backlog));
+    assert_in_range(abi_backlog_unpack(backlog).faults, FILLED_PAGES, FILLED_PAGES + 16);
+    sides_pass(sides, QUIET_DIRTY_AGE_MS);
+    wait_and_settle(host);
+    sides_pass(sides, QUIET_DIRTY_AGE_MS);
+    side_settle(host);
+    sides_commit(sides, host, follower, SIDES_LOG_MAX);
+    const uint32_t first = (uint32_t)(abi_place_of(side_heap(host)) / ABI_PAGE_BYTES);
+    for (uint32_t i = 0; i < FILLED_PAGES + 16; i++) {
+        const uint8_t *content = image_captured(world_image(follower->world), first + i);
+        assert_true(i < FILLED_PAGES ? content != NULL && *content == 'x' : content == NULL);
+    }
+}
+
+static void test_world_that_skips_pages_dirties_no_others(void **state)
+{
+    struct sides *sides = *state;
+    assert_int_equal(fill_heap(sides, 2, 0), FILLED_PAGES);
+    assert_int_equal(image_dirty_pages(world_image(sides->side[0].world)), FILLED_PAGES);
+}
+
+static void test_world_with_a_quota_faults_for_each_page(void **state)
+{
+    assert_int_equal(fill_heap(*state, 1, FILLED_PAGES), FILLED_PAGES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -823,6 +871,9 @@ int main(void)
         TEST(test_world_delta_size_grows_by_the_bytes_that_changed),
         TEST(test_world_log_line_waits_for_the_age_of_its_epoch),
         TEST(test_world_many_log_lines_end_the_epoch),
+        TEST(test_world_that_fills_zero_pages_in_order_rarely_faults),
+        TEST(test_world_that_skips_pages_dirties_no_others),
+        TEST(test_world_with_a_quota_faults_for_each_page),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
