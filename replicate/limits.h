@@ -107,6 +107,9 @@ enum {
     STORE_PACE = 5,
     /* ... where the log is nearly full: half of the time, as the world will wait for the end of it anyway. */
     STORE_PACE_HURRY = 2,
+    /* A checkpoint's step seals more pages, up to one batch, while it is younger than this: it then
+     * holds the loop about as long as a part of a delta does. */
+    STORE_STEP_US = 500,
     /* Pages that may change while a checkpoint has not sealed them yet: two full epochs. */
     STORE_COPIES_MAX = 2 * DIRTY_PAGES_MAX,
     /* Dirty pages that only the kernel may still add to a full epoch: the ABI page, the receive ring's facts, a frame that crosses. */

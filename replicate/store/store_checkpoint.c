@@ -133,12 +133,21 @@ static enum status seal_next_page(struct store *store)
     return STATUS_OK;
 }
 
-static enum status pages_step(struct store *store)
+/* The clock is read only now and then: that costs time, too. */
+static bool step_is_over(const struct store *store, uint32_t sealed, uint64_t begun_ns)
+{
+    return sealed == STORE_BATCH_BLOCKS ||
+           (sealed > 0 && sealed % STORE_STEP_BLOCKS == 0 &&
+            store_now_ns(store) - begun_ns >= STORE_STEP_US * 1000ull);
+}
+
+static enum status pages_step(struct store *store, uint64_t begun_ns)
 {
     enum status status = store->writes.failed       ? STATUS_IO_ERROR
                          : store->saving.overflowed ? STATUS_FULL
                                                     : STATUS_OK;
-    for (uint32_t count = 0; count < STORE_STEP_BLOCKS && status == STATUS_OK; count++) {
+    for (uint32_t count = 0; status == STATUS_OK && !step_is_over(store, count, begun_ns);
+         count++) {
         if (store->changes.missing == 0) {
             commit_begin(store, false);
             break;
@@ -170,7 +179,8 @@ enum status store_checkpoint_step(struct store *store)
     if (!pace_allows(store, &store->commit.pace, &begun_ns)) {
         return STATUS_OK;
     }
-    const enum status status = store->phase == PHASE_PAGES ? pages_step(store) : commit_step(store);
+    const enum status status =
+        store->phase == PHASE_PAGES ? pages_step(store, begun_ns) : commit_step(store);
     pace_note(store, &store->commit.pace, begun_ns, store->hurry ? STORE_PACE_HURRY : STORE_PACE,
               status);
     if (status == STATUS_OK || status == STATUS_BUSY) {

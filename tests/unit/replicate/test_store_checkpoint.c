@@ -335,6 +335,33 @@ static void test_store_checkpoint_in_a_hurry_takes_half_the_time_of_one_that_is_
     assert_true(checkpoint_ns(true) * 2 <= calm_ns);
 }
 
+static unsigned steps_until_first_write(void)
+{
+    unsigned steps = 0;
+    for (uint32_t page = 0; page < 64; page++) {
+        bench_write_page(bench, page, bench_value_of(bench, page) + 1);
+    }
+    bench_close_epoch(bench);
+    assert_int_equal(bench_begin_checkpoint(bench), STATUS_OK);
+    for (; bench->fake.disk.queued == 0; steps++) {
+        bench->fake.now_ns += 1000000000;
+        assert_int_equal(store_checkpoint_step(bench->store), STATUS_OK);
+    }
+    bench->fake.machine.entropy = draw;
+    bench->fake.now_ns += 1000000000;
+    assert_int_equal(bench_run_checkpoint(bench), STATUS_EMPTY);
+    return steps;
+}
+
+static void test_store_checkpoint_step_is_bounded_by_time(void **state)
+{
+    (void)state;
+    draw = bench->fake.machine.entropy;
+    assert_int_equal(steps_until_first_write(), 1);
+    bench->fake.machine.entropy = draw_slowly;
+    assert_int_equal(steps_until_first_write(), 2);
+}
+
 /* -- space -- */
 
 static void run_full_rewrites(struct bench *b, unsigned rounds)
@@ -429,6 +456,7 @@ int main(void)
         TEST(test_smallest_disk_of_the_usual_world_takes_it_again),
         TEST(test_store_checkpoint_in_a_hurry_takes_half_the_time_of_one_that_is_not),
         TEST(test_pin_keeps_slots_until_no_space_and_unpin_frees_them),
+        TEST(test_store_checkpoint_step_is_bounded_by_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
