@@ -66,8 +66,8 @@ enum {
     /* Places at which pages of the open epoch can be written to; when all are in use it ends. As many
      * as an epoch can have pages; each costs the freeze some 10 ns. */
     SPACE_RECORDS_MAX = 4096,
-    /* More addresses than these are forgotten with their whole space: 2,048 entries take 10 us. */
-    SPACE_FORGET_BYTES_MAX = 8 * 1024 * 1024,
+    /* A larger range is forgotten with its whole space. If all of it is mapped, it takes 0.3 ms. */
+    SPACE_FORGET_BYTES_MAX = 256 * 1024 * 1024,
     /* Console text of the world is logged by lines; a longer one is logged in pieces. */
     CONSOLE_LINE_BYTES_MAX = 200,
     /* What the world may log at once: a traceback of some 300 lines. The serial line takes 2 us a byte under emulation, so 50 ms of the loop, less than a

@@ -409,6 +409,29 @@ bool space_find(struct spaces *spaces, uint64_t root, uint64_t address, uint32_t
     return true;
 }
 
+/* Only groups that were filled since they were last emptied are visited. */
+static void forget_in_table(struct spaces *spaces, const struct space *space, uint32_t table,
+                            uint64_t address, uint64_t end)
+{
+    const uint64_t group_bytes = GROUP_ENTRIES * PAGE_BYTES;
+    uint32_t *groups = &spaces->uses[table].groups;
+    for (uint64_t first = address, next; first < end && *groups != 0; first = next) {
+        const uint32_t group = 1u << first % LARGE_PAGE_BYTES / group_bytes;
+        next = (first | (group_bytes - 1)) + 1;
+        next = next < end ? next : end;
+        for (uint64_t at = first; (*groups & group) != 0 && at < next; at += PAGE_BYTES) {
+            volatile uint64_t *entry = entry_of(spaces, table, at);
+            if ((*entry & ENTRY_PRESENT) != 0) {
+                *entry = 0;
+                note_stale(spaces, space, at);
+            }
+        }
+        if (next - first == group_bytes) {
+            *groups &= ~group;
+        }
+    }
+}
+
 void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64_t bytes)
 {
     struct space *space = space_of(spaces, root);
@@ -419,15 +442,12 @@ void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64
         drop_space(spaces, space);
         return;
     }
-    uint32_t table = NONE;
-    for (uint64_t at = address; at < address + bytes; at += PAGE_BYTES) {
-        if (at == address || at % LARGE_PAGE_BYTES == 0) {
-            table = at < ABI_PROGRAMS_END ? find_table(spaces, space, at) : NONE;
-        }
-        volatile uint64_t *entry = table == NONE ? NULL : entry_of(spaces, table, at);
-        if (entry != NULL && (*entry & ENTRY_PRESENT) != 0) {
-            *entry = 0;
-            note_stale(spaces, space, at);
+    const uint64_t end = address + bytes;
+    for (uint64_t at = address, next; at < end && at < ABI_PROGRAMS_END; at = next) {
+        const uint32_t table = find_table(spaces, space, at);
+        next = (at | (LARGE_PAGE_BYTES - 1)) + 1;
+        if (table != NONE) {
+            forget_in_table(spaces, space, table, at, next < end ? next : end);
         }
     }
 }

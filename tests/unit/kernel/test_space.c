@@ -242,6 +242,26 @@ static void test_space_forgotten_entries_are_gone_and_others_stay(void **state)
     assert_true(walk(spaces_enter(spaces, root_of(1)), HIGH) == 0);
 }
 
+static void test_space_keeps_the_neighbours_of_a_large_forgotten_range(void **state)
+{
+    (void)state;
+    const uint64_t pages[] = {2, 3, 16, 511, 512, 9000, 16386, 16387};
+    for (uint32_t round = 0; round < 2; round++) {
+        for (uint32_t i = 0; i < 8; i++) {
+            show_page(1, HIGH + pages[i] * PAGE_BYTES, i, false);
+        }
+        spaces_enter(spaces, root_of(1));
+        stale.count = 0;
+        space_forget(spaces, root_of(1), HIGH + 3 * PAGE_BYTES, 16384 * PAGE_BYTES);
+        assert_int_equal(stale.count, 6);
+        const uint64_t tables = spaces_enter(spaces, root_of(1));
+        for (uint32_t i = 0; i < 8; i++) {
+            assert_int_equal(walk(tables, HIGH + pages[i] * PAGE_BYTES) != 0, i == 0 || i == 7);
+        }
+        spaces_check(spaces, is_writable);
+    }
+}
+
 static void test_space_given_up_tables_are_left_by_the_processor_first(void **state)
 {
     (void)state;
@@ -290,7 +310,7 @@ static void do_something(uint64_t *seed)
         spaces_protect(spaces, page);
         break;
     case 1:
-        space_forget(spaces, root, address, test_random_below(seed, 8) * PAGE_BYTES);
+        space_forget(spaces, root, address, test_random_below(seed, 24) * PAGE_BYTES);
         break;
     case 2:
         spaces_enter(spaces, root);
@@ -340,6 +360,7 @@ int main(void)
         TEST(test_space_given_up_tables_are_left_by_the_processor_first),
         TEST(test_space_that_one_instruction_needs_is_held_at_once),
         TEST(test_space_random_orders_keep_all_invariants),
+        TEST(test_space_keeps_the_neighbours_of_a_large_forgotten_range),
     };
     return cmocka_run_group_tests_name("space", tests, NULL, NULL);
 }
