@@ -29,5 +29,6 @@
 #define LWIP_HOOK_TCP_SHARED_PORT(pcb) ephemeral_shared_port(pcb)
 #define LWIP_HOOK_UDP_NEW_PORT(last) ephemeral_udp_port(last)
 #define LWIP_LOOPBACK_NETWORK
+#define LWIP_TCP_CALC_INITIAL_CWND(mss) (10u * (mss)) /* RFC 6928 */
 
 #endif

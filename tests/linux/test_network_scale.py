@@ -56,6 +56,14 @@ class Keepalive(NetworkTest):
         wait_until(lambda: self.do(processes) == before, "the command has ended")
 
 
+class SlowStart(NetworkTest):
+    def test_ten_segments_leave_before_the_first_acknowledgement(self):
+        self.connect(40000, options=bytes([2, 4]) + SEGMENT_BYTES.to_bytes(2, "big"))
+        self.do("peer = server.accept()[0]; peer.send(bytes(40000))")
+        sent = {one.sequence: len(one.payload) for one in self.segments() if one.payload}
+        self.assertEqual(list(sent.values()), [SEGMENT_BYTES] * 10)
+
+
 class Buffers(NetworkTest):
     def test_local_clients_of_a_stuck_server_block_nobody(self):
         self.do("os.seteuid(1000); stuck = [pair() for _ in range(1000)]")
