@@ -3,6 +3,7 @@
 #define OBJECTS_NETWORK_LWIP_HOOKS_H
 
 #include "objects/network/ephemeral.h"
+#include "objects/network/gso.h"
 #include "objects/network/netns/bridge.h"
 #include "objects/network/netns/publish.h"
 #include "objects/network/pools.h"
@@ -21,6 +22,8 @@
 #define TCP_TIMER_NEXT(pcb) tcp_index_next(pcb)
 #define TCP_INPUT_FIRST(list, head) \
     tcp_index_input((head)->dest, (head)->src, &(list) == &tcp_tw_pcbs)
+
+#define LWIP_HOOK_TCP_FIT_UNSENT(pcb, window) gso_fit_unsent(pcb, window)
 
 #define LWIP_HOOK_MEMP_MALLOC(pool) pools_allocate(pool)
 #define LWIP_HOOK_MEMP_FREE(pool, element) pools_free(pool, element)

@@ -139,6 +139,8 @@ static err_t on_received(void *argument, struct tcp_pcb *connection, struct pbuf
     struct stream *stream = argument;
     if (packet != NULL)
         stream_count_received(stream, packet->tot_len);
+    if (packet != NULL && packet->len > TCP_MSS) /* it counts as several segments (gso.h) */
+        tcp_ack_now(connection);
     if (packet != NULL && (stream->closed || stream->reading_ended)) {
         tcp_recved(connection, packet->tot_len);
         (void)pbuf_free(packet);

@@ -3,6 +3,7 @@
 
 #include "objects/network/chain.h"
 #include "objects/network/endpoint_lwip.h"
+#include "objects/network/gso.h"
 #include "objects/network/network.h"
 #include "objects/network/ports.h"
 #include "objects/network/stream/private.h"
@@ -109,10 +110,11 @@ size_t stream_room(const struct stream *stream)
     return window_room(stream->connection, LWIP_MAX(stream->room_max, TCP_SND_BUF));
 }
 
-/* Of the network's memory, at most: each piece under way stands in a buffer of its own. */
+/* Of the network's memory. A short piece can take a buffer of a whole MSS. */
 static size_t held_bytes(const struct stream *stream)
 {
     size_t bytes = (size_t)tcp_sndqueuelen(stream->connection) * TCP_MSS;
+    bytes = LWIP_MAX(bytes, stream->connection->snd_lbb - stream->connection->lastack);
     const struct stream *peer = accounted_peer(stream);
     if (peer != NULL)
         bytes +=
@@ -157,11 +159,15 @@ static void send_now(struct stream *stream)
 }
 
 /* stream_room has checked the queue's length, so lwIP must not apply its own bound. */
-static bool enqueue(struct tcp_pcb *connection, const char *data, size_t bytes, u8_t flags)
+static bool enqueue(struct tcp_pcb *connection, const char *data, size_t bytes, u16_t segment_bytes,
+                    u8_t flags)
 {
+    const u16_t mss = connection->mss;
     u16_t hidden = (u16_t)LWIP_MAX(tcp_sndqueuelen(connection) + 2 - TCP_SND_QUEUELEN, 0);
     connection->snd_queuelen -= hidden;
+    connection->mss = segment_bytes;
     err_t error = tcp_write(connection, data, (u16_t)bytes, TCP_WRITE_FLAG_COPY | flags);
+    connection->mss = mss;
     connection->snd_queuelen += hidden;
     return error == ERR_OK;
 }
@@ -177,17 +183,18 @@ enum network_status stream_write(struct stream *stream, const void *data, size_t
         return NETWORK_NOT_CONNECTED;
     if (stream->writing_ended)
         return NETWORK_BROKEN;
+    const u16_t segment_bytes =
+        bytes > TCP_MSS ? gso_segment_bytes(stream) : tcp_mss(stream->connection);
     size_t done = 0, room;
     while (done < bytes && (room = stream_room(stream)) > 0) {
         size_t piece = bytes - done < room ? bytes - done : room;
-        if (piece > TCP_MSS)
-            piece = TCP_MSS;
+        piece = LWIP_MIN(piece, LWIP_MAX((size_t)segment_bytes, TCP_MSS));
         if (stream->segment_bytes_max != 0) /* stream_room counts on one new segment a piece */
             piece = LWIP_MIN(piece, tcp_mss(stream->connection));
         stream->connection->snd_buf = (tcpwnd_size_t)room;
         u8_t more = done + piece < bytes ? TCP_WRITE_FLAG_MORE : 0;
         if (!may_send(stream) ||
-            !enqueue(stream->connection, (const char *)data + done, piece, more))
+            !enqueue(stream->connection, (const char *)data + done, piece, segment_bytes, more))
             break;
         done += piece;
         if (done < bytes && has_enough_unsent(stream))
