@@ -8,6 +8,7 @@
 #   lib/eidolon/small.tar          the system of `create --system small`
 #   lib/eidolon/desktop.deb        what `create --system desktop` adds to a Debian
 #   lib/eidolon/container          the runtime that `up` sends into a world
+#   lib/eidolon/relay              what `object grant` and `object link` send into a world
 #   lib/eidolon/demo/              `eidolon demo`
 #   include/eidolon.h, lib/libeidolon.a, lib/pkgconfig/eidolon.pc     the C library for objects
 #   share/man, share/bash-completion, share/zsh     made of `eidolon help`
@@ -48,7 +49,7 @@ install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/pack
 	$(quiet)install -s $(build)/eidolon "$(prefix)/bin/eidolon"
 	$(quiet)install $(qemu) "$(prefix)/lib/eidolon"
 	$(quiet)install -m 644 $(build)/kernel.elf "$(prefix)/lib/eidolon/kernel.elf"
-	$(quiet)install -m 644 $(build)/{python.tar,desktop.deb,container} "$(prefix)/lib/eidolon"
+	$(quiet)install -m 644 $(build)/{python.tar,desktop.deb,container,relay} "$(prefix)/lib/eidolon"
 	$(quiet)[ ! -f $(build)/small.tar ] || install -m 644 $(build)/small.tar "$(prefix)/lib/eidolon/small.tar"
 	$(quiet)for file in $(libeidolon_files); do \
 		install -D -m 644 $(build)/libeidolon/$$file "$(prefix)/$$file" || exit 1; \
@@ -63,7 +64,7 @@ install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/pack
 
 # By name, never a whole tree: with PREFIX=/var, lib/eidolon also holds the disks of nodes.
 uninstall:
-	rm -f "$(prefix)"/lib/eidolon/{$(notdir $(qemu)),kernel.elf,python.tar,small.tar,desktop.deb,container}
+	rm -f "$(prefix)"/lib/eidolon/{$(notdir $(qemu)),kernel.elf,python.tar,small.tar,desktop.deb,container,relay}
 	rm -f $(foreach file,$(notdir $(demo_files)),"$(prefix)/lib/eidolon/demo/$(file)")
 	rm -f "$(prefix)"/lib/eidolon/demo/__pycache__/demo_cluster.*.pyc
 	rm -f $(foreach file,$(libeidolon_files),"$(prefix)/$(file)")

@@ -31,6 +31,14 @@ endef
 $(foreach world,$(programs_elf) $(refusals_elf) $(far_window_elf) $(linux_moved) $(linux_planted), \
 	$(eval $(call kernel_with,$(world))))
 
+# For the tests and the benchmark of object links.
+flags_objects/examples/ledger.c.o := -Iobjects/libeidolon
+$(build)/tests/ledger: $(call objects_of,musl,objects/examples/ledger.c) $(musl_libraries)
+	$(call say,LD,'$@')
+	@mkdir -p $(@D)
+	$(quiet)musl-gcc -static -s $^ -o $@
+all test-qemu: $(build)/tests/ledger
+
 # The world without a kernel: it runs as a Linux process.
 $(world_run): $(call objects_of,host,$(sort $(wildcard tests/world/*.c)))
 	$(call say,LD,'$@')
@@ -90,6 +98,10 @@ $(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan, \
 		region_slab.c space.c sweep.c tables.c zone.c) \
 	objects/linux/process/shortage.c)
 $(build)/asan/tests/unit/test_dirtying: $(call objects_of,asan,objects/linux/process/dirtying.c)
+
+$(build)/asan/tests/unit/test_relay: $(call objects_of,asan, \
+	$(addprefix objects/programs/relay/,buffer.c message.c stream.c))
+$(build)/asan/tests/unit/test_relay: test_uses := -ljansson
 
 # What a user types.
 $(build)/asan/tests/unit/test_arguments: $(call objects_of,asan, \

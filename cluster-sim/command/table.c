@@ -263,6 +263,9 @@ extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_
     cmd_demo;
 extern const struct command cmd_object_upgrade, cmd_object_export, cmd_object_import;
 
+extern const struct command cmd_object_grant, cmd_object_revoke, cmd_object_link, cmd_object_unlink,
+    cmd_object_links;
+
 /* clang-format off */
 const struct command *const commands[] = {
     &cmd_create, &cmd_deploy, &cmd_start, &cmd_status, &cmd_events, &cmd_monitor_key, &cmd_up,
@@ -271,6 +274,7 @@ const struct command *const commands[] = {
     &cmd_session_show, &cmd_session_end, &cmd_put, &cmd_get, &cmd_history_keep, &cmd_history_drop,
     &cmd_history, &cmd_rewind, &cmd_object_restore,
     &cmd_object_upgrade, &cmd_object_export, &cmd_object_import,
+    &cmd_object_grant, &cmd_object_revoke, &cmd_object_link, &cmd_object_unlink, &cmd_object_links,
     &cmd_desktop, &cmd_screen, &cmd_forward_list,
     &cmd_forward_remove, &cmd_forward, &cmd_move, &cmd_ntp, &cmd_upgrade, &cmd_resize, &cmd_scrub,
     &cmd_world_reboot, &cmd_world_isolation, &cmd_world_acknowledge, &cmd_world_reset,

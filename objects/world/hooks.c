@@ -3,7 +3,10 @@
 
 #include <asm-generic/errno.h>
 
+#include "include/world_identity.h"
+#include "objects/core/abi_calls.h"
 #include "objects/core/limits.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/world/boot/boot.h"
 #include "objects/world/defects.h"
@@ -13,8 +16,21 @@
 #include "objects/world/python/requests.h"
 #include "objects/world/services/places.h"
 
+/* A restore keeps the owner's public key, and a clone gets a new one. */
+static int64_t get_identity(uint64_t address)
+{
+    struct world_identity identity = {.history = abi_info()->history};
+    for (unsigned i = 0; i < sizeof identity.cluster; i++)
+        identity.cluster[i] = abi_info()->ssh_owner_key[i];
+    return program_give(address, &identity, sizeof identity) ? 0 : -EFAULT;
+}
+
 static bool answer_prctl(int option, const uint64_t arguments[4], int64_t *result)
 {
+    if (option == WORLD_GET_IDENTITY) {
+        *result = get_identity(arguments[0]);
+        return true;
+    }
     if (option == SERVICES_CONTROL) {
         *result = pid_namespace_current() != NULL ? -EPERM : boot_answer(arguments[0]);
         return true;

@@ -18,6 +18,7 @@ static const struct {
     [OWN_FILE_QEMU] = {"QEMU", "qemu-system-x86_64", "../lib/eidolon/qemu-system-x86_64"},
     [OWN_FILE_DESKTOP] = {"desktop package", "desktop.deb", "../lib/eidolon/desktop.deb"},
     [OWN_FILE_CONTAINER] = {"container runtime", "container", "../lib/eidolon/container"},
+    [OWN_FILE_RELAY] = {"relay of object links", "relay", "../lib/eidolon/relay"},
 };
 
 /* False: errno says why. */

@@ -18,6 +18,7 @@ enum own_file {
     OWN_FILE_QEMU,
     OWN_FILE_DESKTOP,
     OWN_FILE_CONTAINER,
+    OWN_FILE_RELAY,
 };
 
 /* FAILED: the file is missing; reported, with advice. */

@@ -115,6 +115,8 @@ static const char *const cluster_files[] = {
     COMPOSE_LOCK_FILE,
     COMPOSE_FORWARDS_FILE,
     (COMPOSE_FORWARDS_FILE ".new"),
+    REVOKED_GRANTS_FILE,
+    (REVOKED_GRANTS_FILE ".new"),
     "isolated",
     "moment-copy.lock",
     "renewal.lock",

@@ -11,6 +11,7 @@
 #define COMPOSE_LOCK_FILE "compose.lock" /* held by `up` and `down` */
 /* Lists the persistent port forwards that `eidolon up` made for Compose services. */
 #define COMPOSE_FORWARDS_FILE "compose.forwards"
+#define REVOKED_GRANTS_FILE "revoked-grants"
 #define ERASED_DISK_FILE "disk.img.erased" /* in nodeN: the last disk that `lose-disk` replaced */
 
 /* The name of a node's bundle, the file that installs it on its host (disks/bundle.h): HOST.node,

@@ -17,7 +17,7 @@ import lab
 from lab import ROOT
 
 # What `make install` needs of a build folder.
-BUILT = ("container", "cpython", "libeidolon", "musl",
+BUILT = ("container", "cpython", "libeidolon", "musl", "relay",
          "desktop.deb", "eidolon", "guest", "host", "include", "kernel.elf", "linux",
          "linux.elf", "page", "python.tar", "qemu-licences", "qemu-system-x86_64", "setup.stamp",
          "small.tar", "third-party", "world")

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/history/history.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
+#include "cluster-sim/command/verbs/objects/relay.h"
 
 static struct cluster_status status;
 static struct background_call call;
@@ -90,13 +91,14 @@ static enum outcome go_back(const struct cluster *cluster, const struct restore_
     if (background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "rewound") != STATUS_OK) {
         progress("clients that were connected find that out when they send next");
     }
+    const enum outcome outcome = relay_repeat_revocations(cluster);
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         report_memory(cluster);
         /* The world's code is the restore point's, too. It has to read its pages first. */
         system_look(status.attach_port, COMMAND_MANAGEMENT_DEADLINE_MS, &status.system);
         system_look_warn(cluster, &status.system);
     }
-    return OUTCOME_OK;
+    return outcome;
 }
 
 static enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments)

@@ -1,0 +1,23 @@
+/* Requests to the relay of object links in a world (include/object_links.h). `what` is the command,
+ * for messages. Failures are reported. */
+#ifndef EIDOLON_COMMAND_OBJECTS_RELAY_H
+#define EIDOLON_COMMAND_OBJECTS_RELAY_H
+
+#include <jansson.h>
+
+#include "cluster-sim/command/state/cluster.h"
+
+/* Copies this release's relay into the world. One that runs keeps its code until it restarts. */
+MUST_CHECK enum outcome relay_install(const struct cluster *cluster, const char *what);
+
+/* Takes `params`, and replaces standard input. `*result` is untrusted, and valid until the next
+ * call; NULL: the world has no relay. NOT_FOUND: no such link. */
+MUST_CHECK enum outcome relay_ask(const struct cluster *cluster, const char *what,
+                                  const char *method, json_t *params, json_t **result);
+
+/* A rewind brings revoked grants back. So the cluster's directory lists them, and `rewind` revokes
+ * them again. */
+MUST_CHECK enum outcome relay_record_revocation(struct cluster *cluster, const char *id);
+MUST_CHECK enum outcome relay_repeat_revocations(const struct cluster *cluster);
+
+#endif
