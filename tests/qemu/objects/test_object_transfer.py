@@ -62,7 +62,7 @@ LOOP = """
 import control
 root.valve = {"open": False}
 @control.task(200)
-def regulate():
+def regulate(task):
     root.valve["open"] = True
 """
 BAD = "class Bad:\n  def __reduce__(self): return int, ('x',)\nroot.bad = Bad()"
