@@ -85,6 +85,9 @@ static bool receive_line(struct eidolon_proxy *proxy, int64_t deadline, size_t *
             return FAIL(error, EIDOLON_LOST, "no reply: %s; the method may have run",
                         got == 0 ? "the server closed the connection" : strerror(errno));
     }
+    if (proxy->is_callback &&
+        !decode_check_bounds(proxy->in.data + proxy->in.start, *bytes, USER_VALUES_MAX, error))
+        return FAIL(error, EIDOLON_INVALID_RESULT, "cannot read the reply: %s", error->message);
     return *bytes <= proxy->reply_bytes_max ||
            FAIL(error, EIDOLON_INVALID_RESULT, "the reply exceeds %zu MiB",
                 proxy->reply_bytes_max >> 20);
@@ -161,6 +164,13 @@ static bool reconnect(struct eidolon_proxy *proxy, int64_t deadline, struct eido
     return false;
 }
 
+static bool is_token_of_other_user(const char *object)
+{
+    uid_t uid = 0;
+    return token_is_valid(object) && token_server_bytes(object, &uid) != 0 && uid != 0 &&
+           uid != geteuid();
+}
+
 struct eidolon_proxy *eidolon_connect(const char *object, int timeout_ms,
                                       struct eidolon_error *error)
 {
@@ -174,6 +184,9 @@ struct eidolon_proxy *eidolon_connect(const char *object, int timeout_ms,
         return NULL;
     }
     proxy->fd = -1;
+    proxy->is_callback = client_wait != NULL && is_token_of_other_user(object);
+    if (proxy->is_callback && deadline_after(timeout_ms) == NO_DEADLINE)
+        timeout_ms = CALLBACK_TIMEOUT_MS;
     proxy->timeout_ms = timeout_ms;
     proxy->reply_bytes_max = MESSAGE_BYTES_MAX;
     strcpy(proxy->object, object);

@@ -12,8 +12,9 @@ struct eidolon_proxy {
     int timeout_ms;
     size_t reply_bytes_max;
     json_int_t last_id;
-    bool is_busy;   /* a call waits */
-    bool is_closed; /* by a method that ran meanwhile */
+    bool is_callback; /* a method has opened it, with a token of a user who is no owner */
+    bool is_busy;     /* a call waits */
+    bool is_closed;   /* by a method that ran meanwhile */
     struct buffer in, out;
     char object[]; /* a path or a token */
 };

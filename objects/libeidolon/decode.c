@@ -124,8 +124,7 @@ static json_t *simple_result(const char *text, size_t bytes, json_int_t id)
 
 /* --- All messages --- */
 
-/* Before Jansson spends stack and memory on it. */
-static bool check_bounds(const char *text, size_t bytes, size_t values_max,
+bool decode_check_bounds(const char *text, size_t bytes, size_t values_max,
                          struct eidolon_error *error)
 {
     size_t depth = 0, values = 0;
@@ -154,7 +153,7 @@ static bool check_bounds(const char *text, size_t bytes, size_t values_max,
 
 json_t *decode_json(const char *text, size_t bytes, size_t values_max, struct eidolon_error *error)
 {
-    if (!check_bounds(text, bytes, values_max, error))
+    if (!decode_check_bounds(text, bytes, values_max, error))
         return NULL;
     json_error_t reason;
     json_t *value = json_loadb(text, bytes, JSON_DECODE_ANY | JSON_ALLOW_NUL, &reason);

@@ -13,6 +13,10 @@ struct message {
     char short_method[64];
 };
 
+/* Checks nesting and the number of values, before Jansson spends stack and memory on them. */
+bool decode_check_bounds(const char *text, size_t bytes, size_t values_max,
+                         struct eidolon_error *error);
+
 /* Any JSON within NESTING_MAX and about `values_max` values, or NULL. */
 json_t *decode_json(const char *text, size_t bytes, size_t values_max, struct eidolon_error *error);
 

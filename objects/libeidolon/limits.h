@@ -14,8 +14,10 @@
 #define USER_BUFFERED_BYTES_MAX ((size_t)8 << 20)
 #define HANDOVER_TIMEOUT_MS 30000
 
-/* Values in a request of another user. Jansson needs up to 250 bytes for each. */
+/* Values in a request or a callback's reply of another user. Jansson needs up to 250 bytes for each. */
 #define USER_VALUES_MAX ((size_t)50000)
+/* A method's default timeout for another user's reference: earlier methods wait behind it. */
+#define CALLBACK_TIMEOUT_MS 10000
 /* Methods that wait at once. They share one stack. */
 #define CALL_DEPTH_MAX 128u
 /* The names of a limited reference, with a terminator each. */

@@ -107,7 +107,7 @@ def interrupt(target: object) -> None:
 
 
 def recover(number: int) -> None:
-    """Ends the call, if any, in which this thread has got a fatal signal."""
+    """Ends the call or the pause, if any, in which this thread has got a fatal signal."""
     scheduler = imports.shared.get("_rpc.scheduler")
     if scheduler is not None:
         scheduler.abandon(f"the method has crashed: {_signal.strsignal(number)}")

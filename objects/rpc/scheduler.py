@@ -47,7 +47,7 @@ class Pool:
         self.handed: Any = _queue.SimpleQueue()
         self.idle_threads = 0
         self.has_timer = False
-        self.pauses: list[bool] = []  # for each, whether suspended calls may resume
+        self.pauses: dict[int, bool] = {}  # by thread: whether suspended calls may resume
 
 
 def start_plain_thread(function: Callable[[], object]) -> None:
@@ -90,7 +90,7 @@ def claim(target: object) -> bool:
 def suspended(callee: int | None) -> Iterator[None]:
     """Lets other calls run on this thread's object meanwhile."""
     call = current()
-    if call is None or not call.is_running:
+    if call is None or not call.is_running or _thread.get_ident() in pool.pauses:
         yield
         return
     with pool.changed:
@@ -115,20 +115,22 @@ def paused(drains: bool = False) -> Iterator[None]:
     def is_quiet() -> bool:
         return all(call is own for call in pool.started if drains or call.is_running)
 
-    own = pool.by_thread.pop(_thread.get_ident(), None)  # it must not wait for its own pause
-    pool.pauses.append(drains)
+    own = current()
     try:
         with pool.changed:
+            pool.pauses[_thread.get_ident()] = drains
             if not pool.changed.wait_for(is_quiet, limits.PAUSE_S):
                 raise TimeoutError(f"a method has not returned within {limits.PAUSE_S} seconds")
         yield
     finally:
-        with pool.changed:
-            if own is not None:
-                pool.by_thread[_thread.get_ident()] = own
-            pool.pauses.remove(drains)
-            refused = dispatch()
-        refuse_all(refused)
+        end_pause()
+
+
+def end_pause() -> None:
+    with pool.changed:
+        pool.pauses.pop(_thread.get_ident(), None)
+        refused = dispatch()
+    refuse_all(refused)
 
 
 def threads_in(target: object) -> list[int]:
@@ -137,7 +139,8 @@ def threads_in(target: object) -> list[int]:
 
 
 def abandon(reason: str) -> None:
-    """This thread has crashed, and does not return to `work`."""
+    """This thread has crashed, and runs no `finally` clause."""
+    end_pause()
     call = current()
     if call is not None:
         finish(may_idle=False)
@@ -220,7 +223,7 @@ def resume(call: Call) -> None:
     while True:
         waits = [lock_wait_of(other) for other in pool.started
                  if other.key == call.key and other.is_running]
-        if all(pool.pauses) and (not waits or all(waits) and waits == before):
+        if all(pool.pauses.values()) and (not waits or all(waits) and waits == before):
             break
         pool.changed.wait(seconds)
         before, seconds = waits, min(2 * seconds, limits.LOCK_LOOK_MAX_S)

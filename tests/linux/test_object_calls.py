@@ -102,6 +102,13 @@ class Interpreter(ObjectsTest):
         self.gives("print(*map(Raw('/acct'), ['crash', 'exit', 'leave']), root.acct.deposit(1))",
                    "-32004 -32000 -32000 1")
 
+    def test_calls_and_updates_continue_after_a_crash_in_an_update(self):
+        self.gives("print(root.acct.deposit(1))", "1")
+        self.raises("Segmentation fault", "import ctypes\n@eidolon.update\nclass Account:\n"
+                    "    def __upgrade__(self): ctypes.string_at(0)")
+        self.value("@eidolon.update\nclass Account: version = 3")
+        self.gives("print(root.acct.balance, root.acct.version)", "1 3")
+
     def test_calls_outlive_the_session_that_made_the_object(self):
         token = self.value("print(eidolon.token(root.acct))")
         self.world.value("import eidolon; eidolon.stop('test')")

@@ -37,6 +37,9 @@ def release_locks(job: session.Job | None) -> None:
     while changing._is_owned():
         folders.ended = folders.begun
         changing.release()
+    update = imports.shared.get("_sessions.update")
+    while update is not None and update.updating._is_owned():
+        update.updating.release()
 
 
 def report(number: int, frames: list[tuple[CodeType, int]]) -> None:

@@ -88,8 +88,8 @@ def do(function: Callable[..., int], own: session.Session, *arguments: Any) -> N
 def recover(number: int, frames: list[tuple[CodeType, int]]) -> None:
     """The calling thread has got this fatal signal, and has abandoned all that it was doing."""
     job = crashes.clean_up(number, frames, sessions)
+    calls.recover(number)
     if job is None:
-        calls.recover(number)
         threads.leave()
     elif job.thread.ident != _thread.get_ident():
         threads.finish()

@@ -4,6 +4,7 @@ import time
 
 import lab
 import transcript
+from transfers import counters
 
 COUNTER = """
 class Counter:
@@ -36,7 +37,7 @@ class Guide(lab.TestCase):
 
 class Failover(lab.TestCase):
     def test_calls_count_once_and_open_connections_are_then_idle(self):
-        cluster = self.cluster(system="small", world_memory=192)
+        cluster = self.cluster(system="small")
         server = COUNTER + "import eidolon; eidolon.serve('/served', Counter(), 0o666)"
         cluster.execute(COUNTER + f"""
 import eidolon, subprocess, time
@@ -55,10 +56,12 @@ advance()""")
                                "print(int(caller.stdout.readline()), own.count, root.served.count)")
         self.assertEqual(told.split(), told.split()[:1] * 3)
 
-        def stands_still():
-            before = cluster.node(cluster.host())["worlds"][0]["epoch"]
+        leader = cluster.host()
+
+        def stands_still():  # `status` would wake the world
+            before = counters(cluster, leader)["world_freezes"]
             time.sleep(IDLE_S)
-            return before == cluster.node(cluster.host())["worlds"][0]["epoch"]
+            return before == counters(cluster, leader)["world_freezes"]
         lab.wait_until(stands_still, "the world becomes idle")
 
 

@@ -41,7 +41,9 @@ class Sources(TestCase):
         self.assertEqual(os.listdir(self.beside), ["c"])
         with tarfile.open(os.path.join(self.place, "system.tar")) as kept:
             self.facts = {os.path.normpath(entry.name): entry for entry in kept
-                          if not entry.name.startswith("usr/lib/eidolon/python/")}
+                          if not entry.name.startswith(("usr/lib/eidolon/python/",
+                                                        "usr/lib/eidolon/references",
+                                                        "usr/lib/python3/dist-packages/eidolon"))}
             return {name: None if entry.isdir() else entry.linkname if entry.issym()
                     else kept.extractfile(entry).read()
                     for name, entry in self.facts.items() if name != "."}
