@@ -48,7 +48,9 @@ static json_t *begin(struct invocation *call)
     if (call->watch.fd < 0 && errno == ECONNREFUSED && call->replacements == 0)
         return repeat(call);                     /* the server may just have been replaced */
     if (call->watch.fd < 0 && errno == EAGAIN) { /* the server's backlog is full */
-        call->watch.due_ms = loop_now_ms() + RETRY_MS_MIN;
+        static uint64_t turn_ms;
+        turn_ms = (turn_ms > loop_now_ms() ? turn_ms : loop_now_ms()) + BACKLOG_MS;
+        call->watch.due_ms = turn_ms;
         return NULL;
     }
     if (call->watch.fd < 0)

@@ -111,12 +111,22 @@ class Calls(Pair):
     def test_concurrent_calls_and_cycles_do_not_wait_for_each_other(self):
         self.far.command("object", "link", "/far", grant(self.near, "/plain")[0])
         self.assertEqual(self.call("/far", "bounce", "/far", 9), 9)
-        self.near.execute("for n in range(130): begin(n, '/far', 'hold')")
-        wait_until(lambda: self.far.evaluate("log.count('hold')") == 128, "128 calls run")
-        wait_until(lambda: self.near.evaluate("len(results)") == 2, "the others are refused")
-        self.far.execute("gate.set()")
-        wait_until(lambda: self.near.evaluate("len(results)") == 130, "all calls end")
-        self.assertEqual(self.near.evaluate("sorted(results.values())"), [LIMIT] * 2 + [True] * 128)
+        self.far.execute("slow = socket.create_server('/slow', family=socket.AF_UNIX, backlog=8)")
+        self.link("/slow", "/slow")
+        self.near.execute("""
+clients = [socket.socket(socket.AF_UNIX) for _ in range(128)]
+for client in clients:
+    client.connect('/slow')
+    client.sendall(request('a').encode())""")
+        self.far.execute("""
+waiting = []
+while len(waiting) < 128:
+    if (connection := slow.accept()[0]).recv(200):
+        waiting.append(connection)""")
+        self.assertEqual(self.call("/slow", "a"), LIMIT)
+        self.far.execute(r"""while waiting: waiting.pop().sendall(b'{"id":1,"result":7}\n')""")
+        results = "[json.loads(clients.pop().recv(200))['result'] for _ in range(128)]"
+        self.assertEqual(self.near.evaluate(results), [7] * 128)
 
     def test_references_cross_the_link_and_end_with_the_grant(self):
         child, local = self.call("/far", "child"), self.far.evaluate("TOKEN")
