@@ -18,6 +18,7 @@ import itertools
 import operator
 import os
 import sys
+import threading
 import time
 import weakref
 from collections.abc import Iterator
@@ -38,6 +39,7 @@ set_class = vars(object)["__class__"].__set__
 set_bases = vars(type)["__bases__"].__set__
 shared = sys.modules  # this module is imported outside any session
 updating = _thread.RLock()
+reservation = contextlib.ExitStack()  # of the update in progress
 installed: weakref.WeakSet[type] = weakref.WeakSet()
 retired: weakref.WeakSet[type] = weakref.WeakSet()
 
@@ -221,6 +223,35 @@ def copy_registrations(old: Private, new: type) -> None:
 # --- The transaction
 
 
+@contextlib.contextmanager
+def reserved(cls: Any) -> Iterator[None]:
+    """Other threads wait before they read an attribute of an instance.
+
+    After WAIT_S without progress they continue, since __upgrade__ may need a lock of theirs."""
+    def get_attribute(obj: object, name: str) -> Any:
+        nonlocal progress
+        if _thread.get_ident() == updater:
+            progress += 1
+            return plain(obj, name)
+        while (seen := progress) not in stalls:
+            if ended.wait(WAIT_S):
+                return getattr(obj, name)  # an undo has changed its class again
+            stalls.add(seen)
+        return plain(obj, name)
+
+    updater, ended, progress = _thread.get_ident(), threading.Event(), 0
+    stalls: set[int] = set()
+    own, plain = vars(cls).get("__getattribute__"), cls.__getattribute__
+    try:
+        type.__setattr__(cls, "__getattribute__", get_attribute)
+        yield
+    finally:
+        type.__setattr__(cls, "__getattribute__", own or plain)
+        if own is None:
+            type.__delattr__(cls, "__getattribute__")
+        ended.set()
+
+
 class Update:
     def __init__(self, new: Any) -> None:
         self.new = new
@@ -250,6 +281,7 @@ class Update:
         else:
             self.finish(tables)
         finally:
+            reservation.close()
             vars(self).clear()  # a traceback may outlive the instances
 
     def attempt(self) -> Private:
@@ -266,6 +298,8 @@ class Update:
         main = self.main_version()
         self.keep_state(main)
         plan = heap.plan_replacement(*self.replacements(main))
+        if self.converts or fields_of(new):
+            reservation.enter_context(reserved(new))
         self.switch(plan)
         for step in plan:
             self.swap(*step)
@@ -430,6 +464,7 @@ class Update:
         del self.reserve, self.saved
         for table in tables:
             heap.refill(table, list(dict.items(table) if isinstance(table, dict) else table))
+        reservation.close()  # its method is no part of the class
         for cls in self.old:
             retire(cls, self.new)
         copy_registrations(self.old, self.new)

@@ -40,6 +40,15 @@ class UpdateTest(WorldTest):
         self.raises("MemoryError", NEW + "  self.more = [[n] for n in range(5000)]")
         self.assertEqual(self.world.value("{(x.get(), len(vars(x))) for x in a}"), "{(-1, 1)}")
 
+    def test_threads_see_no_instance_before_its_conversion(self):
+        self.run_source(OLD + "import threading, time\na, seen = Account(), set()\n"
+                        "def look():\n while 100 not in seen: seen.add(a.get()); time.sleep(0.01)\n"
+                        "looker = threading.Thread(target=look); seen.add(a.get()); looker.start()")
+        self.run_source(NEW + "  n, self.n = self.n, 0; time.sleep(0.1); self.n = n")
+        self.run_source("looker.join()")
+        self.assertEqual(self.world.value("sorted(seen), '__getattribute__' in vars(Account)"),
+                         "([-1, 100], False)")
+
     def test_100000_instances(self):
         self.new_world(memory_mib=160)
         self.run_source(OLD + "a = [Account() for _ in range(100_000)]\n" + NEW)

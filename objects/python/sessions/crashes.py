@@ -39,6 +39,7 @@ def release_locks(job: session.Job | None) -> None:
         changing.release()
     update = imports.shared.get("_sessions.update")
     while update is not None and update.updating._is_owned():
+        update.reservation.close()
         update.updating.release()
 
 

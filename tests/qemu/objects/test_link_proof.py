@@ -15,19 +15,18 @@ CUSTOMER = f"""
 import bank, eidolon, socket, threading
 root.bank = bank.Bank(root.ledger, ann={OPENING_BALANCE}, bob=0)
 listener, receipts = socket.create_server(("", 8000)), []
-lock = threading.Lock()
 
 def pay():
     with listener.accept()[0] as permits:
         while permits.recv(1):
-            with lock:
-                receipts.append(root.bank.transfer("ann", "bob", len(receipts) + 1))
+            receipts.append(root.bank.transfer("ann", "bob", len(receipts) + 1))
             permits.sendall(b".")
 
 threading.Thread(target=pay).start()
 """
 
 UPDATE = """
+@eidolon.update
 class Bank:
     __module__ = "bank"
     __init__, _transfer = bank.Bank.__init__, bank.Bank.transfer
@@ -38,9 +37,6 @@ class Bank:
     def transfer(self, payer, payee, amount):
         self.audited.append(amount)
         return self._transfer(payer, payee, amount)
-
-with lock:  # an update does not stop the program's own threads
-    eidolon.update(Bank)
 """
 
 
