@@ -31,13 +31,13 @@ endef
 $(foreach world,$(programs_elf) $(refusals_elf) $(far_window_elf) $(linux_moved) $(linux_planted), \
 	$(eval $(call kernel_with,$(world))))
 
-# For the tests and the benchmark of object links.
+# For the tests of object links.
 flags_objects/examples/ledger.c.o := -Iobjects/libeidolon
 $(build)/tests/ledger: $(call objects_of,musl,objects/examples/ledger.c) $(musl_libraries)
 	$(call say,LD,'$@')
 	@mkdir -p $(@D)
 	$(quiet)musl-gcc -static -s $^ -o $@
-all test-qemu: $(build)/tests/ledger
+test-qemu: $(build)/tests/ledger
 
 # The world without a kernel: it runs as a Linux process.
 $(world_run): $(call objects_of,host,$(sort $(wildcard tests/world/*.c)))

@@ -124,7 +124,8 @@ static uint64_t age_due_ns(const struct world *world, bool waiting)
         return since + ms(BULK_MS_MAX);
     }
     if (!has_programs(world) || world->heard) {
-        return since + ms(waiting ? WAITING_DIRTY_AGE_MS : RUNNING_DIRTY_AGE_MS);
+        uint32_t waiting_ms = has_programs(world) ? HEARD_DIRTY_AGE_MS : WAITING_DIRTY_AGE_MS;
+        return since + ms(waiting ? waiting_ms : RUNNING_DIRTY_AGE_MS);
     }
     uint64_t latest = since + ms(QUIET_DIRTY_AGE_MS);
     latest += sleeps_long(world, waiting) ? 0 : ms(QUIET_DELAY_MS);

@@ -6,6 +6,50 @@
 #include "objects/programs/relay/limits.h"
 #include "objects/programs/relay/sockets.h"
 
+/* The connection of the last call by a path. Connecting costs more than a call. */
+static struct {
+    struct watch watch;
+    ino_t inode; /* 0: there is none */
+    uid_t user;
+} spare;
+
+static void drop_spare(void *owner, int revents)
+{
+    (void)owner, (void)revents;
+    if (spare.inode != 0)
+        loop_remove(&spare.watch);
+    spare.inode = 0;
+}
+
+static void keep_spare(struct invocation *call)
+{
+    if (call->inode == 0 || call->input.bytes > 0)
+        return;
+    drop_spare(NULL, 0);
+    spare.watch = (struct watch){.fd = call->watch.fd,
+                                 .events = POLLIN,
+                                 .due_ms = loop_now_ms() + SPARE_MS,
+                                 .ready = drop_spare};
+    spare.inode = call->inode;
+    spare.user = call->user;
+    loop_add(&spare.watch);
+    call->watch.fd = -1;
+}
+
+static bool take_spare(struct invocation *call)
+{
+    struct stat facts;
+    const bool is_granted = call->token == NULL && socket_stat(call->path, &facts) &&
+                            facts.st_uid == call->owner && facts.st_nlink == 1;
+    call->inode = is_granted ? facts.st_ino : 0;
+    if (call->inode == 0 || call->inode != spare.inode || call->user != spare.user)
+        return false;
+    call->watch.fd = spare.watch.fd;
+    spare.watch.fd = -1;
+    drop_spare(NULL, 0);
+    return true;
+}
+
 /* The functions that return json_t return the final reply, or NULL while the call continues. */
 
 static json_t *repeat(struct invocation *call)
@@ -41,6 +85,8 @@ static json_t *send_request(struct invocation *call)
 
 static json_t *begin(struct invocation *call)
 {
+    if (take_spare(call))
+        return send_request(call);
     socket_appear_as(call->user);
     call->watch.fd = call->token != NULL ? reference_connect(message_string(call->token))
                                          : socket_connect(call->path, call->owner);
@@ -77,6 +123,8 @@ static json_t *receive(struct invocation *call)
         return NULL;
     json_t *reply = reply_from(message_take(&call->input, PARSED_BYTES_MAX));
     const json_int_t code = reply_code(reply);
+    if (code == 0 && !call->is_opening)
+        keep_spare(call);
     if (code != RPC_REPLACED && !call->is_opening)
         return reply;
     json_decref(reply); /* an error of rpc.open might quote the token */

@@ -3,6 +3,8 @@
 #ifndef OBJECTS_PROGRAMS_RELAY_INVOCATION_H
 #define OBJECTS_PROGRAMS_RELAY_INVOCATION_H
 
+#include <sys/types.h>
+
 #include "objects/programs/relay/loop.h"
 #include "objects/programs/relay/message.h"
 
@@ -17,6 +19,7 @@ struct invocation {
 
     struct watch watch;
     struct buffer input, output;
+    ino_t inode; /* of the socket at `path`; 0: unknown */
     bool is_opening;
     unsigned replacements;
 };

@@ -40,6 +40,7 @@ enum {
     ANSWER_MS = 10000, /* for a ping or a handshake; longer than a failover */
     RETRY_MS_MIN = 50, /* it doubles with each failed connection */
     RETRY_MS_MAX = 2000,
+    SPARE_MS = 500,   /* for which a connection to an object is kept for the next call */
     BACKLOG_MS = 20,  /* between any two retries at full backlogs, which must not starve servers */
     START_MS = 60000, /* the longest restart delay of the service manager */
 };

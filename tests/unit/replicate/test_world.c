@@ -214,11 +214,13 @@ static void test_world_idle_closes_no_epoch(void **state)
     assert_int_equal(world_deadline_ns(host->world), UINT64_MAX);
 }
 
-static void test_world_that_waits_with_dirty_pages_closes_the_epoch_after_the_age(void **state)
+static void assert_age_after_input(struct sides *sides, bool has_programs, unsigned age_ms)
 {
-    struct sides *sides = *state;
     struct side *host = &sides->side[0];
     sides_born(sides);
+    if (has_programs) {
+        host->world->record.abi_version = ABI_VERSION_PROGRAMS;
+    }
     while (wait_call(host, UINT64_MAX)) {
     }
     uint64_t frame[8] = {1};
@@ -229,11 +231,22 @@ static void test_world_that_waits_with_dirty_pages_closes_the_epoch_after_the_ag
     struct abi_ring_state ring = {.receive_consumed = 1};
     assert_true(side_poke(host, ABI_RING_STATE_ADDRESS, &ring, sizeof ring));
     assert_false(wait_call(host, UINT64_MAX));
+    sides_pass(sides, age_ms / 2);
     side_settle(host);
     assert_int_equal(side_facts(host).in_flight, 0);
-    sides_pass(sides, WAITING_DIRTY_AGE_MS);
+    sides_pass(sides, age_ms / 2);
     side_settle(host);
     assert_int_equal(side_facts(host).in_flight, 1);
+}
+
+static void test_world_that_waits_with_dirty_pages_closes_the_epoch_after_the_age(void **state)
+{
+    assert_age_after_input(*state, false, WAITING_DIRTY_AGE_MS);
+}
+
+static void test_world_of_programs_waits_longer_after_input(void **state)
+{
+    assert_age_after_input(*state, true, HEARD_DIRTY_AGE_MS);
 }
 
 /* A world of programs as servers are at rest: it wakes every 100 ms, looks round, and sleeps. */
@@ -847,6 +860,7 @@ int main(void)
         TEST(test_world_in_another_history_does_not_say_again_what_it_had_said),
         TEST(test_world_idle_closes_no_epoch),
         TEST(test_world_that_waits_with_dirty_pages_closes_the_epoch_after_the_age),
+        TEST(test_world_of_programs_waits_longer_after_input),
         TEST(test_world_whose_programs_only_wake_and_sleep_closes_an_epoch_a_second),
         TEST(test_world_whose_programs_wake_soon_closes_its_epoch_when_they_sleep),
         TEST(test_world_whose_programs_never_sleep_long_closes_its_epoch_all_the_same),
