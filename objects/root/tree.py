@@ -273,7 +273,7 @@ def hang(directory: Directory, name: str, place: str, coming: Directory) -> None
 
 def put(directory: Directory, name: str, value: Any) -> None:
     place = place_of(directory, name)
-    if place is not None and is_marked(directory, name) and is_stray(place):
+    if place and is_marked(directory, name) and _world.node_of(place) and is_stray(place):
         folders.follow_stray(place)
     if place is None:
         directory._objects[name] = value.value() if isinstance(value, Kept) else value
@@ -285,7 +285,8 @@ def put(directory: Directory, name: str, value: Any) -> None:
         directory._objects[name] = value  # the entry is never missing
         try:
             forget_mark(directory, name)
-            clear_place(directory, name, place)
+            if name in directory._folders or _world.node_of(place):
+                clear_place(directory, name, place)
         except BaseException:
             del directory._objects[name]
             raise

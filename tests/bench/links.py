@@ -1,4 +1,6 @@
 """A call from C through an object link, relative to a committed echo of the same cluster."""
+import statistics
+
 from instruments import percentile  # first: it finds the modules of tests
 import c_objects
 import programs
@@ -7,7 +9,7 @@ from lab import wait_until
 from link_support import grant
 from scenario import WatchedCluster
 
-ROUNDS, CALLS = 30, 4  # a sample is the mean of one round
+ROUNDS, CALLS = 30, 4  # a sample is the mean of so many calls, or echoes
 
 PYTHON_COUNTER = """
 class Counter:
@@ -39,7 +41,8 @@ def measure_links(results, quick):
             near.command("object", "link", path, grant(far, path)[0])
         connection = wait_until(lambda: connect(far), "the echo listens")
         for _ in range(2 if quick else 4):
-            echoes += echo_times(connection)
+            single = echo_times(connection)
+            echoes += map(statistics.mean, zip(*[iter(single)] * CALLS))
             for language, path in paths.items():
                 calls[language] += call_times(near, path)
         connection.close()
