@@ -76,6 +76,16 @@ class Languages(lab.TestCase):
         self.assertExit(cluster.try_command(*call, '["two"]'), 1, "unsupported operand")
         self.check_serves(cluster, command)
 
+    def test_python_of_the_distribution(self):
+        shutil.copy(f"{EXAMPLES}/counter.py", self.app)
+        loaded = system_files.said(
+            "/usr/bin/python3", "-ISc", "import collections.abc, contextlib, json, opcode, os, sys, "
+            "importlib.util, importlib.machinery, queue, select, binascii, math, __future__\n"
+            "print(*(getattr(module, name, None) for module in sys.modules.values()"
+            " for name in ('__file__', '__cached__')))")
+        program = os.path.realpath("/usr/bin/python3")
+        self.check(f"{program} /app/counter.py", files(program, *loaded.split()))
+
     def test_ruby(self):
         shutil.copy(f"{EXAMPLES}/counter.rb", self.app)
         loaded = system_files.said("/usr/bin/ruby", "--disable-gems", "-rjson", "-rsocket", "-e",
