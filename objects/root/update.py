@@ -228,6 +228,10 @@ def reserved(cls: Any) -> Iterator[None]:
     """Other threads wait before they read an attribute of an instance.
 
     After WAIT_S without progress they continue, since __upgrade__ may need a lock of theirs."""
+    updater, ended, progress = _thread.get_ident(), threading.Event(), 0
+    stalls: set[int] = set()
+    own, plain = vars(cls).get("__getattribute__"), cls.__getattribute__
+
     def get_attribute(obj: object, name: str) -> Any:
         nonlocal progress
         if _thread.get_ident() == updater:
@@ -239,9 +243,6 @@ def reserved(cls: Any) -> Iterator[None]:
             stalls.add(seen)
         return plain(obj, name)
 
-    updater, ended, progress = _thread.get_ident(), threading.Event(), 0
-    stalls: set[int] = set()
-    own, plain = vars(cls).get("__getattribute__"), cls.__getattribute__
     try:
         type.__setattr__(cls, "__getattribute__", get_attribute)
         yield

@@ -162,6 +162,7 @@ struct peer *peer_connect(const char *address, const struct token *token, struct
 struct peer *peer_accept(int fd, const struct identity *identity,
                          const struct peer_handlers *handlers)
 {
+    CHECK(identity != NULL);
     return create(fd, identity->public_key, identity, (struct hello){0}, handlers);
 }
 

@@ -79,7 +79,7 @@ class Languages(lab.TestCase):
     def test_python_of_the_distribution(self):
         shutil.copy(f"{EXAMPLES}/counter.py", self.app)
         loaded = system_files.said(
-            "/usr/bin/python3", "-ISc", "import collections.abc, contextlib, json, opcode, os, sys, "
+            "/usr/bin/python3", "-ISc", "import collections.abc, contextlib, json, opcode, sys, "
             "importlib.util, importlib.machinery, queue, select, binascii, math, __future__\n"
             "print(*(getattr(module, name, None) for module in sys.modules.values()"
             " for name in ('__file__', '__cached__')))")
