@@ -36,7 +36,7 @@ flags_objects/examples/ledger.c.o := -Iobjects/libeidolon
 $(build)/tests/ledger: $(call objects_of,musl,objects/examples/ledger.c) $(musl_libraries)
 	$(call say,LD,'$@')
 	@mkdir -p $(@D)
-	$(quiet)musl-gcc -flto=auto -static -s $^ -o $@
+	$(quiet)musl-gcc -static -s $^ -o $@
 test-qemu: $(build)/tests/ledger
 
 # The world without a kernel: it runs as a Linux process.

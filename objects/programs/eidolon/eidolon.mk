@@ -4,6 +4,6 @@ world_command := $(build)/musl/eidolon-rpc
 $(world_command): $(call objects_of,musl,$(sort $(wildcard objects/programs/eidolon/*.c))) \
 		$(musl_libraries)
 	$(call say,LD,'$@')
-	$(quiet)musl-gcc -flto=auto -static -s -Wl,--gc-sections $(filter %.o %.a,$^) -o $@
+	$(quiet)musl-gcc -static -s -Wl,--gc-sections $(filter %.o,$^) $(filter %.a,$^) -o $@
 
 $(python_archive): $(world_command)

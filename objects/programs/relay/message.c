@@ -1,40 +1,21 @@
 #include "objects/programs/relay/message.h"
 
-#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "include/check.h"
 #include "objects/programs/relay/limits.h"
 
-enum { ALLOCATION_OVERHEAD_BYTES = 16, CLASS_BYTES = 16, CLASSES = 12, CACHED_MAX = 32 };
+enum { ALLOCATION_OVERHEAD_BYTES = 16 };
 
 static size_t parsed_bytes;
 
-/* Freed blocks by size. A call makes a hundred allocations, and musl's are slow. */
-static struct {
-    size_t count;
-    void *blocks[CACHED_MAX];
-} cached[CLASSES];
-
 static void *allocate_counted(size_t bytes)
 {
-    const size_t index = (bytes + CLASS_BYTES - 1) / CLASS_BYTES;
     parsed_bytes += bytes + ALLOCATION_OVERHEAD_BYTES;
-    if (index < CLASSES && cached[index].count > 0)
-        return cached[index].blocks[--cached[index].count];
-    void *memory = malloc(index * CLASS_BYTES);
+    void *memory = malloc(bytes);
     CHECK(memory != NULL);
     return memory;
-}
-
-static void free_cached(void *memory)
-{
-    const size_t index = malloc_usable_size(memory) / CLASS_BYTES;
-    if (index > 0 && index < CLASSES && cached[index].count < CACHED_MAX)
-        cached[index].blocks[cached[index].count++] = memory;
-    else
-        free(memory);
 }
 
 struct source {
@@ -59,7 +40,7 @@ json_t *message_take(struct buffer *buffer, size_t memory_bytes_max)
 {
     const size_t bytes = buffer_line(buffer);
     parsed_bytes = 0;
-    json_set_alloc_funcs(allocate_counted, free_cached);
+    json_set_alloc_funcs(allocate_counted, free);
     json_t *message =
         json_load_callback(feed, &(struct source){buffer->data, bytes, memory_bytes_max},
                            JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);

@@ -9,4 +9,4 @@ $(relay_objects): | $(sodium_headers)
 $(build)/eidolon: | $(build)/relay
 $(build)/relay: $(relay_objects) $(build)/musl/libjansson.a $(build)/world/libsodium.a
 	$(call say,LD,'$@')
-	$(quiet)musl-gcc -flto=auto -static -s -Wl,--gc-sections -Wl,-z,noexecstack $^ -o $@
+	$(quiet)musl-gcc -static -s -Wl,--gc-sections -Wl,-z,noexecstack $^ -o $@
