@@ -219,7 +219,7 @@ class ThreeNodes(TestCase):
         cluster.stop()
         self.assertExit(cluster.try_command("start"), FAILED, "cold reboot is unfinished")
         cluster.wait_ok()
-        self.kill_at(cluster, "reading moment")
+        self.kill_at(cluster, "reading restore point")
         shell(cluster, "echo new >/root/later")
         result = reboot(cluster)
         self.assertExit(result, OK, "finishing the cold reboot")

@@ -211,7 +211,7 @@ class OneNode(Moments):
                 (("history", "keep", "10m"), USAGE, "a letter"),
                 (("history", "drop", "two"), NOT_FOUND, "no restore point `two`"),
                 (("history", "drop", "0s"), USAGE, "number or its name"),
-                (("rewind", "1h", "--yes"), NOT_FOUND, "the oldest is moment"),
+                (("rewind", "1h", "--yes"), NOT_FOUND, "the oldest is restore point"),
                 (("rewind", "an hour", "--yes"), USAGE, "as 10m"),
                 (("get", "x", "--to", "y"), USAGE, "--at"),
                 (("get", "x", "here", "--at", "one", "--to", "y"), USAGE, "one of them"),
