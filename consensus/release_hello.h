@@ -41,12 +41,14 @@ enum {
     CAPABILITY_FEATURES = 1u << 12,    /* understands NODE_MESSAGE_FEATURES, and sends it */
     CAPABILITY_LINK_REPORTS = 1u << 8, /* sends and echoes NODE_MESSAGE_LINK_REPORT */
     CAPABILITY_WALL_STATE = 1u << 16,  /* understands `wall_state` in a clock note */
+    CAPABILITY_FINALIZE = 1u << 20,    /* can be finalized (replicate/node/node_finalize.h) */
+    CAPABILITY_FINALIZED = 1u << 21,   /* its disk is finalized */
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \
      (uint32_t)CAPABILITY_CLOCKS | (uint32_t)CAPABILITY_PAGE_CHECKS |   \
      (uint32_t)CAPABILITY_MOMENTS | (uint32_t)CAPABILITY_PAGING |       \
-     (uint32_t)CAPABILITY_LINK_REPORTS)
+     (uint32_t)CAPABILITY_LINK_REPORTS | (uint32_t)CAPABILITY_FINALIZE)
 
 struct release_hello {
     uint8_t major, minor, patch; /* all 0: release 0.1 */

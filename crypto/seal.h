@@ -108,7 +108,7 @@ MUST_CHECK enum status seal_check_members(const struct seal_keys *keys, const vo
 void seal_summary(const struct seal_keys *keys, const void *body, size_t bytes,
                   uint8_t summary[SEAL_TAG_BYTES]);
 
-/* Complete `superblock`: magic, version (unless it is DISK_VERSION_TABLE), size, cluster id, seal and checksum. All other fields are the caller's and set before. */
+/* Complete `superblock`: magic, version (if it is 0), size, cluster id, seal and checksum. All other fields are the caller's and set before. */
 void seal_superblock(const struct seal_keys *keys, struct disk_superblock *superblock);
 
 /* Is `superblock` whole, of a version that this build knows, and made by this cluster? Ranges of its fields are the caller's to check.

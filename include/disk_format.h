@@ -17,6 +17,7 @@
 #define EIDOLON_DISK_FORMAT_H
 
 #include <assert.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -25,6 +26,9 @@
 #define DISK_LOG_MAGIC 0x474f4c424e444945ull  /* "EIDNBLOG": each write of the log */
 #define DISK_VERSION 2u
 #define DISK_VERSION_TABLE 3u /* of a superblock whose checkpoint has a table of moments (replicate/store/table_format.h) */
+/* The same two of a finalized disk (replicate/node/node_finalize.h). */
+#define DISK_VERSION_FINAL 4u
+#define DISK_VERSION_FINAL_TABLE 5u
 #define DISK_BLOCK_BYTES 4096u
 #define DISK_VOTE_BLOCK_FIRST 2u
 #define DISK_VOTE_BLOCKS 2u
@@ -101,6 +105,20 @@ struct disk_superblock {
     uint8_t seal[32];               /* keyed BLAKE2b of everything before, key from the sealing key: forged ones are found */
     uint64_t checksum;              /* hash64(DISK_MAGIC, everything before this field) */
 };
+
+static inline uint32_t disk_version(bool is_finalized, bool has_table)
+{
+    return (is_finalized ? DISK_VERSION_FINAL : DISK_VERSION) + has_table;
+}
+static inline bool disk_is_finalized(const struct disk_superblock *superblock)
+{
+    return superblock->version >= DISK_VERSION_FINAL;
+}
+static inline bool disk_has_table(const struct disk_superblock *superblock)
+{
+    return superblock->version == DISK_VERSION_TABLE ||
+           superblock->version == DISK_VERSION_FINAL_TABLE;
+}
 
 /* Of so many boots a disk can tell what each was called. A copy that was put back counts the same numbers, but under other names. */
 enum { DISK_LIVES = 8 };

@@ -21,6 +21,9 @@
  *   grow          give the world all the memory that this node has for it (host only). `error BUSY`
  *                 until that is committed: ask again. A node that has less stands aside then.
  *                 `error UNSUPPORTED`: the world's code cannot use that much; upgrade it first
+ *   finalize      (since release 0.12) finalize this node, and through it all others
+ *                 (replicate/node/node_finalize.h). `error REFUSED`: a node is away or older.
+ *                 `error BUSY`: ask again
  *   accept-features
  *                 within the next 30 s this node may resume the world although its processor lacks
  *                 features; the world then forgets those (replicate/node/node_features.h)
@@ -122,6 +125,7 @@
  *                 What the server said last instead: denied: nothing ever, so it is asked no more;
  *                 too-often: it is asked more rarely from now on. Release 0.2.0 does not say it
  *   capabilities HEX all HEX    what this node has that release 0.1 lacks; what all nodes of the cluster have, now that all are linked (if the disk is ok)
+ *   formats finalized 0|1       (if the disk is ok; since release 0.12)
  *   peer N link 0|1 heard_ms N raft_id HEX role voter|standby|none match_index N release A.B.C|0.1|-
  *                 behind_ms N|- (in the same line; one for each other node, if the disk is ok)
  *                 heard_ms 4294967295: never. release -: it is not linked. behind_ms (not said by

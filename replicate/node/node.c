@@ -60,7 +60,9 @@ static void own_hello(void *context, unsigned peer, struct peers_hello *hello)
     } else {
         group_own_hello(node->group, peer, hello);
     }
-    hello->flags |= release_hello_flags(&node->release);
+    struct release_hello release = node->release;
+    release.capabilities |= node_finalized(node) ? (uint32_t)CAPABILITY_FINALIZED : 0;
+    hello->flags |= release_hello_flags(&release);
 }
 
 static enum status accept_hello(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello, enum peers_reason *reason)
@@ -74,7 +76,12 @@ static enum status accept_hello(void *context, unsigned peer, unsigned lane, con
         *reason = PEERS_REASON_NOT_NOW;
         return STATUS_REFUSED;
     }
-    return group_accept_hello(node->group, peer, hello, reason);
+    const enum status status = group_accept_hello(node->group, peer, hello, reason);
+    if (status == STATUS_OK && !node_finalize_accepts(node, hello)) {
+        *reason = PEERS_REASON_NOT_NOW;
+        return STATUS_REFUSED;
+    }
+    return status;
 }
 
 static void peer_up(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello)

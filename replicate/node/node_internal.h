@@ -17,6 +17,7 @@
 #include "replicate/node/node_conditions.h"
 #include "replicate/node/node_disk_retry.h"
 #include "replicate/node/node_features.h"
+#include "replicate/node/node_finalize.h"
 #include "replicate/node/node_health.h"
 #include "replicate/node/node_links.h"
 #include "replicate/node/node_paging.h"

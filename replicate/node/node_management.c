@@ -306,6 +306,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
     }
     if (part) {
         node_say(answer, "capabilities %lx all %lx", (unsigned long)node->release.capabilities, (unsigned long)node_capabilities(node));
+        node_say(answer, "formats finalized %d", node_finalized(node));
         say_behind(node, answer, &group);
         say_time(node, answer);
         say_peers(node, answer);
@@ -668,6 +669,8 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
     } else if (strcmp(text, "accept-features") == 0 && part) {
         node_features_accept(node);
         node_say(&answer, "ok");
+    } else if (strcmp(text, "finalize") == 0 && part) {
+        node_finalize_command(node, &answer);
     } else if (strcmp(text, "grow") == 0 && part) {
         command_grow(node, &answer);
     } else if (strcmp(text, "scrub") == 0 && part) {

@@ -123,7 +123,7 @@ static bool geometry_valid(const struct store *store, const struct disk_superblo
            superblock->log_bytes == disk_log_bytes(bytes) && superblock->store_offset == disk_store_offset(bytes) &&
            superblock->store_slots == disk_store_slots(bytes) && superblock->store_slots <= store->slots_max &&
            superblock->member_count <= DISK_MEMBERS_MAX && (superblock->map_levels == 0 || superblock->map_levels == map_levels_for(superblock->world_pages_max)) &&
-           (superblock->version == DISK_VERSION || superblock->epoch != 0) && superblock->incarnation >= 1 && superblock->incarnation < 1ull << 56;
+           (!disk_has_table(superblock) || superblock->epoch != 0) && superblock->incarnation >= 1 && superblock->incarnation < 1ull << 56;
 }
 
 static bool all_zero(const uint8_t *bytes, size_t count)
@@ -302,10 +302,9 @@ enum status store_open(struct store *store, enum store_disk *disk, char reason[R
     return STATUS_OK;
 }
 
-/* `superblock`, not sealed yet, becomes the disk's only one. */
-static enum status begin_anew(struct store *store, struct disk_superblock *superblock)
+/* Complete `superblock`, and write it to both blocks. */
+static enum status write_superblocks(struct store *store, struct disk_superblock *superblock)
 {
-    superblock->sequence = store->sequence_seen + SEQUENCE_STEP;
     seal_superblock(store->config.keys, superblock);
     uint8_t *block = store->control_buffer + STORE_BLOCK_BYTES;
     memset(block, 0, STORE_BLOCK_BYTES);
@@ -318,6 +317,34 @@ static enum status begin_anew(struct store *store, struct disk_superblock *super
             return STATUS_IO_ERROR;
         }
     }
+    return STATUS_OK;
+}
+
+enum status store_finalize(struct store *store)
+{
+    if (store->failed || store->phase >= PHASE_SUPERBLOCK) {
+        return store->failed ? STATUS_IO_ERROR : STATUS_BUSY;
+    }
+    /* The sequence stays, as it locates the copies. After a power failure either version is right,
+     * and store_open makes both blocks equal. */
+    struct disk_superblock superblock = store->superblock;
+    superblock.version = disk_version(true, disk_has_table(&superblock));
+    store->failed = write_superblocks(store, &superblock) != STATUS_OK;
+    if (store->failed) {
+        return STATUS_IO_ERROR;
+    }
+    store->superblock = superblock;
+    return STATUS_OK;
+}
+
+/* `superblock`, not sealed yet, becomes the disk's only one. */
+static enum status begin_anew(struct store *store, struct disk_superblock *superblock)
+{
+    superblock->sequence = store->sequence_seen + SEQUENCE_STEP;
+    if (write_superblocks(store, superblock) != STATUS_OK) {
+        return STATUS_IO_ERROR;
+    }
+    uint8_t *block = store->control_buffer + STORE_BLOCK_BYTES;
     /* Last, so that no older incarnation is ever found without its votes. What they say of it is not needed any more, and slots that
      * cannot be read would keep the new one from starting. */
     memset(block, 0, STORE_BLOCK_BYTES);

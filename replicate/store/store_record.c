@@ -96,7 +96,7 @@ enum status record_load(struct store *store, char reason[REASON_BYTES_MAX])
     }
     status = superblock->epoch == 0 ? check_size(store, false, reason)
                                     : take_record(store, status, reason);
-    if (status == STATUS_OK && superblock->version == DISK_VERSION_TABLE) {
+    if (status == STATUS_OK && disk_has_table(superblock)) {
         struct rows *rows = &store->past.rows;
         memcpy(rows->blocks, store->scratch + TABLE_REFERENCES_OFFSET, sizeof rows->blocks);
         status = table_load(store, reason);

@@ -64,6 +64,17 @@ bool kernel_named_pages(void)
     return named == NULL || !kernel_lacks_paging(named);
 }
 
+bool kernel_lacks_finalize(const char *kernel)
+{
+    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "formats finalized ");
+}
+
+bool kernel_named_can_finalize(void)
+{
+    const char *named = getenv("EIDOLON_KERNEL");
+    return named == NULL || !kernel_lacks_finalize(named);
+}
+
 /* Nodes share the file of their kernel: then there is nothing to read. */
 bool kernel_same(const char *one, const char *other)
 {

@@ -41,6 +41,11 @@ MUST_CHECK bool kernel_lacks_paging(const char *kernel);
 /* False: EIDOLON_KERNEL names such a kernel. */
 MUST_CHECK bool kernel_named_pages(void);
 
+/* Is it a kernel of ours that refuses a finalized disk, as up to release 0.11? */
+MUST_CHECK bool kernel_lacks_finalize(const char *kernel);
+/* False: EIDOLON_KERNEL names such a kernel. */
+MUST_CHECK bool kernel_named_can_finalize(void);
+
 /* Do both files exist, with identical content? */
 MUST_CHECK bool kernel_same(const char *one, const char *other);
 

@@ -140,6 +140,9 @@ static void parse_line(struct node_status *node, const char *line)
         get_word(line, "incarnation", node->incarnation);
         node->boot = get_number(line, "boot");
         node->uptime_ms = get_number(line, "uptime_ms");
+    } else if (strncmp(line, "formats ", 8) == 0) {
+        node->can_finalize = true;
+        node->is_finalized = get_number(line, "finalized") == 1;
     } else if (strncmp(line, "throttled ", 10) == 0) {
         node->health.throttled_pid = get_number(line, "pid");
         get_word(line, "name", node->health.throttled);
@@ -366,6 +369,29 @@ static void find_older_joiner(const struct cluster *cluster, struct cluster_stat
     }
 }
 
+bool status_is_finalized(const struct cluster *cluster, const struct cluster_status *status)
+{
+    bool is_finalized = false;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        is_finalized |= status->nodes[node].is_finalized;
+    }
+    return is_finalized;
+}
+
+/* An older node with a usable disk only seems to be cut off. */
+static void find_excluded(const struct cluster *cluster, struct cluster_status *status)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        struct node_status *about = &status->nodes[node];
+        if (about->answered && strcmp(about->disk_state, "ok") == 0 && !about->can_finalize &&
+            status_is_finalized(cluster, status)) {
+            about->need = NEED_UPGRADE;
+            text_copy(about->reason, sizeof about->reason,
+                      "it cannot join, as the cluster is finalized and its release is before 0.12");
+        }
+    }
+}
+
 void status_collect(const struct cluster *cluster, struct cluster_status *status)
 {
     memset(status, 0, sizeof *status);
@@ -381,6 +407,7 @@ void status_collect(const struct cluster *cluster, struct cluster_status *status
     }
     status_judge(cluster, status);
     find_older_joiner(cluster, status);
+    find_excluded(cluster, status);
 }
 
 enum outcome status_require_world(const struct cluster *cluster, const struct cluster_status *status, const char *what)

@@ -36,7 +36,7 @@ enum node_need {
     NEED_PROCESSOR,    /* its own cannot run what this cluster's world runs */
     NEED_FEATURES,     /* its processor lacks some that the world has seen; it stores and votes */
     NEED_RELEASE,      /* another release wrote its disk, which is whole */
-    NEED_UPGRADE,      /* it cannot join: its release knows no moments, and the others have some */
+    NEED_UPGRADE,      /* it cannot join: its release lacks a format that the others use */
     NEED_OWN_DISK,     /* the disk is another one, or cut short */
     NEED_REPAIR,       /* the disk is damaged */
     NEED_WORLD,        /* the disk of a cluster's only node is blank */
@@ -85,6 +85,7 @@ struct node_status {
     char absence[STATUS_REASON_BYTES];       /* why there is no QEMU, or no answer */
     bool answered;                           /* its management port did; what follows is then set */
     char release[STATUS_WORD_BYTES];
+    bool can_finalize, is_finalized;         /* include/management.h, `formats` */
     char reason[STATUS_REASON_BYTES];        /* why it is not well; empty if it is */
     char lacks[STATUS_WORD_BYTES];           /* include/management.h, `processor`; empty: nothing, or an older release */
     char missing_features[STATUS_REASON_BYTES]; /* the same, `features` */
@@ -188,6 +189,9 @@ bool status_lacks_features(const struct cluster *cluster, const struct cluster_s
 
 /* Does the world wait, because another machine has its address? */
 bool status_lacks_address(const struct cluster_status *status);
+
+/* Does any node report that it is finalized? */
+bool status_is_finalized(const struct cluster *cluster, const struct cluster_status *status);
 
 /* Does the cluster wait for a world of an earlier release's kind, which its nodes cannot bear? */
 static inline bool status_needs_new_world(const struct cluster *cluster,

@@ -313,6 +313,7 @@ static void first_block(const struct cluster *cluster, const struct cluster_secr
 {
     struct disk_superblock superblock = disk_superblock_first((uint64_t)cluster->disk_mib << 20, (uint64_t)cluster->world_memory_mib << 20, node,
                                                               secrets->incarnations, cluster->nodes);
+    superblock.version = disk_version(secrets->is_finalized, false);
     struct seal_keys keys;
     seal_keys_derive(&keys, secrets->sealing_key, cluster->id);
     seal_superblock(&keys, &superblock);

@@ -17,6 +17,7 @@
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/history/releases.h"
+#include "cluster-sim/command/verbs/upgrade_finalize.h"
 #include "cluster-sim/command/verbs/upgrade_world.h"
 #include "include/release.h"
 
@@ -24,6 +25,10 @@ static const struct command_option to_option = {
     "--to", "KERNEL",
     .help = "another kernel; DIR/kernel.before is the one from before the last upgrade",
     .fallback = "this command's kernel"};
+static const struct command_option finalize_option = {
+    "--finalize", .help =
+                      "after an upgrade: use the faster formats of release 0.12, which rules out a "
+                      "downgrade to an older release"};
 
 #define KERNEL_NEXT "kernel.next"
 #define KERNEL_BEFORE "kernel.before"
@@ -88,6 +93,11 @@ static bool fits(const struct cluster *cluster, const char *kernel, char reason[
     return sizes_fit_unpaged(cluster, reason) || !kernel_lacks_paging(kernel);
 }
 
+static bool is_ruled_out(const struct cluster *cluster, const char *kernel)
+{
+    return status_is_finalized(cluster, &status) && kernel_lacks_finalize(kernel);
+}
+
 /* Keep what the nodes run that do not have the new kernel yet: the way back. */
 static enum outcome keep_previous_kernel(const struct cluster *cluster)
 {
@@ -145,6 +155,7 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
     char reason[REASON_BYTES_MAX];
     if (access(previous_kernel_path(), R_OK) != 0 ||
         !fits(cluster, previous_kernel_path(), reason) ||
+        is_ruled_out(cluster, previous_kernel_path()) ||
         !releases_may_run(cluster, previous_kernel_path())) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "node %u is unhealthy under the new kernel: %s; the others keep "
@@ -184,9 +195,18 @@ static void report_done(const struct cluster *cluster, bool changed)
         return;
     }
     printf("all nodes run release %s\n", release);
-    if (access(KERNEL_BEFORE, R_OK) == 0) {
+    if (access(KERNEL_BEFORE, R_OK) == 0 && !is_ruled_out(cluster, KERNEL_BEFORE)) {
         progress("to go back: %s upgrade %s --to %s/" KERNEL_BEFORE, command_name(), cluster->shown,
                  cluster->shown);
+    }
+}
+
+static void suggest_finalize(const struct cluster *cluster)
+{
+    if (status.nodes[1].can_finalize && !status_is_finalized(cluster, &status)) {
+        progress("for faster writes, once you need no release before 0.12: "
+                 "%s upgrade %s --finalize",
+                 command_name(), cluster->shown);
     }
 }
 
@@ -213,6 +233,12 @@ static void report_old_background(const struct cluster *cluster)
 static enum outcome check_fit(const struct cluster *cluster)
 {
     char reason[REASON_BYTES_MAX];
+    if (is_ruled_out(cluster, KERNEL_NEXT)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "upgrade refused: the cluster is finalized, so releases before 0.12 "
+                            "cannot read its disks; nothing was changed; to use that release, "
+                            "restore a backup with it");
+    }
     return fits(cluster, KERNEL_NEXT, reason)
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_FAILED,
@@ -277,6 +303,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     settle_spare(cluster, outcome == OUTCOME_OK);
     if (outcome == OUTCOME_OK) {
         report_done(cluster, changed);
+        suggest_finalize(cluster);
         report_old_background(cluster);
     }
     return outcome == OUTCOME_OK && cluster->world_program == BOOT_WORLD_LINUX
@@ -303,7 +330,13 @@ enum outcome upgrade_cluster(struct cluster *cluster, const char *named)
 
 static enum outcome run_upgrade(struct cluster *cluster, const struct arguments *arguments)
 {
-    return upgrade_cluster(cluster, arguments_option(arguments, &to_option));
+    const char *named = arguments_option(arguments, &to_option);
+    if (!arguments_has(arguments, &finalize_option)) {
+        return upgrade_cluster(cluster, named);
+    }
+    return named == NULL ? upgrade_finalize(cluster)
+                         : outcome_fail(OUTCOME_USAGE, "--finalize changes no kernel: run upgrade "
+                                                       "with --to first, then with --finalize");
 }
 
 const struct command cmd_upgrade = {
@@ -313,7 +346,7 @@ const struct command cmd_upgrade = {
     .details = "Restarts one node at a time, then updates the world's code. Programs keep running "
                "and connections stay open. If it is interrupted, run it again. On hosts, install "
                "the new package there first.",
-    .options = {&to_option},
+    .options = {&to_option, &finalize_option},
     .example = "upgrade demo",
     .with = run_upgrade,
 };

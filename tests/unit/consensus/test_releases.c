@@ -134,10 +134,75 @@ static void test_an_old_node_that_joins_later_ends_the_use_and_is_a_full_member(
 static void test_a_later_release_with_unknown_bits_is_a_full_member(void **state)
 {
     (void)state;
-    restart_as(2, (struct release_hello){255, 255, 255, UINT32_MAX});
+    restart_as(2, (struct release_hello){255, 255, 255, ~(uint32_t)CAPABILITY_FINALIZED});
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     assert_true(nodes_run(nodes, TURNS, all_may_use_new));
     assert_non_null(strstr(status_of(1), "release 255.255.255 "));
+}
+
+static const char *finalize(unsigned number)
+{
+    answer[0] = '\0';
+    node_management_line(nodes->node[number].node, "finalize", 8, keep_answer, NULL);
+    return answer;
+}
+
+static bool is_finalized(unsigned number)
+{
+    return node_finalized(nodes->node[number].node);
+}
+
+static void run_until_whole(void)
+{
+    const uint64_t committed = nodes->committed;
+    nodes_run(nodes, 1000, NULL);
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    assert_true(nodes->committed > committed);
+}
+
+static void test_finalize_is_refused_with_an_absent_or_older_node(void **state)
+{
+    (void)state;
+    nodes_power_cut(&nodes->node[3]);
+    assert_true(nodes_run(nodes, TURNS, nobody_may_use_new));
+    assert_non_null(strstr(finalize(1), "error REFUSED"));
+    power_on_as(3, release_0_1);
+    run_until_whole();
+    assert_non_null(strstr(finalize(1), "error REFUSED"));
+    assert_false(is_finalized(1) || is_finalized(2) || is_finalized(3));
+}
+
+static void test_finalize_survives_a_power_failure_and_reaches_a_node_that_was_down(void **state)
+{
+    (void)state;
+    assert_true(nodes_run(nodes, TURNS, all_may_use_new));
+    assert_string_equal(finalize(1), "ok\n");
+    nodes_power_cut(&nodes->node[3]);
+    restart_as(1, release_hello_own());
+    run_until_whole();
+    assert_true(is_finalized(1) && is_finalized(2));
+    nodes_power_on(&nodes->node[3]);
+    assert_false(is_finalized(3));
+    run_until_whole();
+    assert_true(is_finalized(3));
+}
+
+static void test_a_finalized_node_has_no_link_to_an_older_one(void **state)
+{
+    (void)state;
+    assert_true(nodes_run(nodes, TURNS, all_may_use_new));
+    assert_string_equal(finalize(1), "ok\n");
+    restart_as(3, release_0_1);
+    for (unsigned turn = 0; turn < 1000; turn++) {
+        nodes_turn(nodes);
+        for (unsigned number = 1; number <= 2; number++) {
+            const struct peers *peers = nodes->node[number].node->peers;
+            assert_false(is_finalized(number) && (peers_is_up(peers, 3, PEERS_LANE_RAFT) ||
+                                                  peers_is_up(peers, 3, PEERS_LANE_BULK)));
+        }
+    }
+    assert_true(is_finalized(2));
+    assert_non_null(nodes_host(nodes));
 }
 
 int main(void)
@@ -148,6 +213,9 @@ int main(void)
         TEST(test_nothing_new_is_used_while_a_node_is_away),
         TEST(test_an_old_node_that_joins_later_ends_the_use_and_is_a_full_member),
         TEST(test_a_later_release_with_unknown_bits_is_a_full_member),
+        TEST(test_finalize_is_refused_with_an_absent_or_older_node),
+        TEST(test_finalize_survives_a_power_failure_and_reaches_a_node_that_was_down),
+        TEST(test_a_finalized_node_has_no_link_to_an_older_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
