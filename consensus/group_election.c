@@ -146,7 +146,9 @@ static void note_request(struct group *group, const struct raft_request_vote *re
 {
     if (request->pre_vote) {
         note_pre_vote(group, request);
-    } else if (group->election.pace == ELECTION_FOLLOWING && !request->disrupt_leader &&
+    } else if (request->disrupt_leader) {
+        timers_transferred(&group->timers, group->awake.now_ns);
+    } else if (group->election.pace == ELECTION_FOLLOWING &&
                group->raft.current_term != group->election.leader_term) {
         miss_leader(group);
     }

@@ -58,6 +58,11 @@ void timers_voted(struct timers *timers)
     timers->cold_start |= timers->learn_until_ns == 0;
 }
 
+void timers_transferred(struct timers *timers, uint64_t now_ns)
+{
+    timers->patient_until_ns = now_ns + TIMERS_TRANSFER_MS * MS_NS;
+}
+
 void timers_catching_up(struct timers *timers, uint64_t now_ns)
 {
     if (is_newcomer(timers, now_ns)) {
@@ -113,7 +118,7 @@ uint32_t timers_heartbeat_ms(const struct timers *timers, uint64_t now_ns, bool 
 
 uint32_t timers_election_ms(const struct timers *timers, uint64_t now_ns)
 {
-    if (!timers->adapts || !has_learned(timers, now_ns)) {
+    if (!timers->adapts || !has_learned(timers, now_ns) || now_ns < timers->patient_until_ns) {
         return timers->election_ms;
     }
     uint64_t beat_ms = timers_heartbeat_ms(timers, now_ns, false);

@@ -10,6 +10,8 @@
  * A node without measurements uses the configured timeout. If it has joined a running cluster, it
  * votes for another candidate after a shorter silence (timers_support_ms), since that one has
  * measured.
+ * The configured timeout also applies after a leadership transfer: the new leader is known to be
+ * alive, and may stall while it warms up.
  * While the log is idle, the configured interval applies, so that nodes can sleep. Each node
  * detects that itself; followers do so first, to avoid false timeouts.
  * Timers that the user has set do not adapt (boot_config_adapts).
@@ -43,6 +45,8 @@ enum {
     TIMERS_LEARN_MS = 3000,
     /* The same after joining a running cluster; also a new leader's warm-up time. */
     TIMERS_SETTLE_MS = 1000,
+    /* The target of a transfer may first have to apply its log, and then runs cold code. */
+    TIMERS_TRANSFER_MS = 5000,
 };
 
 /* The longest heartbeat delay. It decays from `at_ns` on. */
@@ -58,6 +62,7 @@ struct timers {
     uint64_t heard_ns;                  /* last contact with the leader; 0: none, or it changed */
     uint64_t worked_ns;                 /* time of the last log entry */
     uint64_t settled_ns;                /* the leader has warmed up */
+    uint64_t patient_until_ns;          /* after a transfer */
     struct timers_peak recent, lasting;
     uint64_t silence_ns, silence_at_ns; /* the silence that deposed a leader; 0: none */
 };
@@ -65,6 +70,8 @@ struct timers {
 void timers_start(struct timers *timers, const struct boot_config *boot);
 /* This node has voted for another. */
 void timers_voted(struct timers *timers);
+/* The leadership is being transferred to another node. */
+void timers_transferred(struct timers *timers, uint64_t now_ns);
 /* This node is far behind. If it has just joined, the delays so far were its own: start over. */
 void timers_catching_up(struct timers *timers, uint64_t now_ns);
 /* Record that a log entry was appended. */

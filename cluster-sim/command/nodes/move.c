@@ -128,14 +128,16 @@ static enum outcome move(const struct cluster *cluster, unsigned node, bool acce
         const unsigned from = status.host;
         TRY(request_move(cluster, node));
         TRY(await_end(cluster, from, node));
-        if (accepts_any && third_node_won(from, node)) {
+        const bool was_lost = move_is(from, "done") && status.host != node;
+        const bool went_astray = was_lost || third_node_won(from, node);
+        if (accepts_any && went_astray && status.host != from) {
             return report_end(cluster, from, status.host);
         }
-        if (!third_node_won(from, node) || attempt == ATTEMPTS_MAX) {
+        if (!went_astray || attempt == ATTEMPTS_MAX || !status.nodes[node].answered) {
             return report_end(cluster, from, node);
         }
-        progress("node %u won the election instead of node %u; the move continues from there",
-                 status.host, node);
+        progress("node %u %s node %u; the move continues from there", status.host,
+                 was_lost ? "took over at once from" : "won the election instead of", node);
     }
 }
 

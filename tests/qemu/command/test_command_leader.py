@@ -72,6 +72,11 @@ class Move(fakes.FakeTestCase):
         self.assertIn("node 3 won the election instead of node 2", result.stderr)
         self.assertEqual(result.stdout, "moved from node 3 to node 2, stopped for 7.0 ms\n")
 
+    def test_it_continues_after_a_failover_from_the_target(self):
+        result = self.move_with((3, DONE), (2, DONE))
+        self.assertExit(result, OK)
+        self.assertIn("node 3 took over at once from node 2", result.stderr)
+
     def test_it_gives_up_after_three_attempts_and_names_the_leader(self):
         result = self.move_with((3, LOST), (1, LOST), (3, LOST))
         self.assertExit(result, FAILED, "the world is now on node 3", "another node won")

@@ -47,6 +47,17 @@ static void test_timers_hold_as_configured_until_something_was_learned(void **st
     assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
+static void test_timers_give_the_target_of_a_transfer_the_configured_time(void **state)
+{
+    (void)state;
+    beat_for(TIMERS_LEARN_MS, TIMERS_HEARTBEAT_MS);
+    timers_transferred(&timers, now);
+    beat_for(TIMERS_TRANSFER_MS - 100, TIMERS_HEARTBEAT_MS);
+    assert_int_equal(timers_election_ms(&timers, now), BOOT_CONFIG_ELECTION_TIMEOUT_MS);
+    beat_for(200, TIMERS_HEARTBEAT_MS);
+    assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
+}
+
 static void test_timers_a_late_beat_is_remembered_for_long(void **state)
 {
     (void)state;
@@ -169,6 +180,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, NULL)
     const struct CMUnitTest tests[] = {
         TEST(test_timers_hold_as_configured_until_something_was_learned),
+        TEST(test_timers_give_the_target_of_a_transfer_the_configured_time),
         TEST(test_timers_a_late_beat_is_remembered_for_long),
         TEST(test_timers_a_newcomer_supports_others_before_it_would_stand),
         TEST(test_timers_delays_of_a_newcomer_that_catches_up_do_not_count),
