@@ -38,6 +38,9 @@ enum {
     /* pages its world: understands outlines, repairs and lists of warm pages, and has room for
      * worlds of any size */
     CAPABILITY_PAGING = 1u << 7,
+    /* has the memory and the log for deltas of EPOCH_PAGES_LARGE, and of EPOCH_PAGES_WIDE pages */
+    CAPABILITY_LARGE_EPOCHS = 1u << 24,
+    CAPABILITY_WIDE_EPOCHS = 1u << 25,
     CAPABILITY_FEATURES = 1u << 12,    /* understands NODE_MESSAGE_FEATURES, and sends it */
     CAPABILITY_LINK_REPORTS = 1u << 8, /* sends and echoes NODE_MESSAGE_LINK_REPORT */
     CAPABILITY_WALL_STATE = 1u << 16,  /* understands `wall_state` in a clock note */

@@ -12,6 +12,10 @@
 /* Returns the size of all deltas so far, in KiB. It jumps at a resume. Came with the call above. */
 #define ABI_CALL_DELTA_KIB 29
 
+/* A uint64_t that the world writes: until that time of its clock, epochs must stay small, because
+ * something waits for each. 0, as in worlds before release 0.12: always. */
+#define ABI_SMALL_EPOCHS_ADDRESS (ABI_RING_STATE_ADDRESS + 0xc00)
+
 #define ABI_BACKLOG_FAULTS_MASK 0xffffu
 #define ABI_BACKLOG_IN_FLIGHT_MASK 0xfu
 

@@ -127,6 +127,13 @@ struct machine {
     void (*page_remove)(void *context, uint32_t page);
     /* What the world may do with the present page from now on. Taking a right away takes effect before the world runs again after pages_flush. */
     void (*page_protect)(void *context, uint32_t page, enum page_rights rights);
+    /* Reads and clears the dirty bits of a writable page. False: the world has not written to it
+     * since the last call, provided that pages_flush followed that, and no page_protect did. True
+     * may be a false alarm. NULL: the machine cannot tell. */
+    bool (*page_take_dirty)(void *context, uint32_t page);
+    /* Lends one of the frames_max frames, with any content; NULL if none is free. Both may be NULL. */
+    uint8_t *(*frame_lend)(void *context);
+    void (*frame_return)(void *context, uint8_t *frame);
     /* What was taken away since the last call is gone before the world runs again; the caller's own accesses are not affected. */
     void (*pages_flush)(void *context);
 

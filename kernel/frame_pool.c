@@ -43,6 +43,11 @@ static uint32_t *chain_of(const struct frame_pool *pool, uint32_t page)
     return &pool->chains[(page + shift) & ((1u << pool->chain_bits) - 1)];
 }
 
+static bool is_hashed(const struct frame_pool *pool, uint32_t page)
+{
+    return page >= pool->hashed_first && page != FRAME_LENT;
+}
+
 uint32_t frame_pool_take(struct frame_pool *pool, uint32_t page)
 {
     uint32_t frame;
@@ -55,7 +60,7 @@ uint32_t frame_pool_take(struct frame_pool *pool, uint32_t page)
         return FRAME_NONE;
     }
     pool->uses[frame].page = page;
-    if (page >= pool->hashed_first) {
+    if (is_hashed(pool, page)) {
         uint32_t *chain = chain_of(pool, page);
         pool->uses[frame].next = *chain;
         *chain = frame + 1;
@@ -77,7 +82,7 @@ void frame_pool_release(struct frame_pool *pool, uint32_t frame)
 {
     struct frame_use *use = &pool->uses[frame];
     CHECK(use->page != FRAME_NONE);
-    if (use->page >= pool->hashed_first) {
+    if (is_hashed(pool, use->page)) {
         *link_to(pool, use->page) = use->next;
     }
     *use = (struct frame_use){.page = FRAME_NONE, .next = pool->free};

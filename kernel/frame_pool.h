@@ -12,6 +12,7 @@
 #include "kernel/limits.h"
 
 #define FRAME_NONE UINT32_MAX
+#define FRAME_LENT (UINT32_MAX - 1) /* in place of a page: the kernel uses the frame */
 
 struct frame_use {
     uint32_t page; /* FRAME_NONE: the frame is free */

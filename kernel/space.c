@@ -374,7 +374,7 @@ void space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
     if ((old & ENTRY_ADDRESS) != physical) {
         note_shown(spaces, view, address, frame, physical);
     }
-    *entry = now;
+    *entry = now | (write ? ENTRY_DIRTY : 0); /* it may replace one that was written through */
     /* Granting write access needs no invalidation, as the processor rereads the entry on a denied
      * write. Invalidating would cost an emulator some of its translations. */
     bool misleads = (old & ENTRY_PRESENT) != 0 && (old | ENTRY_WRITABLE) != now;
@@ -452,25 +452,54 @@ void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64
     }
 }
 
+/* NULL: the record's mapping is gone, or read-only. */
+static volatile uint64_t *writable_entry(struct spaces *spaces, const struct record *record)
+{
+    volatile uint64_t *entry = entry_of(spaces, record->table, record->address);
+    const bool holds =
+        spaces->spaces[record->space].life == record->life &&
+        (*entry & (ENTRY_ADDRESS | ENTRY_WRITABLE)) == (record->physical | ENTRY_WRITABLE);
+    return holds ? entry : NULL;
+}
+
+static void remove_record(struct spaces *spaces, uint32_t *link)
+{
+    const uint32_t at = *link;
+    *link = spaces->records[at].next;
+    spaces->records[at].next = spaces->free_record;
+    spaces->free_record = at;
+    spaces->free_records++;
+}
+
 void spaces_protect(struct spaces *spaces, uint32_t frame)
 {
-    uint32_t at = spaces->record_of[frame];
-    while (at != NONE) {
-        struct record *record = &spaces->records[at];
-        const struct space *space = &spaces->spaces[record->space];
-        volatile uint64_t *entry = entry_of(spaces, record->table, record->address);
-        if (space->life == record->life && (*entry & ENTRY_WRITABLE) != 0 &&
-            (*entry & ENTRY_ADDRESS) == record->physical) {
+    for (uint32_t *link = &spaces->record_of[frame]; *link != NONE; remove_record(spaces, link)) {
+        const struct record *record = &spaces->records[*link];
+        volatile uint64_t *entry = writable_entry(spaces, record);
+        if (entry != NULL) {
             *entry &= ~ENTRY_WRITABLE;
-            note_stale(spaces, space, record->address);
+            note_stale(spaces, &spaces->spaces[record->space], record->address);
         }
-        uint32_t next = record->next;
-        record->next = spaces->free_record;
-        spaces->free_record = at;
-        spaces->free_records++;
-        at = next;
     }
-    spaces->record_of[frame] = NONE;
+}
+
+bool spaces_take_dirty(struct spaces *spaces, uint32_t frame)
+{
+    bool is_dirty = false;
+    for (uint32_t *link = &spaces->record_of[frame]; *link != NONE;) {
+        volatile uint64_t *entry = writable_entry(spaces, &spaces->records[*link]);
+        if (entry == NULL) {
+            is_dirty = true; /* its bit is lost */
+            remove_record(spaces, link);
+            continue;
+        }
+        if ((*entry & ENTRY_DIRTY) != 0) {
+            *entry &= ~ENTRY_DIRTY;
+            is_dirty = true;
+        }
+        link = &spaces->records[*link].next;
+    }
+    return is_dirty;
 }
 
 /* --- Eviction --- */

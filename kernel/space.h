@@ -93,6 +93,9 @@ bool spaces_have_room(const struct spaces *spaces);
 void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64_t bytes);
 /* Write-protect all mappings of `frame`. O(writable mappings). */
 void spaces_protect(struct spaces *spaces, uint32_t frame);
+/* Reads and clears the dirty bits of the writable mappings of `frame`. One that has come or gone
+ * since the last call counts as written. The caller flushes the TLB. O(those mappings). */
+bool spaces_take_dirty(struct spaces *spaces, uint32_t frame);
 /* Unmap `frame`, which may be reused at once. O(1) if it has one mapping. All other frames share
  * one pass over the tables, when a space is next entered or looked up. */
 void spaces_remove(struct spaces *spaces, uint32_t frame);

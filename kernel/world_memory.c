@@ -20,7 +20,7 @@ static_assert(ABI_PAGE_BYTES == PAGE_BYTES, "one page size");
 
 /* A resident page's frame and rights are recorded in the format of a table entry. For a page with a
  * fixed table that is the processor's entry. For another it is in `records`, and a cached table has
- * a copy or zero. */
+ * a copy or zero. In such a record, ENTRY_DIRTY means that a copy may have been written through. */
 static struct world_memory {
     struct own_tables tables;
     uint64_t *records; /* by frame */
@@ -228,6 +228,52 @@ void world_memory_page_protect(void *context, uint32_t page, enum page_rights ri
     set_record(page, record, kept | entry_rights[rights]);
 }
 
+static bool take_own_dirty(uint32_t page, volatile uint64_t *record)
+{
+    volatile uint64_t *entry = is_fixed(page) ? NULL : own_tables_find(&memory.tables, page);
+    if (entry != NULL && *entry != 0) {
+        *record |= ENTRY_DIRTY; /* the table may be dropped before the next call */
+    } else {
+        entry = record;
+    }
+    const uint64_t old = *entry;
+    *entry = old & ~ENTRY_DIRTY;
+    return (old & ENTRY_DIRTY) != 0;
+}
+
+bool world_memory_page_take_dirty(void *context, uint32_t page)
+{
+    (void)context;
+    volatile uint64_t *record = record_of(page);
+    CHECK((*record & ENTRY_WRITABLE) != 0);
+    stale_add_all(&memory.stale); /* a TLB entry remembers that the bit was set */
+    const bool by_program =
+        spaces_take_dirty(memory.spaces, frame_of_entry(memory.pool.pieces, *record));
+    return take_own_dirty(page, record) || by_program;
+}
+
+uint8_t *world_memory_frame_lend(void *context)
+{
+    (void)context;
+    const uint32_t frame = frame_pool_take(&memory.pool, FRAME_LENT);
+    return frame != FRAME_NONE ? memory_direct(frame_physical(memory.pool.pieces, frame)) : NULL;
+}
+
+void world_memory_frame_return(void *context, uint8_t *frame)
+{
+    (void)context;
+    frame_pool_release(&memory.pool, frame_of_entry(memory.pool.pieces, memory_physical(frame)));
+}
+
+static uint64_t copy_record(uint32_t page)
+{
+    volatile uint64_t *record = record_of(page);
+    if ((*record & ENTRY_WRITABLE) != 0) {
+        *record |= ENTRY_DIRTY;
+    }
+    return *record;
+}
+
 bool world_memory_refill(uint32_t page)
 {
     if (is_fixed(page) || (*record_of(page) & ENTRY_PRESENT) == 0) {
@@ -241,7 +287,7 @@ bool world_memory_refill(uint32_t page)
     const uint32_t first = page - page % REFILL_PAGES;
     copy -= page - first;
     for (uint32_t at = 0; at < REFILL_PAGES && first + at < memory.pages_max; at++) {
-        copy[at] = copy[at] != 0 ? copy[at] : *record_of(first + at);
+        copy[at] = copy[at] != 0 ? copy[at] : copy_record(first + at);
     }
     return true;
 }
@@ -278,7 +324,7 @@ void world_memory_pages_sweep(void *context,
         bool is_used = false;
         if (is_fixed(page)) {
             is_used = take_accessed(&memory.tables.fixed[page]);
-        } else if (page != FRAME_NONE) {
+        } else if (page < FRAME_LENT) {
             is_used = take_accessed(&memory.records[frame]);
             is_used |= take_accessed(own_tables_find(&memory.tables, page));
         }

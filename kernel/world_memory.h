@@ -30,6 +30,9 @@ uint8_t *world_memory_page_frame(void *context, uint32_t page);
 enum status world_memory_page_add(void *context, uint32_t page) MUST_CHECK;
 void world_memory_page_remove(void *context, uint32_t page);
 void world_memory_page_protect(void *context, uint32_t page, enum page_rights rights);
+bool world_memory_page_take_dirty(void *context, uint32_t page);
+uint8_t *world_memory_frame_lend(void *context);
+void world_memory_frame_return(void *context, uint8_t *frame);
 void world_memory_pages_flush(void *context);
 
 /* What the processor knows of programs' tables is void: the world's memory was changed by others

@@ -8,20 +8,43 @@
 #include "include/disk_format.h"
 #include "include/machine.h"
 
+/* The largest delta of so many pages: each raw with its header, and the world record. */
+#define DELTA_BYTES_FOR(pages) ((pages) * (REPLICATE_PAGE_BYTES + 16) + DELTA_HEADER_BYTES_MAX)
+
 enum {
     REPLICATE_PAGE_BYTES = 4096,
-    /* Pages that one epoch may change: bounds the freeze, the delta and the undo record. 1,024 pages are 4 MiB. */
+    /* Pages that an epoch may change unless it grows (replicate/world/epoch_size.h). Every release
+     * applies so many, in one step. */
     DIRTY_PAGES_MAX = 1024,
-    /* Kept copies of pages as last captured: the open epoch and the frozen one in full, and as many again for pages that are
-     * written often. */
-    SHADOW_PAGES_MAX = 3 * DIRTY_PAGES_MAX,
-    /* Closed epochs that are captured or on their way to commit. Past it the world waits. */
-    EPOCHS_IN_FLIGHT_MAX = 4,
-    /* A delta before sealing: each page raw with its header, and the header with the world record. */
+    /* A large epoch fits the smallest node's pool. A wide one needs 16 MiB more of buffers, which
+     * only a node with EPOCH_WIDE_FRAMES_MIN frames reserves. */
+    EPOCH_PAGES_LARGE = 6144,
+    EPOCH_PAGES_WIDE = 10240,
+    EPOCH_WIDE_FRAMES_MIN = 384 * 256,
+    /* An epoch grows by so many pages at a time, */
+    EPOCH_STEP_PAGES = DIRTY_PAGES_MAX / 2,
+    /* ... while its delta seems smaller than this, since the next reply will wait for it: with no
+     * epoch in flight, and behind others. */
+    EPOCH_BYTES_ALONE = 4 << 20,
+    EPOCH_BYTES_BEHIND = 3 << 19,
+    /* That estimate compares one cache line in each of so many pages, in 0.1 ms under emulation. */
+    EPOCH_SAMPLES = 128,
+    EPOCH_SAMPLE_MS = 20,
+    /* Shadows that are reserved at boot. The last DIRTY_PAGES_MAX are used only if the pool lends
+     * no frame. It lends up to this share of its frames. */
+    SHADOW_PAGES_OWN = 1536,
+    SHADOW_POOL_SHARE = 3,
+    /* With fewer left, no epoch grows and no page stays hot. */
+    SHADOW_PAGES_SPARE = 768,
+    /* Closed epochs that are captured or on their way to commit. Past it the world waits. There is
+     * one more for each EPOCH_PATH_MS of the round trip to a majority. */
+    EPOCHS_IN_FLIGHT_NEAR = 4,
+    EPOCHS_IN_FLIGHT_MAX = 8,
+    EPOCH_PATH_MS = 7,
+    /* Pages that all of them together may have changed. */
+    UNDO_PAGES_MAX = 16384,
     DELTA_HEADER_BYTES_MAX = 4096,
-    DELTA_BYTES_MAX = DIRTY_PAGES_MAX * (REPLICATE_PAGE_BYTES + 16) + DELTA_HEADER_BYTES_MAX,
-    /* Old bytes of one captured epoch, with a header for each run. */
-    UNDO_BYTES_MAX = DIRTY_PAGES_MAX * (REPLICATE_PAGE_BYTES + 16),
+    DELTA_BYTES_MAX = DELTA_BYTES_FOR(EPOCH_PAGES_WIDE),
     /* One part of a delta, before sealing: 64 KiB take 0.6 ms to seal under software emulation, which bounds the handler. */
     DELTA_PART_BYTES_MAX = 64 * 1024,
     DELTA_PARTS_MAX = (DELTA_BYTES_MAX + DELTA_PART_BYTES_MAX - 1) / DELTA_PART_BYTES_MAX,
@@ -30,16 +53,17 @@ enum {
     /* ... of a world of programs, whose epochs have many: each turn between two steps costs an
      * interrupt, and the emulator's translations. */
     CAPTURE_STEP_PAGES_PROGRAMS = 256,
-    /* A page that has changed within so many epochs is busy: comparing it so often in vain costs
-     * what one fault does. So many stay writable at a freeze, which takes 4 us longer for each. */
-    BUSY_EPOCHS = 2,
-    BUSY_PAGES_MAX = 384,
-    /* ... if the epoch was no longer than this: in longer ones faults do not count. */
-    BUSY_EPOCH_MS = 80,
-    /* A page that faults right after it was protected stays busy for so many epochs, changed or not:
-     * locks and reference counts end as they began. Only in epochs of at most so many pages. */
-    BUSY_LEASE_EPOCHS = 16,
-    BUSY_LEASE_PAGES_MAX = 2 * BUSY_PAGES_MAX / 3,
+    /* A hot page stays writable until it was not written for so many epochs: reading its dirty bits
+     * so often costs about one fault. Only after two epochs in a row that were no longer than this:
+     * in longer ones faults do not count. */
+    HOT_EPOCHS = 32,
+    HOT_EPOCH_MS = 250,
+    /* Hot pages that one epoch has written. Further ones fault, which shows a heavy writer. */
+    HOT_WRITTEN_MAX = 3072,
+    /* The same bounds while epochs must stay small. */
+    HOT_EPOCHS_SMALL = 4,
+    HOT_EPOCH_MS_SMALL = 80,
+    HOT_PAGES_SMALL = 384,
     /* Zero pages that become writable after one that faults. The Linux layer maps 16 at a time. */
     WRITE_AHEAD_PAGES = 15,
     /* Pages that may differ from the checkpoint, discarded ones included: one checkpoint's most. */
@@ -52,7 +76,7 @@ enum {
     FIXED_PAGES = 264,
     /* With fewer frames a node takes no part. With so many it follows leaders that have no more. */
     POOL_FRAMES_MIN = FIXED_PAGES + 3 * ACCESS_PAGES_MAX,
-    /* With so many, any epoch and any call has room. */
+    /* With so many, an epoch of DIRTY_PAGES_MAX and any call has room. */
     POOL_FRAMES_ENOUGH = 1536,
     /* Runs of pages that are being read for a world: for its misses, and ahead of them. */
     WORLD_MISSES_MAX = 64,
@@ -242,11 +266,11 @@ static inline uint64_t replicate_step_ns(uint64_t began_ns, uint64_t ended_ns)
     return took_ns < longest_ns ? took_ns : longest_ns;
 }
 
-static_assert(SHADOW_PAGES_MAX >= 2 * DIRTY_PAGES_MAX, "open and frozen epoch have shadows at the same time");
-static_assert(BUSY_PAGES_MAX < DIRTY_PAGES_MAX / 2 - DIRTY_PAGES_RESERVE, "room for others");
+static_assert(SHADOW_PAGES_OWN > DIRTY_PAGES_MAX + DIRTY_PAGES_RESERVE, "one epoch needs no loan");
+static_assert(UNDO_PAGES_MAX >= EPOCH_PAGES_WIDE + DIRTY_PAGES_RESERVE, "any epoch can be undone");
+static_assert(HOT_PAGES_SMALL < EPOCH_STEP_PAGES - DIRTY_PAGES_RESERVE, "room for others");
 static_assert(DIRTY_PAGES_RESERVE < DIRTY_PAGES_MAX / 8, "the reserve is small");
 static_assert(POOL_FRAMES_ENOUGH / 8 * 7 >= FIXED_PAGES + DIRTY_PAGES_MAX + ACCESS_PAGES_MAX,
               "an eighth of the pool is kept for reads");
-static_assert(DELTA_PARTS_MAX < 256, "part numbers fit a byte");
 
 #endif

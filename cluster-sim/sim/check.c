@@ -181,7 +181,13 @@ static void check_world(struct sim_node *node, const struct world_facts *world)
                      (unsigned long long)world->committed);
         }
     }
-    if (world->in_flight > EPOCHS_IN_FLIGHT_MAX || world->dirty_pages > DIRTY_PAGES_MAX) {
+    struct image_facts image;
+    image_facts(world_image(node->node->world), &image);
+    if (image.unseen_writes > 0 && node->flipped_life != node->life) {
+        sim_fail(sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR, "NO-TEAR node %u has lost a dirty bit", node->number);
+    }
+    if (world->in_flight > EPOCHS_IN_FLIGHT_MAX ||
+        world->dirty_pages > (sim->paging.swept_pages != 0 ? EPOCH_PAGES_WIDE : DIRTY_PAGES_MAX)) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_BOUND, "BOUND node %u: %u epochs in flight, %u dirty pages", node->number, world->in_flight,
                  world->dirty_pages);
     }

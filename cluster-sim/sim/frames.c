@@ -1,4 +1,4 @@
-/* A node's pool of frames, with the rights and the accessed bits of the world's pages. */
+/* A node's pool of frames, with the rights and the accessed and dirty bits of the world's pages. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,7 +11,7 @@ enum { WHOLE_PERCENT = 10, WHOLE_FRAMES = 8192, NO_SWEEP_PERCENT = 15 };
 struct frame {
     uint8_t bytes[SIM_PAGE_BYTES];
     uint32_t at; /* in the pool's list */
-    bool is_accessed;
+    bool is_accessed, is_dirty;
 };
 
 static uint32_t pages_of(const struct sim_node *node)
@@ -34,7 +34,7 @@ static enum status page_add(void *context, uint32_t page)
 {
     struct sim_node *node = context;
     CHECK(frame_of(node, page) == NULL);
-    if (node->pool.count == node->machine.frames_max) {
+    if (node->pool.count + node->pool.lent_count == node->machine.frames_max) {
         return STATUS_NO_MEMORY;
     }
     struct frame *frame = calloc(1, sizeof *frame);
@@ -80,6 +80,37 @@ static void page_protect(void *context, uint32_t page, enum page_rights rights)
         spaces_protect(node->spaces, page);
     }
     node->rights[page] = (uint8_t)rights;
+    frame_of(node, page)->is_dirty = false;
+}
+
+static bool page_take_dirty(void *context, uint32_t page)
+{
+    struct sim_node *node = context;
+    CHECK(node->rights[page] == PAGE_WRITE);
+    const bool by_world = frame_of(node, page)->is_dirty;
+    frame_of(node, page)->is_dirty = false;
+    node->pool.needs_flush = true;
+    return (is_in_spaces(node, page) && spaces_take_dirty(node->spaces, page)) || by_world;
+}
+
+static uint8_t *frame_lend(void *context)
+{
+    struct sim_node *node = context;
+    CHECK(node->pool.count + node->pool.lent_count < node->machine.frames_max);
+    struct frame *frame = malloc(sizeof *frame);
+    CHECK(frame != NULL);
+    frame->at = node->pool.lent_count++;
+    node->pool.lent[frame->at] = frame;
+    return (uint8_t *)frame;
+}
+
+static void frame_return(void *context, uint8_t *bytes)
+{
+    struct sim_node *node = context;
+    struct frame *frame = (void *)bytes, *last = node->pool.lent[--node->pool.lent_count];
+    last->at = frame->at;
+    node->pool.lent[last->at] = last;
+    free(frame);
 }
 
 static void pages_flush(void *context)
@@ -128,6 +159,9 @@ void sim_frames_attach(struct sim_node *node)
     machine->page_add = page_add;
     machine->page_remove = page_remove;
     machine->page_protect = page_protect;
+    machine->page_take_dirty = page_take_dirty;
+    machine->frame_lend = frame_lend;
+    machine->frame_return = frame_return;
     machine->pages_flush = pages_flush;
     machine->pages_sweep = pages_sweep;
     if (sim->paging.small_pools) {
@@ -138,19 +172,21 @@ void sim_frames_attach(struct sim_node *node)
         sim_note(sim, node->number, "has %u frames for %u pages", machine->frames_max,
                  machine->pages_max);
     }
-    node->pool = (struct sim_pool){.pages = calloc(machine->frames_max, sizeof(uint32_t))};
-    CHECK(node->pool.pages != NULL);
+    node->pool = (struct sim_pool){.pages = calloc(machine->frames_max, sizeof(uint32_t)),
+        .lent = (void **)calloc(machine->frames_max, sizeof(void *))};
+    CHECK(node->pool.pages != NULL && node->pool.lent != NULL);
 }
 
-uint8_t *sim_frame_use(struct sim_node *node, uint32_t page)
+uint8_t *sim_frame_use(struct sim_node *node, uint32_t page, bool write)
 {
     struct frame *frame = frame_of(node, page);
     CHECK(frame != NULL);
     if (node->pool.needs_flush) {
         sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR,
-                 "NO-TEAR node %u: the world runs after an eviction without a flush", node->number);
+                 "NO-TEAR node %u: the world runs with a stale TLB", node->number);
     }
     frame->is_accessed = true;
+    frame->is_dirty |= write;
     return frame->bytes;
 }
 
@@ -159,8 +195,12 @@ void sim_frames_drop(struct sim_node *node)
     while (node->pool.count > 0) {
         release(node, node->pool.pages[node->pool.count - 1]);
     }
+    while (node->pool.lent_count > 0) {
+        free(node->pool.lent[--node->pool.lent_count]);
+    }
     free(node->pool.pages);
-    node->pool.pages = NULL;
+    free((void *)node->pool.lent);
+    node->pool = (struct sim_pool){0};
 }
 
 void sim_frames_destroy(struct sim_node *node)

@@ -62,6 +62,8 @@ static const struct scenario {
     {.name = "long-log", .faults = "power,crash,slow-disk", .interval_ms = 20000, .pause_ms = 5, .plain = true},
     {.name = "paging", .faults = "all", .interval_ms = 700, .pause_ms = 600, .prepare = sim_roaming_prepare},
     {.name = "paging-moments", .faults = "all", .interval_ms = 1200, .pause_ms = 600, .moments = true, .prepare = sim_roaming_prepare},
+    {.name = "large-epochs", .faults = "cut,one-way,crash,power,disk-loss,move,aimed,slow-disk", .interval_ms = 2500, .pause_ms = 600,
+     .programs = true, .prepare = sim_sweep_prepare},
     {.name = "scattered", .faults = "none", .pause_ms = 2000, .script = sim_scattered_run, .prepare = sim_passes_prepare},
     {.name = "full", .faults = "none", .pause_ms = 2000, .script = sim_full_run, .prepare = sim_passes_prepare},
     {.name = "cold-rot", .faults = "none", .pause_ms = 2000, .script = sim_cold_rot_run, .prepare = sim_passes_prepare},

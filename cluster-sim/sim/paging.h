@@ -33,6 +33,7 @@ struct sim_paging {
     bool takes_misses; /* only the worker waits for its pages, and it reads ahead */
     bool dry_runs;     /* followers run the worker, too, and undo that */
     uint32_t frames;   /* of every pool; 0: each boot chooses */
+    uint32_t swept_pages; /* of each sweep; 0: there are none */
     /* A script's passes over `pass_pages` pages, by the value that each leaves. */
     uint32_t pass_pages, pass_count;
     enum sim_value passes[SIM_PASSES_MAX];
@@ -44,7 +45,8 @@ struct sim_paging {
 
 struct sim_pool {
     uint32_t *pages; /* that have a frame */
-    uint32_t count;
+    void **lent;     /* frames that hold shadows */
+    uint32_t count, lent_count;
     bool needs_flush;
 };
 
@@ -52,7 +54,7 @@ void sim_frames_create(struct sim_node *node);
 /* At each boot: chooses the size of the pool. */
 void sim_frames_attach(struct sim_node *node);
 /* The frame of `page`, for an access by the world. */
-uint8_t *sim_frame_use(struct sim_node *node, uint32_t page);
+uint8_t *sim_frame_use(struct sim_node *node, uint32_t page, bool write);
 void sim_frames_drop(struct sim_node *node);
 void sim_frames_destroy(struct sim_node *node);
 
@@ -75,6 +77,18 @@ bool sim_worker_step(struct sim_node *node, struct sim_worker *worker, uint64_t 
 uint32_t sim_worker_page(const struct sim *sim, uint32_t at);
 /* In a quiet cluster: the worker has finished, and the node has all that it wrote. */
 void sim_worker_check(struct sim_node *node);
+
+/* --- sweep.c: writes to thousands of pages, for large epochs and hot pages --- */
+
+/* Part of the registers. */
+struct sim_sweep {
+    uint32_t number, cursor;
+};
+
+void sim_sweep_prepare(struct sim *sim);
+bool sim_sweep_is_due(const struct sim *sim, const struct sim_sweep *sweep, uint64_t requests);
+/* False: the world has to wait. */
+bool sim_sweep_step(struct sim_node *node, struct sim_sweep *sweep);
 
 /* --- maps.c: page stores as they are on the disks; the node notices none of these reads --- */
 

@@ -158,10 +158,13 @@ static bool is_mapped(struct sim_node *node, unsigned space, uint64_t address)
 
 /* --- The processor --- */
 
-static uint64_t look_up(uint64_t tables, uint64_t address)
+static uint64_t look_up(uint64_t tables, uint64_t address, bool write)
 {
     for (unsigned shift = 39;; shift -= 9) {
-        uint64_t entry = ((const uint64_t *)tables)[address >> shift & 511];
+        uint64_t *place = &((uint64_t *)tables)[address >> shift & 511], entry = *place;
+        if (shift == 12 && write && (entry & ENTRY_WRITABLE) != 0) {
+            *place |= ENTRY_DIRTY;
+        }
         if ((entry & ENTRY_PRESENT) == 0 || shift == 12) {
             return (entry & ENTRY_PRESENT) == 0 ? 0 : entry;
         }
@@ -211,7 +214,7 @@ uint8_t *sim_space_touch(struct sim_node *node, uint64_t address, bool write)
     running = node;
     for (unsigned turn = 0; turn < TURNS_MAX; turn++) {
         struct user_registers registers = program;
-        uint64_t entry = look_up(spaces_enter(node->spaces, root_of(space)), seen);
+        uint64_t entry = look_up(spaces_enter(node->spaces, root_of(space)), seen, write);
         if (entry != 0 && (!write || (entry & ENTRY_WRITABLE) != 0)) {
             uint32_t page = (uint32_t)(((entry & ENTRY_ADDRESS) - FRAMES) / ABI_PAGE_BYTES);
             if (page != (address - ABI_WORLD_BASE) / ABI_PAGE_BYTES || node->frames[page] == NULL ||

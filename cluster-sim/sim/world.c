@@ -57,6 +57,7 @@ struct program {
     uint64_t done;           /* requests done: what the memory says, too */
     uint64_t produced;       /* what the frame of step 5 will be */
     struct sim_worker worker;
+    struct sim_sweep sweep;
 };
 
 static_assert(sizeof(struct program) <= WORLD_REGISTERS_BYTES, "it fits the registers");
@@ -77,9 +78,9 @@ void machine_registers_init(uint8_t registers[1024], uint64_t entry, uint64_t st
 
 /* -- memory of the world as ring 3 sees it -- */
 
-static uint8_t *frame_at(struct sim_node *node, uint64_t address)
+static uint8_t *frame_at(struct sim_node *node, uint64_t address, bool write)
 {
-    return sim_frame_use(node, (uint32_t)((address - ABI_WORLD_BASE) / 4096));
+    return sim_frame_use(node, (uint32_t)((address - ABI_WORLD_BASE) / 4096), write);
 }
 
 bool sim_world_get(struct sim_node *node, uint64_t address, void *data, size_t bytes)
@@ -91,7 +92,7 @@ bool sim_world_get(struct sim_node *node, uint64_t address, void *data, size_t b
             return false;
         }
     }
-    memcpy(data, frame_at(node, address) + address % 4096, bytes);
+    memcpy(data, frame_at(node, address, false) + address % 4096, bytes);
     return true;
 }
 
@@ -111,7 +112,7 @@ bool sim_world_put(struct sim_node *node, uint64_t address, const void *data, si
         bool frozen = entry != NULL && entry->state == PAGE_FROZEN;
         uint64_t hash = frozen ? hash_of_frame(page, node->frames[page]) : 0;
         node_world_page_fault(node->node, address, true, false);
-        if (frozen && image_page_hash(image, page) != hash) {
+        if (frozen && node->rights[page] == PAGE_WRITE && image_page_hash(image, page) != hash) {
             sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR, "NO-TEAR node %u: page %u is written before it was captured for the epoch that is closed",
                      node->number, page);
         }
@@ -119,7 +120,7 @@ bool sim_world_put(struct sim_node *node, uint64_t address, const void *data, si
             return false;
         }
     }
-    memcpy(frame_at(node, address) + address % 4096, data, bytes);
+    memcpy(frame_at(node, address, true) + address % 4096, data, bytes);
     return true;
 }
 
@@ -433,6 +434,9 @@ static bool step(struct sim_node *node, struct program *program)
     if (heap == 0) {
         return false;
     }
+    if (sim_sweep_is_due(node->sim, &program->sweep, program->done)) {
+        return sim_sweep_step(node, &program->sweep);
+    }
     switch (program->step) {
     case STEP_WAIT:
         return step_wait(node, program);
@@ -468,7 +472,7 @@ static void suffer_defect(struct sim_node *node)
     }
     if (node_world_call(node->node, ABI_CALL_UNDO, arguments, &result)) {
         CHECK(result == (uint64_t)-ABI_EAGAIN);
-        memcpy(frame_at(node, place) + place % 4096, &sound, sizeof sound);
+        memcpy(frame_at(node, place, true) + place % 4096, &sound, sizeof sound);
     }
 }
 

@@ -261,6 +261,26 @@ static bool room(void *context, uint32_t entries, size_t bytes)
     return false;
 }
 
+static uint32_t epoch_pages(void *context)
+{
+    const uint32_t all = node_capabilities(context);
+    if ((all & CAPABILITY_WIDE_EPOCHS) != 0) {
+        return EPOCH_PAGES_WIDE;
+    }
+    return (all & CAPABILITY_LARGE_EPOCHS) != 0 ? EPOCH_PAGES_LARGE : DIRTY_PAGES_MAX;
+}
+
+static bool may_change(void *context)
+{
+    const struct node *node = context;
+    return !store_copies_short(node->store);
+}
+
+static uint64_t round_trip_ns(void *context)
+{
+    return node_links_majority_ns(context);
+}
+
 static bool heard_lately(const struct node *node, const struct group_member_facts *member)
 {
     uint64_t limit = 2ull * node->boot->election_timeout_ms * 1000000u;
@@ -376,7 +396,8 @@ static enum status create_parts(struct node *node)
         .boot = node->boot,
         .keys = &node->keys,
         .ops = {.context = node, .submit = submit, .room = room, .describe = describe, .move = move, .before_change = before_change, .all_serve = all_serve,
-                .moments = moments, .report = report, .crash_point = crash_point, .crash_event = crash_event},
+                .moments = moments, .report = report, .crash_point = crash_point, .crash_event = crash_event,
+                .epoch_pages = epoch_pages, .may_change = may_change, .round_trip_ns = round_trip_ns},
         .source = repair_source(node),
     };
     status = world_create(&node->world, &world_config);
@@ -390,6 +411,13 @@ static enum status create_parts(struct node *node)
         return status;
     }
     return create_group(node);
+}
+
+/* A checkpoint may leave half of the log in use. */
+static bool takes_epochs_of(const struct node *node, uint32_t pages)
+{
+    return pages <= world_epoch_pages_max(node->world) &&
+           DELTA_BYTES_FOR(pages) <= disk_log_bytes(node->machine->disk_bytes) / 5 * 2;
 }
 
 enum status node_create(struct node **out, const struct machine *machine, const struct boot_config *boot, char reason[REASON_BYTES_MAX])
@@ -425,6 +453,9 @@ enum status node_create(struct node **out, const struct machine *machine, const 
                  (unsigned long long)(boot->world_memory_bytes >> 20), status_sentence(status));
         return status;
     }
+    node->release.capabilities |=
+        (takes_epochs_of(node, EPOCH_PAGES_LARGE) ? (uint32_t)CAPABILITY_LARGE_EPOCHS : 0) |
+        (takes_epochs_of(node, EPOCH_PAGES_WIDE) ? (uint32_t)CAPABILITY_WIDE_EPOCHS : 0);
     *out = node;
     return STATUS_OK;
 }

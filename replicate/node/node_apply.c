@@ -52,6 +52,15 @@ static void give_up_on(struct node *node, const struct group_entry *entry, enum 
     }
 }
 
+/* Only a node whose RAM was reduced since the epoch was written. */
+static void lacks_room_for_epoch(struct node *node, const struct group_entry *entry)
+{
+    node_stand_aside(node, STORE_DISK_FOREIGN,
+                     "epoch %llu of the log is too large for this node's RAM: give the node 512 MiB "
+                     "of memory until its next checkpoint",
+                     (unsigned long long)entry->epoch);
+}
+
 /* BUSY: the epoch stays assembled, and its last part is to be offered again. */
 static enum status apply_epoch(struct node *node, const struct group_entry *entry)
 {
@@ -81,6 +90,8 @@ static enum status apply_epoch(struct node *node, const struct group_entry *entr
     case STATUS_NO_MEMORY:
         if (image_room_max(world_image(node->world)) < DIRTY_PAGES_MAX) {
             node_paging_lacks_frames(node);
+        } else if (image_room_max(world_image(node->world)) < EPOCH_PAGES_WIDE) {
+            lacks_room_for_epoch(node, entry);
         } else {
             node_restart(node, "no frame was left for a page of the world");
         }
@@ -121,6 +132,10 @@ static enum status apply_part(struct node *node, const struct group_entry *entry
     if (!part_fits(node, entry)) {
         discard_parts(node);
         give_up_on(node, entry, STATUS_INVALID);
+        return STATUS_OK;
+    }
+    if (node->assembly_bytes + entry->bytes > DELTA_BYTES_FOR(world_epoch_pages_max(node->world))) {
+        lacks_room_for_epoch(node, entry);
         return STATUS_OK;
     }
     struct seal_context context = seal_context_delta(entry->world, entry->epoch, entry->part, entry->parts);

@@ -57,6 +57,9 @@ static void begin_checkpoint(struct node *node)
         world_hold_freezes(node->world, true);
         return;
     }
+    if (image_is_torn(world_image(node->world))) {
+        return;
+    }
     struct checkpoint checkpoint = {0};
     if (!hosting && node->assembly_next != 0) {
         /* Between the parts of an epoch the image stands before the first of them. To wait for the last could be to wait for ever: the log may have no

@@ -102,6 +102,8 @@ static void say_paging_metrics(const struct node *node, const struct node_answer
     node_say(answer, "metric paging_frames %u", (unsigned)cache.frames);
     node_say(answer, "metric paging_resident_pages %u", (unsigned)cache.resident);
     node_say(answer, "metric paging_unsaved_pages %u", (unsigned)cache.unsaved);
+    node_say(answer, "metric paging_lent_frames %u", (unsigned)cache.borrowed);
+    node_say(answer, "metric world_unseen_writes %llu", (ull)cache.unseen_writes);
     node_say(answer, "metric paging_misses %llu", (ull)paging.misses);
     node_say(answer, "metric paging_stalls %llu", (ull)paging.stalls);
     node_say(answer, "metric paging_reads %llu", (ull)cache.reads);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "consensus/message_types.h"
+#include "include/event.h"
 #include "replicate/node/node_internal.h"
 
 #define NS_PER_MS 1000000ull
@@ -276,6 +277,17 @@ static void scrub_frame(struct node *node)
     }
 }
 
+static void report_unseen_writes(struct node *node)
+{
+    if (cache_facts(node).unseen_writes > 0 && !node->paging.distrusts_dirty_bits) {
+        node->paging.distrusts_dirty_bits = true;
+        node_event(node, LOG_ERROR, EVENT_DEFECT,
+                   "a page changed on node %u without a dirty bit, so it uses none until it "
+                   "restarts; test its RAM",
+                   (unsigned)node->boot->node_number);
+    }
+}
+
 /* Lists and the scrub have no deadline: they are looked at while the node is awake anyway. */
 void node_paging_tick(struct node *node)
 {
@@ -298,6 +310,7 @@ void node_paging_tick(struct node *node)
     if (now_ns - paging->told_ns >= WARM_EVERY_MS * NS_PER_MS) {
         paging->told_ns = now_ns;
         exchange_lists(node);
+        report_unseen_writes(node);
     }
     if (now_ns - paging->scrub_ns >= NODE_SCRUB_INTERVAL_MS * NS_PER_MS) {
         paging->scrub_ns = now_ns;

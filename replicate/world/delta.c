@@ -232,7 +232,7 @@ static void append_item(struct page_items *items, uint32_t page, const struct ru
 
 void delta_writer_init(struct delta_writer *writer, void *buffer, size_t capacity)
 {
-    CHECK(capacity >= DELTA_BYTES_MAX);
+    CHECK(capacity >= DELTA_BYTES_FOR(DIRTY_PAGES_MAX));
     *writer = (struct delta_writer){
         .buffer = buffer,
         .capacity = capacity,
@@ -307,7 +307,7 @@ enum status delta_decode(const uint8_t *delta, size_t bytes, uint64_t memory_byt
     if (bytes < expected) {
         return STATUS_TRUNCATED;
     }
-    if (bytes > expected || bytes > DELTA_BYTES_MAX || header.reserved != 0 || header.pages > DIRTY_PAGES_MAX) {
+    if (bytes > expected || bytes > DELTA_BYTES_MAX || header.reserved != 0 || header.pages > EPOCH_PAGES_WIDE) {
         return STATUS_INVALID;
     }
     struct world_record record;
@@ -334,12 +334,6 @@ enum status delta_decode(const uint8_t *delta, size_t bytes, uint64_t memory_byt
     return STATUS_OK;
 }
 
-void undo_record_init(struct undo_record *undo, void *buffer, size_t capacity)
-{
-    CHECK(capacity >= UNDO_BYTES_MAX);
-    *undo = (struct undo_record){.items = {.buffer = buffer, .capacity = capacity}};
-}
-
 bool delta_page_is_zero(const uint8_t *content)
 {
     for (const uint8_t *at = content; at < content + REPLICATE_PAGE_BYTES; at += STRIDE_BYTES) {
@@ -350,7 +344,8 @@ bool delta_page_is_zero(const uint8_t *content)
     return true;
 }
 
-bool delta_append_page(struct page_items *now, struct page_items *before, uint32_t page, const uint8_t *old_content, const uint8_t *new_content)
+bool delta_append_page(struct page_items *items, uint32_t page, const uint8_t *old_content,
+                       const uint8_t *new_content)
 {
     if (old_content == NULL && (new_content == NULL || delta_page_is_zero(new_content))) {
         return false; /* a buffer that data has only passed through */
@@ -360,32 +355,16 @@ bool delta_append_page(struct page_items *now, struct page_items *before, uint32
     if (list.count == 0) {
         return false;
     }
-    bool old_absent = old_content == NULL || delta_page_is_zero(old_content);
     bool new_absent = new_content == NULL || delta_page_is_zero(new_content);
-    append_item(now, page, &list, new_absent ? NULL : new_content);
-    append_item(before, page, &list, old_absent ? NULL : old_content);
+    append_item(items, page, &list, new_absent ? NULL : new_content);
     return true;
 }
 
-void delta_replace_page(struct page_items *now, struct undo_record *undo,
-                        const struct undo_stored *old, const uint8_t *new_content)
+void delta_replace_page(struct page_items *items, uint32_t page, const uint8_t *new_content)
 {
     static const struct run_list whole = {
         .bytes = REPLICATE_PAGE_BYTES, .changed = REPLICATE_PAGE_BYTES, .stretches = 1};
-    append_item(now, old->page, &whole, delta_page_is_zero(new_content) ? NULL : new_content);
-    CHECK(undo->items.capacity - undo->items.bytes >= sizeof *old);
-    undo->items.capacity -= sizeof *old;
-    memcpy(undo->items.buffer + undo->items.capacity, old, sizeof *old);
-    undo->stored_count++;
-}
-
-struct undo_stored undo_record_stored(const struct undo_record *undo, uint32_t index)
-{
-    struct undo_stored stored;
-    CHECK(index < undo->stored_count);
-    const size_t offset = undo->items.capacity + index * sizeof stored;
-    memcpy(&stored, undo->items.buffer + offset, sizeof stored);
-    return stored;
+    append_item(items, page, &whole, delta_page_is_zero(new_content) ? NULL : new_content);
 }
 
 enum status page_item_next(const uint8_t *items, size_t bytes, uint32_t pages_max, size_t *offset, struct page_item *out)

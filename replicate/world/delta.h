@@ -1,4 +1,4 @@
-/* The plain delta: what changed in an epoch, and its mirror, the undo record.
+/* The plain delta: what changed in an epoch.
  *
  * Owns the format of a delta before sealing (and after opening), and the comparison of two versions of a page. Knows nothing of page states:
  * replicate/world/image appends to a writer and applies runs; replicate/world finishes a delta and hands it to sealing in parts of
@@ -10,7 +10,7 @@
  *               RAW:  4096 bytes          ZERO: nothing: the page is absent from here on (an all-zero page is an absent one)
  *   record      u16 run count; runs and bytes as above
  * A page stands in a delta at most once, in any order (a write to a frozen page captures it at once). Runs hold *new* bytes, so that applying
- * twice is harmless; an undo record is the same items with the *old* bytes. */
+ * twice is harmless. */
 #ifndef EIDOLON_REPLICATE_DELTA_H
 #define EIDOLON_REPLICATE_DELTA_H
 
@@ -59,17 +59,6 @@ struct delta_writer {
     struct page_items items;
 };
 
-/* A page that was replaced without being read: the checkpoint has its old content. */
-struct undo_stored {
-    uint64_t hash;
-    uint32_t page, check;
-};
-
-struct undo_record {
-    struct page_items items;
-    uint32_t stored_count;      /* of struct undo_stored, behind the capacity of `items` */
-};
-
 /* What delta_decode gives out; `items` is borrowed from the decoded bytes. */
 struct delta {
     uint32_t world;
@@ -81,7 +70,7 @@ struct delta {
     struct world_record record;
 };
 
-/* Start an empty delta in `buffer` (borrowed until the delta is done with; `capacity` is at least DELTA_BYTES_MAX). */
+/* Start an empty delta in `buffer` (borrowed until the delta is done with; `capacity` is DELTA_BYTES_FOR its pages). */
 void delta_writer_init(struct delta_writer *writer, void *buffer, size_t capacity);
 /* Write the header and the record: the delta is complete, at writer->buffer. Returns its length. Nothing may be appended afterwards. */
 size_t delta_finish(struct delta_writer *writer, uint32_t world, uint64_t epoch, uint64_t digest, const struct world_record *record);
@@ -92,18 +81,14 @@ size_t delta_item_bytes(const struct delta_writer *writer);
  * checks them. TRUNCATED, UNKNOWN_VERSION, INVALID (a length, a count, a record field; epoch of header and record differ): nothing is written. */
 MUST_CHECK enum status delta_decode(const uint8_t *delta, size_t bytes, uint64_t memory_bytes, struct delta *out);
 
-/* Start an empty undo record in `buffer` (borrowed as long as the record lives; `capacity` is at least UNDO_BYTES_MAX). */
-void undo_record_init(struct undo_record *undo, void *buffer, size_t capacity);
-
 /* -- for replicate/world/image -- */
 
-/* Compare two versions of `page` (4096 bytes each; NULL: absent) and append the change to `now` and its mirror to `before`. Returns whether
- * they differ. Never more than DELTA_ITEM_BYTES + REPLICATE_PAGE_BYTES each. About 2 us for a page that changed little. */
-bool delta_append_page(struct page_items *now, struct page_items *before, uint32_t page, const uint8_t *old_content, const uint8_t *new_content);
-/* The same for a page whose old content is not at hand: it enters `now` whole. */
-void delta_replace_page(struct page_items *now, struct undo_record *undo,
-                        const struct undo_stored *old, const uint8_t *new_content);
-struct undo_stored undo_record_stored(const struct undo_record *undo, uint32_t index);
+/* Compare two versions of `page` (4096 bytes each; NULL: absent) and append the change, of at most
+ * DELTA_ITEM_BYTES + REPLICATE_PAGE_BYTES. Returns whether they differ. */
+bool delta_append_page(struct page_items *items, uint32_t page, const uint8_t *old_content,
+                       const uint8_t *new_content);
+/* The same for a page whose old content is not at hand: it is appended whole. */
+void delta_replace_page(struct page_items *items, uint32_t page, const uint8_t *new_content);
 /* Has the page nothing but zeros? */
 bool delta_page_is_zero(const uint8_t *content);
 

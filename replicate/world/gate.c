@@ -20,7 +20,7 @@ struct gate_mark {
 
 enum { NOTICES_KEPT = EPOCHS_IN_FLIGHT_MAX + 1 };
 
-static_assert((EPOCHS_IN_FLIGHT_MAX + 2) * CONSOLE_PENDING_BYTES <= ABI_CONSOLE_BYTES / 2,
+static_assert((EPOCHS_IN_FLIGHT_MAX + 2) * CONSOLE_PENDING_BYTES <= ABI_CONSOLE_BYTES / 3 * 2,
               "deferred log lines leave room for a burst");
 
 struct gate {

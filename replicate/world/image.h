@@ -6,7 +6,8 @@
  *
  * Page states: ABSENT, CLEAN (read-only, equal to its captured content) -> DIRTY (writable, on the dirty list) -> FROZEN (read-only, belongs to
  * the epoch just closed, not captured yet) -> CLEAN. A write to a FROZEN page captures that one page first.
- * A busy page may stay DIRTY from epoch to epoch (image_freeze).
+ * A *hot* page stays writable from epoch to epoch; its dirty bits tell whether it was written.
+ * The shadow of a page that an epoch has changed is kept until the commit, to undo that epoch.
  *
  * The image is a cache of its source (docs/paging.md). Any call that can give a page a frame can
  * evict others, except those that are unsaved, DIRTY, FROZEN, held or reserved. Such calls fail as
@@ -38,7 +39,6 @@ static inline uint64_t image_hash_content(uint32_t page, const uint8_t *content)
 }
 
 struct delta_writer; /* replicate/world/delta.h */
-struct undo_record;
 
 /* Called just before the captured content of `page` changes, with that content (4096 bytes; NULL: absent or all zero). The
  * checkpoint copies the page out if it still needs it. Also NULL for a saved page that was never
@@ -121,6 +121,8 @@ struct image_facts {
     uint32_t used;                      /* pages that are not zeros */
     uint32_t frames, resident, unsaved;
     uint64_t reads, evictions;          /* pages, since image_create */
+    uint32_t borrowed;                  /* frames that are shadows now */
+    uint64_t unseen_writes;             /* hot pages that changed although no dirty bit was set */
 };
 void image_facts(const struct image *image, struct image_facts *out);
 
@@ -146,7 +148,7 @@ MUST_CHECK enum status image_scrub_step(struct image *image);
 /* -- host: the open epoch -- */
 
 /* The world (or the kernel on its behalf) is about to write to `page`; its segment allows it. Makes it present, shadowed, DIRTY, writable.
- * FULL: DIRTY_PAGES_MAX pages are dirty, or no shadow is free: close the epoch, capture, try again. NO_MEMORY: no frame left. */
+ * FULL: image_write_room is 0: close the epoch, or wait for a commit. NO_MEMORY: no frame left. */
 MUST_CHECK enum status image_touch_write(struct image *image, uint32_t page);
 /* The world reads a page: give it a frame. NO_MEMORY: no frame left. */
 MUST_CHECK enum status image_touch_read(struct image *image, uint32_t page);
@@ -161,40 +163,62 @@ MUST_CHECK enum status image_read(const struct image *image, uint64_t offset, vo
 MUST_CHECK enum status image_is_zero(struct image *image, uint32_t page, bool *is_zero);
 /* Zeros in place of what it holds, with dirty marking. Reads only the map. As image_touch_write. */
 MUST_CHECK enum status image_make_zero(struct image *image, uint32_t page);
+/* Those of the open epoch, with the hot ones. */
 uint32_t image_dirty_pages(const struct image *image);
+bool image_is_dirty(const struct image *image, uint32_t page);
+/* The bound on image_dirty_pages: up to EPOCH_PAGES_WIDE, and at first DIRTY_PAGES_MAX. */
+void image_limit_dirty(struct image *image, uint32_t pages);
+/* So many more pages can become DIRTY, by that bound and by the shadows that are left. */
+uint32_t image_write_room(const struct image *image);
+/* Are shadows and frames plentiful enough for EPOCH_STEP_PAGES more? */
+bool image_has_spare(const struct image *image);
+/* The size of the open epoch's delta, from EPOCH_SAMPLES samples. */
+size_t image_estimate_delta(const struct image *image);
 
 /* The bytes from `offset` to the end of its page, to be changed in place. NULL: it is not DIRTY. */
 void *image_dirty_bytes(struct image *image, uint64_t offset);
 
-/* Close the epoch: every DIRTY page becomes FROZEN and read-only; one pages_flush. O(dirty). BUSY: FROZEN pages of the previous freeze are left.
- * From here on captured pages are appended to `delta` and their old bytes to `undo` until capture ends; both are borrowed until then.
- * Up to `busy_pages_max` pages that have changed within BUSY_EPOCHS are captured at once instead,
- * and stay DIRTY: the next epoch will write to them again, and then takes no fault. */
-MUST_CHECK enum status image_freeze(struct image *image, struct delta_writer *delta,
-                                    struct undo_record *undo, uint32_t busy_pages_max);
+/* Which pages stay hot at a freeze: up to `pages` that one of the `epochs` epochs before has written. */
+struct image_hot {
+    uint32_t pages, epochs;
+};
+
+/* False: the last capture has not ended, or too many changed pages wait for their commits. */
+bool image_can_freeze(const struct image *image);
+/* Close the epoch: DIRTY pages become FROZEN, and read-only unless they are hot. Captured pages are
+ * appended to `delta`, which is borrowed until the capture ends. O(dirty). */
+void image_freeze(struct image *image, struct delta_writer *delta, struct image_hot hot);
+/* Is a capture of more than DIRTY_PAGES_MAX pages under way? */
+bool image_capture_is_large(const struct image *image);
+/* The world must not run during such a capture, nor while a FROZEN page is writable. */
+bool image_capture_excludes_world(const struct image *image);
 /* Capture up to `pages_max` frozen pages. True: none is left. (A write to a FROZEN page may have captured some already.) */
 bool image_capture_step(struct image *image, uint32_t pages_max);
+/* The oldest closed epoch is captured and committed: its shadows become free. */
+void image_commit(struct image *image);
 
 /* -- host: step-down -- */
 
-/* Take back the open epoch and what is FROZEN but not captured, from the shadows; pages first touched in it vanish. If a capture is
- * under way, what it captured so far is taken back by image_undo_epoch with its undo record afterwards. */
+/* Take back the open epoch and what is FROZEN but not captured; pages first touched in it vanish. */
 void image_undo_open(struct image *image);
-/* Take back one captured epoch; newest first. No DIRTY or FROZEN page may exist, and no checkpoint
- * may have begun since its freeze. Reads nothing. */
-void image_undo_epoch(struct image *image, const struct undo_record *undo);
+/* After that: take back all that was captured and not committed. No checkpoint may have begun since
+ * its freeze. Reads nothing. */
+void image_undo_closed(struct image *image);
 
 /* -- standby -- */
 
 /* Apply the page items of a delta (struct delta: items, item_bytes), checked entirely before anything changes. No DIRTY or FROZEN page may exist.
  * TRUNCATED/INVALID: malformed, nothing changed. NO_MEMORY: no frame left, nothing changed. */
 MUST_CHECK enum status image_apply(struct image *image, const uint8_t *items, size_t bytes);
-/* The same in steps, with no other call between them. This one checks the items, and fetches and
- * reserves their pages. BUSY: reads are under way; call again, or image_release. */
+/* The same in three stages. BUSY: call the stages again with the same items, or image_release; those
+ * that have ended return OK at once. This one checks the items, and fetches and reserves their pages. */
 MUST_CHECK enum status image_prepare(struct image *image, const uint8_t *items, size_t bytes);
-/* As image_scrub_step for those pages. After STALE, prepare again. */
+/* As image_scrub_step for those pages, DIRTY_PAGES_MAX at a time. After STALE, begin again. */
 MUST_CHECK enum status image_scrub_prepared(struct image *image);
+/* Changes DIRTY_PAGES_MAX pages at a time. */
 MUST_CHECK enum status image_apply_prepared(struct image *image);
+/* Has it applied only a part of a delta? It must then be neither saved nor run. */
+bool image_is_torn(const struct image *image);
 /* Put a whole page (content verified by the caller). NULL: it becomes absent. */
 MUST_CHECK enum status image_put_page(struct image *image, uint32_t page, const uint8_t *content);
 /* Every page becomes absent, whatever its state, also in the source; digest 0. */

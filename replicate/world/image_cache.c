@@ -26,7 +26,7 @@ uint32_t image_capacity(const struct image *image)
 
 uint32_t image_free_frames(const struct image *image)
 {
-    const uint32_t taken = image->entries_made - image->queues[QUEUE_FREE].count;
+    const uint32_t taken = image->entries_made - image->queues[QUEUE_FREE].count + image->borrowed;
     return image_capacity(image) > taken ? image_capacity(image) - taken : 0;
 }
 
@@ -197,7 +197,7 @@ static void evict_batch(struct image *image)
 }
 
 /* Sweeps begin before the pool is full, so that the first eviction knows what is in use. */
-static bool make_room(struct image *image)
+bool image_make_room(struct image *image)
 {
     const uint32_t free = image_free_frames(image);
     if (free == 0) {
@@ -213,7 +213,7 @@ static bool make_room(struct image *image)
 
 struct page *image_add_entry(struct image *image, uint32_t page, const struct page_sums *sums)
 {
-    if (!make_room(image)) {
+    if (!image_make_room(image)) {
         return NULL;
     }
     uint32_t at = image->queues[QUEUE_FREE].newest;
@@ -231,6 +231,7 @@ struct page *image_add_entry(struct image *image, uint32_t page, const struct pa
         .chain = *bucket,
         .state = sums->hash != 0 ? PAGE_STORED : PAGE_ABSENT,
         .heat = HEAT_NEW,
+        .written = (uint16_t)(image->freezes - HOT_EPOCHS),
     };
     *bucket = at;
     enqueue(image, entry, QUEUE_ONCE);
@@ -277,7 +278,6 @@ void image_remove_frame(struct image *image, struct page *entry)
         return;
     }
     CHECK(entry->state == PAGE_CLEAN);
-    image_shadow_release(image, entry, true);
     image->machine->page_remove(image->machine->context, entry->number);
     entry->frame = NULL;
     entry->state = entry->hash != 0 ? PAGE_STORED : PAGE_ABSENT;

@@ -1,12 +1,10 @@
 /* The invariants that image.c lists. */
-#include <string.h>
-
 #include "include/check.h"
 #include "replicate/world/image_private.h"
 
 struct tally {
     uint64_t digest, checks;
-    uint32_t used, kept, reserved;
+    uint32_t used, shadows, hot, reserved;
     uint32_t states[PAGE_FROZEN + 1];
 };
 
@@ -16,21 +14,18 @@ static void check_entry(const struct image *image, const struct page *entry, str
     CHECK(entry->queue == image_queue_for(entry));
     CHECK(entry->frame == image->machine->page_frame(image->machine->context, entry->number));
     CHECK((entry->state < PAGE_CLEAN) == (entry->frame == NULL));
-    CHECK(entry->shadow == SHADOW_NONE || (entry->hash != 0 && entry->frame != NULL));
+    CHECK(entry->shadow == NULL || (entry->hash != 0 && entry->state > PAGE_CLEAN));
     CHECK(entry->frame != NULL || (entry->state == PAGE_ABSENT) == (entry->hash == 0));
     CHECK((entry->check == 0) == (entry->hash == 0));
-    CHECK(entry->shadow == SHADOW_NONE || image->shadows[entry->shadow].entry == entry);
+    CHECK(!entry->is_hot || entry->state == PAGE_FROZEN);
     CHECK(image_scrub_page(image, entry->number) == STATUS_OK);
     if (image_entry_is_unread(entry)) {
         CHECK(image_has_source(image));
         CHECK(entry->generation == 0);
         CHECK(!entry->is_held);
     }
-    if (entry->state == PAGE_CLEAN && entry->shadow != SHADOW_NONE) {
-        const uint8_t *shadow = image_shadow_content(image, entry->shadow);
-        CHECK(memcmp(entry->frame, shadow, REPLICATE_PAGE_BYTES) == 0);
-        tally->kept++;
-    }
+    tally->shadows += entry->shadow != NULL;
+    tally->hot += entry->is_hot;
     tally->digest += entry->hash;
     tally->checks += entry->check;
     tally->used += entry->hash != 0;
@@ -79,11 +74,9 @@ void image_check(const struct image *image)
         frozen += image->frozen[i]->state == PAGE_FROZEN;
     }
     CHECK(frozen == image->frozen_left);
-    uint32_t listed = 0;
-    for (uint32_t at = image->kept_oldest; at != SHADOW_NONE; at = image->shadows[at].next) {
-        CHECK(image->shadows[at].entry->state == PAGE_CLEAN);
-        listed++;
-        CHECK(listed <= SHADOW_PAGES_MAX);
+    CHECK(tally.hot == image->hot_left);
+    for (uint32_t i = 0; i < image->old_count; i++) {
+        tally.shadows += image->old_pages[(image->old_first + i) % UNDO_PAGES_MAX].shadow != NULL;
     }
-    CHECK(listed == tally.kept);
+    CHECK(tally.shadows + image->free_count == SHADOW_PAGES_OWN + image->borrowed);
 }

@@ -1,9 +1,21 @@
-/* The follower's side of an image: complete deltas and whole pages. Also takes captured epochs back
- * on a leader that steps down. */
+/* The follower's side of an image: complete deltas and whole pages. */
 #include <string.h>
 
 #include "include/check.h"
 #include "replicate/world/image_private.h"
+
+static void enter_stage(struct image *image, enum apply_stage stage)
+{
+    image->stage = stage;
+    image->change_next = 0;
+}
+
+/* Where the next step of scrubbing or changing ends. */
+static uint32_t step_end(const struct image *image)
+{
+    const uint32_t end = image->change_next + DIRTY_PAGES_MAX;
+    return end < image->change_count ? end : image->change_count;
+}
 
 /* -- preparing: nothing changes -- */
 
@@ -11,7 +23,7 @@ static enum status parse_items(struct image *image, const uint8_t *items, size_t
 {
     image->change_count = 0;
     for (size_t offset = 0; offset < bytes; image->change_count++) {
-        if (image->change_count == DIRTY_PAGES_MAX) {
+        if (image->change_count == EPOCH_PAGES_WIDE) {
             return STATUS_INVALID;
         }
         struct page_item *item = &image->changes[image->change_count].item;
@@ -42,10 +54,12 @@ static enum status reserve_cached(struct image *image)
             continue;
         }
         if (entry->is_reserved) {
+            image_release(image);
             return STATUS_INVALID; /* a page twice */
         }
         image_reserve_entry(image, entry);
     }
+    enter_stage(image, APPLY_LOADING);
     return STATUS_OK;
 }
 
@@ -70,7 +84,8 @@ static enum status load_change(struct image *image, uint32_t index)
     if (!is_new && change->entry->state != PAGE_STORED) {
         return STATUS_OK;
     }
-    if (is_new && image_entry(image, page) != NULL) {
+    const struct page *cached = is_new ? image_entry(image, page) : NULL;
+    if (cached != NULL && cached->is_reserved) {
         return STATUS_INVALID; /* a page twice */
     }
     const enum status status =
@@ -83,56 +98,63 @@ static enum status load_change(struct image *image, uint32_t index)
     return status;
 }
 
-static enum status prepare_changes(struct image *image)
+static enum status load_changes(struct image *image)
 {
-    enum status status = reserve_cached(image);
     uint32_t busy = 0;
-    for (uint32_t i = 0; status == STATUS_OK && i < image->change_count && busy < STORE_READS_MAX;
-         i++) {
-        status = load_change(image, i);
-        if (status == STATUS_BUSY) {
-            busy++;
-            status = STATUS_OK;
+    for (uint32_t i = image->change_next; i < image->change_count && busy < STORE_READS_MAX; i++) {
+        const enum status status = load_change(image, i);
+        if (status != STATUS_OK && status != STATUS_BUSY) {
+            image_release(image);
+            return status;
         }
+        busy += status == STATUS_BUSY;
+        image->change_next += busy == 0;
     }
-    if (status != STATUS_OK) {
-        image_release(image);
-        return status;
+    if (busy > 0) {
+        return STATUS_BUSY;
     }
-    return busy > 0 ? STATUS_BUSY : STATUS_OK;
+    enter_stage(image, APPLY_SCRUBBING);
+    return STATUS_OK;
 }
 
 enum status image_prepare(struct image *image, const uint8_t *items, size_t bytes)
 {
     CHECK(image->dirty_count == 0);
     CHECK(image->frozen_left == 0);
-    const enum status status = parse_items(image, items, bytes);
-    return status == STATUS_OK ? prepare_changes(image) : status;
+    enum status status = STATUS_OK;
+    if (image->stage == APPLY_NONE) {
+        status = parse_items(image, items, bytes);
+        status = status == STATUS_OK ? reserve_cached(image) : status;
+    }
+    return image->stage == APPLY_LOADING ? load_changes(image) : status;
 }
 
 enum status image_scrub_prepared(struct image *image)
 {
-    for (uint32_t i = 0; i < image->change_count; i++) {
-        struct page *entry = image->changes[i].entry;
+    if (image->stage != APPLY_SCRUBBING) {
+        return STATUS_OK;
+    }
+    for (const uint32_t end = step_end(image); image->change_next < end; image->change_next++) {
+        struct page *entry = image->changes[image->change_next].entry;
         if (image_scrub_page(image, entry->number) != STATUS_OK) {
             return image_drop_damaged(image, entry) ? STATUS_STALE : STATUS_CORRUPT;
         }
     }
-    return STATUS_OK;
+    return image->change_next < image->change_count ? STATUS_BUSY : STATUS_OK;
 }
 
 /* -- applying -- */
 
 /* NO_MEMORY: those added are taken away again. */
-static enum status add_frames(struct image *image)
+static enum status add_frames(struct image *image, uint32_t end)
 {
-    for (uint32_t i = 0; i < image->change_count; i++) {
+    for (uint32_t i = image->change_next; i < end; i++) {
         struct change *change = &image->changes[i];
         change->gets_frame = change->item.kind != DELTA_KIND_ZERO && change->entry->frame == NULL;
         if (!change->gets_frame || image_add_frame(image, change->entry) == STATUS_OK) {
             continue;
         }
-        while (i-- > 0) {
+        while (i-- > image->change_next) {
             if (image->changes[i].gets_frame) {
                 image_remove_frame(image, image->changes[i].entry);
             }
@@ -149,8 +171,7 @@ static void apply_change(struct image *image, const struct change *change)
         return; /* zeros stay zeros */
     }
     image->config.before_change(image->config.context, entry->number,
-                                change->gets_frame ? NULL : image_entry_captured(image, entry));
-    image_shadow_release(image, entry, true);
+                                change->gets_frame ? NULL : image_entry_captured(entry));
     entry->was_written = change->item.kind != DELTA_KIND_ZERO;
     if (entry->was_written) {
         page_item_apply(&change->item, entry->frame);
@@ -166,19 +187,37 @@ static void apply_change(struct image *image, const struct change *change)
 enum status image_apply_prepared(struct image *image)
 {
     CHECK(image->reserved_count == image->change_count);
-    const enum status status = add_frames(image);
-    for (uint32_t i = 0; status == STATUS_OK && i < image->change_count; i++) {
-        apply_change(image, &image->changes[i]);
+    if (image->stage != APPLY_CHANGING) {
+        enter_stage(image, APPLY_CHANGING);
     }
-    image_release(image);
+    const uint32_t end = step_end(image);
+    enum status status = add_frames(image, end);
+    if (status == STATUS_OK) {
+        while (image->change_next < end) {
+            apply_change(image, &image->changes[image->change_next++]);
+        }
+        image->is_torn = end < image->change_count;
+        status = image->is_torn ? STATUS_BUSY : STATUS_OK;
+    }
+    if (status != STATUS_BUSY) {
+        image_release(image);
+    }
     image_flush_rights(image);
     return status;
 }
 
+bool image_is_torn(const struct image *image)
+{
+    return image->is_torn;
+}
+
 enum status image_apply(struct image *image, const uint8_t *items, size_t bytes)
 {
-    const enum status status = image_prepare(image, items, bytes);
-    return status == STATUS_OK ? image_apply_prepared(image) : status;
+    enum status status = image_prepare(image, items, bytes);
+    while (image->stage > APPLY_LOADING) {
+        status = image_apply_prepared(image);
+    }
+    return status;
 }
 
 enum status image_put_page(struct image *image, uint32_t page, const uint8_t *content)
@@ -188,25 +227,11 @@ enum status image_put_page(struct image *image, uint32_t page, const uint8_t *co
     image->changes[0].item = (struct page_item){
         .page = page, .kind = content != NULL ? DELTA_KIND_RAW : DELTA_KIND_ZERO, .bytes = content};
     image->change_count = 1;
-    const enum status status = prepare_changes(image);
-    return status == STATUS_OK ? image_apply_prepared(image) : status;
-}
-
-/* No checkpoint begins while an epoch is in flight. So all its pages are still unsaved, and the
- * source still has those that it replaced without reading them. */
-void image_undo_epoch(struct image *image, const struct undo_record *undo)
-{
+    enum status status = reserve_cached(image);
+    status = status == STATUS_OK ? load_changes(image) : status;
+    status = status == STATUS_OK ? image_apply_prepared(image) : status;
     image_release(image);
-    for (uint32_t i = 0; i < undo->stored_count; i++) {
-        const struct undo_stored stored = undo_record_stored(undo, i);
-        struct page *entry = image_entry(image, stored.page);
-        CHECK(entry != NULL);
-        CHECK(entry->generation == image->generation);
-        image_set_sums(image, entry, stored.hash, stored.check);
-        image_remove_entry(image, entry);
-    }
-    const enum status status = image_apply(image, undo->items.buffer, undo->items.bytes);
-    CHECK(status == STATUS_OK);
+    return status;
 }
 
 void image_refresh_rights(struct image *image)

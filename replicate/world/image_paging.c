@@ -153,7 +153,7 @@ enum status image_hold(struct image *image, uint32_t page, uint32_t ahead)
 
 void image_reserve_entry(struct image *image, struct page *entry)
 {
-    CHECK(image->reserved_count < DIRTY_PAGES_MAX);
+    CHECK(image->reserved_count < EPOCH_PAGES_WIDE);
     image->reserved[image->reserved_count++] = entry;
     entry->is_reserved = true;
     image_requeue(image, entry);
@@ -179,6 +179,7 @@ void image_release(struct image *image)
         image_requeue(image, image->reserved[i]);
     }
     image->reserved_count = 0;
+    image->stage = APPLY_NONE;
 }
 
 /* -- room for changes -- */
@@ -199,24 +200,44 @@ bool image_fits(const struct image *image)
     return always_fits(image) || image->used + held_pages(image) <= capacity - capacity / 16;
 }
 
+/* Frames for pages that cannot be evicted. */
+static uint32_t pinnable_frames(const struct image *image)
+{
+    const uint32_t capacity = image_capacity(image);
+    const uint32_t for_reads = capacity / 8 > ACCESS_PAGES_MAX ? capacity / 8 : ACCESS_PAGES_MAX;
+    const uint32_t kept = held_pages(image) + for_reads + image->borrowed;
+    return capacity > kept ? capacity - kept : 0;
+}
+
+static uint32_t pinned_pages(const struct image *image)
+{
+    return image->queues[QUEUE_UNSAVED].count + image->queues[QUEUE_PINNED].count;
+}
+
 uint32_t image_room_max(const struct image *image)
 {
     const uint32_t checkpoint = UNSAVED_PAGES_MAX - held_pages(image);
-    if (always_fits(image)) {
+    if (always_fits(image) && image->borrowed == 0) {
         return image_has_source(image) ? checkpoint : UINT32_MAX;
     }
-    const uint32_t capacity = image_capacity(image);
-    const uint32_t for_reads = capacity / 8 > ACCESS_PAGES_MAX ? capacity / 8 : ACCESS_PAGES_MAX;
-    const uint32_t kept = held_pages(image) + for_reads;
-    const uint32_t pool = capacity > kept ? capacity - kept : 0;
+    const uint32_t pool = pinnable_frames(image);
     return pool < checkpoint ? pool : checkpoint;
 }
 
 uint32_t image_room(const struct image *image)
 {
-    const uint32_t taken = image->queues[QUEUE_UNSAVED].count + image->queues[QUEUE_PINNED].count;
-    const uint32_t most = image_room_max(image);
+    const uint32_t taken = pinned_pages(image), most = image_room_max(image);
     return most > taken ? most - taken : 0;
+}
+
+/* A world that fits keeps all its pages. */
+bool image_may_borrow(const struct image *image)
+{
+    const uint32_t capacity = image_capacity(image), margin = 2 * DIRTY_PAGES_MAX;
+    const uint32_t needed = image->used + image->dirty_count + image->borrowed + margin;
+    return image->borrowed < capacity / SHADOW_POOL_SHARE &&
+           pinned_pages(image) + margin < pinnable_frames(image) &&
+           (needed < capacity || !image_fits(image));
 }
 
 bool image_admits(struct image *image, uint32_t pages)
@@ -297,7 +318,7 @@ static void start_from(struct image *image, const struct image_sums *sums)
     image->digest = image->uncached_digest = sums->digest;
     image->used = image->uncached = sums->pages;
     image->checks = sums->checks;
-    image->is_starved = false;
+    image->is_starved = image->is_torn = false;
     image_flush_rights(image);
 }
 
@@ -348,7 +369,7 @@ void image_clear(struct image *image)
         }
         if (entry->frame != NULL) {
             config->before_change(config->context, entry->number,
-                                  image_entry_captured(image, entry));
+                                  image_entry_captured(entry));
         }
         if (entry->is_held) {
             entry->hash = entry->check = entry->generation = 0;
@@ -369,8 +390,11 @@ void image_clear(struct image *image)
 bool image_drop_damaged(struct image *image, struct page *entry)
 {
     if (!image_has_source(image) || entry->state != PAGE_CLEAN || entry->generation != 0 ||
-        entry->is_held) {
+        entry->is_held || (entry->is_reserved && image->is_torn)) {
         return false;
+    }
+    if (entry->is_reserved) {
+        image_release(image); /* the page has to be read again */
     }
     image_remove_frame(image, entry);
     image_flush_rights(image);
@@ -399,5 +423,7 @@ void image_facts(const struct image *image, struct image_facts *out)
         .unsaved = image->queues[QUEUE_UNSAVED].count + image->queues[QUEUE_HELD_UNSAVED].count,
         .reads = image->reads,
         .evictions = image->evictions,
+        .borrowed = image->borrowed,
+        .unseen_writes = image->unseen_writes,
     };
 }

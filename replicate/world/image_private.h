@@ -1,5 +1,6 @@
-/* What the files of the image share: image.c (content, leader), image_follower.c (deltas),
- * image_cache.c (entries, eviction), image_paging.c (source, checkpoints) and image_check.c. */
+/* What the files of the image share: image.c (content, writes), image_capture.c (closing an epoch),
+ * image_shadows.c (old content, undo), image_follower.c (deltas), image_cache.c (entries,
+ * eviction), image_paging.c (source, checkpoints) and image_check.c. */
 #ifndef EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 #define EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 
@@ -32,38 +33,41 @@ enum page_queue {
     QUEUES,
 };
 
-/* Shadows and entries are numbered from 1, so that memory that was never used stays zeros. */
-#define SHADOW_NONE 0u
+/* Entries are numbered from 1, so that memory that was never used stays zeros. */
 #define ENTRY_NONE 0u
 
 struct page {
     uint64_t hash;
-    uint8_t *frame;
+    uint8_t *frame, *shadow;
     uint32_t number;
     uint32_t chain;          /* the next entry of its bucket */
     uint32_t previous, next; /* in its queue */
     uint32_t check;          /* page_check; 0 as `hash` */
     uint32_t generation;     /* of its last change; 0: the source has it */
-    uint32_t shadow;         /* in the pool, or SHADOW_NONE */
+    uint16_t written;        /* `freezes` at the end of the last epoch that wrote to it */
     uint8_t state, queue, heat;
-    uint8_t swept;   /* the low bits of `sweeps` at its last use */
-    uint8_t rights;  /* of its segment */
-    uint8_t changed; /* the low bits of `freezes` when a capture last found a change */
-    uint8_t frozen;  /* the same, when it last became FROZEN */
-    uint8_t lease;   /* freezes for which it is still busy without a change */
-    bool is_held, is_reserved;
-    bool was_written; /* since it was read or discarded */
+    uint8_t swept;  /* the low bits of `sweeps` at its last use */
+    uint8_t rights; /* of its segment */
+    bool is_held : 1, is_reserved : 1;
+    bool was_written : 1; /* since it was read or discarded */
+    bool is_touched : 1;  /* known to be written since its last capture */
+    bool is_hot : 1;      /* FROZEN, but writable: its capture makes it DIRTY again */
 };
 
 struct queue {
     uint32_t oldest, newest, count;
 };
 
-/* A shadow is free, in use by a DIRTY or FROZEN page, or kept for a CLEAN one. */
-struct shadow {
-    struct page *entry;
-    uint32_t previous, next; /* in the kept list, or `next` in the free list */
+/* A page as it was before a closed epoch. Without a shadow it was zeros, or is in the source. */
+struct old_page {
+    uint8_t *shadow;
+    uint64_t hash;
+    uint32_t check, number;
+    uint16_t freeze; /* `freezes` of that epoch */
 };
+
+/* Of the delta that is being applied. */
+enum apply_stage { APPLY_NONE, APPLY_LOADING, APPLY_SCRUBBING, APPLY_CHANGING };
 
 /* An item of the delta that is being applied. */
 struct change {
@@ -76,7 +80,7 @@ struct image {
     const struct machine *machine;
     struct image_config config;
     uint32_t pages_max;
-    uint32_t freezes;         /* wraps */
+    uint16_t freezes, commits; /* they wrap */
     uint64_t digest, checks;  /* sums of hashes and of checks */
     uint32_t used;            /* pages that are not zeros */
     uint32_t uncached;        /* those of them without an entry, */
@@ -96,22 +100,25 @@ struct image {
     uint32_t generation; /* of changes now; the checkpoint under way has all others */
     bool is_starved;     /* a change was refused, and no checkpoint has ended since */
 
-    struct page *reserved[DIRTY_PAGES_MAX];
+    struct page *reserved[EPOCH_PAGES_WIDE];
     uint32_t reserved_count;
-    struct change changes[DIRTY_PAGES_MAX];
-    uint32_t change_count;
+    struct change changes[EPOCH_PAGES_WIDE];
+    uint32_t change_count, change_next; /* the stage has dealt with those before the next */
+    enum apply_stage stage;
+    bool is_torn;
 
-    struct page *dirty[DIRTY_PAGES_MAX];
-    uint32_t dirty_count;
-    struct page *frozen[DIRTY_PAGES_MAX];
-    uint32_t frozen_count, frozen_next, frozen_left;
+    struct page *dirty[EPOCH_PAGES_WIDE];
+    uint32_t dirty_count, dirty_max;
+    struct page *frozen[EPOCH_PAGES_WIDE];
+    uint32_t frozen_count, frozen_next, frozen_left, hot_left;
     struct delta_writer *delta; /* of the frozen epoch */
-    struct undo_record *undo;
+    uint64_t unseen_writes;
 
-    struct shadow shadows[SHADOW_PAGES_MAX + 1];
-    uint8_t *shadow_pages;
-    uint32_t shadow_free;
-    uint32_t kept_oldest, kept_newest;
+    uint8_t *own_shadows;
+    uint8_t *free_shadows[SHADOW_PAGES_OWN];
+    uint32_t free_count, borrowed;
+    struct old_page old_pages[UNDO_PAGES_MAX]; /* a ring, oldest first */
+    uint32_t old_first, old_count;
 
     _Alignas(64) uint8_t scratch[REPLICATE_PAGE_BYTES];
 };
@@ -143,7 +150,7 @@ static inline bool image_has_source(const struct image *image)
 /* Is its captured content only in the source? Also true after a discard that did not read it. */
 static inline bool image_entry_is_unread(const struct page *entry)
 {
-    return entry->hash != 0 && entry->state != PAGE_CLEAN && entry->shadow == SHADOW_NONE;
+    return entry->hash != 0 && entry->state != PAGE_CLEAN && entry->shadow == NULL;
 }
 
 /* Does changing it take one of image_room? `entry` may be NULL. */
@@ -154,23 +161,38 @@ static inline bool image_entry_needs_room(const struct page *entry)
 
 /* -- image.c -- */
 
-uint8_t *image_shadow_content(const struct image *image, uint32_t shadow);
-/* Give its shadow, if any, back; `kept`: that is in the kept list. */
-void image_shadow_release(struct image *image, struct page *entry, bool kept);
+void image_set_state(struct image *image, struct page *entry, enum page_state state);
 /* Set the machine's rights from segment and state: the world may write only to DIRTY pages. */
 void image_protect_page(struct image *image, const struct page *entry);
 void image_flush_rights(struct image *image);
 /* As image_captured. */
-const uint8_t *image_entry_captured(const struct image *image, const struct page *entry);
+const uint8_t *image_entry_captured(const struct page *entry);
 void image_set_sums(struct image *image, struct page *entry, uint64_t hash, uint32_t check);
 /* The captured content has changed to `content`; NULL: zeros. The page is unsaved. */
 void image_note_content(struct image *image, struct page *entry, const uint8_t *content);
+
+/* -- image_capture.c -- */
+
+/* The FROZEN page becomes CLEAN, or DIRTY if it stays hot. */
+void image_capture_page(struct image *image, struct page *entry);
+
+/* -- image_shadows.c -- */
+
+MUST_CHECK enum status image_shadows_create(struct image *image);
+/* Copy the frame of a DIRTY or FROZEN page into a new shadow; one must be free. It may evict. */
+void image_shadow_take(struct image *image, struct page *entry);
+/* Free its shadow, if any. */
+void image_shadow_drop(struct image *image, struct page *entry);
+/* The capture is about to change the page: its sums and its shadow are kept for an undo. */
+void image_shadow_retire(struct image *image, struct page *entry);
 
 /* -- image_cache.c -- */
 
 MUST_CHECK enum status image_cache_create(struct image *image);
 /* The most entries. Each counts as a frame, so an entry can always get one. */
 uint32_t image_capacity(const struct image *image);
+/* Evict if no frame is free. False: none can go. */
+bool image_make_room(struct image *image);
 /* An ABSENT or STORED entry for a page that has none. It may evict others. NULL: none can go. */
 struct page *image_add_entry(struct image *image, uint32_t page, const struct page_sums *sums);
 /* Forget an entry that is neither DIRTY, FROZEN nor reserved. The caller flushes the rights. */
@@ -196,6 +218,8 @@ MUST_CHECK enum status image_load(struct image *image, uint32_t page, uint32_t a
                                   struct page **out);
 /* May so many more pages be pinned? If not, a checkpoint is wanted. */
 bool image_admits(struct image *image, uint32_t pages);
+/* Can the pool do without one more frame? */
+bool image_may_borrow(const struct image *image);
 void image_reserve_entry(struct image *image, struct page *entry);
 /* Its frame is damaged: drop that, if the source has the page. */
 bool image_drop_damaged(struct image *image, struct page *entry);

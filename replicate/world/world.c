@@ -37,20 +37,25 @@ static void before_change(void *context, uint32_t page, const uint8_t *captured)
     world->ops.before_change(world->ops.context, page, captured);
 }
 
+/* A follower pins all pages of a delta at once, and keeps an eighth of its frames for reads. */
+static uint32_t epoch_pages_for(const struct machine *machine)
+{
+    if (machine->frames_max >= EPOCH_WIDE_FRAMES_MIN) {
+        return EPOCH_PAGES_WIDE;
+    }
+    const uint32_t needed = FIXED_PAGES + EPOCH_PAGES_LARGE + ACCESS_PAGES_MAX;
+    return machine->frames_max / 8 * 7 >= needed ? EPOCH_PAGES_LARGE : DIRTY_PAGES_MAX;
+}
+
 static enum status create_buffers(struct world *world)
 {
     const struct machine *machine = world->machine;
-    world->delta_buffer = reserve(machine, DELTA_BYTES_MAX);
+    world->epoch_pages_max = epoch_pages_for(machine);
+    world->delta_buffer = reserve(machine, DELTA_BYTES_FOR(world->epoch_pages_max));
     world->part_buffer = reserve(machine, DELTA_PART_BYTES_MAX);
     world->queue = reserve(machine, WORLD_FRAMES_QUEUED_MAX * sizeof *world->queue);
     if (world->delta_buffer == NULL || world->part_buffer == NULL || world->queue == NULL) {
         return STATUS_NO_MEMORY;
-    }
-    for (uint32_t i = 0; i < EPOCHS_IN_FLIGHT_MAX; i++) {
-        world->flights[i].undo_buffer = reserve(machine, UNDO_BYTES_MAX);
-        if (world->flights[i].undo_buffer == NULL) {
-            return STATUS_NO_MEMORY;
-        }
     }
     return world_paging_create(world);
 }
@@ -157,6 +162,11 @@ enum status world_load(struct world *world, const struct world_record *record, u
     return STATUS_OK;
 }
 
+uint32_t world_epoch_pages_max(const struct world *world)
+{
+    return world->epoch_pages_max;
+}
+
 uint8_t *world_delta_buffer(struct world *world)
 {
     CHECK(!world->hosting);
@@ -202,7 +212,8 @@ enum status world_apply_delta(struct world *world, size_t bytes)
         return STATUS_STALE;
     }
     bool exact = world->committed == 0 || image_digest(world->image) + world_record_hash(&world->committed_record) == world->committed_digest;
-    status = exact ? apply_items(world, &delta) : STATUS_CORRUPT;
+    status = exact || image_is_torn(world->image) ? apply_items(world, &delta) : STATUS_CORRUPT;
+    world->apply_ns += world->machine->now_ns(world->machine->context) - began_ns;
     if (status != STATUS_OK) {
         return status;
     }
@@ -213,7 +224,8 @@ enum status world_apply_delta(struct world *world, size_t bytes)
     }
     uint64_t digest = image_digest(world->image) + world_record_hash(&delta.record);
     take_record(world, &delta.record, delta.epoch, digest);
-    histogram_add(&world->times.apply, world->machine->now_ns(world->machine->context) - began_ns);
+    histogram_add(&world->times.apply, world->apply_ns);
+    world->apply_ns = 0;
     return agrees ? STATUS_OK : STATUS_REFUSED;
 }
 
@@ -224,6 +236,7 @@ enum status world_reset(struct world *world, uint64_t epoch)
     }
     CHECK(world->flight_count == 0); /* it was asked for while the world was stopped and drained */
     image_clear(world->image);
+    epoch_size_begin(world);
     gate_discard(world->gate);
     /* A checkpoint may fall on this epoch: its record must be as good as any. */
     const struct world_record nothing = {
@@ -435,6 +448,7 @@ void world_host(struct world *world)
 {
     CHECK(!world->hosting);
     CHECK(world->flight_count == 0);
+    CHECK(!image_is_torn(world->image));
     uint64_t now = world->machine->now_ns(world->machine->context);
     bool ran_here = world->record.host_node == world->boot->node_number;
     uint32_t kind = ran_here && !world->hosted_before ? ABI_RESUME_POWER : ABI_RESUME_TAKEOVER;
@@ -448,7 +462,8 @@ void world_host(struct world *world)
     world->wake = true;
     world->queue_count = 0;
     world->dirty_since_ns = 0;
-    world->last_freeze_ns = now;
+    world->last_freeze_ns = world->hosted_ns = now;
+    epoch_size_begin(world);
     if (world->machine->pages_replaced != NULL) {
         world->machine->pages_replaced(world->machine->context);
     }
@@ -474,11 +489,9 @@ void world_step_down(struct world *world)
     }
     world->machine->world_address_hold(world->machine->context, false);
     image_undo_open(world->image);
-    while (world->flight_count > 0) {
-        image_undo_epoch(world->image, &world_newest_flight(world)->undo);
-        world->flight_count--;
-        world->undone_epochs++;
-    }
+    image_undo_closed(world->image);
+    world->undone_epochs += world->flight_count;
+    world->flight_count = 0;
     gate_discard(world->gate);
     world->hosting = false;
     world->paused = world->freezes_held = world->blocked = world->freeze_asked = false;

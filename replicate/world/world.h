@@ -33,6 +33,12 @@ struct world_ops {
     enum status (*submit)(void *context, const struct group_entry *entry, const uint8_t *body);
     /* Could this many entries of so many bytes in all be submitted now? */
     bool (*room)(void *context, uint32_t entries, size_t bytes);
+    /* The pages of the largest epoch that all nodes can apply. NULL: DIRTY_PAGES_MAX. */
+    uint32_t (*epoch_pages)(void *context);
+    /* Can before_change take DIRTY_PAGES_MAX more pages now? Needed only with `epoch_pages`. */
+    bool (*may_change)(void *context);
+    /* The round trip to a majority. NULL: 0. */
+    uint64_t (*round_trip_ns)(void *context);
     /* Fill in what the world may know of the cluster; epochs are the world's to fill. */
     void (*describe)(void *context, struct abi_status *out);
     /* The world asks to be moved to `node`; result as ABI_CALL_MOVE. */
@@ -72,12 +78,14 @@ const struct world_record *world_committed_record(const struct world *world);
 /* The image now has the content of `epoch` (that of the page store); take its record. CORRUPT: image and record do not have `digest`. UNKNOWN_VERSION: this
  * machine cannot run the world's programs. */
 MUST_CHECK enum status world_load(struct world *world, const struct world_record *record, uint64_t epoch, uint64_t digest);
-/* A buffer of DELTA_BYTES_MAX to assemble a delta in; free while this node does not host. Borrowed. */
+/* The pages of the largest epoch for which this node has memory. */
+uint32_t world_epoch_pages_max(const struct world *world);
+/* A buffer of DELTA_BYTES_FOR so many pages, to assemble a delta in; free while this node does not host. Borrowed. */
 uint8_t *world_delta_buffer(struct world *world);
 /* Apply a complete plain delta that stands in the delta buffer. REFUSED: it was applied to an image that was exact, and the digest after it is not what
  * its host says: the host's image was not what the log tells (replicate/node/agreement.h). The digest here is this image's. CORRUPT: memory of this node has
  * flipped, nothing changed. INVALID, TRUNCATED, UNKNOWN_VERSION: malformed, nothing changed. UNSUPPORTED: the world has more memory than this node has for
- * it. STALE: not the next epoch. BUSY: pages are being read, or world_paging_failure; FULL: a
+ * it. STALE: not the next epoch. BUSY: pages are being read, steps are left, or world_paging_failure; FULL: a
  * checkpoint has to make room: call again. NO_MEMORY: none would be enough. */
 MUST_CHECK enum status world_apply_delta(struct world *world, size_t bytes);
 /* The world is gone as of `epoch`: an empty image. If this node hosts, a fresh one is born. STALE: not the next epoch; nothing changed. */

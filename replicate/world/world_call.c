@@ -28,7 +28,7 @@ bool world_wait_over(const struct world *world)
 bool world_runnable(const struct world *world)
 {
     if (!world->hosting || world->record.life != WORLD_LIFE_RUNNING || world->paused || world->blocked ||
-        world->awaits != WORLD_AWAITS_NOTHING) {
+        world->awaits != WORLD_AWAITS_NOTHING || image_capture_excludes_world(world->image)) {
         return false;
     }
     return world->record.waiting == 0 || world_wait_over(world);
@@ -206,6 +206,7 @@ static bool call_discard(struct world *world, const uint64_t arguments[4], uint6
         bool is_zero = true;
         enum status status = image_is_zero(world->image, first + done, &is_zero);
         if (!is_zero) {
+            epoch_size_grow(world);
             status = world_has_room(world) ? image_make_zero(world->image, first + done) : STATUS_FULL;
         }
         if (status != STATUS_OK && done == 0) {

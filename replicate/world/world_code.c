@@ -66,8 +66,7 @@ static bool exchange(struct world *world, uint32_t code, uint32_t heap, uint64_t
         *result = (uint64_t)-ABI_E2BIG;
         return true;
     }
-    bool has_room =
-        image_dirty_pages(world->image) + 2 * differing <= DIRTY_PAGES_MAX - DIRTY_PAGES_RESERVE;
+    bool has_room = 2 * differing + DIRTY_PAGES_RESERVE <= image_write_room(world->image);
     if (!has_room || !prepare(world, code, heap)) {
         world_wait_for_room(world);
         return false;

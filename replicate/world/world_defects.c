@@ -25,7 +25,7 @@ static bool may_undo(const struct world *world)
 {
     const struct world_record *frozen =
         world->flight_count > 0 ? &world_newest_flight(world)->record : &world->committed_record;
-    return frozen->life == WORLD_LIFE_RUNNING &&
+    return frozen->life == WORLD_LIFE_RUNNING && image_write_room(world->image) > 0 &&
            (world->undo_epoch != world->epoch || world->undo_repeats < ABI_UNDO_REPEATS_MAX);
 }
 
@@ -38,7 +38,7 @@ static void return_to_freeze(struct world *world)
     memcpy(world->registers, world->record.registers, sizeof world->registers);
     read_world(world, ABI_RECEIVE_INFO_ADDRESS, &receive, sizeof receive);
     world->receive_produced = receive.produced;
-    world->busy_pages = 0;
+    epoch_size_begin(world);
     world->dirty_since_ns = 0;
     world->wake = true;
     if (world->machine->pages_replaced != NULL) {

@@ -30,7 +30,7 @@ static bool has_programs(const struct world *world)
 
 bool world_has_room(const struct world *world)
 {
-    return image_dirty_pages(world->image) < DIRTY_PAGES_MAX - DIRTY_PAGES_RESERVE;
+    return image_write_room(world->image) > DIRTY_PAGES_RESERVE;
 }
 
 void world_mark_dirty(struct world *world)
@@ -84,21 +84,35 @@ void world_stop(struct world *world, uint32_t code, const char *reason)
 
 /* -- freeze -- */
 
+/* On a short path, more epochs in flight would only queue before the next reply. */
+static bool path_takes_more(const struct world *world)
+{
+    if (world->flight_count < EPOCHS_IN_FLIGHT_NEAR) {
+        return true;
+    }
+    return world->flight_count < EPOCHS_IN_FLIGHT_MAX && world->ops.round_trip_ns != NULL &&
+           world->ops.round_trip_ns(world->ops.context) / ms(EPOCH_PATH_MS) >
+               world->flight_count - EPOCHS_IN_FLIGHT_NEAR;
+}
+
 static bool pipeline_has_room(const struct world *world)
 {
-    if (world->flight_count == EPOCHS_IN_FLIGHT_MAX || world->held_for_moment) {
+    if (!path_takes_more(world) || world->held_for_moment || !image_can_freeze(world->image)) {
         return false;
     }
     return world->flight_count == 0 || world_newest_flight(world)->state == FLIGHT_COMMITTING;
 }
 
-/* Does the log take all parts of the open epoch's delta, whatever the pages hold? */
-static bool log_has_room(const struct world *world)
+bool world_log_takes(const struct world *world, uint32_t pages)
 {
-    size_t pages = image_dirty_pages(world->image) + DIRTY_PAGES_RESERVE;
-    size_t bytes = pages * (REPLICATE_PAGE_BYTES + 16) + DELTA_HEADER_BYTES_MAX;
+    size_t bytes = DELTA_BYTES_FOR(pages);
     uint32_t parts = (uint32_t)((bytes + DELTA_PART_BYTES_MAX - 1) / DELTA_PART_BYTES_MAX);
     return world->ops.room(world->ops.context, parts, bytes);
+}
+
+static bool log_has_room(const struct world *world)
+{
+    return world_log_takes(world, image_dirty_pages(world->image) + DIRTY_PAGES_RESERVE);
 }
 
 /* A world that broke its rings has output too: the freeze that it makes due stops it. */
@@ -116,6 +130,13 @@ static bool sleeps_long(const struct world *world, bool waiting)
     return waiting && world->record.wait_deadline_ns >= world_clock_ns(world) + ms(QUIET_PAUSE_MS);
 }
 
+/* After a resume epochs lengthen gradually, so that a computation advances between frequent failovers. */
+static uint64_t computing_age_ns(const struct world *world)
+{
+    const uint64_t hosted_for_ns = world->last_freeze_ns - world->hosted_ns;
+    return ms(RUNNING_DIRTY_AGE_MS) + (world->size.may_grow ? hosted_for_ns : 0);
+}
+
 /* The age at which the open epoch is closed, though the world has nothing to say. */
 static uint64_t age_due_ns(const struct world *world, bool waiting)
 {
@@ -130,7 +151,7 @@ static uint64_t age_due_ns(const struct world *world, bool waiting)
     uint64_t latest = since + ms(QUIET_DIRTY_AGE_MS);
     latest += sleeps_long(world, waiting) ? 0 : ms(QUIET_DELAY_MS);
     uint64_t runs_since = world->woke_ns > since ? world->woke_ns : since;
-    uint64_t computed = runs_since + ms(RUNNING_DIRTY_AGE_MS);
+    uint64_t computed = runs_since + computing_age_ns(world);
     bool computes = world->record.waiting == 0; /* who is about to wake has not begun */
     return computes && computed < latest ? computed : latest;
 }
@@ -178,7 +199,7 @@ static uint64_t freeze_due_ns(const struct world *world)
         return UINT64_MAX;
     }
     bool waiting = world->record.waiting != 0 && !world_runnable(world);
-    if (image_dirty_pages(world->image) >= DIRTY_PAGES_MAX / 2 + world->busy_pages) {
+    if (epoch_size_left(world) == 0) {
         return 0;
     }
     if (output_pending(world)) {
@@ -199,12 +220,13 @@ enum status world_set_dirty_age(struct world *world, uint64_t age_us)
     return STATUS_OK;
 }
 
-/* None where the world is to stand still, or needs the room. */
-static uint32_t busy_pages_max(const struct world *world, uint64_t frozen_ns)
+/* It stays blocked if epochs in flight have the shadows that it needs. */
+static void unblock(struct world *world, uint64_t at_ns)
 {
-    bool goes_on = world->record.life == WORLD_LIFE_RUNNING && !world->paused && !world->blocked;
-    bool is_short = frozen_ns - world->last_freeze_ns <= ms(BUSY_EPOCH_MS);
-    return has_programs(world) && goes_on && is_short ? BUSY_PAGES_MAX : 0;
+    if (world->blocked && !world->freeze_asked && world_has_room(world)) {
+        histogram_add(&world->times.full, at_ns - world->blocked_ns);
+        world->blocked = false;
+    }
 }
 
 static void freeze_epoch(struct world *world)
@@ -231,23 +253,18 @@ static void freeze_epoch(struct world *world)
     flight->record = world->record;
     world->freezes++;
     world->freeze_pages += image_dirty_pages(world->image);
-    delta_writer_init(&world->delta, world->delta_buffer, DELTA_BYTES_MAX);
-    undo_record_init(&flight->undo, flight->undo_buffer, UNDO_BYTES_MAX);
-    enum status status = image_freeze(world->image, &world->delta, &flight->undo,
-                                      busy_pages_max(world, flight->frozen_ns));
-    CHECK(status == STATUS_OK); /* no capture is under way */
+    delta_writer_init(&world->delta, world->delta_buffer, DELTA_BYTES_FOR(world->epoch_pages_max));
+    image_freeze(world->image, &world->delta, epoch_size_choose_hot(world, flight->frozen_ns));
+    epoch_size_begin(world);
     world->flight_count++;
     world->epoch = epoch;
     world->dirty_since_ns = 0;
-    world->busy_pages = image_dirty_pages(world->image);
-    if (world->busy_pages > 0) {
+    if (image_dirty_pages(world->image) > 0) {
         world_mark_dirty(world); /* no fault will tell */
     }
     world->heard = false;
-    if (world->blocked) {
-        histogram_add(&world->times.full, flight->frozen_ns - world->blocked_ns);
-    }
-    world->freeze_asked = world->blocked = false;
+    world->freeze_asked = false;
+    unblock(world, flight->frozen_ns);
     world->last_freeze_ns = world->gathers_since_ns = now_ns(world);
     histogram_add(&world->times.freeze, world->last_freeze_ns - flight->frozen_ns);
 }
@@ -327,6 +344,13 @@ static void submit_part(struct world *world, struct flight *flight)
     }
 }
 
+/* A checkpoint under way has to copy pages before they change, and cannot copy a large epoch. */
+static bool can_capture(const struct world *world)
+{
+    return world_newest_flight(world)->state == FLIGHT_CAPTURING &&
+           (!image_capture_is_large(world->image) || world->ops.may_change(world->ops.context));
+}
+
 /* Is there work for the very next tick? */
 static bool work_pending(const struct world *world)
 {
@@ -334,7 +358,7 @@ static bool work_pending(const struct world *world)
         return false;
     }
     const struct flight *newest = world_newest_flight(world);
-    return newest->state == FLIGHT_CAPTURING || (newest->state == FLIGHT_SUBMITTING && !world->part_sealed);
+    return can_capture(world) || (newest->state == FLIGHT_SUBMITTING && !world->part_sealed);
 }
 
 void world_tick(struct world *world)
@@ -351,6 +375,7 @@ void world_tick(struct world *world)
     if (bulk_is_under_way(&world->bulk)) {
         bulk_look(&world->bulk, world_rings_position(world), now_ns(world));
     }
+    epoch_size_review(world, now_ns(world));
     if (!world->freezes_held && pipeline_has_room(world) && freeze_due_ns(world) <= now_ns(world) && log_has_room(world)) {
         freeze_epoch(world);
     }
@@ -358,7 +383,7 @@ void world_tick(struct world *world)
         return;
     }
     struct flight *newest = world_flight(world, world->flight_count - 1);
-    if (newest->state == FLIGHT_CAPTURING) {
+    if (can_capture(world)) {
         capture_step(world, newest);
     }
     if (newest->state == FLIGHT_SUBMITTING) {
@@ -377,7 +402,7 @@ uint64_t world_deadline_ns(const struct world *world)
         return runnable ? now + CAPTURE_SLICE_US * 1000u : 0;
     }
     uint64_t deadline = UINT64_MAX;
-    if (world->flight_count > 0 && world_newest_flight(world)->state == FLIGHT_SUBMITTING) {
+    if (world->flight_count > 0 && world_newest_flight(world)->state != FLIGHT_COMMITTING) {
         deadline = now + ms(RUNNING_OUTPUT_INTERVAL_MS); /* refused for lack of room */
     }
     if (pipeline_has_room(world) && !world->freezes_held) {
@@ -394,6 +419,7 @@ uint64_t world_deadline_ns(const struct world *world)
         deadline = look < deadline ? look : deadline;
     }
     if (!runnable && world->record.life == WORLD_LIFE_RUNNING && world->record.waiting != 0 && !world->paused &&
+        !image_capture_excludes_world(world->image) &&
         world->awaits == WORLD_AWAITS_NOTHING && world->record.wait_deadline_ns != UINT64_MAX) {
         uint64_t clock = world_clock_ns(world);
         uint64_t left = world->record.wait_deadline_ns > clock ? world->record.wait_deadline_ns - clock : 0;
@@ -432,7 +458,9 @@ void world_epoch_committed(struct world *world, uint64_t epoch)
     world->flight_first = (world->flight_first + 1) % EPOCHS_IN_FLIGHT_MAX;
     world->flight_count--;
     gate_release_epoch(world->gate, epoch);
+    image_commit(world->image);
     uint64_t took_ns = now_ns(world) - oldest->frozen_ns;
+    unblock(world, oldest->frozen_ns + took_ns);
     bulk_begin_window(&world->bulk, oldest->frozen_ns + took_ns);
     world->commit_ns = (3 * world->commit_ns + took_ns) / 4;
     histogram_add(&world->times.commit, took_ns);

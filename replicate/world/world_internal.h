@@ -5,6 +5,7 @@
 #include "replicate/limits.h"
 #include "replicate/world/bulk.h"
 #include "replicate/world/delta.h"
+#include "replicate/world/epoch_size.h"
 #include "replicate/world/gate.h"
 #include "replicate/world/world.h"
 #include "replicate/world/world_clock.h"
@@ -21,8 +22,6 @@ struct flight {
     uint64_t frozen_ns;              /* machine time of the freeze */
     uint64_t capture_ns, seal_ns;    /* processor time so far */
     struct world_record record;
-    struct undo_record undo;
-    uint8_t *undo_buffer;            /* UNDO_BYTES_MAX */
 };
 
 struct queued_frame {
@@ -75,7 +74,7 @@ struct world {
     bool paused;                     /* a move is under way */
     bool freezes_held;               /* a checkpoint waits for the pipeline */
     bool held_for_moment;            /* the same for the entry of a moment, or its checkpoint */
-    bool blocked;                    /* a write fault found no room: the world waits for a freeze */
+    bool blocked;                    /* a write fault found no room: the world waits for a freeze, or a commit */
     uint64_t blocked_ns;             /* since then */
     enum world_awaits awaits;        /* the world stands still for that, too */
     bool freeze_asked;               /* commit, stop or no room: close the epoch as soon as the pipeline allows */
@@ -84,7 +83,8 @@ struct world {
     bool heard;                      /* a frame came since the last freeze */
     uint64_t woke_ns;                /* when the last wait ended */
     uint64_t gathers_since_ns;       /* the last freeze, or a later wake with nothing to say yet */
-    uint32_t busy_pages;             /* that stayed writable at the last freeze */
+    struct epoch_size size;
+    uint64_t hosted_ns;              /* when this node resumed it */
     uint64_t commit_ns;              /* from freeze to commit, smoothed */
     uint64_t last_freeze_ns;
     uint64_t dirty_age_us;           /* 0: RUNNING_DIRTY_AGE_MS */
@@ -103,10 +103,12 @@ struct world {
     uint32_t reports;                /* ... and had so many calls */
 
     uint32_t flight_first, flight_count;
-    struct flight flights[EPOCHS_IN_FLIGHT_MAX]; /* a ring: a flight stays in its place, as the image points to its undo record */
+    struct flight flights[EPOCHS_IN_FLIGHT_MAX]; /* a ring */
 
     /* The delta under way (host), or being assembled (standby: node's). */
     uint8_t *delta_buffer;
+    uint32_t epoch_pages_max;        /* that it holds */
+    uint64_t apply_ns;               /* spent on the steps of its delta so far */
     uint8_t *part_buffer;            /* one sealed part */
     struct delta_writer delta;
     size_t delta_bytes;              /* complete delta, once finished */
@@ -138,6 +140,8 @@ uint64_t world_wall_clock_ns(const struct world *world);
 MUST_CHECK enum status world_write(struct world *world, uint64_t address, const void *data, size_t bytes);
 /* Is there room for the kernel to dirty pages beside its reserve? */
 bool world_has_room(const struct world *world);
+/* Does the log take a delta of so many pages, whatever they hold? If not, it wants a checkpoint. */
+bool world_log_takes(const struct world *world, uint32_t pages);
 /* Note that the open epoch has dirty pages. */
 void world_mark_dirty(struct world *world);
 /* A wait of the world has ended. */
@@ -148,7 +152,7 @@ void world_write_progress(struct world *world);
 void world_stop(struct world *world, uint32_t code, const char *reason);
 /* Say in the node's log why the world was stopped. */
 void world_log_stop(const struct world *world);
-/* Capture all pages that are still frozen. O(DIRTY_PAGES_MAX). */
+/* Capture all pages that are still frozen. O(those). */
 void world_finish_capture(struct world *world);
 /* world_defects.c: ABI_CALL_UNDO and ABI_CALL_REPORT with valid arguments, as world_call. */
 bool world_undo(struct world *world, const uint64_t arguments[4], uint64_t *result);

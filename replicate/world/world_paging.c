@@ -283,10 +283,9 @@ static enum world_touch refuse_touch(struct world *world, enum status status, bo
 }
 
 /* Was the page zeros when the open epoch began, and has been written to since? */
-static bool is_newly_filled(struct image *image, uint32_t page)
+static bool is_newly_filled(const struct image *image, uint32_t page)
 {
-    return image_dirty_bytes(image, page * ABI_PAGE_BYTES) != NULL &&
-           image_page_hash(image, page) == 0;
+    return image_is_dirty(image, page) && image_page_hash(image, page) == 0;
 }
 
 static bool is_known_zero(struct image *image, uint32_t page)
@@ -300,8 +299,7 @@ static bool may_write_ahead(const struct world *world)
 {
     const struct image *image = world->image;
     return world->record.abi_version >= ABI_VERSION_PROGRAMS && world->paging->quota == 0 &&
-           image_dirty_pages(image) + WRITE_AHEAD_PAGES <=
-               DIRTY_PAGES_MAX / 2 + world->busy_pages &&
+           epoch_size_left(world) >= WRITE_AHEAD_PAGES &&
            image_fits(image) && image_room(image) >= DIRTY_PAGES_MAX &&
            image_pressure(image) < IMAGE_URGENT;
 }
@@ -319,7 +317,7 @@ static void write_ahead(struct world *world, uint32_t page)
     for (uint32_t i = 1; i <= WRITE_AHEAD_PAGES && is_newly_filled(image, page - i); i++) {
         const uint64_t place = (page + i) * ABI_PAGE_BYTES;
         if (!world_allows(world, abi_address_of(place), true, false) ||
-            image_dirty_bytes(image, place) != NULL || !is_known_zero(image, page + i) ||
+            image_is_dirty(image, page + i) || !is_known_zero(image, page + i) ||
             image_touch_write(image, page + i) != STATUS_OK) {
             return;
         }
@@ -332,6 +330,9 @@ enum world_touch world_touch(struct world *world, uint32_t page, bool write, boo
     struct image *image = world->image;
     if (write && may_tell && image_is_first_write(image, page) && report_throttled(world)) {
         return WORLD_TOUCH_MISS;
+    }
+    if (write) {
+        epoch_size_grow(world);
     }
     if (write && !world_has_room(world)) {
         world_wait_for_room(world);

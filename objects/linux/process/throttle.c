@@ -20,6 +20,9 @@
 #define REQUEST_BYTES_MAX 1200u   /* a longer frame is part of a transfer */
 #define PAUSE_COMMITS 2
 #define PAUSE_NS_MAX 200000000ull /* a longer commit was a failover */
+/* Epochs stay small for one to two of these: after a control task, and after a paced writer. */
+#define CONTROL_SMALL_NS 5000000000ull
+#define PACED_SMALL_NS 1000000000ull
 
 struct throttle_task {
     struct dirtying dirtying;
@@ -80,9 +83,17 @@ static bool request_waits(void)
     return false;
 }
 
+static void keep_epochs_small(uint64_t now_ns, uint64_t for_ns)
+{
+    volatile uint64_t *until_ns = (volatile uint64_t *)ABI_SMALL_EPOCHS_ADDRESS;
+    if (*until_ns < now_ns + for_ns)
+        *until_ns = now_ns + 2 * for_ns;
+}
+
 void throttle_poll(uint64_t now_ns)
 {
     struct throttle *all = &STATE(throttle);
+    keep_epochs_small(0, 1); /* a time in the past: they may grow */
     if ((all->turns_left > 0 || all->reported_until_ns != 0) && request_waits())
         all->contended_until_ns = now_ns + CONTENDED_NS;
     if (!all->has_request && paging_is_active() && request_waits())
@@ -153,6 +164,8 @@ void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_n
                         !thread_awaits_page(task->thread);
     const bool awaits_lock = sleeps && task->futex.where != NULL;
     uint32_t pages;
+    if (task->thread->comes_first || throttle_is_paced(task))
+        keep_epochs_small(now_ns, task->thread->comes_first ? CONTROL_SMALL_NS : PACED_SMALL_NS);
     if (awaits_lock && all->reported_until_ns != 0)
         excuse_threads(task->process);
     if (all->turns_left == 0 && took_ns < LONG_TURN_NS && !entry->dirtying.is_heavy)

@@ -1,7 +1,8 @@
 /* Write throttling: a heavy writer (dirtying.h) waits for commits, so that the whole world does not
  * block on a full epoch, and replies do not queue behind its pages.
  *
- * - While requests arrive or a control task runs, it writes one small batch for each commit.
+ * - While requests arrive or a control task runs, it writes one small batch for each commit. The
+ *   kernel is then asked to keep epochs small.
  * - Otherwise it waits only while the pipeline has enough work, and its epochs stay large.
  * - It waits only where it would yield anyway. A signal or a live update ends the wait. So does a
  *   thread of its process that blocks on a futex, as the writer may hold that lock.

@@ -59,12 +59,11 @@ static struct page_view begin(void)
 
 static void change(struct page_view *view, uint32_t page, uint8_t value, size_t bytes)
 {
-    static _Alignas(64) uint8_t before[BYTES], buffers[2][2 * BYTES];
-    struct page_items items = {.buffer = buffers[0], .capacity = sizeof buffers[0]};
-    struct page_items undo = {.buffer = buffers[1], .capacity = sizeof buffers[1]};
+    static _Alignas(64) uint8_t before[BYTES], buffer[2 * BYTES];
+    struct page_items items = {.buffer = buffer, .capacity = sizeof buffer};
     memcpy(before, model[page], BYTES);
     memset(model[page], value, bytes);
-    (void)delta_append_page(&items, &undo, page, before,
+    (void)delta_append_page(&items, page, before,
                             delta_page_is_zero(model[page]) ? NULL : model[page]);
     assert_int_equal(page_view_change(view, items.buffer, items.bytes), STATUS_OK);
 }

@@ -207,6 +207,56 @@ static void test_world_memory_far_pages_are_in_open_roots_only(void **state)
     }
 }
 
+static void write_own(uint32_t page)
+{
+    assert_true(access_own(page) & ENTRY_WRITABLE);
+    *own_tables_find(&memory.tables, page) |= ENTRY_DIRTY;
+}
+
+static void drop_cached_tables(void)
+{
+    for (uint32_t i = 1; i <= memory.tables.cached_max; i++) {
+        (void)own_tables_make(&memory.tables, NEAR_PAGES + 512 * i, &memory.stale);
+    }
+    assert_null(own_tables_find(&memory.tables, NEAR_PAGES));
+}
+
+static void assert_dirty_once(uint32_t page)
+{
+    memory.stale.count = 0;
+    assert_true(world_memory_page_take_dirty(NULL, page));
+    assert_true(memory.stale.count > STALE_ADDRESSES_MAX);
+    assert_false(world_memory_page_take_dirty(NULL, page));
+}
+
+static void test_world_memory_loses_no_dirty_bit_with_a_table(void **state)
+{
+    (void)state;
+    assert_int_equal(boot(ABI_WORLD_BYTES_MAX, MIB), 0);
+    for (uint32_t page = 0; page <= NEAR_PAGES; page += NEAR_PAGES) {
+        add(page);
+        world_memory_page_protect(NULL, page, PAGE_WRITE);
+        for (unsigned way = 0; way < 4; way++) {
+            write_own(page);
+            if (way > 0) {
+                drop_cached_tables();
+            }
+            if (way == 3) {
+                (void)access_own(page);
+            }
+            assert_dirty_once(page);
+        }
+    }
+    for (unsigned round = 0; round < 2; round++) { /* the second mapping replaces the first */
+        space_forget(memory.spaces, ABI_IMAGE_BASE, 0x400000, PAGE_BYTES);
+        const struct space_view view = space_look(memory.spaces, ABI_IMAGE_BASE, 0x400000);
+        space_show(memory.spaces, &view, 0x400000, world_memory_frame_of(0), true, false);
+        assert_dirty_once(0);
+    }
+    spaces_drop(memory.spaces);
+    assert_dirty_once(0);
+}
+
 static void count_use(void *user, uint32_t page, bool by_program)
 {
     ((uint64_t *)user)[by_program] += page;
@@ -329,6 +379,7 @@ int main(void)
         cmocka_unit_test(test_world_memory_below_the_minimum_says_what_is_missing),
         cmocka_unit_test(test_world_memory_full_pool_gives_a_frame_after_a_removal),
         cmocka_unit_test(test_world_memory_far_pages_are_in_open_roots_only),
+        cmocka_unit_test(test_world_memory_loses_no_dirty_bit_with_a_table),
         cmocka_unit_test(test_world_memory_sweeps_a_large_pool_in_parts),
         cmocka_unit_test(test_world_memory_sweep_reports_each_use_once),
         cmocka_unit_test(test_world_memory_random_orders_never_give_more_than_the_rights),

@@ -132,7 +132,6 @@ static struct node *node_create(unsigned self, unsigned other)
     fake_machine_init(&node->fake, self, PAGES, DISK);
     node->self = self;
     node->delta_buffer = malloc(DELTA_BYTES_MAX);
-    node->undo_buffer = malloc(UNDO_BYTES_MAX);
     const struct release_hello release = release_hello_own();
     node->peers = (struct peers){
         .self = self,
@@ -182,7 +181,6 @@ static void node_destroy(struct node *node)
     clear_wire(&node->peers);
     fake_machine_destroy(&node->fake);
     free(node->delta_buffer);
-    free(node->undo_buffer);
     free(node);
 }
 
@@ -195,11 +193,10 @@ void write_page(struct node *node, uint32_t page, uint32_t value)
 void make_checkpoint(struct node *node)
 {
     struct delta_writer delta;
-    struct undo_record undo;
     delta_writer_init(&delta, node->delta_buffer, DELTA_BYTES_MAX);
-    undo_record_init(&undo, node->undo_buffer, UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(node->image, &delta, &undo, 0), STATUS_OK);
+    image_freeze(node->image, &delta, (struct image_hot){0});
     assert_true(image_capture_step(node->image, UINT32_MAX));
+    image_commit(node->image);
     node->epoch++;
     struct checkpoint checkpoint = {
         .raft_index = 100 + node->epoch,

@@ -54,7 +54,7 @@ struct node {
     unsigned self;
     uint64_t epoch;
     unsigned installed_calls, wanted_checkpoints, lacks_memory_calls;
-    uint8_t *delta_buffer, *undo_buffer;
+    uint8_t *delta_buffer;
 };
 
 extern struct node *leader, *follower;

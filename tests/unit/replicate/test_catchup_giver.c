@@ -317,11 +317,10 @@ static void test_catchup_page_that_rotted_and_has_changed_asks_for_a_new_checkpo
         write_page(leader, page * 3, page + 7);
     }
     struct delta_writer delta;
-    struct undo_record undo;
     delta_writer_init(&delta, leader->delta_buffer, DELTA_BYTES_MAX);
-    undo_record_init(&undo, leader->undo_buffer, UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(leader->image, &delta, &undo, 0), STATUS_OK);
+    image_freeze(leader->image, &delta, (struct image_hot){0});
     assert_true(image_capture_step(leader->image, UINT32_MAX));
+    image_commit(leader->image);
     struct catchup_facts facts;
     for (unsigned i = 0; i < CATCHUP_AGAIN_MS; i++) {
         catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER)); /* as the group does with each heartbeat */

@@ -302,11 +302,10 @@ static void test_catchup_waits_for_a_checkpoint_under_way(void **state)
     write_page(follower, 3, 3);
     struct checkpoint own = *store_checkpoint(leader->store);
     struct delta_writer delta;
-    struct undo_record undo;
     delta_writer_init(&delta, follower->delta_buffer, DELTA_BYTES_MAX);
-    undo_record_init(&undo, follower->undo_buffer, UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(follower->image, &delta, &undo, 0), STATUS_OK);
+    image_freeze(follower->image, &delta, (struct image_hot){0});
     assert_true(image_capture_step(follower->image, UINT32_MAX));
+    image_commit(follower->image);
     own.digest = image_digest(follower->image) + world_record_hash(&own.record);
     assert_int_equal(store_checkpoint_begin(follower->store, follower->image, &own), STATUS_OK);
     catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));

@@ -16,10 +16,8 @@
 enum { PAGE = REPLICATE_PAGE_BYTES, MEMORY = 16 << 20 };
 
 struct buffers {
-    uint8_t delta[DELTA_BYTES_MAX];
-    uint8_t undo[UNDO_BYTES_MAX];
+    uint8_t delta[DELTA_BYTES_FOR(DIRTY_PAGES_MAX)];
     struct delta_writer writer;
-    struct undo_record record;
 };
 
 static struct buffers *buffers;
@@ -27,7 +25,6 @@ static struct buffers *buffers;
 static void reset(void)
 {
     delta_writer_init(&buffers->writer, buffers->delta, sizeof buffers->delta);
-    undo_record_init(&buffers->record, buffers->undo, sizeof buffers->undo);
 }
 
 static int set_up(void **state)
@@ -68,7 +65,7 @@ static struct world_record some_record(uint64_t epoch)
 
 static bool append(uint32_t page, const uint8_t *before, const uint8_t *after)
 {
-    return delta_append_page(&buffers->writer.items, &buffers->record.items, page, before, after);
+    return delta_append_page(&buffers->writer.items, page, before, after);
 }
 
 static size_t finish(uint64_t epoch, struct world_record *record)
@@ -115,7 +112,6 @@ static void test_delta_equal_pages_append_nothing(void **state)
     assert_false(append(3, NULL, zero));
     assert_false(append(3, zero, NULL));
     assert_int_equal(delta_item_bytes(&buffers->writer), 0);
-    assert_int_equal(buffers->record.items.bytes, 0);
 }
 
 static void test_delta_one_byte_is_one_run(void **state)
@@ -140,19 +136,15 @@ static void test_delta_page_full_of_changes_is_raw(void **state)
     memset(b, 2, sizeof b);
     assert_true(append(9, a, b));
     assert_int_equal(only_item(&buffers->writer.items).kind, DELTA_KIND_RAW);
-    assert_int_equal(only_item(&buffers->record.items).kind, DELTA_KIND_RAW);
 }
 
-static void test_delta_page_that_becomes_zero_is_absent_and_its_undo_whole(void **state)
+static void test_delta_page_that_becomes_zero_is_absent(void **state)
 {
     (void)state;
     uint8_t a[PAGE] = {0}, zero[PAGE] = {0};
     a[100] = 5;
     assert_true(append(9, a, zero));
     assert_int_equal(only_item(&buffers->writer.items).kind, DELTA_KIND_ZERO);
-    struct page_item item = only_item(&buffers->record.items);
-    page_item_apply(&item, zero);
-    assert_memory_equal(zero, a, PAGE);
 }
 
 /* The counts are exact, and no item is larger than its stretches of changed bytes, each a run. */
@@ -236,14 +228,13 @@ static void test_delta_runs_are_those_of_a_plain_comparison(void **state)
         if (append(1, a, b)) {
             assert_costs_what_it_says(a, b);
             assert_is_plain(&buffers->writer.items, a, b);
-            assert_is_plain(&buffers->record.items, b, a);
         } else {
             assert_memory_equal(a, b, PAGE);
         }
     }
 }
 
-static void test_delta_random_pages_round_trip_both_ways(void **state)
+static void test_delta_random_pages_round_trip(void **state)
 {
     (void)state;
     uint64_t random = test_seed(__func__, 11);
@@ -272,9 +263,6 @@ static void test_delta_random_pages_round_trip_both_ways(void **state)
             assert_memory_equal(c, b, PAGE);
             page_item_apply(&item, c);
             assert_memory_equal(c, b, PAGE);
-            item = only_item(&buffers->record.items);
-            page_item_apply(&item, c);
-            assert_memory_equal(c, a, PAGE);
         }
     }
 }
@@ -300,7 +288,7 @@ static void test_delta_worst_pages_always_fit(void **state)
     for (unsigned i = 0; i < WORLD_REGISTERS_BYTES; i += 5) {
         record.registers[i] = 1;
     }
-    assert_true(delta_finish(&buffers->writer, 1, 1, 0, &record) <= DELTA_BYTES_MAX);
+    assert_true(delta_finish(&buffers->writer, 1, 1, 0, &record) <= DELTA_BYTES_FOR(DIRTY_PAGES_MAX));
 }
 
 static void test_delta_header_and_record_round_trip(void **state)
@@ -466,9 +454,9 @@ int main(void)
         TEST(test_delta_equal_pages_append_nothing),
         TEST(test_delta_one_byte_is_one_run),
         TEST(test_delta_page_full_of_changes_is_raw),
-        TEST(test_delta_page_that_becomes_zero_is_absent_and_its_undo_whole),
+        TEST(test_delta_page_that_becomes_zero_is_absent),
         TEST(test_delta_runs_are_those_of_a_plain_comparison),
-        TEST(test_delta_random_pages_round_trip_both_ways),
+        TEST(test_delta_random_pages_round_trip),
         TEST(test_delta_worst_pages_always_fit),
         TEST(test_delta_header_and_record_round_trip),
         TEST(test_delta_decode_any_cut_is_refused),

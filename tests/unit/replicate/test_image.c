@@ -20,10 +20,8 @@ struct bench {
     struct fake_machine fake;
     struct image *image;
     uint8_t *delta_buffers[EPOCHS];
-    uint8_t *undo_buffers[EPOCHS];
     struct delta_writer deltas[EPOCHS];
-    struct undo_record undos[EPOCHS];
-    uint32_t busy_pages_max;            /* of each freeze */
+    uint32_t hot_pages;                 /* of each freeze */
     uint32_t changes;                   /* before_change calls */
     uint32_t last_changed;
     bool last_captured_absent;
@@ -52,12 +50,12 @@ static struct bench *bench_create(void)
 {
     struct bench *bench = calloc(1, sizeof *bench);
     fake_machine_init(&bench->fake, 1, PAGES, 0);
+    fake_machine_use_dirty_bits(&bench->fake);
     struct image_config config = {
         .machine = &bench->fake.machine, .before_change = note_change, .segment_rights = rights_of, .context = bench};
     assert_int_equal(image_create(&bench->image, &config), STATUS_OK);
     for (unsigned i = 0; i < EPOCHS; i++) {
-        bench->delta_buffers[i] = malloc(DELTA_BYTES_MAX);
-        bench->undo_buffers[i] = malloc(UNDO_BYTES_MAX);
+        bench->delta_buffers[i] = malloc(DELTA_BYTES_FOR(DIRTY_PAGES_MAX));
     }
     return bench;
 }
@@ -67,7 +65,6 @@ static void bench_destroy(struct bench *bench)
     fake_machine_destroy(&bench->fake);
     for (unsigned i = 0; i < EPOCHS; i++) {
         free(bench->delta_buffers[i]);
-        free(bench->undo_buffers[i]);
     }
     free(bench);
 }
@@ -98,15 +95,16 @@ static void world_write(struct bench *bench, uint32_t page, uint32_t offset, uin
     }
     assert_int_equal(bench->fake.rights[page], PAGE_WRITE);
     bench->fake.frames[page][offset] = value;
+    bench->fake.dirty_bits[page] = true;
 }
 
 static void freeze(struct bench *bench, unsigned slot)
 {
-    delta_writer_init(&bench->deltas[slot], bench->delta_buffers[slot], DELTA_BYTES_MAX);
-    undo_record_init(&bench->undos[slot], bench->undo_buffers[slot], UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(bench->image, &bench->deltas[slot], &bench->undos[slot],
-                                  bench->busy_pages_max),
-                     STATUS_OK);
+    delta_writer_init(&bench->deltas[slot], bench->delta_buffers[slot], DELTA_BYTES_FOR(DIRTY_PAGES_MAX));
+    image_freeze(bench->image, &bench->deltas[slot], (struct image_hot){bench->hot_pages, HOT_EPOCHS_SMALL});
+    while (image_capture_excludes_world(bench->image)) {
+        (void)image_capture_step(bench->image, 1);
+    }
 }
 
 static void close_epoch(struct bench *bench, unsigned slot)
@@ -201,13 +199,13 @@ static void test_freeze_while_capturing_is_busy(void **state)
     (void)state;
     world_write(host, 300, 0, 1);
     freeze(host, 0);
-    assert_int_equal(image_freeze(host->image, &host->deltas[1], &host->undos[1], 0), STATUS_BUSY);
+    assert_false(image_can_freeze(host->image));
     assert_true(image_capture_step(host->image, 10));
     freeze(host, 1);
 }
 
 /* Pages from 300 on have content, and are written to in the open epoch. */
-static void make_busy(uint32_t pages)
+static void make_hot(uint32_t pages)
 {
     for (uint8_t value = 1; value <= 2; value++) {
         close_epoch(host, 0);
@@ -218,15 +216,16 @@ static void make_busy(uint32_t pages)
     }
 }
 
-static void test_busy_page_is_captured_by_the_freeze_and_stays_writable(void **state)
+static void test_hot_page_is_captured_and_stays_writable(void **state)
 {
     (void)state;
-    make_busy(1);
-    host->busy_pages_max = 1;
+    make_hot(1);
+    host->hot_pages = 1;
     freeze(host, 0);
     assert_int_equal(host->fake.rights[300], PAGE_WRITE);
     for (uint8_t value = 2; value < 10; value++) {
-        host->fake.frames[300][0] = value + 1; /* of the next epoch, without a fault */
+        assert_int_equal(host->fake.rights[300], PAGE_WRITE);
+        world_write(host, 300, 0, value + 1); /* of the next epoch */
         assert_int_equal(apply(standby, host, 0), STATUS_OK);
         assert_int_equal(standby->fake.frames[300][0], value);
         image_check(host->image);
@@ -234,12 +233,12 @@ static void test_busy_page_is_captured_by_the_freeze_and_stays_writable(void **s
     }
 }
 
-static void test_busy_page_that_changes_no_more_becomes_read_only(void **state)
+static void test_hot_page_that_changes_no_more_becomes_read_only(void **state)
 {
     (void)state;
-    make_busy(1);
-    host->busy_pages_max = 1;
-    for (unsigned epoch = 0; epoch <= BUSY_EPOCHS; epoch++) {
+    make_hot(1);
+    host->hot_pages = 1;
+    for (unsigned epoch = 0; epoch <= HOT_EPOCHS_SMALL; epoch++) {
         close_epoch(host, 0);
         assert_int_equal(host->fake.rights[300], PAGE_WRITE);
     }
@@ -248,16 +247,34 @@ static void test_busy_page_that_changes_no_more_becomes_read_only(void **state)
     assert_int_equal(image_dirty_pages(host->image), 0);
 }
 
-static void test_busy_pages_past_their_bound_are_frozen(void **state)
+static void test_hot_pages_past_their_bound_are_frozen(void **state)
 {
     (void)state;
-    make_busy(5);
-    host->busy_pages_max = 3;
+    make_hot(5);
+    host->hot_pages = 3;
     close_epoch(host, 0);
     assert_int_equal(image_dirty_pages(host->image), 3);
     assert_int_equal(apply(standby, host, 0), STATUS_OK);
     assert_int_equal(image_digest(standby->image), image_digest(host->image));
     image_check(host->image);
+}
+
+static void test_lost_dirty_bit_is_noticed_and_no_page_stays_hot(void **state)
+{
+    (void)state;
+    struct image_facts facts;
+    make_hot(2);
+    host->hot_pages = 2;
+    for (unsigned epoch = 0; epoch < HOT_EPOCHS_SMALL + 3; epoch++) {
+        world_write(host, 301, 0, 3);
+        close_epoch(host, 0);
+        assert_int_equal(apply(standby, host, 0), STATUS_OK);
+        host->fake.frames[300][0] = 77;
+    }
+    image_facts(host->image, &facts);
+    assert_int_equal(facts.unseen_writes, 1);
+    assert_int_equal(standby->fake.frames[300][0], 77);
+    assert_int_equal(host->fake.rights[301], PAGE_READ);
 }
 
 static void test_silent_stores_give_empty_delta(void **state)
@@ -336,7 +353,8 @@ static void test_before_change_is_given_the_old_content(void **state)
     assert_int_equal(host->last_changed, 300);
     assert_false(host->last_captured_absent);
     assert_int_equal(host->last_captured[0], 1);
-    image_undo_epoch(host->image, &host->undos[1]);
+    image_commit(host->image); /* the first epoch */
+    image_undo_closed(host->image);
     assert_int_equal(host->changes, 3);
     assert_int_equal(host->last_captured[0], 2);
 }
@@ -362,7 +380,7 @@ static void test_touch_write_past_dirty_pages_max_is_full(void **state)
     image_check(host->image);
 }
 
-static void test_shadows_are_given_up_and_content_stays_right(void **state)
+static void test_shadows_are_reused_after_commits_and_content_stays_right(void **state)
 {
     (void)state;
     for (uint32_t round = 0; round < 3; round++) {
@@ -371,6 +389,7 @@ static void test_shadows_are_given_up_and_content_stays_right(void **state)
                 world_write(host, first + i, 9, (uint8_t)(round + 1));
             }
             close_epoch(host, 0);
+            image_commit(host->image);
             assert_int_equal(apply(standby, host, 0), STATUS_OK);
         }
         image_check(host->image);
@@ -620,7 +639,8 @@ static void test_undo_interrupts_a_capture_exactly(void **state)
     image_undo_open(host->image);
     assert_true(image_capture_step(host->image, 0));
     image_check(host->image);
-    image_undo_epoch(host->image, &host->undos[1]);
+    image_commit(host->image); /* the first epoch */
+    image_undo_closed(host->image);
     assert_int_equal(image_digest(host->image), digest);
     for (uint32_t i = 0; i < 20; i++) {
         assert_int_equal(host->fake.frames[300 + i][i], i + 1);
@@ -640,7 +660,8 @@ static void test_undo_of_emptied_page_that_was_touched_again(void **state)
     close_epoch(host, 1);
     world_write(host, 300, 6, 3);
     image_undo_open(host->image);
-    image_undo_epoch(host->image, &host->undos[1]);
+    image_commit(host->image); /* the first epoch */
+    image_undo_closed(host->image);
     assert_int_equal(image_digest(host->image), digest);
     assert_int_equal(host->fake.frames[300][5], 1);
     image_check(host->image);
@@ -689,7 +710,7 @@ static void random_window(struct model *model, uint64_t *random)
     uint32_t captured = 0;
     for (uint32_t epoch = 0; epoch < epochs; epoch++) {
         memcpy(model->closed[epoch + 1], model->open, sizeof model->open);
-        host->busy_pages_max = test_random_below(random, 2) * test_random_below(random, 30);
+        host->hot_pages = test_random_below(random, 2) * test_random_below(random, 30);
         freeze(host, epoch);
         random_writes(model, random);
         if (epoch + 1 < epochs || epoch < committed || test_random(random) % 2) {
@@ -700,6 +721,7 @@ static void random_window(struct model *model, uint64_t *random)
     }
     image_check(host->image);
     for (uint32_t epoch = 0; epoch < committed; epoch++) {
+        image_commit(host->image);
         assert_int_equal(apply(standby, host, epoch), STATUS_OK);
         if (test_random(random) % 2) {
             assert_int_equal(apply(standby, host, epoch), STATUS_OK);
@@ -712,9 +734,7 @@ static void random_window(struct model *model, uint64_t *random)
         return; /* no step-down this time */
     }
     image_undo_open(host->image);
-    for (uint32_t epoch = epochs; epoch-- > committed;) {
-        image_undo_epoch(host->image, &host->undos[epoch]);
-    }
+    image_undo_closed(host->image);
     image_check(host->image);
     assert_int_equal(image_digest(host->image), image_digest(standby->image));
     assert_content(host, model->closed[committed]);
@@ -743,16 +763,17 @@ int main(void)
         TEST(test_touch_write_of_read_only_segment_keeps_its_rights),
         TEST(test_touch_read_makes_page_zero_and_invisible),
         TEST(test_freeze_while_capturing_is_busy),
-        TEST(test_busy_page_is_captured_by_the_freeze_and_stays_writable),
-        TEST(test_busy_page_that_changes_no_more_becomes_read_only),
-        TEST(test_busy_pages_past_their_bound_are_frozen),
+        TEST(test_hot_page_is_captured_and_stays_writable),
+        TEST(test_hot_page_that_changes_no_more_becomes_read_only),
+        TEST(test_hot_pages_past_their_bound_are_frozen),
+        TEST(test_lost_dirty_bit_is_noticed_and_no_page_stays_hot),
         TEST(test_silent_stores_give_empty_delta),
         TEST(test_page_that_becomes_zero_leaves_digest_as_if_never_touched),
         TEST(test_write_to_frozen_page_captures_it_first),
         TEST(test_captured_content_is_that_of_the_last_epoch_while_dirty),
         TEST(test_before_change_is_given_the_old_content),
         TEST(test_touch_write_past_dirty_pages_max_is_full),
-        TEST(test_shadows_are_given_up_and_content_stays_right),
+        TEST(test_shadows_are_reused_after_commits_and_content_stays_right),
         TEST(test_no_frame_left_is_no_memory_and_nothing_changes),
         TEST(test_write_and_read_out_of_range_are_invalid),
         TEST(test_write_across_pages_arrives_whole),

@@ -23,7 +23,6 @@ struct cache {
 
 static struct cache leader, follower;
 static struct delta_writer deltas[EPOCHS];
-static struct undo_record undos[EPOCHS];
 static bool touched[PAGES];
 
 static void ignore_change(void *context, uint32_t page, const uint8_t *captured)
@@ -54,6 +53,7 @@ static void cache_create(struct cache *cache, uint32_t frames)
     memset(cache, 0, sizeof *cache);
     fake_machine_init(&cache->fake, 1, PAGES, 0);
     cache->fake.machine.frames_max = frames;
+    fake_machine_use_dirty_bits(&cache->fake);
     const struct image_config config = {.machine = &cache->fake.machine,
                                         .before_change = ignore_change,
                                         .segment_rights = writable,
@@ -92,14 +92,12 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void freeze(unsigned slot, uint32_t busy_pages_max)
+static void freeze(unsigned slot, uint32_t hot_pages)
 {
-    static uint8_t delta_buffers[EPOCHS][DELTA_BYTES_MAX], undo_buffers[EPOCHS][UNDO_BYTES_MAX];
+    static uint8_t delta_buffers[EPOCHS][DELTA_BYTES_FOR(DIRTY_PAGES_MAX)];
     assert_true(image_capture_step(leader.image, UINT32_MAX));
-    delta_writer_init(&deltas[slot], delta_buffers[slot], DELTA_BYTES_MAX);
-    undo_record_init(&undos[slot], undo_buffers[slot], UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(leader.image, &deltas[slot], &undos[slot], busy_pages_max),
-                     STATUS_OK);
+    delta_writer_init(&deltas[slot], delta_buffers[slot], DELTA_BYTES_FOR(DIRTY_PAGES_MAX));
+    image_freeze(leader.image, &deltas[slot], (struct image_hot){hot_pages, HOT_EPOCHS});
 }
 
 static void close_epoch(void)
@@ -168,7 +166,7 @@ static void test_discard_reads_no_content_on_any_node(void **state)
     close_epoch();
     assert_int_equal(apply(0), STATUS_OK);
     assert_int_equal(image_digest(follower.image), image_digest(leader.image));
-    image_undo_epoch(leader.image, &undos[0]);
+    image_undo_closed(leader.image);
     assert_int_equal(image_digest(leader.image), digest);
     assert_int_equal(leader.source.reads + follower.source.reads, 0);
     assert_int_equal(look(&leader, 1)[0], 1);
@@ -298,15 +296,14 @@ static void random_window(void)
     (void)image_capture_step(leader.image, committed == epochs ? UINT32_MAX : 0);
     image_check(leader.image);
     for (uint32_t epoch = 0; epoch < committed; epoch++) {
+        image_commit(leader.image);
         follow(epoch);
     }
     memmove(closed[0], closed[committed], sizeof open_pages);
     if (committed < epochs) {
         const uint32_t calls = leader.source.calls;
         image_undo_open(leader.image);
-        for (uint32_t epoch = epochs; epoch-- > committed;) {
-            image_undo_epoch(leader.image, &undos[epoch]);
-        }
+        image_undo_closed(leader.image);
         assert_int_equal(leader.source.calls, calls);
         memcpy(open_pages, closed[0], sizeof open_pages);
     }

@@ -448,9 +448,9 @@ static void test_world_past_its_pipeline_waits(void **state)
         side_settle(host);
         sides_pass(sides, 1);
     }
-    assert_int_equal(side_facts(host).in_flight, EPOCHS_IN_FLIGHT_MAX);
+    assert_int_equal(side_facts(host).in_flight, EPOCHS_IN_FLIGHT_NEAR);
     assert_false(world_runnable(host->world));
-    assert_in_range(wrote, EPOCHS_IN_FLIGHT_MAX, (EPOCHS_IN_FLIGHT_MAX + 1) * DIRTY_PAGES_MAX);
+    assert_in_range(wrote, EPOCHS_IN_FLIGHT_NEAR, (EPOCHS_IN_FLIGHT_NEAR + 1) * DIRTY_PAGES_MAX);
     uint64_t waits = world_times(host->world)->full.count;
     sides_pass(sides, 7);
     sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
@@ -752,12 +752,12 @@ static void test_world_at_work_on_a_window_is_frozen_only_when_it_stops_moving(v
     assert_int_equal(side_facts(host).in_flight, 1);
 }
 
-static void test_world_page_that_is_written_in_each_epoch_rarely_faults(void **state)
+static void test_world_page_that_is_written_in_each_epoch_does_not_fault(void **state)
 {
     struct sides *sides = *state;
     struct side *host = serve_programs(sides);
     unsigned faults = 0;
-    for (uint32_t i = 0; i < 2 * BUSY_LEASE_EPOCHS; i++) {
+    for (uint32_t i = 0; i < HOT_EPOCHS; i++) {
         const uint64_t offset = side_heap(host) - ABI_WORLD_BASE;
         faults += image_dirty_bytes(world_image(host->world), offset) == NULL;
         assert_true(side_poke(host, side_heap(host), "=", 1));
@@ -766,7 +766,7 @@ static void test_world_page_that_is_written_in_each_epoch_rarely_faults(void **s
         sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
         assert_true(wait_call(host, 0));
     }
-    assert_int_equal(faults, 2);
+    assert_int_equal(faults, 0);
 }
 
 static uint32_t epochs_after_logging(struct side *host, uint32_t bytes)
@@ -810,7 +810,7 @@ static uint64_t fill_heap(struct sides *sides, unsigned step, uint64_t quota)
     return side_facts(host).write_faults;
 }
 
-static void test_world_that_fills_zero_pages_in_order_rarely_faults(void **state)
+static void test_world_that_fills_zero_pages_in_order_does_not_fault(void **state)
 {
     struct sides *sides = *state;
     struct side *host = &sides->side[0], *follower = &sides->side[1];
@@ -851,7 +851,7 @@ int main(void)
         TEST(test_world_awaits_more_frames_only_during_a_bulk_transfer),
         TEST(test_world_awaits_no_more_frames_after_a_whole_window),
         TEST(test_world_at_work_on_a_window_is_frozen_only_when_it_stops_moving),
-        TEST(test_world_page_that_is_written_in_each_epoch_rarely_faults),
+        TEST(test_world_page_that_is_written_in_each_epoch_does_not_fault),
         TEST(test_world_that_filled_its_ring_is_woken_when_a_quarter_is_free),
         TEST(test_world_takeover_sends_again_what_its_image_does_not_call_released),
         TEST(test_world_is_told_the_keys_of_ssh_at_its_birth),
@@ -885,7 +885,7 @@ int main(void)
         TEST(test_world_delta_size_grows_by_the_bytes_that_changed),
         TEST(test_world_log_line_waits_for_the_age_of_its_epoch),
         TEST(test_world_many_log_lines_end_the_epoch),
-        TEST(test_world_that_fills_zero_pages_in_order_rarely_faults),
+        TEST(test_world_that_fills_zero_pages_in_order_does_not_fault),
         TEST(test_world_that_skips_pages_dirties_no_others),
         TEST(test_world_with_a_quota_faults_for_each_page),
     };

@@ -183,15 +183,6 @@ static void flip_host(struct sides *sides)
     world_epoch_committed(host->world, side_facts(host).committed + 1);
     uint32_t page = (uint32_t)((side_heap(host) - ABI_WORLD_BASE) / 4096);
     assert_int_equal(host->fake.rights[page], PAGE_READ);
-    /* Its shadows are given up, as by much other writing; then a bit of the clean page flips. */
-    for (uint32_t i = 1; i <= SHADOW_PAGES_MAX + 10; i++) {
-        assert_true(side_poke(host, side_heap(host) + (uint64_t)i * 4096, "x", 1));
-        side_settle(host);
-        sides_commit(sides, host, standby, SIDES_LOG_MAX);
-    }
-    sides_pass(sides, 1000);
-    side_settle(host);
-    sides_commit(sides, host, standby, SIDES_LOG_MAX);
     heap_frame(host)[100] ^= 1;
 }
 

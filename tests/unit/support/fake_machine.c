@@ -356,6 +356,21 @@ static void fake_page_protect(void *context, uint32_t page, enum page_rights rig
     fake->rights[page] = rights;
 }
 
+static bool fake_page_take_dirty(void *context, uint32_t page)
+{
+    struct fake_machine *fake = context;
+    CHECK(fake->rights[page] == PAGE_WRITE);
+    const bool is_dirty = fake->dirty_bits[page];
+    fake->dirty_bits[page] = false;
+    return is_dirty;
+}
+
+void fake_machine_use_dirty_bits(struct fake_machine *fake)
+{
+    fake->dirty_bits = calloc(fake->machine.pages_max, sizeof *fake->dirty_bits);
+    fake->machine.page_take_dirty = fake_page_take_dirty;
+}
+
 static void fake_pages_flush(void *context)
 {
     ((struct fake_machine *)context)->page_flushes++;
@@ -514,6 +529,7 @@ void fake_machine_destroy(struct fake_machine *fake)
     release_memory(fake);
     free(fake->frames);
     free(fake->rights);
+    free(fake->dirty_bits);
     if (fake->disk.bytes > 0) {
         munmap(fake->disk.current, fake->disk.bytes);
         munmap(fake->disk.durable, fake->disk.bytes);

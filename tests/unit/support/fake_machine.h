@@ -59,6 +59,7 @@ struct fake_machine {
     struct fake_disk disk;
     uint8_t **frames;
     enum page_rights *rights;
+    bool *dirty_bits;
     uint32_t frames_left;               /* page_add fails when 0 */
     uint32_t frames_used;               /* or when this is machine.frames_max */
     uint64_t page_flushes;
@@ -74,6 +75,8 @@ struct fake_machine {
 /* All of it fresh: a blank disk of `disk_bytes`, no frame present. The pieces are released by fake_machine_destroy. */
 void fake_machine_init(struct fake_machine *fake, uint64_t seed, uint32_t pages_max, uint64_t disk_bytes);
 void fake_machine_destroy(struct fake_machine *fake);
+/* From now on, the test sets a page's element of `dirty_bits` when the world writes to it. */
+void fake_machine_use_dirty_bits(struct fake_machine *fake);
 /* The node loses power and boots again: reserved memory and frames vanish, requests under way are forgotten, unflushed sectors
  * survive or not. Time goes on. */
 void fake_machine_power_cut(struct fake_machine *fake);

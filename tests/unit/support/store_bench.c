@@ -59,7 +59,6 @@ struct bench *bench_create(uint64_t seed, uint32_t pages, uint64_t disk_bytes)
     bench->pages = pages;
     bench->node_number = NODE;
     bench->delta_buffer = malloc(DELTA_BYTES_MAX);
-    bench->undo_buffer = malloc(UNDO_BYTES_MAX);
     fake_machine_init(&bench->fake, seed, pages, disk_bytes);
     bench_boot(bench);
     return bench;
@@ -78,7 +77,6 @@ void bench_destroy(struct bench *bench)
 {
     fake_machine_destroy(&bench->fake);
     free(bench->delta_buffer);
-    free(bench->undo_buffer);
     free(bench);
 }
 
@@ -152,11 +150,10 @@ void bench_write_page(struct bench *b, uint32_t page, uint32_t value)
 void bench_close_epoch(struct bench *b)
 {
     struct delta_writer delta;
-    struct undo_record undo;
     delta_writer_init(&delta, b->delta_buffer, DELTA_BYTES_MAX);
-    undo_record_init(&undo, b->undo_buffer, UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(b->image, &delta, &undo, 0), STATUS_OK);
+    image_freeze(b->image, &delta, (struct image_hot){0});
     assert_true(image_capture_step(b->image, UINT32_MAX));
+    image_commit(b->image);
     b->epoch++;
 }
 

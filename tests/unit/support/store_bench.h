@@ -27,7 +27,7 @@ struct bench {
     uint32_t failed_page;                 /* of bench_fill */
     uint32_t outlines_given, pages_given; /* store_pull.h */
     uint64_t epoch;
-    uint8_t *delta_buffer, *undo_buffer;
+    uint8_t *delta_buffer;
     enum store_disk disk;
     char reason[REASON_BYTES_MAX];
 };

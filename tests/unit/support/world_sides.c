@@ -61,6 +61,7 @@ static void side_create(struct sides *sides, unsigned number, uint32_t frames)
 {
     struct side *side = &sides->side[number - 1];
     fake_machine_init(&side->fake, number, SIDES_PAGES, 1 << 20);
+    fake_machine_use_dirty_bits(&side->fake);
     side->fake.machine.frames_max = frames != 0 ? frames : SIDES_PAGES;
     side->fake.machine.world_frame_send = frame_send;
     side->fake.machine.world_console_write = console_write;
@@ -178,6 +179,7 @@ bool side_poke(struct side *side, uint64_t address, const void *data, size_t byt
         world_page_fault(side->world, address, true, false);
     }
     memcpy(side->fake.frames[page] + address % 4096, data, bytes);
+    side->fake.dirty_bits[page] = true;
     return true;
 }
 

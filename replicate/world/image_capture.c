@@ -1,0 +1,149 @@
+/* Closing an epoch on the leader: the freeze, hot pages, and the capture into a delta. */
+#include "include/check.h"
+#include "replicate/world/image_private.h"
+
+enum { LINE_BYTES = 64, LINES = REPLICATE_PAGE_BYTES / LINE_BYTES };
+
+/* Words that became zero do not count, as a discarded page takes no room in a delta. */
+static uint32_t changed_in_line(const struct page *entry, uint32_t line)
+{
+    uint32_t bytes = 0;
+    for (uint32_t at = line * LINE_BYTES; at < (line + 1) * LINE_BYTES; at += sizeof(uint64_t)) {
+        const uint64_t now = hash64_load(entry->frame + at);
+        if (now != 0 && (entry->shadow == NULL || now != hash64_load(entry->shadow + at))) {
+            bytes += sizeof now;
+        }
+    }
+    return bytes;
+}
+
+size_t image_estimate_delta(const struct image *image)
+{
+    enum { LINE_STRIDE = 39 }; /* odd, so that it visits all lines */
+    size_t bytes = 0;
+    for (uint32_t i = 0; image->dirty_count > 0 && i < EPOCH_SAMPLES; i++) {
+        const struct page *entry = image->dirty[i * image->dirty_count / EPOCH_SAMPLES];
+        bytes += changed_in_line(entry, i * LINE_STRIDE % LINES);
+    }
+    return bytes * LINES * image->dirty_count / EPOCH_SAMPLES;
+}
+
+/* -- the freeze -- */
+
+bool image_can_freeze(const struct image *image)
+{
+    return image->frozen_left == 0 &&
+           image->old_count + image->dirty_count + DIRTY_PAGES_RESERVE <= UNDO_PAGES_MAX;
+}
+
+static void freeze_page(struct image *image, struct page *entry, const struct image_hot *hot)
+{
+    const struct machine *machine = image->machine;
+    const bool may_stay = entry->rights == PAGE_WRITE && image_dirty_pages(image) < hot->pages &&
+                          (uint16_t)(image->freezes - entry->written) <= hot->epochs;
+    if ((may_stay || !entry->is_touched) &&
+        machine->page_take_dirty(machine->context, entry->number)) {
+        entry->is_touched = true;
+    }
+    if (entry->is_touched) {
+        entry->written = image->freezes;
+    } else if (may_stay) {
+        image->dirty[image->dirty_count++] = entry;
+        return;
+    }
+    entry->state = PAGE_FROZEN;
+    image->frozen[image->frozen_count++] = entry;
+    if (may_stay && image->hot_left < HOT_WRITTEN_MAX) {
+        entry->is_hot = true;
+        image->hot_left++;
+    } else if (entry->rights == PAGE_WRITE) {
+        image_protect_page(image, entry);
+    }
+}
+
+void image_freeze(struct image *image, struct delta_writer *delta, struct image_hot hot)
+{
+    const uint32_t count = image->dirty_count;
+    CHECK(image->frozen_left == 0);
+    if (image->machine->page_take_dirty == NULL || image->unseen_writes > 0) {
+        hot.pages = 0;
+    }
+    image->dirty_count = image->frozen_count = image->frozen_next = 0;
+    image->delta = delta;
+    image->freezes++;
+    for (uint32_t i = 0; i < count; i++) {
+        freeze_page(image, image->dirty[i], &hot);
+    }
+    image->frozen_left = image->frozen_count;
+    image_flush_rights(image);
+}
+
+/* -- the capture -- */
+
+bool image_capture_is_large(const struct image *image)
+{
+    return image->frozen_left > 0 && image->frozen_count > DIRTY_PAGES_MAX;
+}
+
+bool image_capture_excludes_world(const struct image *image)
+{
+    return image->hot_left > 0 || image_capture_is_large(image);
+}
+
+/* A page that stops being hot is compared even if it seems unwritten. That checks the dirty bits. */
+static void capture_changes(struct image *image, struct page *entry)
+{
+    struct page_items *items = &image->delta->items;
+    if (image_entry_is_unread(entry)) {
+        delta_replace_page(items, entry->number, entry->frame);
+    } else if (!delta_append_page(items, entry->number, entry->shadow, entry->frame)) {
+        return;
+    }
+    image->unseen_writes += !entry->is_touched;
+    image->config.before_change(image->config.context, entry->number, entry->shadow);
+    image_shadow_retire(image, entry);
+    image_note_content(image, entry, entry->frame);
+}
+
+/* False: shadows are scarce, and the page is read-only now. */
+static bool keep_hot(struct image *image, struct page *entry)
+{
+    entry->is_hot = false;
+    image->hot_left--;
+    if (entry->hash != 0 && entry->shadow == NULL) {
+        if (image->free_count <= SHADOW_PAGES_SPARE) {
+            image_protect_page(image, entry);
+            image_flush_rights(image);
+            return false;
+        }
+        image_shadow_take(image, entry);
+    }
+    entry->state = PAGE_DIRTY;
+    image->dirty[image->dirty_count++] = entry;
+    return true;
+}
+
+void image_capture_page(struct image *image, struct page *entry)
+{
+    CHECK(entry->state == PAGE_FROZEN);
+    capture_changes(image, entry);
+    entry->is_touched = false;
+    image->frozen_left--;
+    if (!entry->is_hot || !keep_hot(image, entry)) {
+        image_shadow_drop(image, entry);
+        image_set_state(image, entry, PAGE_CLEAN);
+    }
+}
+
+bool image_capture_step(struct image *image, uint32_t pages_max)
+{
+    while (pages_max > 0 && image->frozen_left > 0) {
+        CHECK(image->frozen_next < image->frozen_count);
+        struct page *entry = image->frozen[image->frozen_next++];
+        if (entry->state == PAGE_FROZEN) {
+            image_capture_page(image, entry);
+            pages_max--;
+        }
+    }
+    return image->frozen_left == 0;
+}

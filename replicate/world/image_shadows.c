@@ -1,0 +1,150 @@
+/* Shadows: the content that pages had before the epochs that are not committed, and the return to it.
+ * Some are reserved at boot. Further ones are frames that the pool lends while it has plenty. */
+#include <string.h>
+
+#include "include/check.h"
+#include "replicate/world/image_private.h"
+
+enum { OWN_BYTES = SHADOW_PAGES_OWN * REPLICATE_PAGE_BYTES };
+
+enum status image_shadows_create(struct image *image)
+{
+    const struct machine *machine = image->machine;
+    image->own_shadows = machine->reserve(machine->context, OWN_BYTES, REPLICATE_PAGE_BYTES);
+    if (image->own_shadows == NULL) {
+        return STATUS_NO_MEMORY;
+    }
+    for (size_t at = 0; at < OWN_BYTES; at += REPLICATE_PAGE_BYTES) {
+        image->free_shadows[image->free_count++] = image->own_shadows + at;
+    }
+    return STATUS_OK;
+}
+
+static uint8_t *allocate(struct image *image)
+{
+    const struct machine *machine = image->machine;
+    if (image->free_count <= DIRTY_PAGES_MAX && machine->frame_lend != NULL &&
+        image_may_borrow(image) && (image_free_frames(image) > 0 || image_make_room(image))) {
+        uint8_t *frame = machine->frame_lend(machine->context);
+        if (frame != NULL) {
+            image->borrowed++;
+            return frame;
+        }
+    }
+    CHECK(image->free_count > 0);
+    return image->free_shadows[--image->free_count];
+}
+
+static void release(struct image *image, uint8_t *shadow)
+{
+    if ((uintptr_t)shadow - (uintptr_t)image->own_shadows < OWN_BYTES) {
+        image->free_shadows[image->free_count++] = shadow;
+    } else if (shadow != NULL) {
+        image->machine->frame_return(image->machine->context, shadow);
+        image->borrowed--;
+    }
+}
+
+bool image_has_spare(const struct image *image)
+{
+    return image->free_count >= SHADOW_PAGES_SPARE && image_room(image) >= 2 * DIRTY_PAGES_MAX;
+}
+
+void image_shadow_take(struct image *image, struct page *entry)
+{
+    entry->shadow = allocate(image);
+    memcpy(entry->shadow, entry->frame, REPLICATE_PAGE_BYTES);
+}
+
+void image_shadow_drop(struct image *image, struct page *entry)
+{
+    release(image, entry->shadow);
+    entry->shadow = NULL;
+}
+
+/* -- closed epochs -- */
+
+static struct old_page *old_page_at(struct image *image, uint32_t index)
+{
+    return &image->old_pages[(image->old_first + index) % UNDO_PAGES_MAX];
+}
+
+void image_shadow_retire(struct image *image, struct page *entry)
+{
+    CHECK(image->old_count < UNDO_PAGES_MAX); /* image_can_freeze */
+    *old_page_at(image, image->old_count++) = (struct old_page){.shadow = entry->shadow,
+                                                                .hash = entry->hash,
+                                                                .check = entry->check,
+                                                                .number = entry->number,
+                                                                .freeze = image->freezes};
+    entry->shadow = NULL;
+}
+
+void image_commit(struct image *image)
+{
+    CHECK(image->commits != image->freezes);
+    image->commits++;
+    while (image->old_count > 0 && old_page_at(image, 0)->freeze == image->commits) {
+        release(image, old_page_at(image, 0)->shadow);
+        image->old_first = (image->old_first + 1) % UNDO_PAGES_MAX;
+        image->old_count--;
+    }
+}
+
+/* -- undo -- */
+
+static void restore_page(struct image *image, struct page *entry)
+{
+    image_set_state(image, entry, PAGE_CLEAN);
+    entry->is_hot = entry->is_touched = false;
+    if (entry->shadow == NULL) {
+        image_remove_frame(image, entry);
+        return;
+    }
+    memcpy(entry->frame, entry->shadow, REPLICATE_PAGE_BYTES);
+    image_shadow_drop(image, entry);
+    image_protect_page(image, entry);
+}
+
+void image_undo_open(struct image *image)
+{
+    image_release(image);
+    for (uint32_t i = 0; i < image->dirty_count; i++) {
+        restore_page(image, image->dirty[i]);
+    }
+    for (uint32_t i = image->frozen_next; i < image->frozen_count; i++) {
+        if (image->frozen[i]->state == PAGE_FROZEN) {
+            restore_page(image, image->frozen[i]);
+        }
+    }
+    image->dirty_count = image->hot_left = 0;
+    image->frozen_count = image->frozen_next = image->frozen_left = 0;
+    image->delta = NULL;
+    image_flush_rights(image);
+}
+
+/* No checkpoint begins while an epoch is in flight. So all its pages are still unsaved, and the
+ * source still has those that it replaced without reading them. */
+static void restore_old_page(struct image *image, const struct old_page *old)
+{
+    struct page *entry = image_entry(image, old->number);
+    CHECK(entry != NULL);
+    CHECK(entry->generation == image->generation);
+    if (old->shadow == NULL && old->hash != 0) {
+        image_set_sums(image, entry, old->hash, old->check);
+        image_remove_entry(image, entry);
+        return;
+    }
+    const enum status status = image_put_page(image, old->number, old->shadow);
+    CHECK(status == STATUS_OK);
+    release(image, old->shadow);
+}
+
+void image_undo_closed(struct image *image)
+{
+    while (image->old_count > 0) {
+        restore_old_page(image, old_page_at(image, --image->old_count));
+    }
+    image->commits = image->freezes;
+    image_flush_rights(image);
+}
