@@ -140,7 +140,7 @@ static uint32_t access_page(struct sim_node *node, struct sim_worker *worker, ui
         }
         return 0;
     }
-    uint8_t *frame = sim_frame_use(node, page);
+    uint8_t *frame = sim_frame_use(node, page, value != before);
     compare(node, page, frame, before);
     if (value != before) {
         fill((uint64_t *)(void *)frame, page, value);

@@ -92,6 +92,7 @@ static void peer_up(void *context, unsigned peer, unsigned lane, const struct pe
         node_clock_peer_up(node, peer);
         node_features_peer_up(node, peer);
         node_links_peer_up(node, peer);
+        node->last_capabilities[peer] = release_hello_of(hello->flags).capabilities;
         keeper_peer_changed(node, peer);
     } else if (lane == PEERS_LANE_BULK) {
         repair_peer_up(node);
@@ -261,9 +262,14 @@ static bool room(void *context, uint32_t entries, size_t bytes)
     return false;
 }
 
+/* A peer that is down counts as it was, so that a failover does not slow the world down. */
 static uint32_t epoch_pages(void *context)
 {
-    const uint32_t all = node_capabilities(context);
+    const struct node *node = context;
+    uint32_t all = node_finalized(node) ? node->release.capabilities : 0;
+    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+        all &= peer != node->boot->node_number ? node->last_capabilities[peer] : all;
+    }
     if ((all & CAPABILITY_WIDE_EPOCHS) != 0) {
         return EPOCH_PAGES_WIDE;
     }

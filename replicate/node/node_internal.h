@@ -146,6 +146,7 @@ struct node {
     struct catchup *catchup;
     uint64_t started_ns;
     struct release_hello release;     /* what this node tells of itself */
+    uint32_t last_capabilities[MACHINE_PEERS_MAX + 1]; /* of each peer; 0: not met in this boot */
 
     enum store_disk disk;
     char disk_reason[320];
