@@ -17,11 +17,12 @@ static void invalidate_page(uintptr_t address);
 #include "tests/unit/support/fake_machine.h"
 
 #define MIB (1ull << 20)
+#define REGION_BYTES (18 * MIB + MIB / 4)
 
-enum { REGIONS = 3, REGION_MIB = 18, JUNK = 0xa5, TLB_ENTRIES = 1021, SAMPLES = 600 };
+enum { REGIONS = 3, JUNK = 0xa5, TLB_ENTRIES = 1021, SAMPLES = 600 };
 enum { NEAR_PAGES = ABI_NEAR_BYTES / PAGE_BYTES, PAGES = ABI_WORLD_BYTES_MAX / PAGE_BYTES };
 
-static _Alignas(4096) uint8_t ram[REGIONS][REGION_MIB * MIB];
+static _Alignas(4096) uint8_t ram[REGIONS][REGION_BYTES];
 static _Alignas(4096) uint64_t kernel_root[512];
 static size_t taken[REGIONS];
 static uint64_t cr3;

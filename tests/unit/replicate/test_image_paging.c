@@ -319,10 +319,11 @@ static void test_random_epochs_with_slow_reads_apply_and_undo_exactly(void **sta
     for (uint32_t page = 0; page < PAGES; page++) {
         open_pages[page][0] = closed[0][page][0] = 1;
     }
-    for (unsigned window = 0; window < 400; window++) {
+    for (unsigned window = 0; window < 600; window++) {
         random_window();
     }
-    assert_true(leader.source.reads > 5 * PAGES && follower.source.reads > 5 * PAGES);
+    assert_in_range(leader.source.reads, 5 * PAGES, UINT32_MAX);
+    assert_in_range(follower.source.reads, 5 * PAGES, UINT32_MAX);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
