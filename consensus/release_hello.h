@@ -16,7 +16,8 @@
  *
  * Data that persists in the log, a checkpoint or a world also needs its own version number. An
  * older node that finds it later then logs an error, refuses to join and leaves its disk unchanged,
- * instead of misreading it. */
+ * instead of misreading it. Formats that cannot be taken back wait for the owner
+ * (replicate/node/node_finalize.h). */
 #ifndef EIDOLON_CONSENSUS_RELEASE_HELLO_H
 #define EIDOLON_CONSENSUS_RELEASE_HELLO_H
 
@@ -46,6 +47,7 @@ enum {
     CAPABILITY_WALL_STATE = 1u << 16,  /* understands `wall_state` in a clock note */
     CAPABILITY_FINALIZE = 1u << 20,    /* can be finalized (replicate/node/node_finalize.h) */
     CAPABILITY_FINALIZED = 1u << 21,   /* its disk is finalized */
+    CAPABILITY_AES = 1u << 22,         /* its processor has AES-NI */
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \

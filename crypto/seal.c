@@ -6,6 +6,7 @@
 
 #include <sodium.h>
 
+#include "crypto/aegis.h"
 #include "include/check.h"
 #include "include/hash64.h"
 
@@ -13,6 +14,9 @@ static_assert(SEAL_KEY_BYTES == crypto_aead_xchacha20poly1305_ietf_KEYBYTES, "ke
 static_assert(SEAL_NONCE_BYTES == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES, "nonce size of the cipher");
 static_assert(SEAL_TAG_BYTES == crypto_aead_xchacha20poly1305_ietf_ABYTES, "tag size of the cipher");
 static_assert(SEAL_KEY_BYTES >= crypto_generichash_KEYBYTES_MIN && SEAL_KEY_BYTES <= crypto_generichash_KEYBYTES_MAX, "key of the hash");
+static_assert((int)SEAL_KEY_BYTES == AEGIS_KEY_BYTES && (int)SEAL_TAG_BYTES == AEGIS_TAG_BYTES &&
+                  (int)SEAL_NONCE_BYTES == AEGIS_NONCE_BYTES,
+              "both ciphers fit the same formats");
 
 /* The associated data of a sealed body. */
 struct seal_label {
@@ -44,7 +48,14 @@ void seal_keys_derive(struct seal_keys *out, const uint8_t sealing_key[SEAL_KEY_
     derive_subkey(out->superblock, sealing_key, "eidolon seal superblock", cluster_id);
     derive_subkey(out->members, sealing_key, "eidolon seal members", cluster_id);
     derive_subkey(out->summary, sealing_key, "eidolon seal summary", cluster_id);
+    derive_subkey(out->aegis, sealing_key, "eidolon aegis", cluster_id);
+    out->uses_aegis = false;
     memcpy(out->cluster_id, cluster_id, SEAL_CLUSTER_ID_BYTES);
+}
+
+void seal_keys_allow_aegis(struct seal_keys *keys, bool is_allowed)
+{
+    keys->uses_aegis = is_allowed && aegis_is_fast();
 }
 
 void seal_keys_wipe(struct seal_keys *keys)
@@ -71,26 +82,72 @@ static const uint8_t *key_of(const struct seal_keys *keys, const struct seal_con
     return context->kind == SEAL_DELTA ? keys->delta : keys->block;
 }
 
-void seal_body(const struct seal_keys *keys, const struct seal_context *context, const uint8_t nonce[SEAL_NONCE_BYTES],
-               const void *plain, size_t bytes, void *cipher, uint8_t tag[SEAL_TAG_BYTES])
+static void encrypt_with(bool is_aegis, const struct seal_keys *keys,
+                         const struct seal_context *context, const uint8_t *nonce,
+                         const void *plain, size_t bytes, void *cipher, uint8_t *tag)
 {
     struct seal_label label = label_of(keys, context);
     uint8_t nothing = 0;
     void *to = bytes == 0 ? &nothing : cipher; /* the library takes no NULL for empty bytes */
     const void *from = bytes == 0 ? &nothing : plain;
+    if (is_aegis) {
+        const struct aegis_parameters parameters = {keys->aegis, nonce, &label, sizeof label};
+        aegis_encrypt(&parameters, from, bytes, to, tag);
+        return;
+    }
     CHECK(crypto_aead_xchacha20poly1305_ietf_encrypt_detached(to, tag, NULL, from, bytes, (const uint8_t *)&label, sizeof label,
                                                               NULL, nonce, key_of(keys, context)) == 0);
+}
+
+/* `plain` NULL: verify only. A failure fills `plain` with zeros. */
+static bool decrypt_with(bool is_aegis, const struct seal_keys *keys,
+                         const struct seal_context *context, const uint8_t *nonce,
+                         const void *cipher, size_t bytes, const uint8_t *tag, void *plain)
+{
+    const struct seal_label label = label_of(keys, context);
+    const uint8_t nothing = 0;
+    const void *from = bytes == 0 ? &nothing : cipher;
+    if (is_aegis) {
+        const struct aegis_parameters parameters = {keys->aegis, nonce, &label, sizeof label};
+        return aegis_decrypt(&parameters, from, bytes, tag, plain);
+    }
+    return crypto_aead_xchacha20poly1305_ietf_decrypt_detached(
+               plain, NULL, from, bytes, tag, (const uint8_t *)&label, sizeof label, nonce,
+               key_of(keys, context)) == 0;
+}
+
+void seal_body(const struct seal_keys *keys, const struct seal_context *context, const uint8_t nonce[SEAL_NONCE_BYTES],
+               const void *plain, size_t bytes, void *cipher, uint8_t tag[SEAL_TAG_BYTES])
+{
+    encrypt_with(keys->uses_aegis, keys, context, nonce, plain, bytes, cipher, tag);
+}
+
+bool seal_reproduce_body(const struct seal_keys *keys, const struct seal_context *context,
+                         const uint8_t nonce[SEAL_NONCE_BYTES], const void *plain, size_t bytes,
+                         const uint8_t tag[SEAL_TAG_BYTES], void *cipher)
+{
+    const bool order[] = {keys->uses_aegis, !keys->uses_aegis};
+    CHECK(cipher != plain);
+    for (size_t at = 0; at < sizeof order / sizeof *order; at++) {
+        uint8_t found[SEAL_TAG_BYTES];
+        encrypt_with(order[at], keys, context, nonce, plain, bytes, cipher, found);
+        if (sodium_memcmp(found, tag, sizeof found) == 0) {
+            return true;
+        }
+    }
+    memset(cipher, 0, bytes); /* other content under a used nonce must not leave the node */
+    return false;
 }
 
 enum status seal_open_body(const struct seal_keys *keys, const struct seal_context *context, const uint8_t nonce[SEAL_NONCE_BYTES],
                            const void *cipher, size_t bytes, const uint8_t tag[SEAL_TAG_BYTES], void *plain)
 {
-    struct seal_label label = label_of(keys, context);
-    uint8_t nothing = 0;
-    void *to = bytes == 0 ? &nothing : plain; /* a NULL output would mean "verify only" */
-    const void *from = bytes == 0 ? &nothing : cipher;
-    return crypto_aead_xchacha20poly1305_ietf_decrypt_detached(to, NULL, from, bytes, tag, (const uint8_t *)&label, sizeof label,
-                                                               nonce, key_of(keys, context)) == 0
+    const bool first = keys->uses_aegis;
+    /* In place, an attempt with the wrong cipher would destroy the body. */
+    const bool may_try =
+        plain != cipher || decrypt_with(first, keys, context, nonce, cipher, bytes, tag, NULL);
+    return (may_try && decrypt_with(first, keys, context, nonce, cipher, bytes, tag, plain)) ||
+                   decrypt_with(!first, keys, context, nonce, cipher, bytes, tag, plain)
                ? STATUS_OK
                : STATUS_CORRUPT;
 }
@@ -98,13 +155,7 @@ enum status seal_open_body(const struct seal_keys *keys, const struct seal_conte
 enum status seal_verify_body(const struct seal_keys *keys, const struct seal_context *context, const uint8_t nonce[SEAL_NONCE_BYTES],
                              const void *cipher, size_t bytes, const uint8_t tag[SEAL_TAG_BYTES])
 {
-    struct seal_label label = label_of(keys, context);
-    const uint8_t nothing = 0;
-    const void *from = bytes == 0 ? &nothing : cipher;
-    return crypto_aead_xchacha20poly1305_ietf_decrypt_detached(NULL, NULL, from, bytes, tag, (const uint8_t *)&label, sizeof label,
-                                                               nonce, key_of(keys, context)) == 0
-               ? STATUS_OK
-               : STATUS_CORRUPT;
+    return seal_open_body(keys, context, nonce, cipher, bytes, tag, NULL);
 }
 
 void seal_members(const struct seal_keys *keys, const void *body, size_t bytes, uint8_t tag[SEAL_TAG_BYTES])

@@ -3,12 +3,15 @@
  * Owns the subkeys that are derived from the cluster's sealing key, and the canonical encoding of what a sealed body stands for.
  * Promises: a body opens only under the cluster, kind, world, epoch, part and position it was sealed for; a body that was altered,
  * cut, swapped with another or taken from another cluster does not. Nothing of the node enters, so a sealed block may be copied to
- * another node of the cluster as it is. The cipher is XChaCha20-Poly1305: nonces are random, 24 bytes, and never reused.
+ * another node of the cluster as it is. Nonces are random, 24 bytes, and never reused.
+ * The cipher is XChaCha20-Poly1305 or AEGIS-128L (aegis.h), each with its own keys. No format has a
+ * field for it: a reader tries the one that it writes, then the other.
  * Called by replicate/ (deltas, page store), consensus/ (log, superblock) and the host tool (the first superblock).
- * Not callable from a trap. Under software emulation sealing or opening costs about 10 us for each KiB. */
+ * Not callable from a trap. Under emulation a KiB costs about 8 us, or 2 us with AEGIS. */
 #ifndef EIDOLON_CRYPTO_SEAL_H
 #define EIDOLON_CRYPTO_SEAL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -74,11 +77,16 @@ struct seal_keys {
     uint8_t superblock[SEAL_KEY_BYTES];
     uint8_t members[SEAL_KEY_BYTES];
     uint8_t summary[SEAL_KEY_BYTES];
+    uint8_t aegis[SEAL_KEY_BYTES];
     uint8_t cluster_id[SEAL_CLUSTER_ID_BYTES];
+    bool uses_aegis; /* for new bodies */
 };
 
 /* Derive the subkeys from `sealing_key` for the cluster `cluster_id`. All are borrowed. */
 void seal_keys_derive(struct seal_keys *out, const uint8_t sealing_key[SEAL_KEY_BYTES], const uint8_t cluster_id[SEAL_CLUSTER_ID_BYTES]);
+
+/* Encrypt with AEGIS from now on, if the processor has AES-NI. Only for a finalized disk. */
+void seal_keys_allow_aegis(struct seal_keys *keys, bool is_allowed);
 
 /* Forget the keys. */
 void seal_keys_wipe(struct seal_keys *keys);
@@ -87,6 +95,13 @@ void seal_keys_wipe(struct seal_keys *keys);
  * `nonce` must be fresh from the machine's entropy for every call. */
 void seal_body(const struct seal_keys *keys, const struct seal_context *context, const uint8_t nonce[SEAL_NONCE_BYTES],
                const void *plain, size_t bytes, void *cipher, uint8_t tag[SEAL_TAG_BYTES]);
+
+/* Recreate the body that has this nonce and tag from its plain text, which `cipher` must not
+ * overlap. False: that was not its plain text; `cipher` is zeros. */
+MUST_CHECK bool seal_reproduce_body(const struct seal_keys *keys,
+                                    const struct seal_context *context,
+                                    const uint8_t nonce[SEAL_NONCE_BYTES], const void *plain,
+                                    size_t bytes, const uint8_t tag[SEAL_TAG_BYTES], void *cipher);
 
 /* Verify and decrypt `bytes` bytes of `cipher` into `plain` (`plain == cipher` is allowed, other overlap is not).
  * CORRUPT: altered, or sealed for another context or cluster; `plain` then holds no plain text and must not be used. */

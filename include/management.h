@@ -125,7 +125,8 @@
  *                 What the server said last instead: denied: nothing ever, so it is asked no more;
  *                 too-often: it is asked more rarely from now on. Release 0.2.0 does not say it
  *   capabilities HEX all HEX    what this node has that release 0.1 lacks; what all nodes of the cluster have, now that all are linked (if the disk is ok)
- *   formats finalized 0|1       (if the disk is ok; since release 0.12)
+ *   formats finalized 0|1 cipher aegis|chacha
+ *                 (if the disk is ok; since release 0.12) cipher: of what this node writes now
  *   peer N link 0|1 heard_ms N raft_id HEX role voter|standby|none match_index N release A.B.C|0.1|-
  *                 behind_ms N|- (in the same line; one for each other node, if the disk is ok)
  *                 heard_ms 4294967295: never. release -: it is not linked. behind_ms (not said by

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "crypto/aegis.h"
 #include "crypto/random.h"
 #include "include/check.h"
 #include "include/event.h"
@@ -89,6 +90,7 @@ static void peer_up(void *context, unsigned peer, unsigned lane, const struct pe
     struct node *node = context;
     if (lane == PEERS_LANE_RAFT && !node_awaits_repair(node)) {
         group_peer_up(node->group, peer, hello);
+        node_choose_cipher(node);
         node_clock_peer_up(node, peer);
         node_features_peer_up(node, peer);
         node_links_peer_up(node, peer);
@@ -447,6 +449,7 @@ enum status node_create(struct node **out, const struct machine *machine, const 
         snprintf(reason, REASON_BYTES_MAX, "the cryptographic library does not work on this machine: %s", status_sentence(status));
         return status;
     }
+    node->release.capabilities |= aegis_is_fast() ? (uint32_t)CAPABILITY_AES : 0;
     seal_keys_derive(&node->keys, boot->sealing_key, boot->cluster_id);
     status = identity_from_pinned_seed(&node->identity, boot->identity_seed, boot->identities[boot->node_number - 1]);
     if (status != STATUS_OK) {
@@ -483,6 +486,7 @@ void node_start(struct node *node)
 {
     node_events_start(node);
     node_open_disk(node);
+    node_choose_cipher(node);
     struct image_facts cache;
     image_facts(world_image(node->world), &cache);
     if (cache.frames < POOL_FRAMES_MIN) {

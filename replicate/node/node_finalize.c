@@ -7,6 +7,17 @@ bool node_finalized(const struct node *node)
     return disk_is_finalized(store_superblock(node->store));
 }
 
+void node_choose_cipher(struct node *node)
+{
+    bool is_allowed = node_finalized(node);
+    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+        if (peer != node->boot->node_number && peers_is_up(node->peers, peer, PEERS_LANE_RAFT)) {
+            is_allowed &= (node_peer_capabilities(node, peer) & CAPABILITY_AES) != 0;
+        }
+    }
+    seal_keys_allow_aegis(&node->keys, is_allowed);
+}
+
 /* BUSY, IO_ERROR: as store_finalize. */
 static enum status finalize(struct node *node)
 {
@@ -19,6 +30,7 @@ static enum status finalize(struct node *node)
             peers_reset(node->peers, peer);
         }
     }
+    node_choose_cipher(node);
     node_log(node, LOG_INFO, "the disk is finalized: releases before 0.12 cannot use it");
     return STATUS_OK;
 }

@@ -22,6 +22,9 @@ struct node_answer;
 bool node_finalized(const struct node *node);
 /* May the link with this hello come up? This can finalize the node, and end all its links. */
 bool node_finalize_accepts(struct node *node, const struct peers_hello *hello);
+/* Write with AEGIS if the node is finalized, and neither it nor a connected peer lacks AES-NI.
+ * Call it when the disk is open, and when a peer has connected. */
+void node_choose_cipher(struct node *node);
 /* The management command `finalize`. */
 void node_finalize_command(struct node *node, const struct node_answer *answer);
 

@@ -308,7 +308,8 @@ static void command_status(struct node *node, const struct node_answer *answer)
     }
     if (part) {
         node_say(answer, "capabilities %lx all %lx", (unsigned long)node->release.capabilities, (unsigned long)node_capabilities(node));
-        node_say(answer, "formats finalized %d", node_finalized(node));
+        node_say(answer, "formats finalized %d cipher %s", node_finalized(node),
+                 node->keys.uses_aegis ? "aegis" : "chacha");
         say_behind(node, answer, &group);
         say_time(node, answer);
         say_peers(node, answer);

@@ -249,9 +249,8 @@ bool repairs_seal_again(const struct store *store, const struct seal_context *co
                         const struct disk_block_reference *reference, const void *plain,
                         union store_node *buffer)
 {
-    uint8_t tag[SEAL_TAG_BYTES];
-    seal_body(store->config.keys, context, reference->nonce, plain, STORE_BLOCK_BYTES, buffer, tag);
-    return memcmp(tag, reference->tag, sizeof tag) == 0;
+    return seal_reproduce_body(store->config.keys, context, reference->nonce, plain,
+                               STORE_BLOCK_BYTES, reference->tag, buffer);
 }
 
 /* Of the buffer that was taken. OK, BUSY. */

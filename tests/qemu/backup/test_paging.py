@@ -77,7 +77,8 @@ class LargerThanMemory(PagingCase):
 
     @compat.needs_compat
     def test_release_without_paging_is_refused_before_any_change(self):
-        cluster = self.cluster(1, **SIZES)
+        cluster = compat.released_cluster(self, "--nodes", 1, "--size", SIZES["size"], "--memory",
+                                          SIZES["memory"], release=compat.RELEASE_0_8_5)
         older = compat.older_kernel(self)["EIDOLON_KERNEL"]
         pid = cluster.node(1)["pid"]
         self.assertExit(cluster.try_command("upgrade", "--to", older), FAILED,

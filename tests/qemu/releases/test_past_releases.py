@@ -69,7 +69,9 @@ class OneOfSecondRelease(Releases, unittest.TestCase):
 @compat.needs_compat
 class LinuxWorld(lab.TestCase):
     def test_no_moment_goes_for_a_release_that_could_not_run_it(self):
-        cluster, here = self.cluster(1, system="small"), self.folder()
+        cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
+                                          release=compat.RELEASE_0_8_5)
+        here = self.folder()
         compat.unpack("kernel.elf", here)
         refused = cluster.try_command("upgrade", "--to", f"{here}/kernel.elf")
         self.assertExit(refused, FAILED, "runs no Linux programs")

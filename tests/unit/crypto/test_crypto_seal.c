@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "crypto/aegis.h"
 #include "crypto/seal.h"
 #include "include/hash64.h"
 #include "tests/unit/support/crypto_set_up.h"
@@ -27,10 +28,13 @@ struct sealed {
     uint8_t tag[SEAL_TAG_BYTES];
 };
 
+static bool uses_aegis; /* all tests run with each cipher */
+
 static struct sealed make_sealed(struct seal_context context)
 {
     struct sealed sealed;
     seal_keys_derive(&sealed.keys, sealing_key, cluster_id);
+    sealed.keys.uses_aegis = uses_aegis;
     for (size_t i = 0; i < BODY_BYTES; i++) {
         sealed.plain[i] = (uint8_t)(i * 31);
     }
@@ -276,6 +280,33 @@ static void test_seal_vote_checks_ok_and_each_fault_is_found(void **state)
     }
 }
 
+static void test_seal_body_of_the_other_cipher_opens_and_is_reproduced(void **state)
+{
+    (void)state;
+    const struct seal_context context = seal_context_page(1, 3);
+    struct sealed sealed = make_sealed(context);
+    const struct seal_keys *keys = &sealed.keys;
+    uint8_t out[BODY_BYTES];
+    sealed.keys.uses_aegis = !uses_aegis;
+    assert_true(seal_reproduce_body(keys, &context, nonce, sealed.plain, BODY_BYTES, sealed.tag, out));
+    assert_memory_equal(out, sealed.cipher, BODY_BYTES);
+    assert_int_equal(seal_verify_body(keys, &context, nonce, out, BODY_BYTES, sealed.tag), STATUS_OK);
+    assert_int_equal(seal_open_body(keys, &context, nonce, out, BODY_BYTES, sealed.tag, out), STATUS_OK);
+    assert_memory_equal(out, sealed.plain, BODY_BYTES);
+    sealed.plain[0] ^= 1;
+    assert_false(seal_reproduce_body(keys, &context, nonce, sealed.plain, BODY_BYTES, sealed.tag, out));
+    assert_memory_equal(out, (uint8_t[BODY_BYTES]){0}, BODY_BYTES);
+}
+
+/* Disks hold these bytes, so neither a refactoring nor a later libsodium may change them. */
+static void test_seal_body_keeps_its_format(void **state)
+{
+    (void)state;
+    const struct sealed sealed = make_sealed(seal_context_page(1, 3));
+    assert_int_equal(hash64(hash64(0, sealed.tag, SEAL_TAG_BYTES), sealed.cipher, BODY_BYTES),
+                     uses_aegis ? 0x6ed808471afd71cd : 0x9fd5e058e5ddfe1a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +317,8 @@ int main(void)
         cmocka_unit_test(test_seal_body_cut_short_is_corrupt),
         cmocka_unit_test(test_seal_body_for_another_context_is_corrupt),
         cmocka_unit_test(test_seal_body_of_another_cluster_is_corrupt),
+        cmocka_unit_test(test_seal_body_of_the_other_cipher_opens_and_is_reproduced),
+        cmocka_unit_test(test_seal_body_keeps_its_format),
         cmocka_unit_test(test_seal_subkeys_differ_and_are_wiped),
         cmocka_unit_test(test_seal_superblock_checks_ok),
         cmocka_unit_test(test_seal_superblock_altered_at_any_byte_is_corrupt),
@@ -295,5 +328,9 @@ int main(void)
         cmocka_unit_test(test_seal_members_checks_ok_and_each_fault_is_found),
         cmocka_unit_test(test_seal_vote_checks_ok_and_each_fault_is_found),
     };
-    return cmocka_run_group_tests(tests, test_crypto_set_up, NULL);
+    int failed = cmocka_run_group_tests_name("ChaCha20", tests, test_crypto_set_up, NULL);
+    uses_aegis = true;
+    failed += cmocka_run_group_tests_name("AEGIS", tests, NULL, NULL);
+    aegis_select(false);
+    return failed + cmocka_run_group_tests_name("AEGIS without AES-NI", tests, NULL, NULL);
 }
