@@ -42,7 +42,7 @@ enum status group_create(struct group **out, const struct group_config *config)
     group->config = *config;
     memcpy(group->cluster_id, config->boot->cluster_id, sizeof group->cluster_id);
     group->apply_scratch = machine->reserve(machine->context, ENTRY_BODY_BYTES_MAX, 64);
-    group->send_scratch = machine->reserve(machine->context, APPEND_BYTES_MAX + ENTRY_BODY_BYTES_MAX, 64);
+    group->send_scratch = machine->reserve(machine->context, 2 * (size_t)ENTRY_BODY_BYTES_MAX, 64);
     if (group->apply_scratch == NULL || group->send_scratch == NULL) {
         return STATUS_NO_MEMORY;
     }

@@ -60,9 +60,15 @@ static bool apply_next(struct group *group, size_t *bytes)
         if (ops->apply(ops->context, index, view.term, own, &view.entry, view.body) == STATUS_BUSY) {
             return apply_later(group);
         }
+        if (view.entry.part + 1 >= view.entry.parts) {
+            group->first_part_index = 0;
+        } else if (view.entry.part == 0) {
+            group->first_part_index = index;
+        }
         break;
     }
     case LOG_BARRIER:
+        group->first_part_index = 0;
         ops->discard_parts(ops->context);
         break;
     case LOG_CHANGE:
@@ -78,32 +84,15 @@ static bool apply_next(struct group *group, size_t *bytes)
 }
 
 /* Of an epoch of which only the first parts were committed under our leadership nothing was assembled, as the host has its effect already. Now that it is
- * undone, what follows of it will be another's: go back to before its first part. No checkpoint lies between parts, so the log still has them,
- * and in memory: there is room for more than all epochs in flight. */
+ * undone, what follows of it will be another's: go back to before its first part. No checkpoint lies between parts, so the log still has them. */
 static void apply_again(struct group *group)
 {
+    const uint64_t first = group->first_part_index;
     group->apply_again = false;
-    uint64_t index = group->applied_index;
-    bool parts_before = true;
-    while (parts_before && index >= log_first_index(group->log) && index > group->start.last_index) {
-        struct log_view view;
-        enum status status = log_read(group->log, index, group->apply_scratch, &view);
-        if (status != STATUS_OK) {
-            entry_is_bad(group, index, status);
-            return;
-        }
-        if (view.type == LOG_COMMAND && view.entry.part + 1 >= view.entry.parts) {
-            return; /* a whole epoch ends here */
-        }
-        if (view.type == LOG_BARRIER) {
-            return;
-        }
-        parts_before = view.type != LOG_COMMAND || view.entry.part > 0;
-        index--;
-    }
-    if (!parts_before) {
-        group->applied_index = index;
-        group->applied_term = log_term_of(group->log, index);
+    group->first_part_index = 0;
+    if (first >= log_first_index(group->log) && first > group->start.last_index) {
+        group->applied_index = first - 1;
+        group->applied_term = log_term_of(group->log, first - 1);
     }
 }
 

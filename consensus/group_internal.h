@@ -118,6 +118,7 @@ struct group {
     uint32_t member_count;
     uint64_t recovered_from, recovered_to; /* what a start found in the log behind the checkpoint; 0, 0: it is applied */
     bool apply_again;               /* leadership was lost: an epoch that was applied in part goes back to its first part */
+    uint64_t first_part_index;      /* of the epoch that is applied in part; 0: none */
     bool apply_busy;
     bool image_missing;
     bool stuck;                       /* group_stuck */
@@ -145,7 +146,7 @@ struct group {
     struct message message;         /* being decoded or encoded */
     uint8_t header[PEERS_HEADER_BYTES_MAX];
     uint8_t *apply_scratch;         /* ENTRY_BODY_BYTES_MAX */
-    uint8_t *send_scratch;          /* APPEND_BYTES_MAX + ENTRY_BODY_BYTES_MAX */
+    uint8_t *send_scratch;          /* 2 * ENTRY_BODY_BYTES_MAX */
 };
 
 static inline uint64_t group_now_ns(const struct group *group)

@@ -126,6 +126,24 @@ static void leave_out(const struct group *group, struct group_peer *peer, struct
     peer->under_way_to += append->count;
 }
 
+/* Add `append` to the last queued message if it continues that one. The library makes a message
+ * for each submission, so a large epoch would overflow the queue. */
+static bool merge_append(struct group_peer *peer, const struct message_append *append)
+{
+    if (peer->queue_count == 0) {
+        return false;
+    }
+    struct group_outgoing *last =
+        &peer->queue[(peer->queue_front + peer->queue_count - 1) % GROUP_QUEUE_MAX];
+    if (last->type != MESSAGE_APPEND || last->front.term != append->front.term ||
+        last->append.previous_index + last->append.count != append->previous_index) {
+        return false;
+    }
+    last->append.count += append->count;
+    last->append.commit = append->commit;
+    return true;
+}
+
 void group_enqueue(struct group *group, const struct raft_message *message)
 {
     struct group_peer *peer = peer_of(group, message->server_id);
@@ -145,6 +163,9 @@ void group_enqueue(struct group *group, const struct raft_message *message)
     outgoing.front.to = message->server_id;
     if (outgoing.type == MESSAGE_APPEND && peer->queue_count < GROUP_QUEUE_MAX) {
         leave_out(group, peer, &outgoing.append);
+        if (merge_append(peer, &outgoing.append)) {
+            return;
+        }
     }
     struct group_outgoing *place = queue_push(peer);
     if (place != NULL) {
@@ -222,6 +243,14 @@ static bool beat_is_due(const struct group *group, const struct group_peer *peer
     return entries == STATUS_BUSY && group_now_ns(group) >= peer->beat_ns;
 }
 
+/* Bytes of entries for the next message. Entries wait in the log, not in the link's queue, where
+ * they would delay other messages. A message has at most one large entry, because a follower
+ * hears its leader only when a message is complete. */
+static size_t append_room(const struct group *group, unsigned node)
+{
+    return peers_link_room(group_peers(group), node, PEERS_LANE_RAFT) > 0 ? ENTRY_BODY_BYTES_MAX : 0;
+}
+
 /* Send the peer's first message, or the next part of it. BUSY: it waits. */
 static enum status send_front(struct group *group, unsigned node)
 {
@@ -238,9 +267,7 @@ static enum status send_front(struct group *group, unsigned node)
             queue_pop(peer);
             return STATUS_OK;
         }
-        size_t room = peers_room(group_peers(group), node, PEERS_LANE_RAFT);
-        room = room > APPEND_BYTES_MAX ? APPEND_BYTES_MAX : room;
-        enum status status = collect_entries(group, &outgoing->append, room, spans);
+        enum status status = collect_entries(group, &outgoing->append, append_room(group, node), spans);
         if (status != STATUS_OK && status != STATUS_BUSY) {
             entry_unreadable(group, peer, outgoing->append.previous_index + 1, status);
             queue_pop(peer);

@@ -11,7 +11,9 @@ enum {
     ENTRY_BODY_BYTES_MAX = 68 * 1024,
     /* Recent entry bodies kept in memory for sending and applying; older ones are read from disk. */
     LOG_MEMORY_BYTES = 24 << 20,
-    /* Entries of one AppendEntries message: with bodies at most about 256 KiB, so that a heartbeat behind it is not late. */
+    /* So much of an epoch must fit that memory at once. The rest follows as the log is written. */
+    LOG_PROMISED_BYTES_MAX = 5 << 20,
+    /* Entries of one AppendEntries message, and the most bytes of bodies that any release sends. */
     APPEND_ENTRIES_MAX = 64,
     APPEND_BYTES_MAX = 256 * 1024,
     /* Entries between the checkpoint and the end of the log; the library keeps index and term of each. */
@@ -39,7 +41,11 @@ enum {
     LOG_REGION_BYTES_MIN = 16 << 20,
     LOG_REGION_BYTES_MAX = 128 << 20,
 
-    /* Entries under way to one follower before it acknowledges: the parts of one of the largest epochs. */
+    /* With so many entries not yet applied, the next part of an epoch waits. Otherwise it would
+     * evict parts from memory that the leader has yet to send. */
+    GROUP_UNAPPLIED_ENTRIES_MAX = 300,
+    /* Entries under way to one follower before it acknowledges: the widest window of a link
+     * (2 MiB), and two rounds of the follower's log. */
     GROUP_INFLIGHT_ENTRIES_MAX = 72,
     /* Entries that were sent are not sent again over the same link sooner, unless the follower refuses: while it asks, the library repeats all that it
      * believes missing with each heartbeat, and a follower that takes longer than that to answer would drown in repetitions. */
@@ -62,8 +68,8 @@ enum {
     /* Nor does one whose image is still read from its disk, or whose disk is unwell, for so many election timeouts: enough for one that is ready to be
      * elected. Who has the longest log alone must stand in the end. */
     GROUP_FILLING_TIMEOUTS = 5,
-    /* A node that has more than this to apply takes no leadership that is handed over. Each of four
-     * epochs on their way may have 65 entries. */
+    /* A node that has more than this to apply takes no leadership that is handed over. That is
+     * 16 MiB at most. The parts of a larger epoch count as applied one by one. */
     GROUP_HOST_LAG_ENTRIES = 260,
     /* Who asks whether it would be elected, and is refused, asks again after one to two of these. */
     GROUP_ASK_MS = 15,
@@ -112,6 +118,8 @@ enum {
 #define GROUP_NUMBER_MAX ((1ull << GROUP_NUMBER_BITS) - 1)
 
 static_assert((int)LOG_REPLAY_ENTRIES_MAX >= 2 * (int)LOG_REPLAY_ENTRIES, "the world goes on while a checkpoint is made");
+static_assert(GROUP_UNAPPLIED_ENTRIES_MAX * ENTRY_BODY_BYTES_MAX + LOG_RESERVE_BYTES <= LOG_MEMORY_BYTES,
+              "unapplied parts stay in memory");
 static_assert((int)LOG_RESERVE_BYTES * 4 <= (int)LOG_REGION_BYTES_MIN, "the reserve leaves most of the region");
 static_assert((int)ENTRY_BODY_BYTES_MAX + 2 * (int)MACHINE_BLOCK_BYTES <= (int)LOG_BATCH_BYTES_MAX, "an entry fits one write");
 static_assert((int)ENTRY_BODY_BYTES_MAX <= (int)APPEND_BYTES_MAX, "an entry fits one message");

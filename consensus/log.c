@@ -122,27 +122,38 @@ bool log_failed(const struct log *log)
     return log->failed;
 }
 
+static const uint64_t reserves[] = {[LOG_FOR_SUBMISSION] = LOG_RESERVE_BYTES,
+                                    [LOG_FOR_REPLACEMENT] = LOG_RESERVE_BYTES / 2,
+                                    [LOG_FOR_TERM] = 0};
+
+static bool region_has_room(const struct log *log, uint32_t entries, size_t bytes, enum log_purpose purpose)
+{
+    uint64_t count = log->last - log->base_index + entries + (purpose == LOG_FOR_SUBMISSION ? LOG_ENTRIES_RESERVE : 0);
+    uint64_t disk = log_used_bytes(log) + log->unstaged_bytes + bytes + (uint64_t)entries * log_disk_bytes_of(0) + 2 * LOG_BATCH_BYTES_MAX;
+    return count <= LOG_ENTRIES_MAX && disk + reserves[purpose] <= log->region_bytes;
+}
+
+static bool memory_has_room(const struct log *log, uint32_t entries, size_t bytes, enum log_purpose purpose)
+{
+    /* A wrap of the ring wastes less than the largest element at its end. */
+    uint64_t memory = log->unpersisted_bytes + bytes + (uint64_t)entries * (sizeof(struct group_entry) + 8) + 2 * log_memory_bytes_of(ENTRY_BODY_BYTES_MAX);
+    return memory + reserves[purpose] <= LOG_MEMORY_BYTES;
+}
+
 bool log_room_for_all(const struct log *log, uint32_t entries, size_t bytes)
 {
+    entries += LOG_ENTRIES_BETWEEN;
     /* What a wrap wastes at the end of the region is less than a write. */
-    return log_room(log, entries + LOG_ENTRIES_BETWEEN, bytes + LOG_BATCH_BYTES_MAX + LOG_ENTRIES_BETWEEN * MACHINE_BLOCK_BYTES, LOG_FOR_SUBMISSION);
+    bytes += LOG_BATCH_BYTES_MAX + LOG_ENTRIES_BETWEEN * MACHINE_BLOCK_BYTES;
+    const size_t at_once = bytes < LOG_PROMISED_BYTES_MAX ? bytes : LOG_PROMISED_BYTES_MAX;
+    return region_has_room(log, entries, bytes, LOG_FOR_SUBMISSION) &&
+           memory_has_room(log, entries, at_once, LOG_FOR_SUBMISSION);
 }
 
 bool log_room(const struct log *log, uint32_t entries, size_t bytes, enum log_purpose purpose)
 {
-    static const uint64_t reserves[] = {[LOG_FOR_SUBMISSION] = LOG_RESERVE_BYTES, [LOG_FOR_REPLACEMENT] = LOG_RESERVE_BYTES / 2, [LOG_FOR_TERM] = 0};
-    uint64_t reserve = reserves[purpose];
-    uint64_t count = log->last - log->base_index + entries + (purpose == LOG_FOR_SUBMISSION ? LOG_ENTRIES_RESERVE : 0);
-    if (count > LOG_ENTRIES_MAX) {
-        return false;
-    }
-    /* A wrap of the ring wastes less than the largest element at its end. */
-    uint64_t memory = log->unpersisted_bytes + bytes + (uint64_t)entries * (sizeof(struct group_entry) + 8) + 2 * log_memory_bytes_of(ENTRY_BODY_BYTES_MAX);
-    if (memory + reserve > LOG_MEMORY_BYTES) {
-        return false;
-    }
-    uint64_t disk = log_used_bytes(log) + log->unstaged_bytes + bytes + (uint64_t)entries * log_disk_bytes_of(0) + 2 * LOG_BATCH_BYTES_MAX;
-    return disk + reserve <= log->region_bytes;
+    return region_has_room(log, entries, bytes, purpose) &&
+           memory_has_room(log, entries, bytes, purpose);
 }
 
 /* -- the memory ring -- */

@@ -119,7 +119,8 @@ enum log_purpose {
 /* Could `entries` of `bytes` body bytes in all be appended? */
 bool log_room(const struct log *log, uint32_t entries, size_t bytes, enum log_purpose purpose);
 /* Will log_room say so of each of these submissions when they are appended one after the other, though the ring wraps meanwhile and the reserve's entries
- * come in between? Who has closed an epoch cannot take it back. */
+ * come in between? Who has closed an epoch cannot take it back.
+ * Entries beyond LOG_PROMISED_BYTES_MAX may have to wait for a write, but never for a checkpoint. */
 bool log_room_for_all(const struct log *log, uint32_t entries, size_t bytes);
 /* Append an entry at `index`, at most last + 1; an index that is there drops it and all behind it first. `entry` NULL: zero. All borrowed.
  * FULL: memory or index is exhausted (log_room would have said so); nothing was appended. */

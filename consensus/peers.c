@@ -458,15 +458,13 @@ void peers_flush(struct peers *peers)
     }
 }
 
-size_t peers_room(const struct peers *peers, unsigned peer, unsigned number)
+size_t peers_link_room(const struct peers *peers, unsigned peer, unsigned number)
 {
     const struct lane *lane = lane_of_const(peers, peer, number);
-    size_t free_bytes = link_queue_room(&lane->queue);
-    if (lane->state != LANE_UP || free_bytes <= CHANNEL_FRONT_BYTES_MAX) {
+    if (lane->state != LANE_UP || lane->queue.bytes > 0) {
         return 0;
     }
-    size_t room = free_bytes - CHANNEL_FRONT_BYTES_MAX;
-    return room < PEERS_BODY_BYTES_MAX ? room : PEERS_BODY_BYTES_MAX;
+    return peers->machine->link_room(peers->machine->context, peer, number);
 }
 
 void peers_reset_lane(struct peers *peers, unsigned peer, unsigned number)

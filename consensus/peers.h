@@ -120,8 +120,8 @@ MUST_CHECK enum status peers_send(struct peers *peers, unsigned peer, unsigned l
 /* Push out what was sent, on all links. At the end of a batch. */
 void peers_flush(struct peers *peers);
 
-/* Body bytes that one more message with a full header could carry now; 0: none, or not up. */
-size_t peers_room(const struct peers *peers, unsigned peer, unsigned lane);
+/* Bytes that the link would take at once, without queueing. */
+size_t peers_link_room(const struct peers *peers, unsigned peer, unsigned lane);
 
 /* End both lanes of `peer` (it must present itself again). `down` is called for those that were up. */
 void peers_reset(struct peers *peers, unsigned peer);

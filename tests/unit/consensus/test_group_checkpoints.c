@@ -97,6 +97,36 @@ static void test_group_log_that_was_held_long_leaves_room_for_an_epoch(void **st
     cluster_destroy(cluster);
 }
 
+/* One follower is off meanwhile, and later gets the first parts from the leader's disk. */
+static void test_group_epoch_larger_than_the_logs_memory_is_sent_once_and_applied(void **state)
+{
+    (void)state;
+    enum { PARTS = 645, PART_BYTES = 65536, BYTES = PARTS * PART_BYTES };
+    struct cluster *cluster = cluster_create_with_log(3, 13, 90 << 20);
+    assert_true(cluster_until(cluster, cluster_agrees, 5000));
+    struct cluster_node *leader = cluster_leader(cluster);
+    struct cluster_node *late = cluster_follower(cluster, leader, 0);
+    cluster_power_cut(late);
+    assert_true(group_room(leader->group, PARTS, BYTES));
+    for (uint32_t part = 0; part < PARTS; part++) {
+        uint64_t index = 0;
+        while (cluster_submit_part(leader, 1, part, PARTS, PART_BYTES, &index) != STATUS_OK) {
+            assert_true(cluster->ms < 10000);
+            cluster_run(cluster, 5);
+        }
+        assert_true(index - cluster_facts(leader).applied_index <= GROUP_UNAPPLIED_ENTRIES_MAX);
+    }
+    assert_true(cluster_until(cluster, cluster_agrees, 5000));
+    struct peers_counters counters;
+    peers_count(leader->peers, &counters);
+    assert_in_range(counters.bytes_sent, BYTES, BYTES + BYTES / 100);
+    cluster_power_on(late);
+    assert_true(cluster_until(cluster, cluster_agrees, 5000));
+    assert_int_equal(late->applied_count, PARTS);
+    assert_int_equal(leader->lost_count, 0);
+    cluster_destroy(cluster);
+}
+
 static void test_group_install_of_what_cannot_be_is_refused(void **state)
 {
     (void)state;
@@ -364,6 +394,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_group_log_is_cut_and_a_late_follower_gets_a_snapshot),
         cmocka_unit_test(test_group_log_that_is_held_carries_on_who_installed_an_overtaken_checkpoint),
         cmocka_unit_test(test_group_log_that_was_held_long_leaves_room_for_an_epoch),
+        cmocka_unit_test(test_group_epoch_larger_than_the_logs_memory_is_sent_once_and_applied),
         cmocka_unit_test(test_group_install_of_what_cannot_be_is_refused),
         cmocka_unit_test(test_group_checkpoint_that_contradicts_the_log_makes_the_node_join_anew),
         cmocka_unit_test(test_group_install_that_contradicts_the_log_makes_the_node_join_anew),

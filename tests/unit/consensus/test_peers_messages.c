@@ -77,7 +77,7 @@ static void test_peers_full_queue_refuses_whole_messages_and_keeps_order(void **
         sent += status == STATUS_OK;
     }
     assert_int_equal(status, STATUS_FULL);
-    assert_true(peers_room(one->peers, 2, 0) < 100000);
+    assert_int_equal(peers_link_room(one->peers, 2, 0), 0);
     assert_int_equal(sent, PEERS_QUEUE_BYTES / 100000);
     assert_int_equal(linked_counters_of(one).messages_not_sent, 1);
     cluster->links.pipes[1][2][0].stopped = false;
@@ -90,7 +90,7 @@ static void test_peers_full_queue_refuses_whole_messages_and_keeps_order(void **
     memcpy(&last, two->header, sizeof last);
     assert_int_equal(two->messages, sent);
     assert_int_equal(last, sent - 1);
-    assert_int_equal(peers_room(one->peers, 2, 0), PEERS_BODY_BYTES_MAX);
+    assert_int_equal(peers_link_room(one->peers, 2, 0), LINKED_NARROW);
     assert_int_equal(linked_send_text(one, 2, 0, "and on"), STATUS_OK);
     linked_settle(cluster);
     assert_int_equal(two->messages, sent + 1);
@@ -112,7 +112,7 @@ static void test_peers_send_out_of_bounds_is_invalid(void **state)
     const struct peers_span wrapping[2] = {{bytes, 2}, {bytes, SIZE_MAX}};
     assert_int_equal(peers_send(peers, 2, 0, 1, NULL, 0, wrapping, 2), STATUS_INVALID);
     assert_int_equal(peers_send(peers, 3, 0, 1, NULL, 0, NULL, 0), STATUS_CLOSED);
-    assert_int_equal(peers_room(peers, 3, 0), 0);
+    assert_int_equal(peers_link_room(peers, 3, 0), 0);
     free(bytes);
     linked_free(cluster);
 }

@@ -8,7 +8,7 @@
 #include "include/check.h"
 #include "include/hash64.h"
 
-enum { DISK_BYTES = 40 << 20, LINK_BYTES = 256 * 1024 };
+enum { LOG_BYTES = 16 << 20, OTHER_DISK_BYTES = 24 << 20, LINK_BYTES = 256 * 1024 };
 
 /* -- the state machine -- */
 
@@ -98,7 +98,7 @@ static void adopt(struct cluster_node *node)
                                            .node_number = node->number,
                                            .incarnation = incarnation,
                                            .log_offset = DISK_LOG_OFFSET,
-                                           .log_bytes = 16 << 20,
+                                           .log_bytes = node->cluster->log_bytes,
                                            .joining = 1};
     node->checkpoint_state = 0;
 }
@@ -358,7 +358,7 @@ static void first_superblock(struct cluster_node *node, const struct disk_member
                                                 .node_number = node->number,
                                                 .incarnation = raft_id_incarnation(members[node->number - 1].raft_id),
                                                 .log_offset = DISK_LOG_OFFSET,
-                                                .log_bytes = 16 << 20,
+                                                .log_bytes = node->cluster->log_bytes,
                                                 .raft_index = 1,
                                                 .raft_term = 1,
                                                 .configuration_index = 1,
@@ -368,10 +368,16 @@ static void first_superblock(struct cluster_node *node, const struct disk_member
 
 struct cluster *cluster_create(unsigned count, uint64_t seed)
 {
+    return cluster_create_with_log(count, seed, LOG_BYTES);
+}
+
+struct cluster *cluster_create_with_log(unsigned count, uint64_t seed, uint64_t log_bytes)
+{
     struct cluster *cluster = calloc(1, sizeof *cluster);
     CHECK(cluster != NULL);
     cluster->count = count;
     cluster->seed = seed;
+    cluster->log_bytes = log_bytes;
     static const uint8_t sealing_key[SEAL_KEY_BYTES] = "sealing key of a test";
     static const uint8_t cluster_id[SEAL_CLUSTER_ID_BYTES] = "cluster of test";
     seal_keys_derive(&cluster->keys, sealing_key, cluster_id);
@@ -386,7 +392,7 @@ struct cluster *cluster_create(unsigned count, uint64_t seed)
         node->cluster = cluster;
         node->number = number;
         node->auto_checkpoint = true;
-        fake_machine_init(&node->fake, test_random(&cluster->seed), 16, DISK_BYTES);
+        fake_machine_init(&node->fake, test_random(&cluster->seed), 16, log_bytes + OTHER_DISK_BYTES);
         uint8_t identity_seed[IDENTITY_SEED_BYTES] = {(uint8_t)number};
         identity_from_seed(&node->identity, identity_seed);
         memcpy(cluster->identities[number - 1], node->identity.public_key, IDENTITY_PUBLIC_BYTES);

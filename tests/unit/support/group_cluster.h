@@ -53,6 +53,7 @@ struct cluster {
     unsigned count;
     uint64_t seed;
     uint64_t ms;
+    uint64_t log_bytes;
     struct seal_keys keys;
     uint8_t identities[CLUSTER_NODES_MAX][IDENTITY_PUBLIC_BYTES];
     bool cut[CLUSTER_NODES_MAX + 1][CLUSTER_NODES_MAX + 1];
@@ -64,6 +65,7 @@ struct cluster {
 
 /* `count` nodes with disks that may start a cluster, powered on. */
 struct cluster *cluster_create(unsigned count, uint64_t seed);
+struct cluster *cluster_create_with_log(unsigned count, uint64_t seed, uint64_t log_bytes);
 void cluster_destroy(struct cluster *cluster);
 
 /* ... with a leader. */
