@@ -339,6 +339,11 @@ bool spaces_have_room(const struct spaces *spaces)
 static void add_record(struct spaces *spaces, const struct space_view *view, uint64_t address,
                        uint32_t frame, uint64_t physical)
 {
+    const struct record *last = &spaces->records[spaces->record_of[frame]];
+    if (last->table == view->table && last->address == address && last->space == view->space &&
+        last->life == spaces->spaces[view->space].life) {
+        return; /* the same mapping again */
+    }
     uint32_t at = spaces->free_record;
     CHECK(at != NONE); /* spaces_have_room */
     spaces->free_record = spaces->records[at].next;

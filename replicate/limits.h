@@ -164,6 +164,8 @@ enum {
     CONSOLE_PENDING_BYTES = 1024,
     /* A running world that produces output closes epochs no more often than this while one is in flight; a waiting one at once. */
     RUNNING_OUTPUT_INTERVAL_MS = 2,
+    /* One that has computed for a while without input is interrupted only so often, to look for output. */
+    QUIET_OUTPUT_INTERVAL_MS = 10,
     /* A world of programs gathers its answers for so many times as long as a commit takes, but no
      * longer than this: an epoch costs as much as thirty small requests. */
     GATHER_COMMITS = 2,

@@ -347,17 +347,19 @@ bool delta_page_is_zero(const uint8_t *content)
 bool delta_append_page(struct page_items *items, uint32_t page, const uint8_t *old_content,
                        const uint8_t *new_content)
 {
-    if (old_content == NULL && (new_content == NULL || delta_page_is_zero(new_content))) {
-        return false; /* a buffer that data has only passed through */
+    if (new_content == NULL || delta_page_is_zero(new_content)) {
+        const bool differs = old_content != NULL && !delta_page_is_zero(old_content);
+        if (differs) {
+            append_item(items, page, NULL, NULL);
+        }
+        return differs;
     }
     struct run_list list;
-    find_runs(old_content != NULL ? old_content : zero_page, new_content != NULL ? new_content : zero_page, REPLICATE_PAGE_BYTES, &list);
-    if (list.count == 0) {
-        return false;
+    find_runs(old_content != NULL ? old_content : zero_page, new_content, REPLICATE_PAGE_BYTES, &list);
+    if (list.count > 0) {
+        append_item(items, page, &list, new_content);
     }
-    bool new_absent = new_content == NULL || delta_page_is_zero(new_content);
-    append_item(items, page, &list, new_absent ? NULL : new_content);
-    return true;
+    return list.count > 0;
 }
 
 void delta_replace_page(struct page_items *items, uint32_t page, const uint8_t *new_content)

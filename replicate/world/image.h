@@ -208,7 +208,7 @@ void image_undo_closed(struct image *image);
 /* -- standby -- */
 
 /* Apply the page items of a delta (struct delta: items, item_bytes), checked entirely before anything changes. No DIRTY or FROZEN page may exist.
- * TRUNCATED/INVALID: malformed, nothing changed. NO_MEMORY: no frame left, nothing changed. */
+ * TRUNCATED/INVALID: malformed, nothing changed. NO_MEMORY: no frame left; see image_is_torn. */
 MUST_CHECK enum status image_apply(struct image *image, const uint8_t *items, size_t bytes);
 /* The same in three stages. BUSY: call the stages again with the same items, or image_release; those
  * that have ended return OK at once. This one checks the items, and fetches and reserves their pages. */

@@ -9,7 +9,8 @@
  * Invariants:
  *   1. committed <= epoch; flights are the epochs committed+1..epoch, oldest first; on a standby there are none.
  *   2. While hosting, `record` belongs to the open epoch; committed_record to `committed`.
- *   3. On a standby, image and record are exactly those of `committed` (NO-TEAR). */
+ *   3. On a standby, image and record are exactly those of `committed` (NO-TEAR), except between
+ *      the steps of a large delta (image_is_torn). */
 #include "replicate/world/world.h"
 
 #include <stdio.h>

@@ -105,14 +105,14 @@ static bool pipeline_has_room(const struct world *world)
 
 bool world_log_takes(const struct world *world, uint32_t pages)
 {
-    size_t bytes = DELTA_BYTES_FOR(pages);
+    size_t bytes = DELTA_BYTES_FOR(pages + DIRTY_PAGES_RESERVE);
     uint32_t parts = (uint32_t)((bytes + DELTA_PART_BYTES_MAX - 1) / DELTA_PART_BYTES_MAX);
     return world->ops.room(world->ops.context, parts, bytes);
 }
 
 static bool log_has_room(const struct world *world)
 {
-    return world_log_takes(world, image_dirty_pages(world->image) + DIRTY_PAGES_RESERVE);
+    return world_log_takes(world, image_dirty_pages(world->image));
 }
 
 /* A world that broke its rings has output too: the freeze that it makes due stops it. */
@@ -413,7 +413,9 @@ uint64_t world_deadline_ns(const struct world *world)
         deadline = due < deadline ? due : deadline;
     }
     if (runnable) { /* look for output */
-        uint64_t look = now + ms(RUNNING_OUTPUT_INTERVAL_MS);
+        const bool is_quiet = world->size.may_grow && !world->heard && world->flight_count == 0 &&
+                              now - world->gathers_since_ns >= ms(2 * QUIET_OUTPUT_INTERVAL_MS);
+        uint64_t look = now + ms(is_quiet ? QUIET_OUTPUT_INTERVAL_MS : RUNNING_OUTPUT_INTERVAL_MS);
         look = has_programs(world) && gathered_ns(world) > look ? gathered_ns(world) : look;
         look = bulk_is_under_way(&world->bulk) ? now + ms(BULK_LOOK_MS) : look;
         deadline = look < deadline ? look : deadline;
