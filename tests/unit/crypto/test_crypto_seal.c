@@ -288,13 +288,17 @@ static void test_seal_body_of_the_other_cipher_opens_and_is_reproduced(void **st
     const struct seal_keys *keys = &sealed.keys;
     uint8_t out[BODY_BYTES];
     sealed.keys.uses_aegis = !uses_aegis;
-    assert_true(seal_reproduce_body(keys, &context, nonce, sealed.plain, BODY_BYTES, sealed.tag, out));
+    assert_true(
+        seal_reproduce_body(keys, &context, nonce, sealed.plain, BODY_BYTES, sealed.tag, out));
     assert_memory_equal(out, sealed.cipher, BODY_BYTES);
-    assert_int_equal(seal_verify_body(keys, &context, nonce, out, BODY_BYTES, sealed.tag), STATUS_OK);
-    assert_int_equal(seal_open_body(keys, &context, nonce, out, BODY_BYTES, sealed.tag, out), STATUS_OK);
+    assert_int_equal(seal_verify_body(keys, &context, nonce, out, BODY_BYTES, sealed.tag),
+                     STATUS_OK);
+    assert_int_equal(seal_open_body(keys, &context, nonce, out, BODY_BYTES, sealed.tag, out),
+                     STATUS_OK);
     assert_memory_equal(out, sealed.plain, BODY_BYTES);
     sealed.plain[0] ^= 1;
-    assert_false(seal_reproduce_body(keys, &context, nonce, sealed.plain, BODY_BYTES, sealed.tag, out));
+    assert_false(
+        seal_reproduce_body(keys, &context, nonce, sealed.plain, BODY_BYTES, sealed.tag, out));
     assert_memory_equal(out, (uint8_t[BODY_BYTES]){0}, BODY_BYTES);
 }
 
