@@ -81,12 +81,19 @@ enum {
     /* Received packets that were not told yet. The loop tells all of them after each poll, which takes NET_POLL_FRAMES_MAX frames. */
     LINK_PACKETS_MAX = 128,
     LINK_CANDIDATE_BUFFERS_MAX = 16,   /* held by a connection that waits: the channel's first message is one or two, and wants an answer */
-    /* What lwIP is given in one piece. A piece that is no longer than a segment is at most two buffers: one that fills up the last segment, one that begins the
-     * next. So the number of buffers is bounded by the bytes: of a message the bulk in large pieces where segments are as long, the rest in small
-     * ones, which fit a segment of an ordinary wire, or are shorter where the wire takes less. Buffers come from two pools (lwip/lwippools.h), and lwIP counts them against TCP_SND_QUEUELEN. */
-    LINK_LARGE_PIECE_BYTES = 8192,
-    LINK_SMALL_PIECE_BYTES = NET_MTU_DEFAULT - 40,
-    LINK_BUFFERS_PER_PIECE = 2,
+    /* A link's window (link_window.h). The widest carries 70 MB/s at a round trip of 30 ms. */
+    LINK_WINDOW_BYTES_MAX = 2 << 20,
+    LINK_WINDOW_BYTES_MIN = 64 << 10,  /* enough jumbo frames for a fast retransmission */
+    LINK_BURST_BYTES = 256 << 10,      /* fits a NIC's ring; also the window of a short path */
+    /* What may queue beyond the bytes that the path holds: the smaller of these. The time is above
+     * the usual stalls of a node, and below the shortest election timeout. */
+    LINK_BACKLOG_BYTES = 128 << 10,
+    LINK_BACKLOG_MS = 40,
+    LINK_SAMPLES_MAX = 16,             /* timed acknowledgements in one window */
+    LINK_REMEASURE_MS = 5000,          /* a busy link then loses up to one round trip */
+    /* For all links. With five nodes the log's window is 1.4 MiB: 48 MB/s at 30 ms. */
+    LINK_SEND_MEMORY_BYTES = 6656 << 10,
+    LINK_SEGMENT_BYTES = 1400,         /* a link may have one segment for so much of its memory */
 
     /* Between questions to a time server, and to one that has not answered. An hour of our clock is
      * wrong by seconds at worst, a minute by a few milliseconds. */
@@ -117,7 +124,10 @@ static_assert(BLOCK_REQUESTS_MAX - 1 - DISK_FETCHES_MAX - DISK_READS_MAX >= 64,
               "promised by machine.h");
 static_assert(BLOCK_REQUESTS_MAX <= VIRTQUEUE_ENTRIES_MAX, "each request takes one ring entry");
 static_assert(NET_FRAMES_MAX <= VIRTQUEUE_ENTRIES_MAX, "each frame takes one ring entry");
-static_assert(LINK_PACKETS_MAX >= NET_POLL_FRAMES_MAX, "one poll's packets of one link fit");
+static_assert(LINK_PACKETS_MAX >= NET_POLL_FRAMES_MAX + LINK_WINDOW_BYTES_MAX / 60000,
+              "one poll's packets of one link fit, with a window that waited behind a gap");
+static_assert(LINK_SEND_MEMORY_BYTES >= (MACHINE_PEERS_MAX - 1) * MACHINE_LANES * LINK_BURST_BYTES,
+              "each link has memory for a burst");
 static_assert(NET_MTU_DEFAULT + 14 == ABI_FRAME_BYTES_MAX, "a world's frame fits an ordinary wire and the reverse");
 
 #endif

@@ -21,6 +21,7 @@
 
 #include "drivers/card.h"
 #include "drivers/limits.h"
+#include "drivers/link_sender.h"
 #include "drivers/platform.h"
 #include "drivers/timer.h"
 #include "include/check.h"
@@ -53,6 +54,7 @@ struct link {
     struct connection *candidate;
     uint64_t candidate_deadline_ns;
     struct connection connections[2];
+    struct link_sender sender;        /* of `current` */
 };
 
 static const struct boot_config *boot;
@@ -124,6 +126,15 @@ static err_t connection_received(void *argument, struct tcp_pcb *tcp, struct pbu
     return ERR_OK;
 }
 
+/* Only a link's current connection sends. */
+static err_t connection_acknowledged(void *argument, struct tcp_pcb *tcp, u16_t bytes)
+{
+    (void)bytes;
+    const struct connection *connection = argument;
+    link_sender_acknowledged(&connection->link->sender, tcp);
+    return ERR_OK;
+}
+
 /* lwIP has freed the connection: reset by the other side, or given up. */
 static void connection_failed(void *argument, err_t error)
 {
@@ -139,6 +150,7 @@ static void connection_adopt(struct connection *connection, struct tcp_pcb *tcp)
     connection->ended = false;
     tcp_arg(tcp, connection);
     tcp_recv(tcp, connection_received);
+    tcp_sent(tcp, connection_acknowledged);
     tcp_err(tcp, connection_failed);
     tcp_nagle_disable(tcp);
     /* lwIP makes room for new connections by ending ones of lower priority. */
@@ -160,6 +172,7 @@ static err_t connection_connected(void *argument, struct tcp_pcb *tcp, err_t err
 static void link_take_down(struct link *link, uint64_t now_ns)
 {
     connection_drop(link->current);
+    link_sender_reset(&link->sender);
     link->state = LINK_DOWN;
     link->up_told = false;
     link->generation++;
@@ -256,6 +269,10 @@ void links_start(const struct boot_config *boot_config, const struct net_events 
             link->candidate = &link->connections[1];
             link->connections[0].link = link;
             link->connections[1].link = link;
+            if (link->exists) {
+                const unsigned index = link->initiator ? peer - 2 : peer - 1;
+                link_sender_init(&link->sender, index, boot->node_count - 1, lane);
+            }
         }
     }
     for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
@@ -337,6 +354,9 @@ static void poll_link(struct link *link, uint64_t now_ns)
         }
         break;
     case LINK_UP:
+        if (link->current->tcp != NULL) {
+            link_sender_poll(&link->sender, link->current->tcp, now_ns);
+        }
         break;
     }
     if (link->state == LINK_UP) {
@@ -383,32 +403,10 @@ static bool link_usable(const struct link *link)
     return link->exists && link->state == LINK_UP && link->up_told && !link->current->ended && link->current->tcp != NULL;
 }
 
-/* No longer than a segment of this connection, so that it is LINK_BUFFERS_PER_PIECE buffers at most. */
-static size_t small_piece_bytes(const struct tcp_pcb *tcp)
-{
-    return tcp->mss < LINK_SMALL_PIECE_BYTES ? tcp->mss : LINK_SMALL_PIECE_BYTES;
-}
-
 size_t links_room(unsigned peer, unsigned lane)
 {
     const struct link *link = link_of(peer, lane);
-    if (!link_usable(link)) {
-        return 0;
-    }
-    const struct tcp_pcb *tcp = link->current->tcp;
-    /* lwIP counts buffers here. Two are kept aside: the last piece may be a short one. */
-    size_t buffers = tcp->snd_queuelen + 2u < TCP_SND_QUEUELEN ? TCP_SND_QUEUELEN - 2u - tcp->snd_queuelen : 0;
-    size_t by_segments = buffers / LINK_BUFFERS_PER_PIECE * small_piece_bytes(tcp);
-    return by_segments < tcp_sndbuf(tcp) ? by_segments : tcp_sndbuf(tcp);
-}
-
-/* A large piece pays, and is no more buffers than links_room counted, where a segment holds it whole. */
-static size_t piece_bytes(const struct tcp_pcb *tcp, size_t left)
-{
-    if (left >= LINK_LARGE_PIECE_BYTES && tcp->mss >= LINK_LARGE_PIECE_BYTES) {
-        return LINK_LARGE_PIECE_BYTES;
-    }
-    return left < small_piece_bytes(tcp) ? left : small_piece_bytes(tcp);
+    return link_usable(link) ? link_sender_room(&link->sender, link->current->tcp) : 0;
 }
 
 enum status links_send(unsigned peer, unsigned lane, const void *data, size_t bytes)
@@ -421,22 +419,17 @@ enum status links_send(unsigned peer, unsigned lane, const void *data, size_t by
         return STATUS_FULL;
     }
     net_clock_catch_up();
-    const uint8_t *from = data;
-    size_t sent = 0;
-    while (sent < bytes) {
-        size_t piece = piece_bytes(link->current->tcp, bytes - sent);
-        if (tcp_write(link->current->tcp, from + sent, (u16_t)piece, TCP_WRITE_FLAG_COPY) != ERR_OK) {
-            if (sent == 0) {
-                return STATUS_FULL;
-            }
-            /* A part is in the stream and the rest has no room: the stream is torn. The pools are sized so that it does not happen. */
-            platform_log(LOG_ERROR, "links: out of segments in the middle of a message to node %u; the link is ended", peer);
-            link->current->ended = true;
-            return STATUS_CLOSED;
-        }
-        sent += piece;
+    const size_t sent = link_sender_write(&link->sender, link->current->tcp, data, bytes);
+    if (sent == bytes) {
+        return STATUS_OK;
     }
-    return STATUS_OK;
+    if (sent == 0) {
+        return STATUS_FULL;
+    }
+    /* The stream is torn. The pools are sized so that it does not happen. */
+    platform_log(LOG_ERROR, "links: out of segments in the middle of a message to node %u; the link is ended", peer);
+    link->current->ended = true;
+    return STATUS_CLOSED;
 }
 
 void links_flush(unsigned peer, unsigned lane)

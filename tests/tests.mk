@@ -80,6 +80,18 @@ $(build)/asan/tests/unit/test_page_view: $(call objects_of,asan, \
 $(addprefix $(build)/asan/tests/unit/test_virtio_,blk net): $(build)/asan/tests/unit/support/fake_virtio.c.o
 $(addprefix $(build)/asan/tests/unit/test_,ahci disk e1000e nvme): $(build)/asan/tests/unit/support/fake_board.c.o
 
+# The kernel's network, once for each of five nodes (tests/unit/drivers/net_stack.h).
+net_stack_objects := $(call objects_of,asan,tests/unit/drivers/net_stack.c drivers/net.c \
+	$(wildcard drivers/link*.c))
+net_stacks := $(patsubst %,$(build)/asan/tests/unit/drivers/net_stack_%.o,1 2 3 4 5)
+$(net_stack_objects): private own_flags_asan += \
+	-isystem $(sources_dir)/lwip/src/include -I$(lwip_options_guest)
+$(net_stack_objects): $(inputs_guest) | $(sources_dir)/lwip.stamp
+$(net_stacks): $(net_stack_objects) $(build)/asan/liblwip.a
+	$(quiet)$(LD) -r $^ -o $@ && objcopy --wildcard --localize-symbol='*' $@
+$(build)/asan/tests/unit/test_paths: $(net_stacks) \
+	$(call objects_of,asan,tests/unit/drivers/path_cluster.c)
+
 # Both sides of the catch-up share stand-ins, which the library would give to programs that use the real modules.
 $(addprefix $(build)/asan/tests/unit/test_catchup_,giver taker): $(build)/asan/tests/unit/replicate/catchup_pair.c.o
 

@@ -30,30 +30,32 @@
 #define IP_FRAG 0
 
 /* Memory: fixed pools; exhaustion is an error that the caller sees (BOUND). Pools and not a heap, as a heap's search grows with the
- * number of blocks. Five nodes have 8 links of TCP_SND_QUEUELEN segments each: every one can be full at once. */
+ * number of blocks. Bytes to send are kept by drivers/link_sender.c, which checks these numbers. */
+#define LWIP_SEND_SEGMENTS 4900
 #define MEM_LIBC_MALLOC 0
 #define MEM_ALIGNMENT 16
 #define MEM_USE_POOLS 1
 #define MEMP_USE_CUSTOM_POOLS 1
 #define MEM_USE_POOLS_TRY_BIGGER_POOL 1
-#define MEMP_NUM_PBUF 64
+#define MEMP_NUM_PBUF LWIP_SEND_SEGMENTS
 #define MEMP_NUM_TCP_PCB 40
 #define MEMP_NUM_TCP_PCB_LISTEN 2
-#define MEMP_NUM_TCP_SEG 4096
-#define PBUF_POOL_SIZE 1024
+#define MEMP_NUM_TCP_SEG (LWIP_SEND_SEGMENTS + PBUF_POOL_SIZE)
+#define PBUF_POOL_SIZE 1536
 #define PBUF_POOL_BUFSIZE 1600
 
-/* Deltas are large and come in bursts: wide windows, so scaling is on. */
+/* The widest windows. The sender uses what its path needs (drivers/link_window.h). */
 #define TCP_MSS 8960 /* NET_MTU_MAX without headers; less where the device's wire takes less */
 #define LWIP_WND_SCALE 1
-#define TCP_RCV_SCALE 3
-#define TCP_WND (256 * 1024)
-#define TCP_SND_BUF (256 * 1024)
-#define TCP_SND_QUEUELEN 256
+#define TCP_RCV_SCALE 6
+#define TCP_WND (2048 * 1024)
+#define TCP_SND_BUF (2048 * 1024)
+#define TCP_SND_QUEUELEN 3000
 #define TCP_SNDLOWAT (16 * 1024) /* not used by the raw API; the default does not suit large buffers */
 #define TCP_QUEUE_OOSEQ 1
-#define TCP_OOSEQ_MAX_PBUFS 168 /* what a window holds in buffers of the pool */
-#define TCP_OVERSIZE TCP_MSS
+#define TCP_OOSEQ_MAX_PBUFS 1440 /* what a window holds in buffers of the pool */
+#define TCP_OVERSIZE 0
+#define LWIP_TCP_CALC_INITIAL_CWND(mss) ((tcpwnd_size_t)(10 * (mss))) /* as on Linux */
 #define TCP_LISTEN_BACKLOG 1
 #define TCP_DEFAULT_LISTEN_BACKLOG 8
 
