@@ -36,6 +36,7 @@ void link_sender_reset(struct link_sender *sender)
 {
     sender->head = 0;
     sender->recovery = LINK_INTACT;
+    sender->slow_start_ns = UINT64_MAX;
     link_window_start(&sender->window, sender->ring_bytes);
 }
 
@@ -116,8 +117,14 @@ void link_sender_poll(struct link_sender *sender, struct tcp_pcb *tcp, uint64_t 
     link_window_update(&sender->window, TCP_SND_BUF - tcp->snd_buf, now_ns);
     if (tcp_is_flag_set(tcp, TF_RTO)) {
         sender->recovery = LINK_INTACT; /* lwIP's recovery from a timeout takes over */
+        sender->slow_start_ns = now_ns + LINK_REMEASURE_MS * 1000000ull;
     } else if (tcp_is_flag_set(tcp, TF_INFR)) {
         note_fast_retransmission(sender, tcp);
+    } else if (now_ns >= sender->slow_start_ns) {
+        /* A stalled peer causes timeouts too. The threshold that they leave would make the window
+         * grow by one segment a round trip, for as long as the link lives. */
+        tcp->ssthresh = LINK_WINDOW_BYTES_MAX;
+        sender->slow_start_ns = UINT64_MAX;
     }
     /* A loss halves the congestion window, which has no effect if that is far above ours. */
     const tcpwnd_size_t limit = (tcpwnd_size_t)LWIP_MAX(sender->window.bytes, LINK_BURST_BYTES);

@@ -17,8 +17,9 @@ struct link_sender {
     size_t ring_bytes, head;
     struct link_window window;
     enum { LINK_INTACT, LINK_FIRST_LOSS, LINK_REPAIRING } recovery;
-    uint32_t ssthresh;     /* as the first loss has set it */
-    uint64_t recovery_end; /* position in the stream up to which a recovery repairs losses */
+    uint32_t ssthresh;      /* as the first loss has set it */
+    uint64_t recovery_end;  /* position in the stream up to which a recovery repairs losses */
+    uint64_t slow_start_ns; /* when the last timeout is forgotten; UINT64_MAX: there is none */
 };
 
 /* Assign the ring of `lane` to peer `index` (from 0) of `peer_count`. Once. */

@@ -108,6 +108,20 @@ static void test_paths_window_follows_a_path_that_becomes_longer(void)
     assert_36_mb_a_second();
 }
 
+static void test_paths_timeout_does_not_limit_the_window_for_ever(void)
+{
+    start(2);
+    group_stand_late(follower->group, true);
+    path.drop_frames = 100;
+    uint64_t index = 0;
+    assert_int_equal(cluster_submit(leader, PART_BYTES, &index), STATUS_OK);
+    idle(20);
+    path.drop_frames = 0;
+    idle(6000);
+    leader->lost_count = 0; /* it had no majority during the timeout */
+    assert_36_mb_a_second();
+}
+
 static void test_paths_link_begins_with_ten_segments(void)
 {
     start(2);
@@ -200,6 +214,7 @@ int main(int argc, char **argv)
         SCENARIO(test_paths_three_busy_nodes_commit_36_mb_a_second_at_30_ms),
         SCENARIO(test_paths_five_nodes_commit_36_mb_a_second_at_30_ms),
         SCENARIO(test_paths_window_follows_a_path_that_becomes_longer),
+        SCENARIO(test_paths_timeout_does_not_limit_the_window_for_ever),
         SCENARIO(test_paths_link_begins_with_ten_segments),
         SCENARIO(test_paths_short_path_is_full_and_delays_heartbeats_little),
         SCENARIO(test_paths_slow_path_is_full_and_its_queue_stays_short),
