@@ -49,6 +49,9 @@ enum {
     WORLD_TURN_NS_MIN = 50000,
     /* A tick that is due while the world's own code runs comes as soon as a look finds it outside. */
     TICK_RETRY_NS = 100000,
+    /* A world that reads `tick_is_due` yields by itself, and needs time to get there: under
+     * emulation, each retry costs about TICK_RETRY_NS. */
+    TICK_RETRIES_PER_SLICE = 10,
     /* The watchdog counts at most this much of one turn. A longer one was not all computing: the
      * host has not run this machine. */
     WATCH_TURN_NS_MAX = 20000000,

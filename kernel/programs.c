@@ -338,8 +338,11 @@ uint64_t programs_tick_due_ns(const struct user_registers *registers, uint64_t n
     }
     /* A record from a disk or a peer may say anything. */
     uint64_t after_ns = registers->tick_ns < ABI_TICK_NS_MAX ? registers->tick_ns : ABI_TICK_NS_MAX;
-    return now_ns + (registers->tick_used_ns < after_ns ? after_ns - registers->tick_used_ns
-                                                        : TICK_RETRY_NS);
+    if (registers->tick_used_ns < after_ns) {
+        return now_ns + after_ns - registers->tick_used_ns;
+    }
+    const uint64_t retry_ns = registers->watch_at != 0 ? after_ns / TICK_RETRIES_PER_SLICE : 0;
+    return now_ns + (retry_ns > TICK_RETRY_NS ? retry_ns : TICK_RETRY_NS);
 }
 
 /* False: a miss. At a bad address `data` stays as it is. */

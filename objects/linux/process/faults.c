@@ -206,7 +206,7 @@ void entry_on_fault(struct registers *registers)
     const bool is_brought = fault_in_page(&fault);
     usage_end_call(task_current(), USAGE_FAULT, 0);
     if (is_brought) {
-        if (entry_watch.tick_is_due && thread_yield_is_due())
+        if (entry_watch.tick_is_due)
             entry_on_tick(registers);
         return;
     }

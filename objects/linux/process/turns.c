@@ -31,7 +31,12 @@ void turns_init(void)
 void turns_poll(uint64_t now_ns)
 {
     entry_note_progress();
-    entry_watch.tick_is_due = 0;
+    /* This round replaces the tick. The kernel would otherwise retry it with timer interrupts,
+     * until one happens to hit a program's own code. */
+    if (entry_watch.tick_is_due) {
+        set_tick(TURN_NS);
+        entry_watch.tick_is_due = 0;
+    }
     if (turns.others_lead != (now_ns < turns.others_until_ns))
         turns.others_lead = !turns.others_lead;
     threads_let_others_lead(turns.others_lead);

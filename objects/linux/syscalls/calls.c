@@ -29,8 +29,8 @@ bool calls_traced;
 static void take_turns(void)
 {
     static unsigned calls_in_turn;
-    const bool has_had_turn = ++calls_in_turn % CALLS_A_TURN == 0 || entry_watch.tick_is_due;
-    if ((has_had_turn && thread_yield_is_due()) || turns_is_over())
+    const bool has_had_turn = ++calls_in_turn % CALLS_A_TURN == 0;
+    if (entry_watch.tick_is_due || (has_had_turn && thread_yield_is_due()) || turns_is_over())
         throttle_yield();
 }
 

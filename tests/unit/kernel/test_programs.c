@@ -389,6 +389,9 @@ static void test_programs_own_code_learns_that_a_tick_waits_for_it(void **state)
     programs_count_time(NULL, &world_registers, 1);
     assert_int_equal(watch->tick_is_due, 1);
     assert_true(world_registers.rip == OWN_ADDRESS);
+    assert_true(programs_tick_due_ns(&world_registers, 0) == TICK_RETRY_NS);
+    world_registers.tick_ns = world_registers.tick_used_ns = 10000000;
+    assert_true(programs_tick_due_ns(&world_registers, 0) == 1000000);
 }
 
 static bool ticks(void)
