@@ -43,6 +43,12 @@ FILES = {
             "*/*crt*.o", "*/liblto_plugin.so", "*/lto-wrapper", "*/libgcc*", "*/libc.so",
             "*/libc_nonshared.a", "*/include/std*.h", "*/include/string*.h",
             "*/include/features*.h", "*/include/x86_64-linux-gnu/*"),
+    "shell": ("*/perl-base/*", *(f"*/bin/{name}" for name in (
+        "basename", "dirname", "expr", "grep", "ls", "md5sum", "perl*", "sed", "sync", "true",
+        "uname"))),
+    "tools": ("*/bin/python3*", "*/lib/python3*", "*/bin/sort", "*/bin/sqlite3", "*/bin/xz"),
+    "libreoffice": ("*/libreoffice/*", "*/fonts/*", "*/fontconfig/*", "*/liblangtag/*",
+                    "*/libexttextcat/*", "*/libsoftokn3.*", "*/libfreebl*"),
 }
 LIBRARIES = ("lib/x86_64-linux-gnu", "usr/lib/x86_64-linux-gnu")
 
