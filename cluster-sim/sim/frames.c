@@ -173,7 +173,7 @@ void sim_frames_attach(struct sim_node *node)
                  machine->pages_max);
     }
     node->pool = (struct sim_pool){.pages = calloc(machine->frames_max, sizeof(uint32_t)),
-        .lent = (void **)calloc(machine->frames_max, sizeof(void *))};
+                                   .lent = (void **)calloc(machine->frames_max, sizeof(void *))};
     CHECK(node->pool.pages != NULL && node->pool.lent != NULL);
 }
 

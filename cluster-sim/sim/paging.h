@@ -29,10 +29,10 @@ enum sim_value { SIM_VALUE_ZEROS, SIM_VALUE_ONE, SIM_VALUE_TWO, SIM_VALUE_DENSE 
 
 struct sim_paging {
     bool small_pools;
-    bool roams;        /* each request gives the worker some random accesses to do */
-    bool takes_misses; /* only the worker waits for its pages, and it reads ahead */
-    bool dry_runs;     /* followers run the worker, too, and undo that */
-    uint32_t frames;   /* of every pool; 0: each boot chooses */
+    bool roams;           /* each request gives the worker some random accesses to do */
+    bool takes_misses;    /* only the worker waits for its pages, and it reads ahead */
+    bool dry_runs;        /* followers run the worker, too, and undo that */
+    uint32_t frames;      /* of every pool; 0: each boot chooses */
     uint32_t swept_pages; /* of each sweep; 0: there are none */
     /* A script's passes over `pass_pages` pages, by the value that each leaves. */
     uint32_t pass_pages, pass_count;

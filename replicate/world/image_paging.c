@@ -368,8 +368,7 @@ void image_clear(struct image *image)
             continue;
         }
         if (entry->frame != NULL) {
-            config->before_change(config->context, entry->number,
-                                  image_entry_captured(entry));
+            config->before_change(config->context, entry->number, image_entry_captured(entry));
         }
         if (entry->is_held) {
             entry->hash = entry->check = entry->generation = 0;

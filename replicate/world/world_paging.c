@@ -299,9 +299,8 @@ static bool may_write_ahead(const struct world *world)
 {
     const struct image *image = world->image;
     return world->record.abi_version >= ABI_VERSION_PROGRAMS && world->paging->quota == 0 &&
-           epoch_size_left(world) >= WRITE_AHEAD_PAGES &&
-           image_fits(image) && image_room(image) >= DIRTY_PAGES_MAX &&
-           image_pressure(image) < IMAGE_URGENT;
+           epoch_size_left(world) >= WRITE_AHEAD_PAGES && image_fits(image) &&
+           image_room(image) >= DIRTY_PAGES_MAX && image_pressure(image) < IMAGE_URGENT;
 }
 
 /* A writer that has filled a run of zero pages before `page` gets as many after it without a fault.
