@@ -23,8 +23,8 @@ def patch(name, source, text, *scenarios):
 DEFECTS = [
     # -- the gate --
     own("release_before_commit", "replicate/world/world_epoch.c",
-        "    world->freeze_asked = world->blocked = false;\n",
-        "    world->freeze_asked = world->blocked = false;\n"
+        "    unblock(world, flight->frozen_ns);\n",
+        "    unblock(world, flight->frozen_ns);\n"
         "    gate_release_epoch(world->gate, epoch);\n", "one-way", "power"),
     own("old_host_keeps_sending", "replicate/world/world.c", "    gate_discard(world->gate);\n    world->hosting = false;",
         "    gate_release_epoch(world->gate, UINT64_MAX);\n    gate_discard(world->gate);\n    world->hosting = false;", "one-way", "deposed"),

@@ -38,7 +38,7 @@ class Probes(Scenario):
             self.assertEqual(self.manage(line).returncode, FAILED, line)
 
     def test_probes_second_while_one_is_under_way_is_busy(self):
-        self.answer("probe seal 5000", node=2)
+        self.answer("probe seal 20000", node=2)
         result = self.manage("probe copy 1", node=2)
         self.assertEqual(result.returncode, FAILED)
         self.assertIn("BUSY", result.stderr)
