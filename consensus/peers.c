@@ -458,13 +458,14 @@ void peers_flush(struct peers *peers)
     }
 }
 
-size_t peers_link_room(const struct peers *peers, unsigned peer, unsigned number)
+size_t peers_link_room(struct peers *peers, unsigned peer, unsigned number)
 {
-    const struct lane *lane = lane_of_const(peers, peer, number);
-    if (lane->state != LANE_UP || lane->queue.bytes > 0) {
+    struct lane *lane = lane_of(peers, peer, number);
+    if (lane->state != LANE_UP) {
         return 0;
     }
-    return peers->machine->link_room(peers->machine->context, peer, number);
+    link_queue_pump(&lane->queue);
+    return lane->queue.bytes > 0 ? 0 : peers->machine->link_room(peers->machine->context, peer, number);
 }
 
 void peers_reset_lane(struct peers *peers, unsigned peer, unsigned number)

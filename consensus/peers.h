@@ -120,8 +120,8 @@ MUST_CHECK enum status peers_send(struct peers *peers, unsigned peer, unsigned l
 /* Push out what was sent, on all links. At the end of a batch. */
 void peers_flush(struct peers *peers);
 
-/* Bytes that the link would take at once, without queueing. */
-size_t peers_link_room(const struct peers *peers, unsigned peer, unsigned lane);
+/* Bytes that the link would take at once, after it was given what is queued. */
+size_t peers_link_room(struct peers *peers, unsigned peer, unsigned lane);
 
 /* End both lanes of `peer` (it must present itself again). `down` is called for those that were up. */
 void peers_reset(struct peers *peers, unsigned peer);

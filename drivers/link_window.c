@@ -57,8 +57,8 @@ static void note_round_trip(struct link_window *window, uint64_t elapsed_ns, uin
         window->phase = LINK_STEADY;
         window->round_trip_ns = elapsed_ns;
         window->measured_ns = now_ns;
-    } else if (now_ns - window->measured_ns >= LINK_REMEASURE_MS * MS) {
-        window->phase = LINK_DRAINING;
+    } else if (now_ns / MS / LINK_REMEASURE_MS != window->measured_ns / MS / LINK_REMEASURE_MS) {
+        window->phase = LINK_DRAINING; /* all links together, as they may share a queue */
     }
     window->round_trip_ns = smaller(window->round_trip_ns, elapsed_ns);
 }
