@@ -56,7 +56,7 @@ enum {
     /* A hot page stays writable until it was not written for so many epochs: reading its dirty bits
      * so often costs about one fault. Only after two epochs in a row that were no longer than this:
      * in longer ones faults do not count. */
-    HOT_EPOCHS = 32,
+    HOT_EPOCHS = 96,
     HOT_EPOCH_MS = 250,
     /* Hot pages that one epoch has written. Further ones fault, which shows a heavy writer. */
     HOT_WRITTEN_MAX = 3072,

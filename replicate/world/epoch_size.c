@@ -86,7 +86,9 @@ struct image_hot epoch_size_choose_hot(struct world *world, uint64_t now_ns)
     struct epoch_size *size = &world->size;
     const uint64_t length_ms = (now_ns - world->last_freeze_ns) / NS_PER_MS;
     const bool follows_short = size->last_was_short;
-    size->last_was_short = length_ms <= HOT_EPOCH_MS && !size->is_final;
+    /* A busy server keeps its pages through an epoch that had to wait for the pipeline. */
+    const uint64_t short_ms = follows_short && world->heard ? QUIET_DIRTY_AGE_MS : HOT_EPOCH_MS;
+    size->last_was_short = length_ms <= short_ms && !size->is_final;
     if (world->record.abi_version < ABI_VERSION_PROGRAMS ||
         world->record.life != WORLD_LIFE_RUNNING || world->paused || world->blocked) {
         return (struct image_hot){0}; /* it is to stand still, or needs the room */

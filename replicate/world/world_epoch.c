@@ -340,6 +340,9 @@ static void submit_part(struct world *world, struct flight *flight)
     world->parts_submitted++;
     if (world->parts_submitted == world->parts) {
         flight->state = FLIGHT_COMMITTING;
+        if (world->size.may_grow && world->gathers_since_ns == world->last_freeze_ns) {
+            world->gathers_since_ns = now_ns(world); /* it has hardly run since the freeze */
+        }
         histogram_add(&world->times.seal, flight->seal_ns);
     }
 }

@@ -82,7 +82,7 @@ struct world {
     uint64_t dirty_since_ns;         /* first write of the open epoch; 0: nothing dirty */
     bool heard;                      /* a frame came since the last freeze */
     uint64_t woke_ns;                /* when the last wait ended */
-    uint64_t gathers_since_ns;       /* the last freeze, or a later wake with nothing to say yet */
+    uint64_t gathers_since_ns;       /* the last freeze or submission, or a later wake with nothing to say yet */
     struct epoch_size size;
     uint64_t hosted_ns;              /* when this node resumed it */
     uint64_t commit_ns;              /* from freeze to commit, smoothed */

@@ -41,7 +41,7 @@ class LargeEpochs(TestCase):
     def test_followers_have_the_whole_image_of_a_leader_with_hot_pages(self):
         cluster = self.start()
         for _ in range(2):
-            self.request(10 * PAGES, *[200] * 30, *[1] * 40)
+            self.request(10 * PAGES, *[200] * 20, *[1] * 100)
             leader = cluster.wait_host()
             self.assertEqual(counters(cluster, leader)["world_unseen_writes"], 0)
             self.request(*[200] * 20)
