@@ -41,7 +41,7 @@ static void freeze_page(struct image *image, struct page *entry, const struct im
     const struct machine *machine = image->machine;
     const bool may_stay = entry->rights == PAGE_WRITE && image_dirty_pages(image) < hot->pages &&
                           (uint16_t)(image->freezes - entry->written) <= hot->epochs;
-    if ((may_stay || !entry->is_touched) &&
+    if (machine->page_take_dirty != NULL && (may_stay || !entry->is_touched) &&
         machine->page_take_dirty(machine->context, entry->number)) {
         entry->is_touched = true;
     }
