@@ -147,7 +147,7 @@ static void test_space_shows_a_page_where_it_was_put_and_in_its_space_alone(void
     show_page(1, HIGH, 7, true);
     uint64_t tables = spaces_enter(spaces, root_of(1));
     assert_true(walk(tables, HIGH) == ((FRAMES + 7 * PAGE_BYTES) | ENTRY_PRESENT | ENTRY_USER |
-                                       ENTRY_WRITABLE | ENTRY_NO_EXECUTE));
+                                       ENTRY_WRITABLE | ENTRY_DIRTY | ENTRY_NO_EXECUTE));
     assert_true(walk(tables, HIGH + PAGE_BYTES) == 0);
     assert_true(walk(spaces_enter(spaces, root_of(2)), HIGH) == 0);
 }
