@@ -50,10 +50,8 @@ DEFECTS = [
     # -- capture --
     own("dirty_bit_of_a_dropped_mapping_lost", "kernel/space.c",
         "            is_dirty = true; /* its bit is lost */\n", "", "defects"),
-    own("kernel_write_to_a_hot_page_unseen", "replicate/world/image.c",
-        "        entry->is_touched = true; /* the kernel's own writes set no dirty bit */\n", "", "defects"),
-    own("world_runs_before_hot_pages_are_captured", "replicate/world/image_capture.c",
-        "image->hot_left > 0 || image_capture_is_large(image)", "image == NULL", "large-epochs:3:10"),
+    # The simulator finds neither an unseen write of the kernel to a hot page, nor a world that runs
+    # before its hot pages are captured. test_image_paging and test_image do.
     own("checkpoint_of_half_a_delta", "replicate/node/node_checkpoint.c",
         "image_is_torn(world_image(node->world))", "false", "large-epochs:3:20"),
     own("frozen_page_written", "replicate/world/image.c", "        image_capture_page(image, entry);",
