@@ -51,7 +51,7 @@ DEFECTS = [
     own("dirty_bit_of_a_dropped_mapping_lost", "kernel/space.c",
         "            is_dirty = true; /* its bit is lost */\n", "", "defects"),
     # The simulator finds neither an unseen write of the kernel to a hot page, nor a world that runs
-    # before its hot pages are captured. test_image_paging and test_image do.
+    # before its hot pages are captured. test_image does.
     own("checkpoint_of_half_a_delta", "replicate/node/node_checkpoint.c",
         "image_is_torn(world_image(node->world))", "false", "large-epochs:3:20"),
     own("frozen_page_written", "replicate/world/image.c", "        image_capture_page(image, entry);",

@@ -259,6 +259,22 @@ static void test_hot_pages_past_their_bound_are_frozen(void **state)
     image_check(host->image);
 }
 
+static void test_kernel_writes_to_hot_pages_are_captured(void **state)
+{
+    (void)state;
+    make_hot(3);
+    host->hot_pages = 3;
+    close_epoch(host, 0);
+    assert_int_equal(image_dirty_pages(host->image), 3);
+    assert_int_equal(image_write(host->image, 300 * PAGE, "a", 1), STATUS_OK);
+    *(char *)image_dirty_bytes(host->image, 301 * PAGE) = 'b';
+    assert_int_equal(image_make_zero(host->image, 302), STATUS_OK);
+    close_epoch(host, 1);
+    assert_int_equal(image_captured(host->image, 300)[0], 'a');
+    assert_int_equal(image_captured(host->image, 301)[0], 'b');
+    assert_null(image_captured(host->image, 302));
+}
+
 static void test_lost_dirty_bit_is_noticed_and_no_page_stays_hot(void **state)
 {
     (void)state;
@@ -766,6 +782,7 @@ int main(void)
         TEST(test_hot_page_is_captured_and_stays_writable),
         TEST(test_hot_page_that_changes_no_more_becomes_read_only),
         TEST(test_hot_pages_past_their_bound_are_frozen),
+        TEST(test_kernel_writes_to_hot_pages_are_captured),
         TEST(test_lost_dirty_bit_is_noticed_and_no_page_stays_hot),
         TEST(test_silent_stores_give_empty_delta),
         TEST(test_page_that_becomes_zero_leaves_digest_as_if_never_touched),
