@@ -58,10 +58,10 @@ def redis_replicas(address):
         return None
 
 
-def load_redis(address, replicas, warm_s, run_s):
+def load_redis(address, replicas, warm_s, run_s, cases=CONNECTIONS):
     """Yields before each run, then its count of requests and its seconds."""
     wait_until(lambda: redis_replicas(address) == replicas, "Redis answers", READY_S, pause_s=1)
-    for connections in CONNECTIONS:
+    for connections in cases:
         with contextlib.closing(Crowd(counters.Redis if replicas else counters.LoneRedis)) as crowd:
             for _ in range(connections):
                 crowd.open(address)
