@@ -2,10 +2,10 @@
 
 A task (tasks.py) runs a scan on a grid of time. Around each scan, the process images (image.py)
 take what clients wrote, and give out what the scan did. A server (server.py) shows an image by
-Modbus TCP (protocol.py). A device (device.py) is one that the program itself asks (client.py). A
-broker (mqtt.py) is told what scans say, and tells what they read. A cluster goes on with all of it
-when a machine dies: nothing here saves or restores anything. After a long pause, what it knows of
-the plant is out of date (outage.py).
+Modbus TCP (protocol.py). A device (device.py) is one that the program itself asks (client.py,
+rtu.py). A broker (mqtt.py) is told what scans say, and tells what they read. A cluster goes on with
+all of it when a machine dies: nothing here saves or restores anything. After a long pause, what it
+knows of the plant is out of date (outage.py).
 """
 
 from . import panel  # the desktop's

@@ -9,7 +9,7 @@ from .clock import patiently
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Callable
 
 
 class Refusal(Exception):
@@ -25,6 +25,10 @@ class Client:
         self._connection: Any = None
         self._transaction = 0
         self.lies = False  # it has answered what is no answer, or that it will not
+
+    def in_turn(self, work: Callable[[], None]) -> None:
+        """Calls `work`, which may open and make requests, when no other device has the line."""
+        work()
 
     def is_open(self) -> bool:
         return self._connection is not None
@@ -79,19 +83,22 @@ class Client:
 
     def _ask(self, request: bytes) -> bytes:
         """The answer, from the function's code on."""
-        self._transaction = self._transaction + 1 & 65535
-        head = struct.pack(">HHHB", self._transaction, 0, len(request) + 1, self._unit)
-        self._connection.sendall(head + request)
-        transaction, protocol, length, _ = struct.unpack(">HHHB", self._receive(7))
-        if (transaction, protocol) != (self._transaction, 0) or not 3 <= length <= 254:
-            raise self._lie("the device's reply is not Modbus TCP, or not for this request")
-        told = self._receive(length - 1)
+        told = self._transact(request)
         if told[0] == request[0] | 128:
             self.lies = True
             raise Refusal("exception %d" % told[1])
         if told[0] != request[0]:
             raise self._lie("the device answers another request")
         return told
+
+    def _transact(self, request: bytes) -> bytes:
+        self._transaction = self._transaction + 1 & 65535
+        head = struct.pack(">HHHB", self._transaction, 0, len(request) + 1, self._unit)
+        self._connection.sendall(head + request)
+        transaction, protocol, length, _ = struct.unpack(">HHHB", self._receive(7))
+        if (transaction, protocol) != (self._transaction, 0) or not 3 <= length <= 254:
+            raise self._lie("the device's reply is not Modbus TCP, or not for this request")
+        return self._receive(length - 1)
 
     def _lie(self, what: str) -> OSError:
         self.lies = True

@@ -33,10 +33,12 @@ from .limits import (
     READ_BITS_MAX,
     READ_WORDS_MAX,
     RECONNECT_MS,
+    REPLY_MS,
     WRITE_BITS_MAX,
     WRITE_WORDS_MAX,
 )
 from .outage import outages
+from .rtu import RtuClient
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -55,7 +57,9 @@ class Device:
         self.error: Any = None
         self.lock = _thread.allocate_lock()  # held for what both threads touch
         self.name = "device %s:%d/%d" % (address, port, unit)
-        self._client = Client(address, port, unit)
+        self._peer = address, port, unit
+        self._client = Client(*self._peer)
+        self._client_reply_ms: Any = None  # what _reply_ms was when it was made
         self._asked = _thread.allocate_lock()  # is released when an exchange is due
         self._asked.acquire()
         self._waits_from_ms: Any = now_ms()  # for an answer; None: it does not
@@ -78,8 +82,10 @@ class Device:
     def __repr__(self) -> str:
         return "<%s: %s>" % (self.name, self.quality)
 
-    def change(self, read: Any, write: Any, options: Any) -> None:
+    def change(self, read: Any, write: Any, options: Any, reply_ms: Any) -> None:
+        """`reply_ms` is None for Modbus TCP."""
         with self.lock:
+            self._reply_ms = reply_ms
             if read != self._read:
                 self.inputs = Table("inputs", word, 0, read[0][2])
                 self.input_bits = Table("input_bits", bit, False, read[1][2])
@@ -181,13 +187,21 @@ class Device:
         finally:
             self._client.close()
 
+    def _update_framing(self) -> None:
+        reply_ms = self._reply_ms
+        if reply_ms != self._client_reply_ms:
+            self._client.close()
+            self._client = RtuClient(*self._peer, reply_ms) if reply_ms else Client(*self._peer)
+            self._client_reply_ms, self._connect_from_ms = reply_ms, 0
+
     def _exchange(self) -> None:
+        self._update_framing()
         while True:
             was_open = self._client.is_open()
             if not was_open:
                 time.sleep_ms(max(0, self._connect_from_ms - now_ms()))
             try:
-                self._talk()
+                self._client.in_turn(self._talk)
                 self._fails, self._is_proved = False, True
                 if self.quality != "bad":  # else a scan may be about to ask why
                     self.error = None
@@ -256,6 +270,20 @@ def _safe_values(name: str, kind: Any, values: Any, count: int) -> Any:
     return [kind("%s[%d]" % (name, at), value) for at, value in enumerate(values)]
 
 
+def _reply_timeout(framing: str, reply_ms: Any, unit: int) -> Any:
+    if framing not in ("tcp", "rtu"):
+        raise ValueError('framing is "tcp" (Modbus TCP) or "rtu" (RTU over TCP)')
+    if framing == "tcp":
+        if reply_ms is not None:
+            raise ValueError('reply_ms is for framing="rtu"; Modbus TCP waits for bad_ms')
+        return None
+    if unit == 0:
+        raise ValueError("unit 0 is a broadcast on a serial line, and gets no reply: use 1 to 255")
+    if reply_ms is not None and not 1 <= reply_ms <= 60000:
+        raise ValueError("reply_ms is 1 to 60000")
+    return reply_ms or REPLY_MS
+
+
 def device(
     address: str,
     read: Any = (0, 0),
@@ -272,12 +300,15 @@ def device(
     write_bits: Any = (0, 0),
     safe_bits: Any = None,
     bits_function: int = 2,
+    framing: str = "tcp",
+    reply_ms: Any = None,
 ) -> Device:
     """Reads and writes a device's registers and bits with each scan. `read`, `write`: the first
     register and their count; `function`: 3 reads holding registers, 4 input registers. `read_bits`,
     `write_bits`: likewise; `bits_function`: 1 reads coils, 2 discrete inputs. `heartbeat`: a
     register that counts scans. `safe`, `safe_bits`: what is read while the device does not answer;
     None: what it was. `setup`: pairs of a register and a value, written first on each connection.
+    `framing`: "rtu" for a unit behind a serial device server; `reply_ms`: how long it may take.
     Waits for the first answer of a new device, a second at most.
     Called again for the same device it gives the same object, with the settings now named."""
     read, write = _range("read", read, READ_WORDS_MAX), _range("write", write, WRITE_WORDS_MAX)
@@ -299,6 +330,7 @@ def device(
             raise ValueError("there is no register %d: they are 0 to 65535" % register)
     if not 0 <= unit <= 255:
         raise ValueError("a device's unit is 0 to 255")
+    reply_ms = _reply_timeout(framing, reply_ms, unit)
     key = address, port, unit
     known = _devices.get(key) or Device(*key)
     if key not in _devices and len(_devices) == DEVICES_MAX:
@@ -307,6 +339,7 @@ def device(
         ((function,) + read, (bits_function,) + read_bits),
         (write, write_bits),
         (heartbeat, setup, safe, stale_ms, bad_ms),
+        reply_ms,
     )
     known.start()
     known.wait_first()

@@ -32,10 +32,13 @@ CLIENTS_MAX = 64  # of a server: another one takes the place of the one idle lon
 SERVERS_MAX = 8  # of a session: each has a thread
 RECEIVE_BYTES_MAX = 1024  # read at once of a client; its next request waits until its answer is out
 
-DEVICES_MAX = 8  # of a session: each has a thread
+DEVICES_MAX = 32  # of a session, as of an RS-485 segment: each has a thread
 FIRST_ANSWER_MS = 1000  # that a program waits for a new device, so that its first scan has inputs
 READ_WORDS_MAX, WRITE_WORDS_MAX = 125, 123  # of one request, as the protocol has it
 READ_BITS_MAX, WRITE_BITS_MAX = 2000, 1968
+REPLY_MS = 500  # the default on a serial line: the longest frame takes 293 ms at 9600 baud
+LATE_REPLIES_MAX = DEVICES_MAX  # frames read for one request: each other unit may have a late one
+LATE_BYTES_MAX = 256 * LATE_REPLIES_MAX  # discarded before a request
 
 BROKERS_MAX = 4  # of a session: each has a thread
 TOPIC_BYTES_MAX, MESSAGE_BYTES_MAX = 250, 4096  # longer ones are refused, whoever sends them

@@ -23,7 +23,8 @@ SAFE = [9, 9]
 
 
 class Coupler:
-    def __init__(self, watchdog_ms=WATCHDOG_MS, clock_ms=None):
+    def __init__(self, watchdog_ms=WATCHDOG_MS, clock_ms=None, framer=None):
+        self.framer = framer
         self.watchdog_ms, self.clock_ms = watchdog_ms, clock_ms or (lambda: self.ms)
         self.words = {0: 0, 1: 0, 100: 9, 101: 9, HEARTBEAT: 0, ARM: 0}
         self.words.update({first + i: 0 for first in (INPUT_BITS, OUTPUT_BITS) for i in range(10)})
@@ -38,7 +39,8 @@ class Coupler:
         begun.wait()
 
     async def run(self, begun):
-        self.server = ModbusTcpServer(ModbusServerContext(self), address=("127.0.0.1", 0))
+        self.server = ModbusTcpServer(ModbusServerContext(self), self.framer,
+                                      address=("127.0.0.1", 0))
         self.end = asyncio.Event()
         serving = asyncio.create_task(self.server.serve_forever())
         await self.server.serving

@@ -55,8 +55,13 @@ static enum outcome read_text(struct remote *remote, const char *path, char text
     return remote_finish(remote, &status);
 }
 
-/* *fits: the world's Python has all that the new module calls, as since release 0.4. */
-static enum outcome look(const struct cluster *cluster, bool *is_old, bool *fits)
+struct module {
+    bool is_old;
+    bool has_defect;
+    bool fits; /* the world's Python has all that the new module calls, as since release 0.4 */
+};
+
+static enum outcome look(const struct cluster *cluster, struct module *module)
 {
     static struct remote remote;
     static char package[TEXT_BYTES], calls[TEXT_BYTES];
@@ -64,8 +69,9 @@ static enum outcome look(const struct cluster *cluster, bool *is_old, bool *fits
     enum outcome outcome = read_text(&remote, LAST_FILE, package);
     outcome = outcome == OUTCOME_OK ? read_text(&remote, LIBRARY "_control.py", calls) : outcome;
     remote_close(&remote);
-    *is_old = calls[0] != 0 && strstr(package, "outage.py") == NULL;
-    *fits = strstr(calls, "was_early") != NULL;
+    module->is_old = calls[0] != 0 && strstr(package, "rtu.py") == NULL;
+    module->has_defect = module->is_old && strstr(package, "outage.py") == NULL;
+    module->fits = strstr(calls, "was_early") != NULL;
     return outcome;
 }
 
@@ -82,14 +88,14 @@ static enum outcome send_directory(const struct cluster *cluster, const char *di
     return tar_send(&tar, cluster, "upgrade", path);
 }
 
-static enum outcome replace_files(const struct cluster *cluster)
+static enum outcome replace_files(const struct cluster *cluster, bool has_defect)
 {
     const enum outcome outcome = send_directory(cluster, PACKAGE, LAST_FILE);
     if (outcome != OUTCOME_OK) {
         return outcome_fail(outcome,
-                            "the world still has the old module `control`: " DEFECT
-                            "; fix the error above, then: %s upgrade %s",
-                            command_name(), cluster->shown);
+                            "the world still has the old module `control`%s; fix the error above, "
+                            "then: %s upgrade %s",
+                            has_defect ? ": " DEFECT : "", command_name(), cluster->shown);
     }
     printf("the Python module `control` is updated for sessions that import it from now on\n");
     return OUTCOME_OK;
@@ -159,19 +165,19 @@ static void warn_of_sessions(const struct cluster *cluster)
 
 enum outcome upgrade_control(const struct cluster *cluster, const struct cluster_status *status)
 {
-    bool is_old, fits;
-    TRY(look(cluster, &is_old, &fits));
-    if (is_old && !fits) {
+    struct module module;
+    TRY(look(cluster, &module));
+    if (module.is_old && !module.fits) {
         printf("warning: the world keeps the old Python module `control`: " DEFECT
                ".\nIts Python is too old for the new one. Run control loops in a new cluster: %s "
                "create NEW_DIR\n",
                command_name());
         return OUTCOME_OK;
     }
-    if (is_old) {
-        TRY(replace_files(cluster));
+    if (module.is_old) {
+        TRY(replace_files(cluster, module.has_defect));
     }
-    if (is_old || has_tasks(status)) {
+    if (module.has_defect || has_tasks(status)) {
         warn_of_sessions(cluster);
     }
     return OUTCOME_OK;
