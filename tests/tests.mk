@@ -334,6 +334,7 @@ test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 	@EIDOLON_FAULTS=$(or $(FAULTS),100) tests/qemu/run test_system_faults again_and_again
 	@EIDOLON_FAULTS=$(or $(FAULTS),100) $(long_test) servers_faults
 	@EIDOLON_FAULTS=$(or $(FAULTS),10) $(long_test) python_faults
+	@EIDOLON_KILLS=$(or $(FAULTS),30) EIDOLON_OUTAGES=5 tests/qemu/run test_tank
 	@$(long_test) system_installs
 	@$(long_test) screen_install
 	@EIDOLON_FAULTS=$(or $(FAULTS),20) tests/qemu/run typing_survives
@@ -348,10 +349,13 @@ test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 lint_host_flags = $(own_flags) $(own_flags_host) $(lwip_flags_host) -I$(build)/libeidolon/include
 lint_guest_flags = $(own_flags) $(filter-out -mmemcpy-strategy=% -mmemset-strategy=%,$(guest_flags)) $(own_flags_guest)
 lint_linux_flags = $(own_flags) $(filter-out -mmemcpy-strategy=% -mmemset-strategy=%,$(linux_flags)) $(own_flags_linux)
+open62541 := libopen62541-1.4-dev
+lint_example_flags = -Wall -Werror -isystem $(build)/third-party/programs/$(open62541)/usr/include
 # All files, or FILES.
 lint: $(headers_host) $(headers_guest) $(headers_linux) $(sodium_world_include)/sodium/version.h $(font_header)
 	@third-party/setup.sh packages-lint
+	@third-party/fetch.sh $(build) --program $(open62541)
 	$(call say,LINT,'$(or $(FILES),all files)')
 	@LINT_HOST_FLAGS='$(lint_host_flags)' LINT_GUEST_FLAGS='$(lint_guest_flags)' \
 		LINT_LINUX_FLAGS='$(lint_linux_flags)' LINT_CPYTHON_FLAGS='$(cpython_flags)' \
-		tests/lint/run $(FILES)
+		LINT_EXAMPLE_FLAGS='$(lint_example_flags)' tests/lint/run $(FILES)

@@ -3,9 +3,10 @@
 In a block fenced as `console`, a line that starts with "$ " is a command, and the lines below it
 are its output. Any number matches any other, and `...` matches any text. A fenced block after
 "Save this as `NAME`:" is a file. One bash runs all commands, in an empty directory in which `build`
-is this repository's, with `eidolon` in PATH.
+and `docs` are this repository's, with `eidolon` in PATH.
 """
 import collections
+import contextlib
 import glob
 import os
 import re
@@ -47,9 +48,9 @@ def run_script(script, directory):
         except subprocess.TimeoutExpired:
             pass  # the caller names the command that did not end
         finally:
-            if shell.poll() is None:
+            with contextlib.suppress(ProcessLookupError):  # background jobs, too
                 os.killpg(shell.pid, signal.SIGKILL)
-                shell.wait()
+            shell.wait()
         output.seek(0)
         return output.read()
 
@@ -62,7 +63,8 @@ def run(test, page, varying=()):
     with open(os.path.join(ROOT, page)) as file:
         text = file.read()
     directory = test.folder()
-    os.symlink(os.path.join(ROOT, "build"), os.path.join(directory, "build"))
+    for name in "build", "docs":
+        os.symlink(os.path.join(ROOT, name), os.path.join(directory, name))
     for name, content in re.findall(r"Save this as `(.*?)`:\n\n```\w*\n(.*?)^```$", text,
                                     re.M | re.S):
         with open(os.path.join(directory, name), "w") as file:
