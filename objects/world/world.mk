@@ -19,6 +19,13 @@ linux_sources += $(filter %_before.c,$(linux_library_sources))
 linux_library_sources := $(filter-out %_before.c,$(linux_library_sources))
 $(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(linux_library_sources) $(linux_session_sources))))
 
+# Running worlds have 1 MiB for code. Code that is seldom hot is compiled for size.
+linux_cold_objects := $(call objects_of,linux,$(filter-out %/seccomp.c %/memory.c %/mount.c,$(wildcard \
+	$(patsubst %,objects/linux/%/*.c,cgroups mounts procfs tracing) \
+	$(patsubst %,objects/world/%/*.c,login python run services) objects/session/*.c)))
+$(linux_cold_objects): private own_flags_linux += -Os
+$(linux_cold_objects): objects/world/world.mk
+
 # Functions that tell programs the time without a call, as a library that each finds in its memory.
 $(build)/linux/vdso.so: objects/linux/memory/vdso.S objects/linux/memory/vdso.ld include/abi_isolation.h
 	@mkdir -p $(@D)
