@@ -60,7 +60,6 @@
 #define THREAD_SESSION_STACK_BYTES (192u * 1024u)
 #define THREAD_PROGRAM_STACK_BYTES (96u * 1024u)
 #define THREAD_RUNS_BYTES_MAX 47      /* of the line that a thread runs, for those who ask what it does */
-#define THREAD_FIRST_TURNS_MAX 7      /* in a row of threads that come first, while others can run: those get an eighth at least */
 
 /* Files by sftp and scp (objects/programs/file_server/sftp.c). */
 #define SFTP_DATA_BYTES_MAX 65536u    /* of one read: what sshfs may be told to ask for, and takes a shorter answer for the file's end */

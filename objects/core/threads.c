@@ -28,14 +28,15 @@ STATE_VARIABLE(bool, numbers_have_wrapped);
 struct thread *threads_running;
 static struct queue {
     struct thread *first, *last;
-} urgent, others;
+} urgent, others; /* the run queues: real-time threads by falling priority, and ordinary ones */
+STATE_VARIABLE(unsigned, realtime_count);
 /* Parked threads, by what they are parked for. */
 static struct queue parked[THREADS_STATIC / 4];
 static unsigned threads_used; /* no thread stands behind so many */
 static uint64_t parked_due_ns; /* no parked thread's deadline is before it */
 static uint32_t any_events;   /* how often threads_any_event came. Wraps */
-static unsigned urgent_turns; /* in a row, while others could run */
-static uint64_t first_due_ns; /* the nearest deadline of parked ones that come first; 0: not known */
+static unsigned others_go_first; /* 0 or 1 */
+static uint64_t first_due_ns; /* the nearest deadline of parked real-time threads; 0: not known */
 static uintptr_t scheduler_stack_pointer;
 static uint64_t next_deadline_ns = ABI_NEVER; /* of parked threads and of the poll hook, as of the last scheduling round */
 static const struct threads_hooks *hooks;
@@ -172,21 +173,57 @@ void threads_give_session_stack(uint8_t *stack)
 
 /* --- Run queue ------------------------------------------------------------------------------------------ */
 
-static void append(struct queue *queue, struct thread *thread)
+/* `previous` NULL: at the front. */
+static void insert_after(struct queue *queue, struct thread *previous, struct thread *thread)
 {
-    thread->next = NULL;
-    thread->previous = queue->last;
-    if (queue->last != NULL)
-        queue->last->next = thread;
-    else
-        queue->first = thread;
-    queue->last = thread;
+    struct thread **link = previous != NULL ? &previous->next : &queue->first;
+    thread->previous = previous;
+    thread->next = *link;
+    *(thread->next != NULL ? &thread->next->previous : &queue->last) = thread;
+    *link = thread;
 }
 
-static void queue_append(struct thread *thread)
+static void append(struct queue *queue, struct thread *thread)
+{
+    insert_after(queue, queue->last, thread);
+}
+
+static void take_out(struct queue *queue, struct thread *thread)
+{
+    *(thread->previous != NULL ? &thread->previous->next : &queue->first) = thread->next;
+    *(thread->next != NULL ? &thread->next->previous : &queue->last) = thread->previous;
+    thread->next = thread->previous = NULL;
+}
+
+static struct queue *run_queue_of(const struct thread *thread)
+{
+    return thread->priority != 0 ? &urgent : &others;
+}
+
+static bool is_queued(const struct thread *thread)
+{
+    return thread->state == THREAD_RUNNABLE &&
+           (thread->previous != NULL || run_queue_of(thread)->first == thread);
+}
+
+/* `is_ahead`: of real-time threads with the same priority. */
+static void enqueue(struct thread *thread, bool is_ahead)
 {
     thread->state = THREAD_RUNNABLE;
-    append(thread->comes_first ? &urgent : &others, thread);
+    if (thread->priority == 0) {
+        append(&others, thread);
+        return;
+    }
+    struct thread *previous = urgent.last;
+    while (previous != NULL && previous->priority < thread->priority + is_ahead)
+        previous = previous->previous;
+    insert_after(&urgent, previous, thread);
+}
+
+/* A waiter that gives up on a lock must get past the owner, which has inherited its priority. */
+static void queue_append(struct thread *thread)
+{
+    enqueue(thread, thread->lock_owner != NULL);
 }
 
 static struct queue *parked_for(const void *awaited)
@@ -196,25 +233,18 @@ static struct queue *parked_for(const void *awaited)
 
 static void take_parked(struct thread *thread)
 {
-    struct queue *queue = parked_for(thread->awaited);
-    if (thread->comes_first)
+    if (thread->priority != 0)
         first_due_ns = 0;
-    *(thread->previous != NULL ? &thread->previous->next : &queue->first) = thread->next;
-    *(thread->next != NULL ? &thread->next->previous : &queue->last) = thread->previous;
+    take_out(parked_for(thread->awaited), thread);
 }
 
 static struct thread *queue_take(void)
 {
-    bool is_urgent = urgent.first != NULL && (others.first == NULL || urgent_turns < THREAD_FIRST_TURNS_MAX);
+    const bool is_urgent = urgent.first != NULL && (others.first == NULL || others_go_first == 0);
     struct queue *queue = is_urgent ? &urgent : &others;
     struct thread *thread = queue->first;
-    if (thread != NULL) {
-        queue->first = thread->next;
-        if (queue->first == NULL)
-            queue->last = NULL;
-        thread->next = NULL;
-        urgent_turns = is_urgent && others.first != NULL ? urgent_turns + 1 : 0;
-    }
+    if (thread != NULL)
+        take_out(queue, thread);
     return thread;
 }
 
@@ -321,7 +351,9 @@ struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void 
     thread->sent = kind == THREAD_EXEC;
     thread->interrupted = false;
     thread->running = kind == THREAD_PROGRAM;
-    thread->comes_first = false;
+    thread->is_control = false;
+    thread->rt_priority = 0;
+    thread->slice_us = 0;
     thread->any_events_seen = any_events;
     thread->gives_way = thread->ending = false;
     thread->at_prompt = false;
@@ -381,12 +413,22 @@ static void to_scheduler(struct thread *thread)
     thread_switch_stacks(&thread->stack_pointer, scheduler_stack_pointer);
 }
 
-void thread_yield(void)
+static void yield(bool stays_ahead)
 {
     CHECK(threads_running != NULL);
     check_canary(threads_running);
-    queue_append(threads_running);
+    enqueue(threads_running, stays_ahead);
     to_scheduler(threads_running);
+}
+
+void thread_yield(void)
+{
+    yield(true);
+}
+
+void thread_yield_to_equals(void)
+{
+    yield(false);
 }
 
 /* Both counts were read before any miss that a thread is parked for, so no wake-up is lost. */
@@ -439,7 +481,7 @@ bool thread_park(const void *awaited, uint64_t deadline_ns)
         append(parked_for(awaited), thread);
         if (deadline_ns < parked_due_ns)
             parked_due_ns = deadline_ns;
-        if (thread->comes_first && deadline_ns < first_due_ns)
+        if (thread->priority != 0 && deadline_ns < first_due_ns)
             first_due_ns = deadline_ns;
         to_scheduler(thread);
         thread->awaited = NULL;
@@ -475,6 +517,7 @@ _Noreturn void thread_exit(void)
     struct thread *thread = threads_running;
     CHECK(thread != NULL);
     check_canary(thread);
+    thread_set_priority(thread, 0);
     thread->state = THREAD_FREE;
     kind_count[thread->place]--;
     threads_wake_all(&threads_exit_event);
@@ -504,30 +547,57 @@ void threads_hold_programs(void)
         hold_queued(&parked[i]);
 }
 
-uint64_t threads_first_due_ns(void)
+void thread_set_priority(struct thread *thread, uint8_t priority)
 {
-    if (urgent.first != NULL || first_due_ns != 0)
-        return urgent.first != NULL ? 0 : first_due_ns;
+    const uint8_t before = thread->priority;
+    if (priority == before)
+        return;
+    const bool was_queued = is_queued(thread);
+    if (was_queued)
+        take_out(run_queue_of(thread), thread);
+    thread->priority = priority;
+    if (was_queued)
+        enqueue(thread, priority < before);
+    STATE(realtime_count) += before == 0;
+    STATE(realtime_count) -= priority == 0;
+    first_due_ns = 0;
+}
+
+void thread_move_behind_equals(struct thread *thread)
+{
+    if (!is_queued(thread))
+        return;
+    take_out(run_queue_of(thread), thread);
+    enqueue(thread, false);
+}
+
+bool threads_have_realtime(void)
+{
+    return STATE(realtime_count) != 0;
+}
+
+uint8_t threads_top_priority(void)
+{
+    return urgent.first == NULL ? 0 : urgent.first->priority;
+}
+
+uint64_t threads_realtime_due_ns(void)
+{
+    if (first_due_ns != 0)
+        return first_due_ns;
     uint64_t nearest = ABI_NEVER;
     for (unsigned i = 0; i < threads_used; i++) {
         const struct thread *thread = thread_at(i);
-        if (thread->state == THREAD_PARKED && thread->comes_first && thread->deadline_ns < nearest)
+        if (thread->state == THREAD_PARKED && thread->priority != 0 && thread->deadline_ns < nearest)
             nearest = thread->deadline_ns;
     }
     first_due_ns = nearest;
     return nearest;
 }
 
-bool threads_first_can_run(void)
-{
-    return urgent.first != NULL;
-}
-
 void threads_let_others_lead(bool lead)
 {
-    unsigned turns = lead ? THREAD_FIRST_TURNS_MAX : 0;
-    if (urgent_turns != turns)
-        urgent_turns = turns;
+    others_go_first = lead;
 }
 
 struct thread *threads_first_waiting(void)
@@ -537,16 +607,10 @@ struct thread *threads_first_waiting(void)
 
 void thread_run_next(struct thread *thread)
 {
-    struct thread *before = others.first == thread ? NULL : others.first;
-    while (before != NULL && before->next != thread)
-        before = before->next;
-    if (before == NULL)
+    if (thread->priority != 0 || !is_queued(thread) || others.first == thread)
         return;
-    before->next = thread->next;
-    if (others.last == thread)
-        others.last = before;
-    thread->next = others.first;
-    others.first = thread;
+    take_out(&others, thread);
+    insert_after(&others, NULL, thread);
 }
 
 struct thread *threads_next(const struct thread *previous)
@@ -707,7 +771,7 @@ void thread_rest(void *at, unsigned how)
     to_scheduler(thread);
 }
 
-/* Five unused members became `reserved`, and those behind them moved down. */
+/* Five unused members were removed, and those behind them moved down. */
 static void convert_threads(struct state_memory *memory)
 {
     (void)memory;
@@ -717,7 +781,8 @@ static void convert_threads(struct state_memory *memory)
         thread->at_prompt = old.at_prompt;
         thread->since_ns = old.since_ns;
         memcpy(thread->runs, old.runs, sizeof old.runs);
-        memset(thread->reserved, 0, sizeof thread->reserved);
+        const size_t used_bytes = offsetof(struct thread, priority);
+        memset((char *)thread + used_bytes, 0, sizeof *thread - used_bytes);
     }
 }
 

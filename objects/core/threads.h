@@ -5,7 +5,7 @@
  * frames and timers in, runs what is runnable, and waits in the kernel when nothing is, until the nearest deadline. While it waits
  * it writes nothing. Knows no language: that layer hooks in by struct threads_hooks.
  *
- * Threads that come first run before others, but for one turn in a while, so that nobody is locked out by them.
+ * Real-time threads, which have a priority, run before ordinary ones, in the order of sched(7).
  *
  * Bounds: THREADS_MAX threads in all, and a number of each kind, so that one kind cannot starve another. */
 #ifndef OBJECTS_THREADS_H
@@ -46,13 +46,21 @@ struct thread {
     bool sent;                   /* runs a program that a client sent: there is nobody whom it could ask for input */
     bool interrupted;            /* before the language had begun in it */
     bool running;                /* a program: only that can be ended */
-    bool comes_first;            /* it steers something outside: as soon as it can run it does, before others */
+    bool is_control;             /* a task of `control` */
     bool gives_way;              /* it ends for somebody who waits for its place (objects/session/places.h) */
     bool ending;                 /* it is interrupted at every step until it is through */
     bool at_prompt;              /* reads or compiles a line: may use a little of the heap's reserve */
     uint64_t since_ns;           /* since 1970: it does so since then */
     char runs[THREAD_RUNS_BYTES_MAX + 1]; /* the first words of what it runs; empty: nothing, it waits for a line */
-    uint64_t reserved[8];
+    uint8_t priority; /* the highest runs first; 0: an ordinary thread */
+    /* The rest belongs to objects/linux/process/realtime.h. */
+    uint8_t rt_priority;         /* sched_priority */
+    uint32_t slice_us;           /* used of SCHED_RR's quantum */
+    int64_t busy_us;             /* computed since it last blocked */
+    struct thread *lock_owner;   /* of the PI futex that it waits for */
+    struct thread *first_waiter; /* the list of those whose lock_owner it is */
+    struct thread *next_waiter, **waiter_link;
+    uint64_t reserved[2];
 };
 
 struct threads_hooks {
@@ -110,8 +118,10 @@ static inline struct thread *thread_current(void)
     return threads_running;
 }
 
-/* Let others run. Only from a thread. */
+/* Let the scheduler choose again. A real-time thread stays ahead of its equals. Only from a thread. */
 void thread_yield(void);
+/* Likewise, but it goes behind them. */
+void thread_yield_to_equals(void);
 
 /* Would a yield be of use to anybody now: another thread, a frame, a deadline that has come, output to send? Cheap. */
 bool thread_yield_is_due(void);
@@ -146,17 +156,25 @@ void threads_hold_programs(void);
 /* The scheduler: never returns. */
 _Noreturn void threads_run(void);
 
-/* When the next thread that comes first wants to run, the running one left out: 0: it can run now; ABI_NEVER: none waits for a time. */
-uint64_t threads_first_due_ns(void);
-bool threads_first_can_run(void);
+/* A queued thread goes behind its new equals if it is raised, and ahead of them if it is lowered.
+ * O(runnable real-time threads), as is each wake-up of one. */
+void thread_set_priority(struct thread *thread, uint8_t priority);
+/* No effect unless it is in the run queue. */
+void thread_move_behind_equals(struct thread *thread);
 
-/* For a poll hook that shares out time, not turns: who gets the next one, where both kinds can run. */
+/* Whether any thread has a priority. */
+bool threads_have_realtime(void);
+/* The highest priority in the run queue, which the running thread is not in. */
+uint8_t threads_top_priority(void);
+/* The nearest deadline of a parked real-time thread, or ABI_NEVER. */
+uint64_t threads_realtime_due_ns(void);
+/* While `lead` is set, ordinary threads run before real-time ones. */
 void threads_let_others_lead(bool lead);
 
-/* The run queue of those that do not come first, linked by `next`. */
+/* The run queue of ordinary threads, linked by `next`. */
 struct thread *threads_first_waiting(void);
 
-/* Of those that do not come first this one runs next, if it can run. */
+/* If it is in that queue, it moves to the front. */
 void thread_run_next(struct thread *thread);
 
 /* Iterate over living threads: pass NULL first; NULL at the end. */

@@ -106,7 +106,7 @@ static struct task *make_task(struct process *process, const struct clone_reques
     child->gs_base = task->gs_base;
     child->fpu_control = fpu_control_of(task->registers);
     child->blocked = task->blocked;
-    child->scheduling = scheduling_of_child(&task->scheduling);
+    scheduling_inherit(child, task);
     if ((request->flags & CLONE_VM) == 0 || (request->flags & CLONE_VFORK) != 0)
         child->sigaltstack = task->sigaltstack;
     memcpy(child->name, task->name, sizeof child->name);

@@ -7,12 +7,13 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/calls.h"
+#include "objects/linux/process/realtime.h"
 #include "objects/linux/time/clock.h"
 
 #define LISTS 256 /* a thousand threads at most wait: few words share one */
 
 static struct waiting {
-    struct task *first, *last; /* who came first is woken first */
+    struct task *first, *last; /* by falling futex_priority, then by arrival */
 } waiting[LISTS];
 
 /* Of memory that is shared the place counts, of other memory the program's address. */
@@ -43,10 +44,16 @@ static void enter(struct task *task, const struct futex_key *key)
 {
     struct waiting *list = list_of(key);
     task->futex = *key;
-    task->next_waiting = NULL;
-    task->previous_waiting = list->last;
-    *(list->last != NULL ? &list->last->next_waiting : &list->first) = task;
-    list->last = task;
+    task->futex_priority = realtime_base_priority(task->thread);
+    struct task *previous = list->last, *next = NULL;
+    while (previous != NULL && previous->futex_priority < task->futex_priority) {
+        next = previous;
+        previous = previous->previous_waiting;
+    }
+    task->next_waiting = next;
+    task->previous_waiting = previous;
+    *(previous != NULL ? &previous->next_waiting : &list->first) = task;
+    *(next != NULL ? &next->previous_waiting : &list->last) = task;
 }
 
 static void leave(struct task *task)
@@ -56,6 +63,16 @@ static void leave(struct task *task)
     *(previous != NULL ? &previous->next_waiting : &list->first) = next;
     *(next != NULL ? &next->previous_waiting : &list->last) = previous;
     task->futex.where = NULL;
+    struct thread *owner = task->thread->lock_owner;
+    if (owner != NULL) {
+        realtime_set_lock_owner(task->thread, NULL);
+        realtime_update(owner);
+    }
+}
+
+static bool is_pi_waiter(const struct task *task)
+{
+    return task->record.pi_futex != NULL || task->thread->lock_owner != NULL;
 }
 
 /* The next behind `task` that waits for the word; of NULL the first. */
@@ -99,7 +116,7 @@ static int64_t wake(const struct futex_key *key, uint32_t count, uint32_t bits)
     for (struct task *task = next_of(NULL, key), *next; task != NULL && woken < count;
          task = next) {
         next = next_of(task, key);
-        if (task->record.pi_futex != NULL)
+        if (is_pi_waiter(task))
             return -EINVAL;
         if ((task->futex_bits & bits) == 0)
             continue;
@@ -117,7 +134,7 @@ static int64_t move(const struct futex_key *key, uint32_t count, const struct fu
     for (struct task *task = next_of(NULL, key), *next; task != NULL && moved < count;
          task = next) {
         next = next_of(task, key);
-        if (task->record.pi_futex != NULL)
+        if (is_pi_waiter(task))
             return -EINVAL;
         moved++;
         if (is_same(key, other))
@@ -183,6 +200,26 @@ static uint32_t tid_of(const struct task *task)
     return (uint32_t)pid_seen_by(task->process, task->id);
 }
 
+/* After a wait that has made the caller the owner. */
+static int64_t finish_lock(uint64_t word)
+{
+    const struct task *self = task_current();
+    const uint32_t value = tid_of(self) | FUTEX_WAITERS | FUTEX_OWNER_DIED;
+    return !self->record.pi_owner_died || program_give(word, &value, sizeof value) ? 0 : -EFAULT;
+}
+
+static int64_t wait_for_lock(uint64_t word, const struct futex_key *key, struct thread *owner,
+                             uint64_t deadline_ns)
+{
+    if (realtime_would_deadlock(thread_current(), owner))
+        return -EDEADLK;
+    realtime_set_lock_owner(thread_current(), owner);
+    realtime_update(owner);
+    const int64_t error = wait(key, deadline_ns, FUTEX_BITSET_MATCH_ANY);
+    /* The C library would take EINTR for success. */
+    return error == 0 ? finish_lock(word) : error == -ETIMEDOUT ? error : -ERESTARTNOINTR;
+}
+
 static int64_t lock(uint64_t word, const struct futex_key *key, bool waits, uint64_t deadline_ns)
 {
     const struct task *self = task_current();
@@ -199,21 +236,47 @@ static int64_t lock(uint64_t word, const struct futex_key *key, bool waits, uint
     value = owner == 0 ? value | tid_of(self) : value | FUTEX_WAITERS;
     if (!program_give(word, &value, sizeof value))
         return -EFAULT;
-    return owner == 0 ? 0 : wait(key, deadline_ns, FUTEX_BITSET_MATCH_ANY);
+    return owner == 0 ? 0 : wait_for_lock(word, key, pid_to_task((int)owner)->thread, deadline_ns);
 }
 
-/* The task that has waited longest owns it from now on. `marks` go into the word. */
+/* The first of those with the highest priority, which may have changed during the wait. */
+static struct task *top_waiter(const struct futex_key *key)
+{
+    struct task *top = next_of(NULL, key);
+    for (struct task *task = top; task != NULL; task = next_of(task, key))
+        top = task->thread->priority > top->thread->priority ? task : top;
+    return top;
+}
+
+/* Wakes `heir` as the owner of its futex, for which the other waiters now wait. */
+static void make_owner(struct task *heir)
+{
+    const struct futex_key key = heir->futex;
+    leave(heir);
+    for (struct task *task = next_of(NULL, &key); task != NULL; task = next_of(task, &key)) {
+        struct thread *former = task->thread->lock_owner;
+        realtime_set_lock_owner(task->thread, heir->thread);
+        if (former != thread_current()) /* a program may have changed the word */
+            realtime_update(former);
+    }
+    realtime_update(thread_current());
+    realtime_update(heir->thread);
+    thread_wake(heir->thread);
+}
+
+/* The top waiter owns it from now on. `marks` go into the word. */
 static int64_t hand_over(uint64_t word, const struct futex_key *key, uint32_t marks)
 {
-    struct task *next = next_of(NULL, key);
+    struct task *next = top_waiter(key);
     if (next != NULL && next->record.pi_futex != NULL) /* it waits to be requeued */
         return -EINVAL;
     uint32_t value = marks | (next == NULL ? 0 : tid_of(next));
-    if (next != NULL && next_of(next, key) != NULL)
+    if (next != NULL && next_of(next_of(NULL, key), key) != NULL)
         value |= FUTEX_WAITERS;
     if (!program_give(word, &value, sizeof value))
         return -EFAULT;
-    (void)wake(key, 1, FUTEX_BITSET_MATCH_ANY);
+    if (next != NULL)
+        make_owner(next);
     return 0;
 }
 
@@ -247,21 +310,25 @@ static int64_t requeue_to_lock(const struct futex_key *key, uint32_t count, uint
         return -EFAULT;
     const int owner = pid_to_id((int)(value & FUTEX_TID_MASK));
     int64_t error = 0;
-    if (owner != 0 && next_of(NULL, key) != NULL && task_of(owner) == NULL)
+    struct thread *holder = task_of(owner) == NULL ? NULL : task_of(owner)->thread;
+    if (owner != 0 && next_of(NULL, key) != NULL && holder == NULL)
         return -ESRCH;
     for (struct task *task = next_of(NULL, key), *next; task != NULL && moved <= count;
          task = next) {
         const struct futex_key *wanted = task->record.pi_futex;
-        if (wanted == NULL || !is_same(wanted, lock_key) || task->id == owner) {
-            error = wanted != NULL && task->id == owner ? -EDEADLK : -EINVAL;
+        const bool deadlocks = realtime_would_deadlock(task->thread, holder);
+        if (wanted == NULL || !is_same(wanted, lock_key) || deadlocks) {
+            error = wanted != NULL && deadlocks ? -EDEADLK : -EINVAL;
             break;
         }
         next = next_of(task, key);
         task->record.pi_futex = NULL;
         leave(task);
         enter(task, lock_key);
+        realtime_set_lock_owner(task->thread, holder);
         moved++;
     }
+    realtime_update(holder);
     value |= FUTEX_WAITERS;
     if (moved > 0 && owner == 0)
         (void)hand_over(word, lock_key, value & FUTEX_OWNER_DIED);
@@ -318,10 +385,22 @@ static void leave_locks(const struct task *task)
         leave_lock(task, (head.pending & ~1ull) + head.offset, (head.pending & 1) != 0, true);
 }
 
+void futexes_release_waiters(struct task *task)
+{
+    if (task->futex.where != NULL) /* its call was abandoned after a defect */
+        leave(task);
+    while (task->thread->first_waiter != NULL) {
+        struct task *heir = top_waiter(&task_of_thread(task->thread->first_waiter)->futex);
+        heir->record.pi_owner_died = true; /* only the heir knows the word's address */
+        make_owner(heir);
+    }
+}
+
 void futexes_leave(struct task *task)
 {
     const uint32_t none = 0;
     leave_locks(task);
+    futexes_release_waiters(task);
     bool others = task->process->tasks > 1 || task->process->shares_space;
     if (task->clear_child_tid != 0 && others &&
         program_give(task->clear_child_tid, &none, sizeof none))
@@ -401,7 +480,8 @@ int64_t linux_futex(uint64_t word, int operation, uint32_t value, uint64_t timeo
     case FUTEX_WAKE_BITSET:
         return value3 == 0 ? -EINVAL : wake(&key, count, value3);
     case FUTEX_WAIT_REQUEUE_PI:
-        return wait_for_requeue(word, &key, value, deadline_ns, &other_key);
+        error = wait_for_requeue(word, &key, value, deadline_ns, &other_key);
+        return error != 0 ? error : finish_lock(other);
     case FUTEX_CMP_REQUEUE_PI:
     case FUTEX_CMP_REQUEUE:
         if (!program_take(&now, word, sizeof now))

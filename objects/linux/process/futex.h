@@ -16,5 +16,7 @@ struct futex_key {
 
 /* At exit or exec: releases robust futexes, and wakes the waiter on `clear_child_tid`. */
 void futexes_leave(struct task *task);
+/* Part of that: each PI futex of the task that has waiters goes to the highest one. */
+void futexes_release_waiters(struct task *task);
 
 #endif

@@ -31,11 +31,23 @@
 #define TURN_NS 10000000ull        /* time slice while other tasks are runnable */
 #define TURN_ALONE_NS 100000000ull /* time slice of a task that runs alone */
 /* After ordinary tasks compute for half of the kernel's epoch limit, close the epoch in a gap of
- * TURN_PAUSE_NS before the next priority thread. */
+ * TURN_PAUSE_NS before the next real-time thread. */
 #define TURN_EPOCH_NS 50000000ull
 #define TURN_PAUSE_NS 8000000ull
-#define TURN_FIRST_NS 1000000ull /* time slice among priority threads (turns.h) */
+#define TURN_FIRST_NS 1000000ull /* time slice among control tasks */
 #define TURN_BRIEF_NS 250000ull  /* a throttled writer's slice: one small batch */
+
+#define RT_PRIORITY_MAX 99
+#define CONTROL_PRIORITY 50 /* of control tasks: programs can choose to be above or below */
+#define RT_PERIOD_US 1000000
+/* Linux's default is the maximum: no reboot would end a loop that left no time for a login. */
+#define RT_RUNTIME_US_MAX 950000
+#define RT_RUNTIME_US_MIN 100000
+#define CONTROL_RUNTIME_US 875000     /* control tasks leave an eighth */
+#define RT_THROTTLED_NS 2500000ull    /* ordinary threads get their share in such pieces */
+#define RT_CHARGE_NS_MAX 100000000ull /* of a longer turn, most was a snapshot or a failover */
+#define RR_TIMESLICE_MS 100           /* as on Linux */
+#define RR_TIMESLICE_MS_MAX 1000000   /* fits into 32 bits as microseconds */
 
 #define PID_MAX 4194303    /* below /proc/sys/kernel/pid_max */
 #define PID_MAX_MIN 32768  /* lowest pid_max: some ids always remain free */

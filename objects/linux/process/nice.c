@@ -81,7 +81,7 @@ void nice_poll(void)
 
 void nice_end_turn(const struct task *task, uint64_t took_ns)
 {
-    if (!STATE(nice_leads).is_contended || task->thread->comes_first)
+    if (!STATE(nice_leads).is_contended || task->thread->priority != 0)
         return;
     uint64_t scaled_ns = took_ns < CHARGE_NS_MAX ? took_ns : CHARGE_NS_MAX;
     for (int level = STATE(nice_leads).lowest_level; level < level_of(task); level++)

@@ -278,6 +278,6 @@ int64_t linux_exit_group(int status)
 
 int64_t linux_sched_yield(void)
 {
-    thread_yield();
+    thread_yield_to_equals();
     return 0;
 }

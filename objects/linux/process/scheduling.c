@@ -1,25 +1,37 @@
-/* Nice values and scheduling policies, stored, reported and inherited as on Linux; nice.h applies
- * them. Real-time policies are refused, as in a container. */
+/* Nice values and scheduling policies, stored, reported and inherited as on Linux; nice.h and
+ * realtime.h apply them. SCHED_DEADLINE is refused. */
 #include <asm-generic/errno.h>
 #include <linux/ioprio.h>
 #include <linux/resource.h>
 #include <linux/sched.h>
 #include <string.h>
 
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/calls.h"
+#include "objects/linux/process/realtime.h"
 #include "objects/linux/time/clock.h"
 
-enum { NICE_MIN = -20, NICE_MAX = 19, PRIORITY_MAX = 99 };
+enum { NICE_MIN = -20, NICE_MAX = 19 };
 
-struct scheduling scheduling_of_child(const struct scheduling *parent)
+static bool is_realtime(int class)
 {
-    struct scheduling child = {.nice = parent->nice, .policy = parent->policy};
-    if (parent->resets_on_fork && child.nice < 0)
-        child.nice = 0;
-    return child;
+    return class == SCHED_FIFO || class == SCHED_RR;
+}
+
+void scheduling_inherit(struct task *child, const struct task *parent)
+{
+    const struct scheduling *from = &parent->scheduling;
+    if (from->resets_on_fork && is_realtime(from->policy)) {
+        child->scheduling = (struct scheduling){.policy = SCHED_NORMAL};
+        return;
+    }
+    child->scheduling = (struct scheduling){.nice = from->nice, .policy = from->policy};
+    if (from->resets_on_fork && from->nice < 0)
+        child->scheduling.nice = 0;
+    realtime_set_priority(child->thread, parent->thread->rt_priority);
 }
 
 bool scheduling_may_change(const struct credentials *theirs)
@@ -144,25 +156,28 @@ static int64_t find(int id, struct task **task)
     return id < 0 ? -EINVAL : *task == NULL ? -ESRCH : 0;
 }
 
-static bool comes_first(int class)
-{
-    return class == SCHED_FIFO || class == SCHED_RR;
-}
-
 static bool takes_turns(int class)
 {
     return class == SCHED_NORMAL || class == SCHED_BATCH || class == SCHED_IDLE;
 }
 
+static bool may_have_priority(const struct task *task, int class, int priority)
+{
+    const uint64_t limit = process_limit(task->process, RLIMIT_RTPRIO);
+    return credentials_capable(credentials_current(), CAP_SYS_NICE) ||
+           ((class == task->scheduling.policy || limit != 0) &&
+            (priority <= task->thread->rt_priority || (uint64_t)priority <= limit));
+}
+
 static int64_t change(struct task *task, int class, int priority, int nice, bool resets)
 {
     struct scheduling *now = &task->scheduling;
-    if (comes_first(class) || class == SCHED_DEADLINE)
-        return priority < 1 || priority > PRIORITY_MAX || class == SCHED_DEADLINE ? -EINVAL
-                                                                                  : -EPERM;
-    if (!takes_turns(class) || priority != 0)
+    if (is_realtime(class) ? priority < 1 || priority > RT_PRIORITY_MAX
+                           : !takes_turns(class) || priority != 0)
         return -EINVAL;
-    nice = class == SCHED_IDLE ? now->nice : nice;
+    if (is_realtime(class) && !may_have_priority(task, class, priority))
+        return -EPERM;
+    nice = class == SCHED_IDLE || is_realtime(class) ? now->nice : nice;
     bool rises = nice < now->nice || (now->policy == SCHED_IDLE && class != SCHED_IDLE);
     if (!scheduling_may_change(&task->cred) || (rises && !may_have_nice(task->process, nice)) ||
         (now->resets_on_fork && !resets &&
@@ -170,6 +185,7 @@ static int64_t change(struct task *task, int class, int priority, int nice, bool
         return -EPERM;
     *now = (struct scheduling){
         .nice = (int16_t)nice, .policy = (uint8_t) class, .resets_on_fork = resets};
+    realtime_set_priority(task->thread, (uint8_t)priority);
     return 0;
 }
 
@@ -205,33 +221,37 @@ int64_t linux_sched_setparam(int id, uint64_t parameter)
 
 int64_t linux_sched_getparam(int id, uint64_t parameter)
 {
-    const int32_t none = 0;
     struct task *task;
     int64_t error = parameter == 0 ? -EINVAL : find(id, &task);
     if (error != 0)
         return error;
-    return program_give(parameter, &none, sizeof none) ? 0 : -EFAULT;
+    const int32_t priority = task->thread->rt_priority;
+    return program_give(parameter, &priority, sizeof priority) ? 0 : -EFAULT;
 }
 
 int64_t linux_sched_get_priority_max(int class)
 {
-    return comes_first(class)                              ? PRIORITY_MAX
+    return is_realtime(class)                              ? RT_PRIORITY_MAX
            : takes_turns(class) || class == SCHED_DEADLINE ? 0
                                                            : -EINVAL;
 }
 
 int64_t linux_sched_get_priority_min(int class)
 {
-    return comes_first(class) ? 1 : linux_sched_get_priority_max(class);
+    return is_realtime(class) ? 1 : linux_sched_get_priority_max(class);
 }
 
 int64_t linux_sched_rr_get_interval(int id, uint64_t user_at)
 {
-    const struct linux_time turn = linux_time_of(TURN_NS);
     struct task *task;
     int64_t error = find(id, &task);
     if (error != 0)
         return error;
+    const int class = task->scheduling.policy;
+    const uint64_t quantum_ns = sysctl_get(SYSCTL_SCHED_RR_TIMESLICE_MS) * 1000000;
+    const struct linux_time turn = linux_time_of(class == SCHED_FIFO ? 0
+                                                 : class == SCHED_RR ? quantum_ns
+                                                                     : TURN_NS);
     return program_give(user_at, &turn, sizeof turn) ? 0 : -EFAULT;
 }
 
@@ -259,7 +279,8 @@ int64_t linux_sched_getattr(int id, uint64_t user_at, uint32_t bytes, uint32_t f
         .bytes = sizeof now,
         .class = task->scheduling.policy,
         .flags = task->scheduling.resets_on_fork ? SCHED_FLAG_RESET_ON_FORK : 0,
-        .nice = task->scheduling.nice};
+        .nice = is_realtime(task->scheduling.policy) ? 0 : task->scheduling.nice,
+        .priority = task->thread->rt_priority};
     return program_give(user_at, &now, sizeof now) ? 0 : -EFAULT;
 }
 
@@ -298,8 +319,9 @@ int64_t linux_sched_setattr(int id, uint64_t from, uint32_t flags)
     const struct scheduling now = task->scheduling;
     bool keeps_rest = (wanted.flags & SCHED_FLAG_KEEP_PARAMS) != 0;
     bool keeps_class = (wanted.flags & SCHED_FLAG_KEEP_POLICY) != 0;
-    return change(
-        task, keeps_class || keeps_rest ? now.policy : (int)wanted.class,
-        keeps_rest ? 0 : (int)wanted.priority, keeps_rest ? now.nice : nice_of(wanted.nice),
-        keeps_class ? now.resets_on_fork : (wanted.flags & SCHED_FLAG_RESET_ON_FORK) != 0);
+    return change(task, keeps_class || keeps_rest ? now.policy : (int)wanted.class,
+                  keeps_rest ? task->thread->rt_priority : (int)wanted.priority,
+                  keeps_rest ? now.nice : nice_of(wanted.nice),
+                  keeps_class ? now.resets_on_fork
+                              : (wanted.flags & SCHED_FLAG_RESET_ON_FORK) != 0);
 }

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 struct credentials;
+struct task;
 
 struct scheduling {
     int16_t nice;
@@ -13,7 +14,8 @@ struct scheduling {
     bool resets_on_fork;
 };
 
-struct scheduling scheduling_of_child(const struct scheduling *parent);
+/* At clone(2): copies the policy, priority and nice value, or applies SCHED_RESET_ON_FORK. */
+void scheduling_inherit(struct task *child, const struct task *parent);
 /* Whether the current task may change the scheduling of a task with these credentials. */
 bool scheduling_may_change(const struct credentials *theirs);
 

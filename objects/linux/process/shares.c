@@ -115,7 +115,7 @@ void shares_poll(uint64_t now_ns)
 void shares_note_turn(const struct thread *thread)
 {
     struct shares *all = &STATE(shares);
-    if (!all->is_contended || thread->comes_first)
+    if (!all->is_contended || thread->priority != 0)
         return;
     all->is_charged = true;
     all->turn_user = user_of(thread);

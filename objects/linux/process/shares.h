@@ -2,8 +2,8 @@
  *
  * Threads run in the order of the run queue, but those of a user who has computed more than another
  * waiting user are passed over. So a thread waits for its own user's threads, and for about one
- * turn of each other user. The real user id counts; the world's own threads count as root's. Threads
- * that come first (turns.h) are outside of this. */
+ * turn of each other user. The real user id counts; the world's own threads count as root's.
+ * Real-time threads (realtime.h) are outside of this. */
 #ifndef OBJECTS_LINUX_PROCESS_SHARES_H
 #define OBJECTS_LINUX_PROCESS_SHARES_H
 

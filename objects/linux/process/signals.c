@@ -313,9 +313,10 @@ static void settle_call(struct task *task, const struct signal_action *action)
     struct registers *registers = task->registers;
     const int64_t result = (int64_t)registers->rax, number = task_call(task);
     task_set_call(task, -1);
-    if (number < 0 || (result != -ERESTARTSYS && result != -ERESTARTNOHAND))
+    if (number < 0 || !is_restart_error(result))
         return;
-    if (action != NULL && (result != -ERESTARTSYS || (action->flags & SA_RESTART) == 0)) {
+    if (action != NULL && result != -ERESTARTNOINTR &&
+        (result != -ERESTARTSYS || (action->flags & SA_RESTART) == 0)) {
         registers->rax = (uint64_t)-EINTR;
         return;
     }

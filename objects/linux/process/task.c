@@ -19,6 +19,7 @@
 #include "objects/linux/process/fpu.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/nice.h"
+#include "objects/linux/process/realtime.h"
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/throttle.h"
@@ -96,7 +97,10 @@ void task_enter(struct thread *thread)
     if (task == NULL)
         return;
     entered_ns = abi_clock();
-    turns_begin(thread, entered_ns, throttle_is_paced(task));
+    if (thread->priority != 0)
+        turns_begin(thread, entered_ns, realtime_slice_ns(task));
+    else
+        turns_begin(thread, entered_ns, throttle_is_paced(task) ? TURN_BRIEF_NS : ABI_NEVER);
     space_enter(task->process->space);
     task_load_bases(task);
 }
@@ -132,7 +136,9 @@ void task_leave(struct thread *thread)
         return;
     task_save_bases(task);
     uint64_t now_ns = abi_clock();
-    turns_end(thread, entered_ns, now_ns);
+    turns_end(thread, now_ns - entered_ns);
+    if (thread->priority != 0)
+        realtime_end_turn(task, now_ns - entered_ns);
     nice_end_turn(task, now_ns - entered_ns);
     throttle_end_turn(task, now_ns - entered_ns, now_ns);
     task->cpu_ns += now_ns - entered_ns;
@@ -373,7 +379,8 @@ _Noreturn void task_exit(void)
         link = &(*link)->next;
     *link = task->next;
     context_end_task(task);
-    task_save_bases(task); /* task_leave will not */
+    futexes_release_waiters(task); /* those that came while it paused */
+    task_save_bases(task);         /* task_leave will not */
     task->thread->language_state = NULL;
     task->thread = NULL;
     if (--process->tasks == 0) {

@@ -16,7 +16,13 @@
 #include "objects/linux/process/seat.h"
 
 #define ERESTARTSYS 512    /* interrupted by a signal: restart after the handler, or fail */
+#define ERESTARTNOINTR 513 /* restart after any handler */
 #define ERESTARTNOHAND 514 /* restart only if no handler ran */
+
+static inline bool is_restart_error(int64_t result)
+{
+    return result <= -ERESTARTSYS && result >= -ERESTARTNOHAND;
+}
 
 /* Progress of a blocking system call; zeroed at entry. A live update unwinds the call, and the new
  * code restarts it, skipping the work recorded here. */
@@ -36,7 +42,8 @@ struct call_record {
     bool has_more_room;                 /* readv: another buffer follows this one */
     bool has_read_packet;               /* a whole pipe packet was consumed */
     const struct futex_key *pi_futex;   /* FUTEX_WAIT_REQUEUE_PI: its lock, until it is requeued */
-    uint64_t reserved[2];
+    bool pi_owner_died; /* it has got a PI futex whose word still names the former owner */
+    uint64_t reserved[1];
 };
 
 /* Members that each system call writes come first. */
@@ -73,7 +80,8 @@ struct task {
     uint64_t fpu_control;    /* initial value: see fpu_control_of */
     uint8_t memory_policy;   /* memory/mempolicy.c */
     uint8_t unchecked_pages; /* paging/paging.c */
-    uint8_t reserved[6];
+    uint8_t futex_priority;  /* its base priority when it began to wait */
+    uint8_t reserved[5];
     uint32_t left_call;   /* see task_call */
     uint8_t seccomp_mode; /* SECCOMP_MODE_... */
     bool is_traced;

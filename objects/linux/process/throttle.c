@@ -7,6 +7,7 @@
 #include "objects/core/state.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/dirtying.h"
+#include "objects/linux/process/realtime.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/turns.h"
@@ -20,7 +21,7 @@
 #define REQUEST_BYTES_MAX 1200u   /* a longer frame is part of a transfer */
 #define PAUSE_COMMITS 2
 #define PAUSE_NS_MAX 200000000ull /* a longer commit was a failover */
-/* Epochs stay small for one to two of these: after a control task, and after a paced writer. */
+/* Epochs stay small for one to two of these: after a real-time thread, and a paced writer. */
 #define CONTROL_SMALL_NS 5000000000ull
 #define PACED_SMALL_NS 1000000000ull
 
@@ -37,7 +38,7 @@ struct throttle {
     struct abi_backlog backlog;                     /* after the last of them, */
     uint64_t resumed;                               /* ... and abi_info's count then */
     uint64_t contended_until_ns, reported_until_ns; /* 0: over */
-    uint64_t control_until_ns;                      /* contended by a control task */
+    uint64_t control_until_ns;                      /* contended by a real-time thread */
     struct abi_throttled last;
     uint64_t has_request; /* one has come in since a bulk reader last made way */
     uint64_t reserved[3];
@@ -132,14 +133,18 @@ void throttle_note_call(const struct task *task, uint64_t number)
         entry_of(task)->dirtying.has_waited = true;
 }
 
+void throttle_excuse(const struct task *task)
+{
+    if (entry_of(task)->is_held) {
+        entry_of(task)->is_excused = true;
+        thread_wake(task->thread);
+    }
+}
+
 static void excuse_threads(const struct process *process)
 {
-    for (const struct task *task = process->first; task != NULL; task = task->next) {
-        if (entry_of(task)->is_held) {
-            entry_of(task)->is_excused = true;
-            thread_wake(task->thread);
-        }
-    }
+    for (const struct task *task = process->first; task != NULL; task = task->next)
+        throttle_excuse(task);
 }
 
 /* Reads the backlog, and the pages dirtied since the last time. False: an older kernel. */
@@ -163,9 +168,12 @@ void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_n
     const bool sleeps = task->thread->state == THREAD_PARKED && !entry->is_held &&
                         !thread_awaits_page(task->thread);
     const bool awaits_lock = sleeps && task->futex.where != NULL;
+    /* A writer that only inherits a priority keeps its debt. */
+    const bool is_realtime =
+        task->thread->priority != 0 && realtime_base_priority(task->thread) != 0;
     uint32_t pages;
-    if (task->thread->comes_first || throttle_is_paced(task))
-        keep_epochs_small(now_ns, task->thread->comes_first ? CONTROL_SMALL_NS : PACED_SMALL_NS);
+    if (is_realtime || throttle_is_paced(task))
+        keep_epochs_small(now_ns, is_realtime ? CONTROL_SMALL_NS : PACED_SMALL_NS);
     if (awaits_lock && all->reported_until_ns != 0)
         excuse_threads(task->process);
     if (all->turns_left == 0 && took_ns < LONG_TURN_NS && !entry->dirtying.is_heavy)
@@ -175,15 +183,15 @@ void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_n
         entry->dirtying = (struct dirtying){0};
         return;
     }
-    if (task->thread->comes_first) {
+    if (is_realtime) {
         all->control_until_ns = all->contended_until_ns = now_ns + CONTENDED_NS;
         entry->dirtying = (struct dirtying){0};
     } else {
         /* Of a longer turn, the world may have been blocked for most. */
         dirtying_charge(&entry->dirtying, pages, took_ns < TURN_NS ? took_ns : TURN_NS,
                         &all->backlog, now_ns < all->control_until_ns);
-        /* Handing a lock to a control task is no wait for input. */
-        entry->dirtying.has_waited |= sleeps && !(awaits_lock && threads_first_can_run());
+        /* Handing a lock to a real-time thread is no wait for input. */
+        entry->dirtying.has_waited |= sleeps && !(awaits_lock && threads_top_priority() != 0);
     }
     if (took_ns >= LONG_TURN_NS || entry->dirtying.debt_pages > 0)
         all->turns_left = CHARGED_TURNS;
@@ -197,8 +205,8 @@ static bool may_wait(const struct task *task)
            !signal_is_due(task);
 }
 
-/* The kernel's work on an epoch comes before the world, and so before a control task. So beside
- * one, the writer leaves the node idle for most of the time. */
+/* The kernel's work on an epoch comes before the world, and so before a real-time thread. So
+ * beside one, the writer leaves the node idle for most of the time. */
 static void pause_for_control(const struct task *task, uint64_t held_since_ns)
 {
     const uint64_t now_ns = abi_clock(), pause_ns = (now_ns - held_since_ns) * PAUSE_COMMITS;
@@ -239,11 +247,11 @@ static void hold(const struct task *task, uint64_t epoch)
     entry->is_excused = false;
 }
 
-/* Such a thread may need a lock of the writer right now. */
+/* It may need the GIL, which has no priority inheritance, from the writer right now. */
 static bool control_task_awaits_lock(const struct process *process)
 {
     for (const struct task *task = process->first; task != NULL; task = task->next) {
-        if (task->thread->comes_first && task->futex.where != NULL)
+        if (task->thread->is_control && task->futex.where != NULL)
             return true;
     }
     return false;
@@ -254,7 +262,7 @@ void throttle_yield(void)
     const struct throttle *all = &STATE(throttle);
     const struct task *task = task_current();
     thread_yield();
-    if (task == NULL || !entry_of(task)->dirtying.is_heavy ||
+    if (task == NULL || !entry_of(task)->dirtying.is_heavy || task->thread->priority != 0 ||
         control_task_awaits_lock(task->process))
         return;
     const enum dirtying_wait wait =

@@ -1,12 +1,12 @@
 /* Write throttling: a heavy writer (dirtying.h) waits for commits, so that the whole world does not
  * block on a full epoch, and replies do not queue behind its pages.
  *
- * - While requests arrive or a control task runs, it writes one small batch for each commit. The
- *   kernel is then asked to keep epochs small.
+ * - While requests arrive or a real-time thread runs, it writes one small batch for each commit.
+ *   The kernel is then asked to keep epochs small.
  * - Otherwise it waits only while the pipeline has enough work, and its epochs stay large.
  * - It waits only where it would yield anyway. A signal or a live update ends the wait. So does a
  *   thread of its process that blocks on a futex, as the writer may hold that lock.
- * - Control tasks are never throttled, and nothing is on a kernel without ABI_CALL_BACKLOG. */
+ * - Real-time threads never wait, and nothing does on a kernel without ABI_CALL_BACKLOG. */
 #ifndef OBJECTS_LINUX_PROCESS_THROTTLE_H
 #define OBJECTS_LINUX_PROCESS_THROTTLE_H
 
@@ -31,6 +31,8 @@ void throttle_note_call(const struct task *task, uint64_t number);
 void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_ns);
 /* As thread_yield; then a heavy writer waits. */
 void throttle_yield(void);
+/* Ends the task's wait, if it is in one. */
+void throttle_excuse(const struct task *task);
 /* From a task that streams a file from the disk: ends its turn early if a request has arrived. */
 void throttle_bulk_reader(void);
 

@@ -3,15 +3,17 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/threads.h"
 #include "objects/linux/entry/registers.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/process/limits.h"
+#include "objects/linux/time/due.h"
 
 static struct {
-    bool is_short;            /* the kernel's tick comes sooner than after TURN_NS */
-    bool others_lead;         /* in this round */
-    uint64_t ahead_ns;        /* by which the first ones have computed more than their share */
-    uint64_t left_ns;         /* when the last of them stopped */
-    uint64_t due_ns;          /* if the tick is short: when the running task is to make way */
-    uint64_t others_until_ns; /* so long they do not come first */
+    bool is_short;       /* the kernel's tick comes sooner than after TURN_NS */
+    bool others_lead;    /* real-time threads are throttled */
+    uint64_t owed_ns;    /* by them to ordinary threads */
+    uint64_t settled_ns; /* until when that is computed */
+    uint64_t due_ns;     /* if the tick is short: when the running task is to make way */
+    uint64_t runtime_us; /* per period, of the real-time thread of this round; 0: none ran */
 } turns;
 
 static uint64_t computed_ns; /* by others that were not through, since an epoch was asked for */
@@ -23,9 +25,43 @@ static void set_tick(uint64_t ns)
     abi_require(ABI_CALL_TICK, (uint64_t)&entry_tick, ns, (uint64_t)entry_tick_words);
 }
 
+static uint64_t less(uint64_t one, uint64_t other)
+{
+    return one < other ? one : other;
+}
+
 void turns_init(void)
 {
+    turns.runtime_us = 0; /* earlier releases kept a time there */
+    threads_let_others_lead(turns.others_lead);
     set_tick(TURN_NS);
+}
+
+static uint64_t owed_ns_max(void)
+{
+    return (RT_PERIOD_US - sysctl_get(SYSCTL_SCHED_RT_RUNTIME_US)) * 1000;
+}
+
+/* For how long ordinary threads still go first, once they do. */
+static uint64_t lead_left_ns(void)
+{
+    return turns.owed_ns - less(turns.owed_ns, owed_ns_max() - RT_THROTTLED_NS);
+}
+
+/* Whole rounds count. Otherwise the scheduler's own work for threads that switch often would pass
+ * for the share of ordinary threads. */
+static void settle_round(uint64_t now_ns)
+{
+    const uint64_t took_ns = now_ns - turns.settled_ns, max_ns = owed_ns_max();
+    if (turns.runtime_us == 0)
+        turns.owed_ns -= less(took_ns, turns.owed_ns);
+    else if (turns.owed_ns < max_ns)
+        turns.owed_ns +=
+            less(took_ns, RT_CHARGE_NS_MAX) * (RT_PERIOD_US - turns.runtime_us) / turns.runtime_us;
+    turns.settled_ns = now_ns;
+    turns.runtime_us = 0;
+    turns.others_lead = turns.others_lead ? lead_left_ns() > 0 : turns.owed_ns >= max_ns;
+    threads_let_others_lead(turns.others_lead);
 }
 
 void turns_poll(uint64_t now_ns)
@@ -37,9 +73,8 @@ void turns_poll(uint64_t now_ns)
         set_tick(TURN_NS);
         entry_watch.tick_is_due = 0;
     }
-    if (turns.others_lead != (now_ns < turns.others_until_ns))
-        turns.others_lead = !turns.others_lead;
-    threads_let_others_lead(turns.others_lead);
+    if (turns.owed_ns != 0 || turns.runtime_us != 0)
+        settle_round(now_ns);
 }
 
 /* Otherwise the kernel would close it at an arbitrary time, pausing the world. */
@@ -51,19 +86,34 @@ static void close_epoch_in_pause(uint64_t now_ns, uint64_t due_ns)
     abi_require(ABI_CALL_COMMIT, 0, 0, 0);
 }
 
-void turns_begin(const struct thread *thread, uint64_t now_ns, bool is_brief)
+/* When a parked real-time thread may wake. Any timer may be the one that it waits for. */
+static uint64_t realtime_due_ns(void)
 {
-    uint64_t due_ns = threads_first_due_ns();
-    if (!thread->comes_first && first_ran_last)
+    return threads_have_realtime() ? less(threads_realtime_due_ns(), dues_next_ns()) : ABI_NEVER;
+}
+
+static void charge_round(const struct thread *thread, uint64_t now_ns)
+{
+    if (turns.owed_ns == 0)
+        turns.settled_ns = now_ns;
+    turns.runtime_us = less(sysctl_get(SYSCTL_SCHED_RT_RUNTIME_US),
+                            thread->is_control ? CONTROL_RUNTIME_US : RT_PERIOD_US);
+}
+
+void turns_begin(const struct thread *thread, uint64_t now_ns, uint64_t slice_ns)
+{
+    const bool is_realtime = thread->priority != 0;
+    uint64_t due_ns = realtime_due_ns();
+    if (is_realtime)
+        charge_round(thread, now_ns);
+    else if (turns.others_lead)
+        due_ns = now_ns + lead_left_ns();
+    else if (first_ran_last)
         close_epoch_in_pause(now_ns, due_ns);
-    if (first_ran_last != thread->comes_first)
-        first_ran_last = thread->comes_first;
-    if (due_ns == 0 && thread->comes_first)
-        due_ns = now_ns + TURN_FIRST_NS;
-    if (!thread->comes_first && due_ns < turns.others_until_ns)
-        due_ns = turns.others_until_ns;
-    if (is_brief && due_ns > now_ns + TURN_BRIEF_NS)
-        due_ns = now_ns + TURN_BRIEF_NS;
+    if (first_ran_last != is_realtime)
+        first_ran_last = is_realtime;
+    if (slice_ns != ABI_NEVER)
+        due_ns = less(due_ns, now_ns + slice_ns);
     if (threads_await_pages() && due_ns > now_ns + TURN_FIRST_NS)
         due_ns = now_ns + TURN_FIRST_NS; /* the end of a read brings no tick */
     uint64_t ns = due_ns < now_ns + ABI_TICK_NS_MIN ? ABI_TICK_NS_MIN : due_ns - now_ns;
@@ -75,27 +125,16 @@ void turns_begin(const struct thread *thread, uint64_t now_ns, bool is_brief)
         set_tick(ns < TURN_NS ? ns : TURN_NS);
 }
 
-void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns)
+void turns_end(const struct thread *thread, uint64_t took_ns)
 {
-    if (!thread->comes_first) {
-        if (thread->state == THREAD_RUNNABLE)
-            computed_ns += now_ns - entered_ns;
-        return;
-    }
-    uint64_t made_up_ns = (entered_ns - turns.left_ns) * THREAD_FIRST_TURNS_MAX;
-    turns.ahead_ns -= made_up_ns < turns.ahead_ns ? made_up_ns : turns.ahead_ns;
-    turns.ahead_ns += now_ns - entered_ns;
-    turns.left_ns = now_ns;
-    if (turns.ahead_ns > 2 * TURN_NS) /* nobody else wanted to run */
-        turns.ahead_ns = 2 * TURN_NS;
-    if (turns.ahead_ns >= TURN_NS)
-        turns.others_until_ns = now_ns + turns.ahead_ns / THREAD_FIRST_TURNS_MAX;
+    if (thread->priority == 0 && thread->state == THREAD_RUNNABLE)
+        computed_ns += took_ns;
 }
 
 void turns_omit_ticks(void)
 {
     const uint64_t until_ns = threads_idle_until_ns();
-    if (until_ns == 0 || threads_first_due_ns() != ABI_NEVER)
+    if (until_ns == 0 || thread_current()->priority != 0 || realtime_due_ns() != ABI_NEVER)
         return;
     const uint64_t latest_ns = abi_clock() + TURN_ALONE_NS;
     entry_watch.quiet_until_ns = until_ns < latest_ns ? until_ns : latest_ns;
@@ -103,7 +142,8 @@ void turns_omit_ticks(void)
 
 bool turns_is_over(void)
 {
-    bool is_due = threads_first_can_run() && !turns.others_lead;
-    return (is_due || turns.is_short) && !thread_current()->comes_first &&
-           (is_due || abi_clock() >= turns.due_ns);
+    const uint8_t own = thread_current()->priority;
+    if (threads_top_priority() > own && (own != 0 || !turns.others_lead))
+        return true;
+    return turns.is_short && own == 0 && abi_clock() >= turns.due_ns;
 }

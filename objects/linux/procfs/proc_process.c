@@ -270,22 +270,24 @@ static int64_t fill_stat(struct text *text, const struct inode *inode)
         inode->item != 0 && task != NULL ? usage_of_task(task) : usage_of_process(process);
     const struct usage children = usage_of_children(process);
     const struct scheduling *scheduling = task == NULL ? &process->scheduling : &task->scheduling;
+    const int priority = task == NULL ? 0 : task->thread->priority;
     text_add(text, "%lu %lu 0 0 %lu %lu %lu %lu %d %d %u 0 %lu ", own.faults, children.faults,
              ticks_of(own.user_ns), ticks_of(own.system_ns), ticks_of(children.user_ns),
-             ticks_of(children.system_ns), 20 + scheduling->nice, scheduling->nice,
-             process->ended ? 1 : process->tasks, ticks_of(usage_start_ns(process)));
+             ticks_of(children.system_ns), priority != 0 ? -1 - priority : 20 + scheduling->nice,
+             scheduling->nice, process->ended ? 1 : process->tasks,
+             ticks_of(usage_start_ns(process)));
     bool shows_addresses = process_may_access(process, FILE_SYSTEM);
     const struct footprint sizes =
         shows_addresses ? footprint_of(process, 0) : (struct footprint){0};
     text_add(text, "%lu %lu %lu %lu %lu %lu 0 0 ", bytes_of(process), pages_of(process),
              process_limit(process, RLIMIT_RSS), sizes.code_first, sizes.code_end,
              shows_addresses ? (unsigned long)STACK_END : 0);
-    text_add(text, "%lu %lu %lu %lu 0 0 0 %d 0 0 %u 0 0 0 ",
+    text_add(text, "%lu %lu %lu %lu 0 0 0 %d 0 %u %u 0 0 0 ",
              task == NULL ? 0 : task->pending.bits & INT32_MAX,
              task == NULL ? 0 : task->blocked & INT32_MAX,
              signals_with_action(process, false) & INT32_MAX,
              signals_with_action(process, true) & INT32_MAX, process->exit_signal,
-             scheduling->policy);
+             task == NULL ? 0 : task->thread->rt_priority, scheduling->policy);
     if (shows_addresses)
         text_add(text, "%lu %lu %lu %lu %lu %lu %lu %d\n", sizes.data_first, sizes.data_end,
                  process->brk_start, process->arguments[0], process->arguments[1],

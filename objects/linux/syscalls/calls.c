@@ -95,8 +95,7 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
     files_release_held(task);
     dropping_finish();
     record->call = 0;
-    record->again = record->is_unwinding &&
-                    (result == -EINTR || result == -ERESTARTSYS || result == -ERESTARTNOHAND);
+    record->again = record->is_unwinding && (result == -EINTR || is_restart_error(result));
     return result;
 }
 
@@ -148,7 +147,7 @@ void entry_on_call(struct registers *registers)
     const int64_t result = (int64_t)registers->rax;
     take_turns();
     if (signal_is_due(task) || task->restores_sigmask || task->is_traced || number < 0 ||
-        result == -ERESTARTSYS || result == -ERESTARTNOHAND)
+        is_restart_error(result))
         signals_deliver(registers, number);
     task_rest(registers);
 }

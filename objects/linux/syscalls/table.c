@@ -203,8 +203,7 @@ const struct call calls[CALLS] = {
     PARTIAL(setpriority, "The nice value counts among the threads of one user."),
     PARTIAL(sched_setparam, "As `sched_setscheduler`."),
     FULL(sched_getparam),
-    PARTIAL(sched_setscheduler, "`SCHED_BATCH` is as `SCHED_OTHER`. Real-time and deadline "
-                                "policies are refused."),
+    PARTIAL(sched_setscheduler, "`SCHED_BATCH` is as `SCHED_OTHER`. `SCHED_DEADLINE` is refused."),
     FULL(sched_getscheduler),
     FULL(sched_get_priority_max),
     FULL(sched_get_priority_min),
@@ -225,8 +224,7 @@ const struct call calls[CALLS] = {
                    "`PR_SET_SYSCALL_USER_DISPATCH` or options for perf events."),
     PARTIAL(arch_prctl, "Only the FS and GS bases."),
     PARTIAL(adjtimex, "Only reads. The clock is reported as unsynchronized."),
-    PARTIAL(setrlimit, "`RLIMIT_RSS`, `RLIMIT_RTPRIO` and `RLIMIT_RTTIME` have no "
-                       "effect. `RLIMIT_DATA` does not limit `mprotect`."),
+    PARTIAL(setrlimit, "`RLIMIT_RSS` has no effect. `RLIMIT_DATA` does not limit `mprotect`."),
     FULL(chroot),
     PARTIAL(sync, "As `fsync`."),
     ABSENT(acct),
@@ -270,7 +268,7 @@ const struct call calls[CALLS] = {
     FULL(fremovexattr),
     FULL(tkill),
     FULL(time),
-    PARTIAL(futex, "PI locks do not raise priorities."),
+    FULL(futex),
     FULL(sched_setaffinity),
     FULL(sched_getaffinity),
     ABSENT(set_thread_area),

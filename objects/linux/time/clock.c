@@ -223,7 +223,7 @@ static int64_t interrupt_sleep(uint64_t left_ns, uint64_t left)
 static int64_t sleep_until(uint64_t deadline, uint64_t left)
 {
     if (deadline_left_ns(deadline) == 0)
-        thread_yield(); /* the shortest sleep lets others run, and timers */
+        thread_yield_to_equals(); /* the shortest sleep lets others run, and timers */
     while (deadline_left_ns(deadline) != 0) {
         if (task_wait(task_current(), deadline) != 0)
             return interrupt_sleep(deadline_left_ns(deadline), left);

@@ -155,7 +155,7 @@ static uint64_t work(struct dues *all, struct due **moving, uint64_t now_ns)
     return now_ns;
 }
 
-static uint64_t poll_other(enum timeline timeline, bool has_stepped, uint64_t now_ns)
+static void poll_other(enum timeline timeline, bool has_stepped, uint64_t now_ns)
 {
     struct other_dues *other = &STATE(other_dues)[timeline - 1];
     /* No wake for a list whose timers were all cancelled. */
@@ -165,7 +165,6 @@ static uint64_t poll_other(enum timeline timeline, bool has_stepped, uint64_t no
         other->heap.told_ns = work(&other->heap, &other->first, timeline_now_ns(timeline));
         other->wake_ns = timeline_wake_ns(timeline, other->heap.told_ns);
     }
-    return other->wake_ns;
 }
 
 uint64_t dues_poll(uint64_t now_ns)
@@ -173,13 +172,20 @@ uint64_t dues_poll(uint64_t now_ns)
     const bool has_stepped = timelines_poll();
     if (has_stepped)
         follow_step_back();
-    const uint64_t wall_ns = poll_other(TIMELINE_WALL, has_stepped, now_ns);
-    const uint64_t boot_ns = poll_other(TIMELINE_BOOT, has_stepped, now_ns);
-    const uint64_t others_ns = wall_ns < boot_ns ? wall_ns : boot_ns;
+    poll_other(TIMELINE_WALL, has_stepped, now_ns);
+    poll_other(TIMELINE_BOOT, has_stepped, now_ns);
     uint64_t next_ns = work(&STATE(dues), &first, now_ns);
     if (first_is_new) /* no page is written for nothing */
         first_is_new = false;
     if (STATE(dues).told_ns != next_ns)
         STATE(dues).told_ns = next_ns;
-    return next_ns < others_ns ? next_ns : others_ns;
+    return dues_next_ns();
+}
+
+uint64_t dues_next_ns(void)
+{
+    const uint64_t wall_ns = STATE(other_dues)[TIMELINE_WALL - 1].wake_ns;
+    const uint64_t boot_ns = STATE(other_dues)[TIMELINE_BOOT - 1].wake_ns;
+    const uint64_t others_ns = wall_ns < boot_ns ? wall_ns : boot_ns;
+    return STATE(dues).told_ns < others_ns ? STATE(dues).told_ns : others_ns;
 }

@@ -24,6 +24,8 @@ void due_set_on(struct due *due, enum due_kind kind, enum timeline timeline, uin
 /* Disarm expired timers and call their callbacks (below), which may rearm them. Returns when to
  * poll again, no later than the next expiry, or ABI_NEVER. */
 uint64_t dues_poll(uint64_t now_ns);
+/* The time that dues_poll returned. */
+uint64_t dues_next_ns(void);
 /* Whether a timer now expires before the time that dues_poll returned. */
 bool dues_poll_is_due(void);
 

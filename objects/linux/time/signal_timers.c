@@ -160,7 +160,7 @@ int64_t linux_alarm(unsigned seconds)
 }
 
 /* A profiler wants the signal in the thread that has computed. */
-static void send_for_cpu(int number)
+void timers_send_for_cpu(int number)
 {
     struct task *task = task_current();
     const struct signal_info info = {.number = number, .code = SI_KERNEL};
@@ -176,7 +176,7 @@ static void look_at_limit(struct process *process)
     if (s >= limits[1]) {
         signal_send(process, NULL, SIGKILL);
     } else if (s >= limits[0]) {
-        send_for_cpu(SIGXCPU);
+        timers_send_for_cpu(SIGXCPU);
         limits[0] = s + 1;
     }
 }
@@ -311,7 +311,7 @@ void timers_note_computing(struct process *process)
         if (alarm->next_ns == 0 || alarm->next_ns > now_ns)
             continue;
         alarm->next_ns = next_expiry(alarm, now_ns);
-        send_for_cpu(alarm_signals[i]);
+        timers_send_for_cpu(alarm_signals[i]);
     }
     if (process->rlimits[RLIMIT_CPU][0] != UINT64_MAX && !process->ended)
         look_at_limit(process);

@@ -20,6 +20,8 @@ struct interval_timer {
 int64_t timers_wait_for_cpu(int clock, uint64_t until_ns);
 /* The process has used CPU time: check its CPU timers and limit. */
 void timers_note_computing(struct process *process);
+/* Sends the current process a signal about its CPU time, preferably to the current task. */
+void timers_send_for_cpu(int number);
 /* May it have a timer or a limit that counts its CPU time? */
 bool timers_count_computing(const struct process *process);
 /* The signal is dequeued. A deferred timer resumes, and `info` gets its overruns. */

@@ -6,6 +6,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/realtime.h"
 #include "objects/linux/process/task.h"
 #include "objects/session/failures.h"
 #include "objects/session/input.h"
@@ -322,7 +323,7 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
     case PYTHON_PRESS:
         return session_press_to_end((uint32_t)number);
     case PYTHON_FIRST:
-        thread_current()->comes_first = true;
+        realtime_set_control(thread_current());
         return 0;
     case PYTHON_RUN_NEXT:
         return run_next(number);

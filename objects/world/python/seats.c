@@ -168,7 +168,7 @@ bool seats_may_take(uint64_t bytes)
     bool reads_line = seats_face() != NULL && !seats_face()->running;
     uint64_t share = reserve / PYTHON_SESSION_SHARE, leaves = reserve;
     bool is_modest =
-        thread_current()->comes_first || bytes <= PYTHON_CALLS_BYTES || charge() + bytes <= share;
+        thread_current()->is_control || bytes <= PYTHON_CALLS_BYTES || charge() + bytes <= share;
     if (bytes < PYTHON_ARENA_BYTES && is_modest)
         leaves = PYTHON_LAST_BYTES;
     else if (bytes < PYTHON_ARENA_BYTES && (reads_line || thread_current()->at_prompt))

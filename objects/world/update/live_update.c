@@ -16,6 +16,7 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/paging/paging.h"
+#include "objects/linux/process/realtime.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/tracing/tracee.h"
@@ -262,6 +263,7 @@ __attribute__((no_stack_protector)) void live_update_take_over(uint64_t buffer)
     network_take_over();
     world_report_addresses();
     tracees_take_over();
+    realtime_take_over();
     take_up_threads();
     frames_release(buffer, ABI_CODE_BYTES / PAGE_BYTES + 1);
     generated_inodes_update();

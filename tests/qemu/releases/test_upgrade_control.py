@@ -21,6 +21,9 @@ class OldModule(TestCase):
             told = cluster.command("upgrade")
             self.assertEqual(sorted(re.findall(r"session (\S+) still runs the old", told)),
                              ["idle", "main"])
+        self.assertIn("-51", cluster.command(
+            "shell", "--", "sh", "-c", "cat /proc/[0-9]*/task/*/stat; true").split(),
+            "the running task keeps its priority")
         for line in re.findall(r"^  \S*eidolon (.*)", told, re.M):
             self.assertExit(eidolon(*shlex.split(line.split("<")[0]), stdin=LOOP), OK)
         self.assertEqual(cluster.execute("print(scan.outages, root.kept)").strip(), "0 42")
