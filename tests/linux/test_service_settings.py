@@ -70,6 +70,21 @@ class Settings(Starting):
                          "ExecStart=sh -c 'echo lost; echo $$(ulimit -n; ulimit -Hn) >&2'"))
         self.assertEqual(self.said("s"), "500 900")
 
+    def test_scheduling_and_its_limits_apply(self):
+        script = (b"echo $(cut -d' ' -f40,41 /proc/$$/stat /proc/self/stat; "
+                  b"grep -E 'locked|realtime' /proc/$$/limits | cut -c27-66)")
+        report = ONCE, "ExecStart=sh /report"
+        bad = ("CPUSchedulingPolicy=deadline", "CPUSchedulingPriority=100", "LimitMEMLOCK=99E",
+               "LimitRTPRIO=2:1", "LimitRTTIME=soon")
+        self.begin(
+            member("report", script), *unit("bad", *report, *bad),
+            *unit("fifo", *report, "User=nobody", "CPUSchedulingPolicy=fifo", "LimitRTPRIO=60",
+                  "CPUSchedulingPriority=40", "LimitMEMLOCK=1K:infinity", "LimitRTTIME=900000:2s"),
+            *unit("rr", *report, "CPUSchedulingPolicy=rr", "CPUSchedulingResetOnFork=yes"))
+        self.assertEqual(self.said("fifo"), "40 1 40 1 1024 unlimited 60 60 900000 2000000")
+        self.assertRegex(self.said("rr"), "^1 2 0 0 ")
+        self.assertIn("ignored: " + ", ".join(bad), self.sh("systemctl start bad 2>&1"))
+
     def test_notifications_count_if_their_sender_may_send_them(self):
         self.begin(member("notifier", NOTIFIER), *unit(
             "n@", "Type=notify", "Restart=no", "TimeoutStartSec=1h",

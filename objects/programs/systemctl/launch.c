@@ -2,11 +2,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -15,6 +15,7 @@
 #include "objects/programs/systemctl/init.h"
 #include "objects/programs/systemctl/notify.h"
 #include "objects/programs/systemctl/record.h"
+#include "objects/programs/systemctl/resources.h"
 #include "objects/programs/systemctl/unit_support.h"
 #include "objects/programs/systemctl/user.h"
 #include "objects/programs/systemctl/variables.h"
@@ -110,6 +111,7 @@ void launch_leave_caller(int first)
     sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
     (void)syscall(SYS_close_range, first, ~0u, 0);
+    (void)syscall(SYS_sched_setscheduler, 0, SCHED_OTHER, &(int){0});
     (void)setsid();
 }
 
@@ -145,18 +147,6 @@ static void set_descriptors(const struct launch *launch)
     direct(strcmp(errors, output) == 0 ? "inherit" : errors, STDERR_FILENO);
 }
 
-static void set_limits(const struct unit *unit)
-{
-    struct rlimit wanted, nearest;
-    if (words_limit(unit_value(unit, "LimitNOFILE", ""), &wanted) &&
-        setrlimit(RLIMIT_NOFILE, &wanted) != 0 && getrlimit(RLIMIT_NOFILE, &nearest) == 0) {
-        nearest.rlim_cur = wanted.rlim_cur < nearest.rlim_max ? wanted.rlim_cur : nearest.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &nearest);
-    }
-    (void)setpriority(PRIO_PROCESS, 0, (int)strtol(unit_value(unit, "Nice", "0"), NULL, 10));
-    umask((mode_t)strtoul(unit_value(unit, "UMask", "022"), NULL, 8));
-}
-
 static bool has_prefix(const char *line, char prefix)
 {
     return memchr(line, prefix, strspn(line, PREFIXES)) != NULL;
@@ -185,7 +175,10 @@ static _Noreturn void run(const struct launch *launch, const struct user *user,
     words_add(&words, line + strspn(line, PREFIXES));
     if (!has_prefix(line, ':'))
         words = words_expand(&words, environment);
-    set_limits(unit);
+    resources_set_limits(unit);
+    if (!resources_set_scheduling(unit))
+        give_up("apply", "CPUSchedulingPolicy=");
+    umask((mode_t)strtoul(unit_value(unit, "UMask", "022"), NULL, 8));
     bool is_exempt = has_prefix(line, '+') || (unit_says_yes(unit, "PermissionsStartOnly") &&
                                                strcmp(launch->key, "ExecStart") != 0);
     if (!is_exempt && !user_bound_capabilities(unit))

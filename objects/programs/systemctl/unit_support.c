@@ -4,6 +4,7 @@
 
 #include "objects/programs/systemctl/conditions.h"
 #include "objects/programs/systemctl/limits.h"
+#include "objects/programs/systemctl/resources.h"
 #include "objects/programs/systemctl/user.h"
 #include "objects/programs/systemctl/words.h"
 
@@ -25,12 +26,6 @@ static bool is_signal(const char *value)
 static bool is_mode(const char *value)
 {
     return value[strspn(value, "01234567")] == 0;
-}
-
-static bool is_limit(const char *value)
-{
-    struct rlimit limit;
-    return words_limit(value, &limit);
 }
 
 static bool is_file(const char *value)
@@ -74,7 +69,7 @@ static const struct rule {
     {"KillSignal FinalKillSignal ReloadSignal", NULL, is_signal},
     {"TimeoutSec TimeoutStartSec TimeoutStopSec RestartSec", NULL, is_time_span},
     {"RemainAfterExit DynamicUser NoNewPrivileges PermissionsStartOnly SendSIGKILL SendSIGHUP "
-     "GuessMainPID",
+     "GuessMainPID CPUSchedulingResetOnFork",
      NULL, is_boolean},
     {"IgnoreSIGPIPE", NULL, words_say_no},
     {"AmbientCapabilities", "CAP_NET_BIND_SERVICE", NULL},
@@ -84,7 +79,11 @@ static const struct rule {
      "ConfigurationDirectoryMode UMask",
      NULL, is_mode},
     {"RuntimeDirectoryPreserve", "restart", is_boolean},
-    {"LimitNOFILE", NULL, is_limit},
+    {"LimitNOFILE LimitRTPRIO", NULL, resources_is_count_limit},
+    {"LimitMEMLOCK", NULL, resources_is_size_limit},
+    {"LimitRTTIME", NULL, resources_is_time_limit},
+    {"CPUSchedulingPolicy", "other batch idle fifo rr", NULL},
+    {"CPUSchedulingPriority", NULL, resources_is_priority},
     {"StandardInput", "null", NULL},
     {"StandardOutput StandardError", "inherit null journal syslog", is_file},
 };

@@ -114,22 +114,6 @@ bool words_say_no(const char *text)
     return text_is_one_of(words_upper(text), "0 NO N FALSE F OFF");
 }
 
-static bool read_limit(const char *text, rlim_t *value)
-{
-    const bool is_infinite = strcmp(text, "infinity") == 0;
-    *value = is_infinite ? RLIM_INFINITY : strtoull(text, NULL, 10);
-    return is_infinite || (*text != 0 && text[strspn(text, "0123456789")] == 0);
-}
-
-bool words_limit(const char *text, struct rlimit *limit)
-{
-    char *hard = text_of("%s", text);
-    const char *soft = strsep(&hard, ":");
-    return read_limit(soft, &limit->rlim_cur) &&
-           read_limit(hard == NULL ? soft : hard, &limit->rlim_max) &&
-           limit->rlim_cur <= limit->rlim_max;
-}
-
 size_t words_name_bytes(const char *text)
 {
     return strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_");
@@ -196,7 +180,7 @@ const char *environment_get(const struct list *environment, const char *name)
     return "";
 }
 
-uint64_t words_ms(const char *text, uint64_t otherwise)
+static uint64_t read_span(const char *text, double per_ms, uint64_t otherwise)
 {
     static const struct {
         const char *names;
@@ -211,7 +195,7 @@ uint64_t words_ms(const char *text, uint64_t otherwise)
                  {"M month months", 26298e5},
                  {"y year years", 315576e5}};
     const size_t count = sizeof units / sizeof *units;
-    double ms = 0;
+    double sum = 0;
     if (strcmp(text, "infinity") == 0)
         return NEVER;
     do {
@@ -225,10 +209,20 @@ uint64_t words_ms(const char *text, uint64_t otherwise)
             i++;
         if (i == count)
             return otherwise;
-        ms += number * units[i].ms;
+        sum += number * (units[i].ms * per_ms);
         text += bytes + strspn(text + bytes, BLANKS);
     } while (*text != 0);
-    return ms < 1e12 ? (uint64_t)ms : NEVER;
+    return sum < 1e12 * per_ms ? (uint64_t)sum : NEVER;
+}
+
+uint64_t words_ms(const char *text, uint64_t otherwise)
+{
+    return read_span(text, 1, otherwise);
+}
+
+uint64_t words_us(const char *text, uint64_t otherwise)
+{
+    return read_span(text, 1000, otherwise);
 }
 
 int words_signal(const char *text)

@@ -3,7 +3,6 @@
 #define OBJECTS_PROGRAMS_SYSTEMCTL_WORDS_H
 
 #include <stdint.h>
-#include <sys/resource.h>
 
 #include "objects/programs/systemctl/pool.h"
 
@@ -22,9 +21,6 @@ const char *words_upper(const char *text);
 bool words_say_yes(const char *text);
 bool words_say_no(const char *text);
 
-/* Parses `BOTH` or `SOFT:HARD`, each a number or `infinity`. False: invalid. */
-bool words_limit(const char *text, struct rlimit *limit);
-
 /* The length of the variable name that `text` starts with. */
 size_t words_name_bytes(const char *text);
 
@@ -38,6 +34,7 @@ const char *environment_get(const struct list *environment, const char *name);
 
 /* Parses `5`, `100ms` or `1min 30s`; `infinity` is NEVER. Returns `otherwise` if invalid. */
 uint64_t words_ms(const char *text, uint64_t otherwise);
+uint64_t words_us(const char *text, uint64_t otherwise);
 
 /* Parses `TERM`, `SIGTERM`, `SIGRTMIN+3` or `15`. 0: invalid. */
 int words_signal(const char *text);
