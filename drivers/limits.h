@@ -14,9 +14,9 @@ enum {
     SERIAL_FIFO_BYTES = 16,
     SERIAL_POLL_ROUNDS = 64,           /* 1 KiB each way in one poll */
     SERIAL_LOOK_NS = 20000000,         /* to read a register is dear under emulation; a loop that takes no interrupts looks so often all the same */
-    /* Reads of the status register before a log byte is given up: longer than any FIFO takes to drain under emulation, and
-     * short enough that a dead line cannot stop the node. */
-    SERIAL_LOG_SPINS = 20000,
+    /* TSC ticks without progress before serial_write gives up, as it also runs before there is a
+     * clock: 10 ms at 5 GHz. A FIFO drains in 1.4 ms. */
+    SERIAL_WAIT_TICKS = 50000000,
 
     /* ACPI tables: the largest is the firmware's code, some 300 KiB on large machines. */
     ACPI_TABLES_MAX = 64,

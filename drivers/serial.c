@@ -75,19 +75,29 @@ void serial_init(void)
     port_prepare(port_bases[SERIAL_MANAGEMENT]);
 }
 
-void serial_write(enum serial_port port, const char *text, size_t bytes)
+size_t serial_try_write(enum serial_port port, const char *text, size_t bytes)
 {
     uint16_t base = port_bases[port];
     size_t written = 0;
-    while (written < bytes) {
-        unsigned spins = 0;
-        while ((port_get(base, LINE_STATUS) & STATUS_TRANSMIT_EMPTY) == 0) {
-            if (++spins == SERIAL_LOG_SPINS) {
-                return;
-            }
-        }
+    while (written < bytes && (port_get(base, LINE_STATUS) & STATUS_TRANSMIT_EMPTY) != 0) {
         for (unsigned i = 0; i < SERIAL_FIFO_BYTES && written < bytes; i++) {
             port_put(base, DATA, (uint8_t)text[written++]);
+        }
+    }
+    return written;
+}
+
+void serial_write(enum serial_port port, const char *text, size_t bytes)
+{
+    uint64_t progress_at = read_tsc();
+    for (size_t written = 0; written < bytes;) {
+        const bool is_late = read_tsc() - progress_at > SERIAL_WAIT_TICKS;
+        const size_t taken = serial_try_write(port, text + written, bytes - written);
+        if (taken > 0) {
+            written += taken;
+            progress_at = read_tsc();
+        } else if (is_late) {
+            return;
         }
     }
 }

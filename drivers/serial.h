@@ -21,6 +21,9 @@ void serial_init(void);
 /* Write `bytes` bytes to a port as they are, polled. Bytes that the port does not take in time are dropped. Callable from a trap. */
 void serial_write(enum serial_port port, const char *text, size_t bytes);
 
+/* Write what the port takes without waiting, and return how much: one FIFO on a physical port. */
+size_t serial_try_write(enum serial_port port, const char *text, size_t bytes);
+
 /* Switch the management port and its interrupt on. After apic_start. A machine without a second port is told in the log: the management port stays
  * silent then and takes no part in serial_poll. */
 void serial_management_start(void);

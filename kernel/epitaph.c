@@ -88,8 +88,8 @@ void epitaph_write_and_reset(const char *text)
     strncpy(epitaph->text, text, sizeof epitaph->text - 1);
     epitaph->checksum = epitaph_checksum(epitaph);
     epitaph->magic = EPITAPH_MAGIC;
-    log_format(LOG_ERROR, "%s; the node restarts", text);
     log_flush();
+    log_format(LOG_ERROR, "%s; the node restarts", text);
     pause_if_repeated();
     processor_reset();
 }

@@ -32,8 +32,17 @@ enum {
     /* A log line as handed over by the seam (include/machine.h), and the same with time and level before it. */
     LOG_LINE_BYTES_MAX = MACHINE_LOG_BYTES_MAX,
     LOG_RECORD_BYTES_MAX = LOG_LINE_BYTES_MAX + 48,
-    /* Log lines of one round of the loop; more are written at once. */
-    LOG_WAITING_BYTES = 8192,
+    /* Lines that wait for the serial port: 6 s at 115,200 baud. Only warnings and errors may use
+     * the reserve. */
+    LOG_RING_BYTES = 64 * 1024,
+    LOG_RESERVE_BYTES = 8 * 1024,
+    /* Written in one round to an emulated port, which takes any amount: 4 ms. */
+    LOG_ROUND_BYTES_MAX = 2048,
+    /* A FIFO drains in this time. The loop no longer wakes for a port that is stuck. */
+    LOG_POLL_NS = 1400000,
+    LOG_STUCK_NS = 100000000,
+    /* The newest lines that wait for the screen. */
+    LOG_SCREEN_LINES = 16,
     /* An epitaph holds a long file name with a long condition, or an exception with its registers. */
     EPITAPH_TEXT_BYTES_MAX = 240,
     /* A node that dies within ten seconds of its boot, as the boot before did, waits two seconds before the next one. */
@@ -73,8 +82,8 @@ enum {
     SPACE_FORGET_BYTES_MAX = 256 * 1024 * 1024,
     /* Console text of the world is logged by lines; a longer one is logged in pieces. */
     CONSOLE_LINE_BYTES_MAX = 200,
-    /* What the world may log at once: a traceback of some 300 lines. The serial line takes 2 us a byte under emulation, so 50 ms of the loop, less than a
-     * heartbeat's interval. It comes back at 1 KiB a second: 0.2 % of the loop, 90 MB of log a day. A line costs its text and what stands
+    /* What the world may log at once: a traceback of some 300 lines.
+     * It comes back at 1 KiB a second: 0.2 % of the loop, 90 MB of log a day. A line costs its text and what stands
      * before it. A world that wrote too much is heard again when a quarter is back: two lines about it in 6 s. */
     CONSOLE_BURST_BYTES = 24 * 1024,
     CONSOLE_BYTES_PER_S = 1024,
@@ -88,6 +97,7 @@ enum {
 };
 
 static_assert(MEMORY_REGIONS_MAX >= BOOT_RAM_RANGES_MAX + 8, "all memory that is told, and its cuts");
+static_assert(CONSOLE_BURST_BYTES < LOG_RING_BYTES - LOG_RESERVE_BYTES, "a burst fits the ring");
 static_assert(CONSOLE_RESUME_BYTES >= CONSOLE_LINE_COST_BYTES + CONSOLE_LINE_BYTES_MAX, "whoever is heard again can say a line");
 
 #endif

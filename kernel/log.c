@@ -17,20 +17,97 @@ static const char *const level_names[] = {
     [LOG_ERROR] = "error",
 };
 
-static char waiting[LOG_WAITING_BYTES];
-static size_t waiting_bytes;
+/* Positions count for ever. */
+static char ring[LOG_RING_BYTES];
+static size_t ring_put, ring_taken;
+static unsigned long dropped_lines;
+static uint64_t progress_ns; /* when the port last took bytes, or the ring was empty */
+
+static struct screen_line {
+    char text[LOG_RECORD_BYTES_MAX];
+    size_t length;
+} screen_lines[LOG_SCREEN_LINES];
+static size_t screen_put, screen_taken;
+
 static bool deferred;
+
+static size_t smaller(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
+
+static void queue_for_port(enum log_level level, const char *record, size_t length)
+{
+    const size_t limit = LOG_RING_BYTES - (level >= LOG_WARNING ? 0 : LOG_RESERVE_BYTES);
+    if (ring_put - ring_taken + length > limit) {
+        dropped_lines++;
+        return;
+    }
+    if (ring_put == ring_taken) {
+        ring_put = ring_taken = 0;
+        progress_ns = timer_now_ns();
+    }
+    for (size_t i = 0; i < length; i++) {
+        ring[ring_put++ % LOG_RING_BYTES] = record[i];
+    }
+}
+
+static void queue_for_screen(const char *record, size_t length)
+{
+    screen_taken += screen_put - screen_taken == LOG_SCREEN_LINES;
+    struct screen_line *line = &screen_lines[screen_put++ % LOG_SCREEN_LINES];
+    memcpy(line->text, record, length);
+    line->length = length;
+}
+
+static void show_next_line(void)
+{
+    const struct screen_line *line = &screen_lines[screen_taken++ % LOG_SCREEN_LINES];
+    display_line(line->text, line->length);
+}
+
+static size_t contiguous_bytes(void)
+{
+    return smaller(ring_put - ring_taken, LOG_RING_BYTES - ring_taken % LOG_RING_BYTES);
+}
 
 void log_defer(void)
 {
     deferred = true;
 }
 
+uint64_t log_poll(void)
+{
+    if (screen_taken != screen_put) {
+        show_next_line();
+    } else if (ring_taken == ring_put) {
+        return UINT64_MAX;
+    }
+    const size_t taken = serial_try_write(SERIAL_LOG, ring + ring_taken % LOG_RING_BYTES,
+                                          smaller(contiguous_bytes(), LOG_ROUND_BYTES_MAX));
+    const uint64_t now_ns = timer_now_ns();
+    ring_taken += taken;
+    progress_ns = taken > 0 ? now_ns : progress_ns;
+    if (dropped_lines > 0 && ring_put - ring_taken < LOG_RING_BYTES / 2) {
+        log_format(LOG_WARNING, "log: the serial port is too slow; %lu lines were dropped",
+                   dropped_lines);
+        dropped_lines = 0;
+    }
+    const bool port_is_due = ring_taken != ring_put && now_ns < progress_ns + LOG_STUCK_NS;
+    return port_is_due || screen_taken != screen_put ? now_ns + LOG_POLL_NS : UINT64_MAX;
+}
+
 void log_flush(void)
 {
-    size_t bytes = waiting_bytes;
-    waiting_bytes = 0;
-    serial_write(SERIAL_LOG, waiting, bytes);
+    deferred = false;
+    while (screen_taken != screen_put) {
+        show_next_line();
+    }
+    while (ring_taken != ring_put) {
+        const size_t bytes = contiguous_bytes();
+        serial_write(SERIAL_LOG, ring + ring_taken % LOG_RING_BYTES, bytes);
+        ring_taken += bytes;
+    }
 }
 
 void log_line(enum log_level level, const char *line)
@@ -46,14 +123,10 @@ void log_line(enum log_level level, const char *line)
     }
     /* After the boot the screen has what somebody has to know; it is slow. */
     if (!deferred || level >= LOG_WARNING) {
-        display_line(record, length);
+        queue_for_screen(record, length);
     }
     record[length++] = '\n';
-    if (length > sizeof waiting - waiting_bytes) {
-        log_flush();
-    }
-    memcpy(waiting + waiting_bytes, record, length);
-    waiting_bytes += length;
+    queue_for_port(level, record, length);
     if (!deferred) {
         log_flush();
     }

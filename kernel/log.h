@@ -17,10 +17,15 @@ void log_line(enum log_level level, const char *line);
 void log_format(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void log_arguments(enum log_level level, const char *format, va_list arguments) __attribute__((format(printf, 2, 0)));
 
-/* From now on lines wait for log_flush, as long as there is room for them (LOG_WAITING_BYTES). */
+/* From now on lines wait for log_poll. Those that do not fit LOG_RING_BYTES are dropped, and their
+ * number is logged. */
 void log_defer(void);
 
-/* Write what waits. Before the processor halts, the world runs, or the machine is reset. */
+/* Write what the port takes without waiting, and one line to the screen. Once in each round of the
+ * loop. Returns when it is due again, or UINT64_MAX. */
+uint64_t log_poll(void);
+
+/* Write everything, which can take seconds, and later lines at once. Before a reset or power-off. */
 void log_flush(void);
 
 #endif

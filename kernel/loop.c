@@ -190,8 +190,8 @@ enum status loop_start(struct node *node, const struct boot_config *boot,
 /* Off, or as good as off where the machine does not obey. */
 static _Noreturn void end_machine(void)
 {
-    log_format(LOG_WARNING, "power: this node has ended in order; if the machine does not switch itself off, it may be switched off now");
     log_flush();
+    log_format(LOG_WARNING, "power: this node has ended in order; if the machine does not switch itself off, it may be switched off now");
     power_off();
     for (;;) {
         timer_arm(UINT64_MAX);
@@ -227,7 +227,7 @@ void loop_run(struct node *node, bool is_emulated)
             deadline_ns = node_deadline_ns(node);
         }
         net_flush();
-        log_flush();
+        deadline_ns = earliest(deadline_ns, log_poll());
         /* A read or a probe has waited, and with its own interrupt another device's may have been taken. */
         more |= trap_interrupt_count() != interrupts;
 

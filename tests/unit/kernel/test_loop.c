@@ -106,6 +106,11 @@ void log_defer(void)
 {
 }
 
+uint64_t log_poll(void)
+{
+    return UINT64_MAX;
+}
+
 void log_flush(void)
 {
 }
