@@ -38,6 +38,16 @@ enum {
     ADDRESS_SPACE_PORTS = 1,
     ADDRESS_VALUE = 4,
 
+    /* DMAR (VT-d, 8.3) and IVRS (AMD IOMMU, 5.2) are lists of blocks that begin alike. */
+    BLOCKS_START = 48,
+    BLOCK_LENGTH = 2,
+    BLOCK_REGISTERS = 8,
+    BLOCK_HEADER_BYTES = 4,
+    DMAR_DRHD = 0,
+    IVRS_IVHD_FIXED = 0x10,
+    IVRS_IVHD_EXTENDED = 0x11,
+    IVRS_IVHD_MIXED = 0x40,
+
     /* The language of the tables: Name(_S5_, Package() {a, b, ...}) */
     CODE_NAME = 0x08,
     CODE_PACKAGE = 0x12,
@@ -200,4 +210,37 @@ bool acpi_read(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_power *power)
         power->can_end = find_end(&code, power->end);
     }
     return true;
+}
+
+static bool is_iommu(const struct table *block, bool is_amd)
+{
+    const uint64_t type = get(block, 0, is_amd ? 1 : 2);
+    return is_amd ? type == IVRS_IVHD_FIXED || type == IVRS_IVHD_EXTENDED || type == IVRS_IVHD_MIXED
+                  : type == DMAR_DRHD;
+}
+
+unsigned acpi_list_iommus(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_iommu *iommus,
+                          unsigned count_max)
+{
+    struct table list, table;
+    unsigned width, count = 0;
+    if (!open_list(root, &list, &width)) {
+        return 0;
+    }
+    const bool is_amd = next_table(&list, width, "IVRS", &(unsigned){0}, &table);
+    if (!is_amd && !next_table(&list, width, "DMAR", &(unsigned){0}, &table)) {
+        return 0;
+    }
+    for (uint32_t at = BLOCKS_START; at < table.bytes && count < count_max;) {
+        const struct table block = {table.at + at, (uint32_t)get(&table, at + BLOCK_LENGTH, 2)};
+        if (block.bytes < BLOCK_HEADER_BYTES || block.bytes > table.bytes - at) {
+            break;
+        }
+        const uint64_t registers = get(&block, BLOCK_REGISTERS, 8);
+        if (is_iommu(&block, is_amd) && registers != 0 && registers % 4096 == 0) {
+            iommus[count++] = (struct acpi_iommu){registers, is_amd};
+        }
+        at += block.bytes;
+    }
+    return count;
 }

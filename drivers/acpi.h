@@ -1,4 +1,4 @@
-/* Parses the ACPI tables for power management and the PM timer (ACPI 6.4, 4.8 and 5.2).
+/* Parses the ACPI tables for power management, the PM timer and IOMMUs (ACPI 6.4, 4.8 and 5.2).
  *
  * Firmware is not trusted: each table's length, checksum and address are checked before use.
  * Missing features are tolerated. AML is never executed, only searched for the power-off value. */
@@ -30,5 +30,15 @@ struct acpi_power {
 /* Parse the tables below `root`, the boot loader's copy of the RSDP (zeros: none). Returns false
  * and zeroes *power if they are missing or corrupt. During boot only. */
 bool acpi_read(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_power *power);
+
+struct acpi_iommu {
+    uint64_t registers; /* physical, aligned to a page */
+    bool is_amd;
+};
+
+/* List up to `count_max` IOMMUs of the DMAR and IVRS tables, and return how many. IVRS may list one
+ * several times. During boot only. */
+unsigned acpi_list_iommus(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_iommu *iommus,
+                          unsigned count_max);
 
 #endif

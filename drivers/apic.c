@@ -34,6 +34,7 @@ enum {
     CAPABILITIES_LOCK = 1 << 21,
     MSR_LOCK = 0xbd,
     LOCK_BY_MSR = 1 << 0,
+    MSR_X2APIC = 0x800, /* plus a register's offset / 16 */
     CPUID_FEATURES = 7,
     FEATURES_CAPABILITIES = 1 << 29,
 
@@ -54,15 +55,27 @@ static const uint64_t io_physical = 0xfec00000;
 
 static volatile uint8_t *local;
 static volatile uint8_t *io;
+static bool is_x2apic;
 
 static void local_write(size_t offset, uint32_t value)
 {
-    *(volatile uint32_t *)(local + offset) = value;
+    if (is_x2apic) {
+        write_msr(MSR_X2APIC + (uint32_t)offset / 16, value);
+    } else {
+        *(volatile uint32_t *)(local + offset) = value;
+    }
 }
 
 static uint32_t local_read(size_t offset)
 {
-    return *(volatile uint32_t *)(local + offset);
+    return is_x2apic ? (uint32_t)read_msr(MSR_X2APIC + (uint32_t)offset / 16)
+                     : *(volatile uint32_t *)(local + offset);
+}
+
+/* Without interrupt remapping, a device can name only eight bits of it. */
+static uint32_t local_id(void)
+{
+    return is_x2apic ? local_read(LOCAL_ID) & 0xff : local_read(LOCAL_ID) >> 24;
 }
 
 static void io_write(uint32_t offset, uint32_t value)
@@ -95,17 +108,17 @@ static bool is_locked(void)
            (read_msr(MSR_LOCK) & LOCK_BY_MSR) != 0;
 }
 
-/* Firmware may hand the processor over in x2APIC mode. There the registers in memory are missing, and
- * devices interrupt by way of a unit that remaps interrupts only. The way back leads over off. */
-static void leave_x2apic_mode(void)
+/* Firmware may hand the processor over in x2APIC mode. A physical machine then need not deliver
+ * interrupts that are not remapped, so it returns to xAPIC mode if it can, by way of off. */
+static void choose_mode(void)
 {
     uint64_t base = read_msr(MSR_BASE);
-    if ((base & BASE_BY_MSR) == 0) {
-        return;
+    is_x2apic = (base & BASE_BY_MSR) != 0 && (processor_is_virtual() || is_locked());
+    if (is_x2apic) {
+        platform_log(LOG_INFO, "apic: x2APIC mode; each device is polled until it interrupts");
     }
-    if (is_locked()) {
-        platform_restart("boot: firmware keeps the processor in x2APIC mode, in which no device "
-                         "reaches it; set the local APIC's mode to xAPIC in the firmware's setup");
+    if (is_x2apic || (base & BASE_BY_MSR) == 0) {
+        return;
     }
     base &= ~(uint64_t)(BASE_BY_MSR | BASE_ON);
     write_msr(MSR_BASE, base);
@@ -115,7 +128,7 @@ static void leave_x2apic_mode(void)
 void apic_start(void)
 {
     mask_legacy_controllers();
-    leave_x2apic_mode();
+    choose_mode();
     local = platform_map_device(local_physical, LOCAL_BYTES);
     io = platform_map_device(io_physical, IO_BYTES);
     local_write(LOCAL_TASK_PRIORITY, 0);
@@ -124,6 +137,11 @@ void apic_start(void)
     local_write(LOCAL_LINT1, ENTRY_NMI); /* wired to what reports failures of the machine (MultiProcessor Specification 1.4, 3.6.2.2) */
     local_write(LOCAL_ERROR, ENTRY_MASKED);
     local_write(LOCAL_SPURIOUS, SPURIOUS_ENABLE | APIC_SPURIOUS_VECTOR);
+}
+
+bool apic_is_x2apic(void)
+{
+    return is_x2apic;
 }
 
 void apic_end_of_interrupt(void)
@@ -136,14 +154,14 @@ void apic_route_legacy(unsigned line, unsigned vector)
     CHECK(line < 16);
     CHECK(vector >= LEGACY_VECTORS);
     CHECK(vector < APIC_SPURIOUS_VECTOR);
-    uint32_t id = local_read(LOCAL_ID) & 0xff000000u;
+    uint32_t id = local_id() << 24;
     io_write(IO_REDIRECTION + 2 * line + 1, id);
     io_write(IO_REDIRECTION + 2 * line, vector);
 }
 
 uint64_t apic_message_address(void)
 {
-    return local_physical | (uint64_t)(local_read(LOCAL_ID) >> 24) << 12;
+    return local_physical | (uint64_t)local_id() << 12;
 }
 
 void apic_timer_prepare(unsigned vector)

@@ -4,6 +4,7 @@
 #ifndef EIDOLON_DRIVERS_APIC_H
 #define EIDOLON_DRIVERS_APIC_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum {
@@ -13,8 +14,11 @@ enum {
 
 /* Mask the legacy controllers (their vectors become 32..47), enable the local one. Interrupts may be enabled afterwards; from
  * now on an NMI, by which the board reports that it has failed, reaches the processor.
- * A processor that comes in x2APIC mode is put into the usual one; where firmware has locked that, the node says so and restarts. */
+ * A processor that comes in x2APIC mode is put into the usual one, unless it is locked or virtual. */
 void apic_start(void);
+
+/* If so, the interrupts of devices may never arrive. */
+bool apic_is_x2apic(void);
 
 /* Acknowledge the interrupt being handled. The trap code calls it once after each handler. */
 void apic_end_of_interrupt(void);

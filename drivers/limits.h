@@ -28,7 +28,12 @@ enum {
     DISPLAY_SIDE_MAX = 16384,          /* pixels; today's largest screens have half of that */
     DISPLAY_ROWS_MAX = 128,            /* lines of text; what is below them stays dark */
 
-    PCI_DEVICES_MAX = 32,
+    IOMMUS_MAX = 64,                   /* a server has about ten for each socket */
+    IOMMU_WAIT_MS = 1000,
+
+    PCI_DEVICES_MAX = 64,
+    PCI_INTERRUPTS_MAX = 3 * PCI_DEVICES_MAX,
+    PCI_POLL_NS = 1000000,             /* a NIC's ring holds 3 ms of full frames */
     PCI_WINDOW_BYTES_MAX = 1 << 24,    /* of a device that is used: those of virtio have some KiB */
     PCI_MESSAGES_MAX = 32,             /* of one function: a bit each; our drivers use three at most */
     PCI_CAPABILITIES_MAX = (256 - 64) / 4, /* what a configuration space holds; a broken list may run in a circle */

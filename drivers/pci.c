@@ -2,11 +2,13 @@
 #include "drivers/pci.h"
 
 #include <stdbool.h>
+#include <stdio.h>
 
 #include "drivers/apic.h"
 #include "drivers/limits.h"
 #include "drivers/platform.h"
 #include "drivers/processor.h"
+#include "drivers/timer.h"
 #include "include/check.h"
 
 enum {
@@ -19,7 +21,7 @@ enum {
     REGISTER_KIND = 0x08,              /* behind the revision */
     REGISTER_HEADER = 0x0e,
     REGISTER_WINDOWS = 0x10,
-    REGISTER_SUBORDINATE_BUS = 0x1a,
+    REGISTER_SECONDARY_BUS = 0x19,
     REGISTER_CAPABILITIES = 0x34,
     CAPABILITIES_START = 0x40,
     CONFIGURATION_BYTES = 256,
@@ -55,14 +57,20 @@ enum {
     SINGLE_COUNT = 7 << 4,
     SINGLE_64_BIT = 1 << 7,
 
+    CAPABILITY_POWER = 0x01,
+    POWER_CONTROL = 4,
+    POWER_STATE = 3,                   /* D0 to D3hot */
+    WAKE_MS = 10,
+    WAKE_BRIDGE_MS = 100,              /* until the devices behind it answer */
+
     CAPABILITY_EXPRESS = 0x10,
+    EXPRESS_DEVICE_CONTROL = 0x08,
     EXPRESS_LINK_CONTROL = 0x10,
     LINK_SLEEPS = 3,
 
     VENDOR_VIRTIO = 0x1af4,
-    CLASS_STORAGE = 0x01,
-    CLASS_NETWORK = 0x02,
 
+    BUSES = 256,
     DEVICES_PER_BUS = 32,
     FUNCTIONS_PER_DEVICE = 8,
 };
@@ -74,6 +82,20 @@ static uint64_t unassigned_next = 0xf0000000;
 
 static struct pci_function functions[PCI_DEVICES_MAX];
 static unsigned function_count;
+
+/* The bridge that leads to each bus; none for a root bus. It is on a bus with a lower number. */
+static struct {
+    bool exists;
+    uint16_t address;
+} bridges[BUSES];
+
+static struct interrupt {
+    struct pci_function *function;
+    void (*handler)(void *context);
+    void *context;
+} interrupts[PCI_INTERRUPTS_MAX];
+static unsigned interrupt_count;
+static uint64_t poll_due_ns = UINT64_MAX;
 
 static void select_register(uint16_t address, unsigned offset)
 {
@@ -161,10 +183,48 @@ static void measure_windows(struct pci_function *function)
     write_register(address, REGISTER_COMMAND, command);
 }
 
+/* PCI Bus Power Management 1.2, 5.4: leaving D3hot may reset the function's configuration. */
+static void wake(const struct pci_function *function, unsigned delay_ms)
+{
+    const uint16_t address = function->address;
+    const unsigned power = pci_next_capability(function, CAPABILITY_POWER, 0);
+    if (power == 0 || power + POWER_CONTROL >= CONFIGURATION_BYTES ||
+        (read_register(address, power + POWER_CONTROL) & POWER_STATE) == 0) {
+        return;
+    }
+    const unsigned express = pci_next_capability(function, CAPABILITY_EXPRESS, 0);
+    const uint16_t device_control = read_register16(address, express + EXPRESS_DEVICE_CONTROL);
+    uint32_t header[CAPABILITIES_START / 4];
+    for (unsigned offset = 0; offset < CAPABILITIES_START; offset += 4) {
+        header[offset / 4] = read_register(address, offset);
+    }
+    write_register(address, power + POWER_CONTROL, 0);
+    const uint64_t until_ns = timer_now_ns() + delay_ms * 1000000ull;
+    while (timer_now_ns() < until_ns) {
+    }
+    if (express != 0 && express + EXPRESS_DEVICE_CONTROL < CONFIGURATION_BYTES) {
+        write_register(address, express + EXPRESS_DEVICE_CONTROL, device_control);
+    }
+    for (unsigned offset = REGISTER_WINDOWS; offset < CAPABILITIES_START; offset += 4) {
+        write_register(address, offset, header[offset / 4]);
+    }
+    write_register(address, REGISTER_COMMAND, (uint16_t)header[REGISTER_COMMAND / 4]);
+}
+
+static void add_bridge(uint16_t address)
+{
+    const unsigned bus = read_register8(address, REGISTER_SECONDARY_BUS);
+    if (bus > (unsigned)address >> 8) {
+        bridges[bus].exists = true;
+        bridges[bus].address = address;
+        wake(&(struct pci_function){.address = address}, WAKE_BRIDGE_MS);
+    }
+}
+
 /* A machine has dozens of functions, and some of them are in use by it. */
 static bool is_wanted(uint32_t identity, uint32_t kind)
 {
-    return (identity & 0xffff) == VENDOR_VIRTIO || kind >> 16 == CLASS_STORAGE || kind >> 16 == CLASS_NETWORK;
+    return (identity & 0xffff) == VENDOR_VIRTIO || kind >> 16 == PCI_CLASS_STORAGE || kind >> 16 == PCI_CLASS_NETWORK;
 }
 
 static void add_function(uint16_t address, uint32_t identity)
@@ -182,6 +242,12 @@ static void add_function(uint16_t address, uint32_t identity)
     function->vendor = (uint16_t)identity;
     function->device = (uint16_t)(identity >> 16);
     function->kind = kind;
+    platform_log(LOG_INFO, "pci: %02x:%02x.%u is %04x:%04x, class %06x", (unsigned)address >> 8,
+                 (unsigned)address >> 3 & 31, address & 7u, function->vendor, function->device, kind);
+    wake(function, WAKE_MS);
+    if (kind >> 16 == PCI_CLASS_STORAGE || kind >> 16 == PCI_CLASS_NETWORK) {
+        pci_disable(function); /* the firmware's buffers are in memory that we reuse */
+    }
     measure_windows(function);
     function->single_capability = (uint16_t)pci_next_capability(function, CAPABILITY_SINGLE, 0);
     function->message_capability = (uint16_t)pci_next_capability(function, CAPABILITY_MESSAGES, 0);
@@ -189,15 +255,14 @@ static void add_function(uint16_t address, uint32_t identity)
 
 void pci_start(void)
 {
-    /* Firmware gave each bridge the range of buses behind it, so the highest number seen so far bounds the scan. */
-    unsigned last_bus = 0;
-    for (unsigned bus = 0; bus <= last_bus; bus++) {
+    /* No bridge leads to the other root buses of a server. */
+    for (unsigned bus = 0; bus < BUSES; bus++) {
         for (unsigned device = 0; device < DEVICES_PER_BUS; device++) {
             unsigned count = 1;
             for (unsigned number = 0; number < count; number++) {
                 uint16_t address = (uint16_t)(bus << 8 | device << 3 | number);
                 uint32_t identity = read_register(address, REGISTER_IDENTITY);
-                if ((identity & 0xffff) == 0xffff) {
+                if ((identity & 0xffff) == 0xffff || (identity & 0xffff) == 0) {
                     continue;
                 }
                 uint8_t header = read_register8(address, REGISTER_HEADER);
@@ -205,15 +270,24 @@ void pci_start(void)
                     count = FUNCTIONS_PER_DEVICE;
                 }
                 if ((header & HEADER_KIND) == HEADER_BRIDGE) {
-                    unsigned subordinate = read_register8(address, REGISTER_SUBORDINATE_BUS);
-                    last_bus = subordinate > last_bus ? subordinate : last_bus;
+                    add_bridge(address);
                 } else if ((header & HEADER_KIND) == HEADER_ENDPOINT) {
                     add_function(address, identity);
                 }
             }
         }
     }
-    platform_log(LOG_INFO, "pci: %u disks, cards and virtio devices", function_count);
+}
+
+bool pci_name_unused(enum pci_class base_class, char *text, size_t bytes)
+{
+    size_t length = 0;
+    for (const struct pci_function *at = functions; at < functions + function_count; at++) {
+        if (at->kind >> 16 == base_class && !at->has_driver && length + sizeof " vvvv:dddd" <= bytes) {
+            length += (size_t)snprintf(text + length, bytes - length, " %04x:%04x", at->vendor, at->device);
+        }
+    }
+    return length > 0;
 }
 
 enum status pci_find(uint16_t vendor, uint16_t device, unsigned n, struct pci_function **function)
@@ -271,6 +345,13 @@ enum status pci_map_window(struct pci_function *function, unsigned window)
 
 void pci_enable(struct pci_function *function)
 {
+    /* Firmware need not enable a bridge whose devices it has not used. */
+    for (unsigned bus = function->address >> 8; bridges[bus].exists; bus = bridges[bus].address >> 8) {
+        const uint32_t bits = read_register16(bridges[bus].address, REGISTER_COMMAND);
+        write_register(bridges[bus].address, REGISTER_COMMAND, bits | COMMAND_MEMORY | COMMAND_MASTER);
+    }
+    function->has_driver = function->is_enabled = true;
+    poll_due_ns = 0;
     /* The upper half of this register is the status; writing zeros to it changes nothing. */
     uint32_t command = read_register16(function->address, REGISTER_COMMAND);
     write_register(function->address, REGISTER_COMMAND, command | COMMAND_MEMORY | COMMAND_MASTER | COMMAND_NO_LINE_INTERRUPT);
@@ -278,6 +359,7 @@ void pci_enable(struct pci_function *function)
 
 void pci_disable(struct pci_function *function)
 {
+    function->is_enabled = false;
     uint32_t command = read_register16(function->address, REGISTER_COMMAND);
     write_register(function->address, REGISTER_COMMAND, command & ~(uint32_t)COMMAND_MASTER);
 }
@@ -291,6 +373,54 @@ void pci_forbid_sleep(struct pci_function *function)
         uint32_t control = read_register16(function->address, capability + EXPRESS_LINK_CONTROL);
         write_register(function->address, capability + EXPRESS_LINK_CONTROL, control & ~(uint32_t)LINK_SLEEPS);
     }
+}
+
+static struct interrupt *add_interrupt(struct interrupt interrupt, bool is_polled)
+{
+    CHECK(interrupt_count < PCI_INTERRUPTS_MAX);
+    interrupt.function->is_polled = is_polled;
+    poll_due_ns = 0;
+    interrupts[interrupt_count] = interrupt;
+    return &interrupts[interrupt_count++];
+}
+
+static void handle_message(void *context)
+{
+    const struct interrupt *interrupt = context;
+    interrupt->function->is_polled = false;
+    interrupt->handler(interrupt->context);
+}
+
+static unsigned claim_vector(struct interrupt interrupt)
+{
+    return platform_vector_claim(handle_message, add_interrupt(interrupt, apic_is_x2apic()));
+}
+
+void pci_set_polled(struct pci_function *function, void (*handler)(void *context), void *context)
+{
+    if (!function->is_polled) {
+        platform_log(LOG_INFO, "pci: %04x:%04x has no MSI, and is polled", function->vendor, function->device);
+        add_interrupt((struct interrupt){function, handler, context}, true);
+    }
+}
+
+void pci_poll(void)
+{
+    if (poll_due_ns == UINT64_MAX || timer_now_ns() < poll_due_ns) {
+        return;
+    }
+    poll_due_ns = UINT64_MAX;
+    for (const struct interrupt *at = interrupts; at < interrupts + interrupt_count; at++) {
+        if (at->function->is_polled && at->function->is_enabled) {
+            at->handler(at->context);
+            poll_due_ns = timer_now_ns() + PCI_POLL_NS;
+        }
+    }
+}
+
+uint64_t pci_next_deadline_ns(void)
+{
+    return poll_due_ns;
 }
 
 enum status pci_set_message(struct pci_function *function, unsigned message, void (*handler)(void *context), void *context)
@@ -316,7 +446,7 @@ enum status pci_set_message(struct pci_function *function, unsigned message, voi
     if (offset + MESSAGE_ENTRY_BYTES > function->window_bytes[window]) {
         return STATUS_INVALID;
     }
-    unsigned vector = platform_vector_claim(handler, context);
+    unsigned vector = claim_vector((struct interrupt){function, handler, context});
     volatile uint32_t *entry = (volatile uint32_t *)(function->windows[window] + offset);
     uint64_t target = apic_message_address();
     entry[0] = (uint32_t)target;
@@ -337,7 +467,8 @@ enum status pci_set_only_message(struct pci_function *function, void (*handler)(
     }
     unsigned capability = function->single_capability;
     if (capability == 0) {
-        return STATUS_UNSUPPORTED;
+        pci_set_polled(function, handler, context);
+        return STATUS_OK;
     }
     if (capability + SINGLE_DATA + 4 >= CONFIGURATION_BYTES) {
         return STATUS_INVALID;
@@ -354,7 +485,7 @@ enum status pci_set_only_message(struct pci_function *function, void (*handler)(
         write_register(address, data, (uint32_t)(target >> 32));
         data += 4;
     }
-    write_register(address, data, platform_vector_claim(handler, context));
+    write_register(address, data, claim_vector((struct interrupt){function, handler, context}));
     control = (control & ~(uint32_t)SINGLE_COUNT) | SINGLE_ENABLE;
     write_register(address, capability, (control << 16) | read_register16(address, capability));
     function->messages_set = 1;

@@ -5,12 +5,14 @@
 #ifndef EIDOLON_DRIVERS_PCI_H
 #define EIDOLON_DRIVERS_PCI_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "include/status.h"
 
 enum { PCI_WINDOWS = 6 };
+enum pci_class { PCI_CLASS_STORAGE = 0x01, PCI_CLASS_NETWORK = 0x02 };
 
 struct pci_function {
     uint16_t address;                    /* bus, device, function as on the bus */
@@ -22,10 +24,19 @@ struct pci_function {
     uint16_t message_capability;         /* offset of the MSI-X capability, 0: none */
     uint16_t single_capability;          /* offset of the MSI capability, 0: none */
     uint32_t messages_set;               /* a bit for each message that has a vector */
+    bool has_driver;                     /* it was enabled at least once */
+    bool is_enabled;
+    bool is_polled;                      /* it has no messages, or none has arrived in x2APIC mode */
 };
 
-/* List the functions that a driver here could want: disks, network cards, virtio devices. The others are not touched. Once. */
+/* List the functions that a driver here could want: disks, network cards, virtio devices.
+ * They and all bridges are put into D0, and the DMA of disks and NICs is stopped. The others are not
+ * touched: SMM may own them. Once, after timer_start. */
 void pci_start(void);
+
+/* Write " vvvv:dddd" for each function of the class that no driver has enabled, as many as fit.
+ * False: there is none. */
+bool pci_name_unused(enum pci_class base_class, char *text, size_t bytes);
 
 /* The n-th function (from 0) with this vendor and device. Returned pointer is the module's and stays valid. NOT_FOUND: fewer. */
 enum status pci_find(uint16_t vendor, uint16_t device, unsigned n, struct pci_function **function) MUST_CHECK;
@@ -58,7 +69,15 @@ void pci_forbid_sleep(struct pci_function *function);
  * UNSUPPORTED: the function has no MSI-X.  INVALID: it has not that many messages, or its table lies outside of its window. */
 enum status pci_set_message(struct pci_function *function, unsigned message, void (*handler)(void *context), void *context) MUST_CHECK;
 
-/* The same for a device of which one message tells all: by MSI-X, or by MSI where it has no other. */
+/* The same for a device of which one message tells all: by MSI-X, else by MSI, else by polling. */
 enum status pci_set_only_message(struct pci_function *function, void (*handler)(void *context), void *context) MUST_CHECK;
+
+/* For a function without messages: call `handler(context)` each PCI_POLL_NS while it is enabled. A
+ * function that is polled already keeps its handlers. */
+void pci_set_polled(struct pci_function *function, void (*handler)(void *context), void *context);
+
+/* The loop calls the first before it polls the drivers, and wakes by the second (UINT64_MAX: never). */
+void pci_poll(void);
+uint64_t pci_next_deadline_ns(void);
 
 #endif

@@ -50,6 +50,12 @@ static inline bool processor_is_emulated(void)
     return __builtin_memcmp(name, "TCGTCGTCGTCG", sizeof name) == 0;
 }
 
+/* Any hypervisor or emulator that reports itself. */
+static inline bool processor_is_virtual(void)
+{
+    return cpuid(1, 0).ecx >> 31 != 0;
+}
+
 static inline void write_msr(uint32_t number, uint64_t value)
 {
     __asm__ volatile("wrmsr" : : "c"(number), "a"((uint32_t)value), "d"((uint32_t)(value >> 32)) : "memory");

@@ -303,7 +303,9 @@ enum status virtio_start_queue(struct virtio_device *device, unsigned number, st
     write64(device->common, COMMON_QUEUE_USED, platform_physical(&queue->used));
     if (handler != NULL) {
         enum status status = route_interrupt(device, COMMON_QUEUE_MESSAGE, handler, context);
-        if (status != STATUS_OK) {
+        if (status == STATUS_UNSUPPORTED && device->messages == 0) {
+            pci_set_polled(device->function, handler, context);
+        } else if (status != STATUS_OK) {
             return status;
         }
     } else {

@@ -2,6 +2,7 @@
 
 #include "drivers/disk.h"
 #include "drivers/net.h"
+#include "drivers/pci.h"
 #include "drivers/power.h"
 #include "drivers/serial.h"
 #include "drivers/timer.h"
@@ -124,6 +125,7 @@ static bool run_dry(struct node *node, uint64_t now_ns)
 /* Tell everyone what has happened. Returns true if more is waiting already. */
 static bool deliver(struct node *node)
 {
+    pci_poll();
     bool more = disk_poll();
     more |= net_poll();
     more |= serial_poll();
@@ -233,6 +235,7 @@ void loop_run(struct node *node, bool is_emulated)
 
         uint64_t now_ns = timer_now_ns();
         deadline_ns = earliest(deadline_ns, net_next_deadline_ns());
+        deadline_ns = earliest(deadline_ns, pci_next_deadline_ns());
         deadline_ns = earliest(deadline_ns, now_ns + LOOP_ROUND_NS_MAX);
         if (node_world_runnable(node)) {
             uint64_t least_until_ns = now_ns + WORLD_TURN_NS_MIN;

@@ -6,6 +6,7 @@
 #include "drivers/disk.h"
 #include "drivers/display.h"
 #include "drivers/entropy.h"
+#include "drivers/iommu.h"
 #include "drivers/net.h"
 #include "drivers/pci.h"
 #include "drivers/platform.h"
@@ -47,6 +48,18 @@ static void require(enum status status, const char *what, const char *remedy)
     }
 }
 
+/* The same after every driver of the class was tried: name the devices that none of them took. */
+static void require_device(enum pci_class base_class, enum status status, const char *what, const char *remedy)
+{
+    char ids[4 * sizeof " vvvv:dddd"];
+    if (status == STATUS_NOT_FOUND && pci_name_unused(base_class, ids, sizeof ids)) {
+        char sentence[EPITAPH_TEXT_BYTES_MAX];
+        snprintf(sentence, sizeof sentence, "boot: %s: no driver for PCI device%s; %s", what, ids, remedy);
+        platform_restart(sentence);
+    }
+    require(status, what, remedy);
+}
+
 static void start_processor(uint64_t start_info)
 {
     static struct boot_info info;
@@ -59,6 +72,8 @@ static void start_processor(uint64_t start_info)
     libc_init();
     apic_start();
     timer_start(power_start(info.acpi_root));
+    pci_start();
+    iommu_disable_all(info.acpi_root);
     power_listen();
 }
 
@@ -129,10 +144,9 @@ static const struct boot_first *read_boot_first(const struct boot_config *boot)
 
 static void start_devices(const struct boot_config *boot)
 {
-    pci_start();
     entropy_start();
     random_init();
-    require(disk_start(boot), "the disk", "give the node a disk that it may write: virtio (QEMU: a virtio-blk-pci device), NVMe or SATA");
+    require_device(PCI_CLASS_STORAGE, disk_start(boot), "the disk", "give the node a disk that it may write: virtio (QEMU: a virtio-blk-pci device), NVMe or SATA");
     serial_management_start();
 }
 
@@ -185,6 +199,6 @@ _Noreturn void kernel_main(uint64_t start_info)
     start_devices(given.config);
     struct node *node = create_node(&given);
     node_start(node);
-    require(loop_start(node, given.config, given.network), "the network", "give the node a network card: virtio (QEMU: a virtio-net-pci device) or Intel 82574");
+    require_device(PCI_CLASS_NETWORK, loop_start(node, given.config, given.network), "the network", "give the node a network card: virtio (QEMU: a virtio-net-pci device) or Intel 82574");
     loop_run(node, processor_is_emulated());
 }

@@ -31,5 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
         CHECK(power.timer == 0);
         CHECK(!power.can_end);
     }
+    struct acpi_iommu iommus[2];
+    CHECK(acpi_list_iommus(fake_acpi_root(), iommus, 2) <= 2);
     return 0;
 }

@@ -81,9 +81,24 @@ static void test_acpi_table_longer_than_memory_is_refused(void **state)
     assert_false(acpi_read(fake_acpi_root(), &power));
 }
 
+static void test_acpi_lists_iommus_up_to_a_block_with_a_wrong_length(void **state)
+{
+    (void)state;
+    struct acpi_iommu iommus[3] = {0};
+    assert_int_equal(acpi_list_iommus(fake_acpi_root(), iommus, 1), 1);
+    assert_int_equal(acpi_list_iommus(fake_acpi_root(), iommus, 3), 2);
+    assert_int_equal(iommus[1].registers, 0xfed92000);
+    for (uint8_t length = 0; length < 32; length++) {
+        fake_acpi_memory[fake_acpi_bytes() - 16 + BLOCK_LENGTH] = length;
+        fake_acpi_mend();
+        assert_int_equal(acpi_list_iommus(fake_acpi_root(), iommus, 3), length == 16 ? 2 : 1);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_acpi_lists_iommus_up_to_a_block_with_a_wrong_length, set_up),
         cmocka_unit_test_setup(test_acpi_whole_tables_tell_timer_button_and_end, set_up),
         cmocka_unit_test_setup(test_acpi_old_root_without_the_second_list_does, set_up),
         cmocka_unit_test_setup(test_acpi_no_root_is_said, set_up),

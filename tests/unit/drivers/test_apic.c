@@ -21,6 +21,7 @@ static void ignore_port(uint16_t port, uint8_t value)
     (void)value;
 }
 
+#define processor_is_virtual() false
 #define read_msr processor_read
 #define write_msr processor_write
 #define cpuid processor_tells
@@ -34,14 +35,16 @@ enum { MODES = BASE_ON | BASE_BY_MSR, MODE_OFF = 0, MODE_USUAL = BASE_ON, MODE_X
 static uint64_t mode;
 static bool locked;
 static uint8_t registers[LOCAL_BYTES], io_registers[IO_BYTES];
-static char last_words[200];
-static jmp_buf restarted;
+static uint64_t x2apic_registers[0x40];
 
 static uint64_t processor_read(uint32_t number)
 {
     switch (number) {
     case 0x1b:
         return 0xfee00100 | mode;
+    case 0x802:
+        assert_int_equal(mode, MODE_X2);
+        return 6;
     case 0x10a:
         return locked ? 1 << 21 : 0;
     case 0xbd:
@@ -55,6 +58,10 @@ static uint64_t processor_read(uint32_t number)
 
 static void processor_write(uint32_t number, uint64_t value)
 {
+    if (mode == MODE_X2 && number >= 0x800) {
+        x2apic_registers[number - 0x800] = value;
+        return;
+    }
     assert_int_equal(number, 0x1b);
     assert_int_equal(value & ~(uint64_t)MODES, 0xfee00100);
     uint64_t wanted = value & MODES;
@@ -79,10 +86,9 @@ volatile void *platform_map_device(uint64_t physical, size_t bytes)
     return physical == 0xfee00000 ? registers : io_registers;
 }
 
-void platform_restart(const char *sentence)
+void platform_log(enum log_level level, const char *format, ...)
 {
-    strncpy(last_words, sentence, sizeof last_words - 1);
-    longjmp(restarted, 1);
+    (void)level, (void)format;
 }
 
 static void hand_over(uint64_t in_mode, bool is_kept_there)
@@ -117,15 +123,16 @@ static void test_apic_handed_over_in_x2apic_mode_works(void **state)
     assert_true(is_enabled());
 }
 
-static void test_apic_that_is_locked_in_x2apic_mode_says_what_to_do(void **state)
+static void test_apic_that_is_locked_in_x2apic_mode_uses_msrs(void **state)
 {
     (void)state;
     hand_over(MODE_X2, true);
-    if (setjmp(restarted) == 0) {
-        apic_start();
-        fail_msg("the node goes on");
-    }
-    assert_non_null(strstr(last_words, "to xAPIC in the firmware's setup"));
+    apic_start();
+    apic_timer_arm(1234);
+    assert_true(apic_is_x2apic());
+    assert_int_equal(x2apic_registers[0x0f], 0x100 | 255);
+    assert_int_equal(x2apic_registers[0x38], 1234);
+    assert_int_equal(apic_message_address(), 0xfee06000);
 }
 
 int main(void)
@@ -133,7 +140,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_apic_works_in_the_usual_mode),
         cmocka_unit_test(test_apic_handed_over_in_x2apic_mode_works),
-        cmocka_unit_test(test_apic_that_is_locked_in_x2apic_mode_says_what_to_do),
+        cmocka_unit_test(test_apic_that_is_locked_in_x2apic_mode_uses_msrs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

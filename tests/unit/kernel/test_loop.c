@@ -53,6 +53,15 @@ bool net_poll(void)
     return false;
 }
 
+void pci_poll(void)
+{
+}
+
+uint64_t pci_next_deadline_ns(void)
+{
+    return UINT64_MAX;
+}
+
 bool serial_poll(void)
 {
     return false;

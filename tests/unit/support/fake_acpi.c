@@ -11,7 +11,9 @@ enum {
     FIXED_BYTES = 276,
     CODE = 576,
     CODE_BYTES = 64,
-    END = CODE + CODE_BYTES,
+    DMAR = CODE + CODE_BYTES,
+    DMAR_BYTES = 48 + 3 * 16,
+    END = DMAR + DMAR_BYTES,
 };
 
 uint8_t fake_acpi_memory[FAKE_ACPI_MEMORY];
@@ -50,6 +52,7 @@ void fake_acpi_mend(void)
     seal_table(LIST_64);
     seal_table(FIXED);
     seal_table(CODE);
+    seal_table(DMAR);
     seal(ROOT, 20, ROOT + 8);
     seal(ROOT, 36, ROOT + 32);
 }
@@ -71,7 +74,8 @@ void fake_acpi_reset(void)
     put(ROOT + 24, FAKE_ACPI_BASE + LIST_64, 8);
     begin(LIST_32, "RSDT", HEADER + 4);
     put(LIST_32 + HEADER, FAKE_ACPI_BASE + FIXED, 4);
-    begin(LIST_64, "XSDT", HEADER + 8);
+    begin(LIST_64, "XSDT", HEADER + 16);
+    put(LIST_64 + HEADER + 8, FAKE_ACPI_BASE + DMAR, 8);
     put(LIST_64 + HEADER, FAKE_ACPI_BASE + FIXED, 8);
     begin(FIXED, "FACP", FIXED_BYTES);
     put(FIXED + 40, FAKE_ACPI_BASE + CODE, 4);
@@ -81,6 +85,11 @@ void fake_acpi_reset(void)
     put(FIXED + 88, 4, 1);
     begin(CODE, "DSDT", CODE_BYTES);
     memcpy(fake_acpi_memory + CODE + HEADER + 3, end, sizeof end);
+    begin(DMAR, "DMAR", DMAR_BYTES);
+    for (size_t block = 0; block < 3; block++) { /* the second is no IOMMU */
+        put(DMAR + 48 + 16 * block, 16 << 16 | block % 2, 4);
+        put(DMAR + 56 + 16 * block, 0xfed90000 + 0x1000 * block, 8);
+    }
     fake_acpi_mend();
 }
 

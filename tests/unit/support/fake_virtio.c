@@ -137,6 +137,11 @@ enum status pci_map_window(struct pci_function *of, unsigned number)
     return STATUS_OK;
 }
 
+void pci_set_polled(struct pci_function *of, void (*handler)(void *context), void *context)
+{
+    (void)of, (void)handler, (void)context;
+}
+
 enum status pci_set_message(struct pci_function *of, unsigned number,
                             void (*handler)(void *context), void *context)
 {
