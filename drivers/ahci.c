@@ -77,6 +77,7 @@ enum {
     DEVICE_LBA = 0x40,
     ATA_READ = 0x25,
     ATA_WRITE = 0x35,
+    ATA_STANDBY_IMMEDIATE = 0xe0,
     ATA_FLUSH = 0xea,
     ATA_IDENTIFY = 0xec,
 
@@ -203,6 +204,17 @@ static volatile uint8_t *port_of(const struct pci_function *of, unsigned number)
     return of->windows[REGISTERS_WINDOW] + PORT_FIRST + number * PORT_BYTES;
 }
 
+/* 10.1.2 */
+static bool stop_port(void)
+{
+    clear_bits(port, PORT_CONTROL, PORT_CONTROL_START);
+    if (!wait_for(port, PORT_CONTROL, PORT_CONTROL_RUNS, 0, STEP_DEADLINE_MS)) {
+        return false;
+    }
+    clear_bits(port, PORT_CONTROL, PORT_CONTROL_RECEIVE);
+    return wait_for(port, PORT_CONTROL, PORT_CONTROL_RECEIVES, 0, STEP_DEADLINE_MS);
+}
+
 static void list_ports(struct pci_function *of)
 {
     if (pci_map_window(of, REGISTERS_WINDOW) != STATUS_OK ||
@@ -219,7 +231,11 @@ static void list_ports(struct pci_function *of)
     there &= room < PORTS_MAX ? (1u << room) - 1 : UINT32_MAX;
     for (unsigned i = 0; i < PORTS_MAX; i++) {
         if ((there >> i & 1) != 0) {
-            set_bits(port_of(of, i), PORT_CONTROL, PORT_CONTROL_POWER | PORT_CONTROL_SPIN_UP);
+            /* It may still write to the firmware's buffers, in memory that we reuse. */
+            port = port_of(of, i);
+            register_write(port, PORT_INTERRUPTS_WANTED, 0);
+            (void)stop_port();
+            set_bits(port, PORT_CONTROL, PORT_CONTROL_POWER | PORT_CONTROL_SPIN_UP);
         }
     }
     pause_ms(DETECT_MS);
@@ -232,17 +248,6 @@ static void list_ports(struct pci_function *of)
 }
 
 /* -- starting one -- */
-
-/* 10.1.2 */
-static bool stop_port(void)
-{
-    clear_bits(port, PORT_CONTROL, PORT_CONTROL_START);
-    if (!wait_for(port, PORT_CONTROL, PORT_CONTROL_RUNS, 0, STEP_DEADLINE_MS)) {
-        return false;
-    }
-    clear_bits(port, PORT_CONTROL, PORT_CONTROL_RECEIVE);
-    return wait_for(port, PORT_CONTROL, PORT_CONTROL_RECEIVES, 0, STEP_DEADLINE_MS);
-}
 
 /* It may need long to stop, or be gone. Cut off from memory it harms nobody meanwhile. */
 static void stop(void)
@@ -382,7 +387,7 @@ static enum status start(unsigned n, struct disk_shape *shape)
         return refuse("its controller reaches only 4 GiB of memory", STATUS_UNSUPPORTED);
     }
     if (pci_set_only_message(function, interrupt, NULL) != STATUS_OK) {
-        return refuse("its controller has no message interrupts", STATUS_UNSUPPORTED);
+        return refuse("its controller's MSI capability is invalid", STATUS_UNSUPPORTED);
     }
     enum status status = start_port(shape);
     if (status != STATUS_OK) {
@@ -452,4 +457,24 @@ static enum status take(unsigned *slot, enum status *outcome)
     return STATUS_OK;
 }
 
-const struct disk_kind ahci_kind = {"SATA", start, stop, put, take};
+static bool run_without_data(uint8_t command)
+{
+    issue(command, 0, 0, 0, 0);
+    return wait_for(port, PORT_ISSUED, 1, 0, DISK_DEADLINE_MS) &&
+           (register_read(port, PORT_INTERRUPTS) & INTERRUPT_TASK_ERROR) == 0;
+}
+
+static bool shut_down(void)
+{
+    return !busy && run_without_data(ATA_FLUSH) && run_without_data(ATA_STANDBY_IMMEDIATE);
+}
+
+const struct disk_kind ahci_kind = {
+    .name = "SATA",
+    .start = start,
+    .stop = stop,
+    .put = put,
+    .take = take,
+    .shut_down = shut_down,
+    .has_timeout = true,
+};

@@ -38,6 +38,7 @@ struct slot {
     struct disk_transfer left; /* its first bytes, as many as the device takes, are under way */
     enum slot_state state;
     enum status outcome;
+    unsigned age_s; /* WITH_DEVICE */
 };
 
 /* In this order they are looked at: what a hypervisor gives a node is mostly meant for it. */
@@ -55,6 +56,7 @@ static struct slot slots[BLOCK_REQUESTS_MAX];
 static uint16_t free_slots[BLOCK_REQUESTS_MAX];
 static unsigned free_count;
 static unsigned with_device;
+static uint64_t aged_at_ns;
 
 /* Rings; positions count for ever. Slots that wait for the device, and those that are done, in order
  * of completion. */
@@ -107,6 +109,7 @@ static void give_to_device(unsigned number)
     struct disk_transfer part = slot->left;
     part.bytes = part_bytes(slot);
     slot->state = SLOT_WITH_DEVICE;
+    slot->age_s = 0;
     with_device++;
     reads.with_device += is_read(slot->request);
     kind->put(number, &part);
@@ -406,9 +409,31 @@ enum status disk_fetch(uint64_t offset, void *buffer, size_t bytes)
     return bounce->status;
 }
 
+/* Only seconds in which the loop ran count: a paused virtual machine's disk was paused too. */
+static void check_timeouts(void)
+{
+    const uint64_t now_ns = timer_now_ns();
+    if (now_ns / 1000000000 == aged_at_ns / 1000000000) {
+        return;
+    }
+    aged_at_ns = now_ns;
+    for (struct slot *slot = slots; slot < slots + BLOCK_REQUESTS_MAX; slot++) {
+        if (slot->state == SLOT_WITH_DEVICE && ++slot->age_s > DISK_COMMAND_TIMEOUT_S) {
+            platform_log(LOG_ERROR, "disk: no answer to a %s at byte %llu within %d s",
+                         command_names[slot->left.command], (unsigned long long)slot->left.offset,
+                         DISK_COMMAND_TIMEOUT_S);
+            platform_restart("a disk command timed out, so the disk is reset and read again; if "
+                             "this comes back, replace the disk");
+        }
+    }
+}
+
 bool disk_poll(void)
 {
     collect();
+    if (with_device > 0 && kind->has_timeout) {
+        check_timeouts();
+    }
     /* `done` may submit again, and read, which completes others: those are for the next poll. */
     unsigned end = completed_put;
     while (completed_taken != end) {
@@ -421,6 +446,22 @@ bool disk_poll(void)
         request->done(request, outcome);
     }
     return completed_taken != completed_put;
+}
+
+void disk_shut_down(void)
+{
+    if (kind->shut_down == NULL) {
+        return;
+    }
+    const uint64_t deadline_ns = timer_now_ns() + BLOCK_SYNC_DEADLINE_MS * 1000000ull;
+    while (!failed && with_device > 0 && timer_now_ns() < deadline_ns) {
+        collect();
+    }
+    if (!failed && kind->shut_down()) {
+        platform_log(LOG_INFO, "disk: it is shut down");
+    } else {
+        platform_log(LOG_WARNING, "disk: it does not confirm its shutdown");
+    }
 }
 
 /* -- which disk -- */

@@ -7,7 +7,8 @@
  *
  * If a disk requests a reset, the node restarts at once, as after a power failure: pending requests
  * may or may not be done, and unflushed writes may be lost. Only what the next boot reads counts. A
- * misbehaving disk is reset and disabled: all requests fail, but the node keeps running. */
+ * misbehaving disk is reset and disabled: all requests fail, but the node keeps running.
+ * An NVMe or SATA command that is lost counts as a request for a reset. */
 #ifndef EIDOLON_DRIVERS_DISK_H
 #define EIDOLON_DRIVERS_DISK_H
 
@@ -50,5 +51,9 @@ enum status disk_retry(void) MUST_CHECK;
 /* Call `done` of every completed request. The loop calls this after each wake-up. True: more have
  * completed meanwhile; do not halt. */
 bool disk_poll(void);
+
+/* Wait for pending requests, at most BLOCK_SYNC_DEADLINE_MS, and tell the disk that its power will
+ * go. Nothing else may be called afterwards. */
+void disk_shut_down(void);
 
 #endif

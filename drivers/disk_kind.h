@@ -6,6 +6,7 @@
 #ifndef EIDOLON_DRIVERS_DISK_KIND_H
 #define EIDOLON_DRIVERS_DISK_KIND_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -30,8 +31,9 @@ struct disk_shape {
 struct disk_kind {
     const char *name;
 
-    /* Stop the previous disk, then reset and start the n-th (from 0). May block. NOT_FOUND: `n` is
-     * too large. EMPTY: the device is not a disk. Other failures are logged. */
+    /* Stop the previous disk, then reset and start the n-th (from 0), after all lower ones have
+     * been tried. May block. NOT_FOUND: `n` is too large.
+     * EMPTY: the device is not a disk. Other failures are logged. */
     enum status (*start)(unsigned n, struct disk_shape *shape);
 
     /* Stop the disk. It does no DMA after this returns. */
@@ -43,6 +45,13 @@ struct disk_kind {
     /* Reap one completion; *outcome is OK or IO_ERROR. Restarts the node if the disk requests a
      * reset (disk_wants_reset). EMPTY: none. CORRUPT: the device misbehaved, or is gone. */
     enum status (*take)(unsigned *slot, enum status *outcome);
+
+    /* Prepare the disk for the loss of power. May block. False: it did not confirm. Optional. */
+    bool (*shut_down)(void);
+
+    /* A command is lost after DISK_COMMAND_TIMEOUT_S. Not for a hypervisor's disk: the host has its
+     * own timeouts, and a reset would wait for it too. */
+    bool has_timeout;
 };
 
 extern const struct disk_kind virtio_blk_kind, nvme_kind, ahci_kind;

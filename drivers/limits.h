@@ -41,6 +41,7 @@ enum {
     /* Block device: requests under way. machine.h promises at least 64. */
     BLOCK_REQUESTS_MAX = 128,
     NVME_RETRIES_MAX = 5,              /* of a failed command, as Linux's nvme_core.max_retries */
+    DISK_COMMAND_TIMEOUT_S = 30,       /* as Linux's for NVMe and SCSI */
     BLOCK_SYNC_DEADLINE_MS = 10000,    /* of a read, a write or a flush that is waited for */
     /* Reads of a running node: log, checkpoint, image. A disk that is well answers within the
      * wait mostly, and nobody notices a node that is away for so long. Who wants what came has

@@ -1,4 +1,4 @@
-/* The NVMe driver, for a controller's first namespace: NVM Express Base Specification 1.4. One I/O
+/* The NVMe driver: NVM Express Base Specification 1.4. Each active namespace is a disk. One I/O
  * queue pair and the admin queue pair.
  *
  * A completion entry is new when its phase bit has flipped, so polling needs no register read.
@@ -25,6 +25,7 @@ enum {
     /* 3.1 */
     REGISTER_CAPABILITIES = 0x00,
     REGISTER_CAPABILITIES_HIGH = 0x04,
+    REGISTER_VERSION = 0x08,
     REGISTER_CONFIGURATION = 0x14,
     REGISTER_STATUS = 0x1c,
     REGISTER_ADMIN_SIZES = 0x24,
@@ -36,19 +37,26 @@ enum {
     CAPABILITIES_HIGH_STRIDE = 15,
     CAPABILITIES_HIGH_COMMANDS = 1 << 5,   /* those of the NVM command set */
     CAPABILITIES_HIGH_PAGE_MIN = 15 << 16, /* 0: 4096 bytes */
+    VERSION_1_1 = 0x10100,
     ENABLE = 1,
+    SHUTDOWN_NORMAL = 1 << 14,
     ENTRY_SIZES = 6 << 16 | 4 << 20, /* 64 and 16 bytes; pages of 4096 */
     STATUS_READY = 1,
     STATUS_FATAL = 2,
+    STATUS_SHUTDOWN = 3 << 2,
+    STATUS_SHUTDOWN_COMPLETE = 2 << 2,
     TIMEOUT_UNIT_MS = 500,
 
+    ADMIN_DELETE_SUBMISSION = 0x00,
     ADMIN_CREATE_SUBMISSION = 0x01,
+    ADMIN_DELETE_COMPLETION = 0x04,
     ADMIN_CREATE_COMPLETION = 0x05,
     ADMIN_IDENTIFY = 0x06,
     ADMIN_SET_FEATURE = 0x09,
     FEATURE_QUEUES = 0x07,
     IDENTIFY_NAMESPACE = 0,
     IDENTIFY_CONTROLLER = 1,
+    IDENTIFY_ACTIVE_NAMESPACES = 2,
     QUEUE_CONTIGUOUS = 1,
     QUEUE_INTERRUPTS = 2,
     COMMAND_FLUSH = 0x00,
@@ -75,6 +83,7 @@ enum {
     QUEUE_ENTRIES_MAX = BLOCK_REQUESTS_MAX + 1, /* a full queue has one free entry */
     FIRST_NAMESPACE = 1,
     ADMIN_DEADLINE_MS = 5000,
+    SHUTDOWN_DEADLINE_MS = 15000,
     LOOK_MS = 100, /* between looks at the status while a transfer is under way */
 };
 
@@ -120,6 +129,14 @@ static struct submitted {
     unsigned retries_left;
 } submitted[BLOCK_REQUESTS_MAX];
 
+/* The namespaces of the controllers that were tried so far; at least one entry for each. */
+static struct namespace_entry {
+    struct pci_function *function;
+    uint32_t id;
+} namespaces[DISKS_MAX];
+static unsigned namespace_count, controller_count;
+
+static uint32_t current_namespace;
 static struct pci_function *function;
 static volatile uint8_t *registers;
 static struct queue admin, transfers;
@@ -259,6 +276,21 @@ static enum status create_queues(void)
                                      .words = {size, 1 << 16 | QUEUE_CONTIGUOUS}});
 }
 
+/* List those of the current controller from entry `first` on. Version 1.0 has no such list. */
+static void list_namespaces(unsigned first)
+{
+    uint32_t ids[DISKS_MAX];
+    if (read32(REGISTER_VERSION) < VERSION_1_1 ||
+        identify(IDENTIFY_ACTIVE_NAMESPACES, 0) != STATUS_OK) {
+        return;
+    }
+    memcpy(ids, identity, sizeof ids);
+    for (unsigned i = 0; first + i < DISKS_MAX && ids[i] != 0 && ids[i] != UINT32_MAX; i++) {
+        namespaces[first + i] = (struct namespace_entry){function, ids[i]};
+        namespace_count = first + i + 1;
+    }
+}
+
 static enum status find_shape(struct disk_shape *shape)
 {
     if (identify(IDENTIFY_CONTROLLER, 0) != STATUS_OK) {
@@ -270,8 +302,8 @@ static enum status find_shape(struct disk_shape *shape)
         (size_t)PAGE << transfer_shift < transfer_bytes_max) {
         transfer_bytes_max = (size_t)PAGE << transfer_shift;
     }
-    if (identify(IDENTIFY_NAMESPACE, FIRST_NAMESPACE) != STATUS_OK) {
-        return refuse("it has no first namespace", STATUS_UNSUPPORTED);
+    if (identify(IDENTIFY_NAMESPACE, current_namespace) != STATUS_OK) {
+        return refuse("it does not identify its namespace", STATUS_UNSUPPORTED);
     }
     uint64_t sectors;
     uint16_t metadata_bytes;
@@ -280,6 +312,10 @@ static enum status find_shape(struct disk_shape *shape)
     memcpy(&sectors, identity, sizeof sectors);
     memcpy(&metadata_bytes, format, sizeof metadata_bytes);
     sector_shift = format[FORMAT_SECTOR_SHIFT];
+    if (sectors == 0) {
+        return refuse("it has no active namespace (`nvme create-ns` makes one)",
+                      STATUS_UNSUPPORTED);
+    }
     if (sector_shift < 9 || sector_shift > 12 || metadata_bytes != 0) {
         return refuse(
             "its sectors are neither 512 nor 4096 plain bytes (`nvme format` can change that)",
@@ -288,8 +324,8 @@ static enum status find_shape(struct disk_shape *shape)
     if ((identity[NAMESPACE_ATTRIBUTES] & READ_ONLY) != 0) {
         return refuse("it cannot be written", STATUS_UNSUPPORTED);
     }
-    if (sectors == 0 || sectors > UINT64_MAX >> sector_shift) {
-        return refuse("its first namespace has a size that no disk has", STATUS_INVALID);
+    if (sectors > UINT64_MAX >> sector_shift) {
+        return refuse("its namespace has a size that no disk has", STATUS_INVALID);
     }
     *shape = (struct disk_shape){.bytes = sectors << sector_shift,
                                  .transfers_max = transfers.entries - 1,
@@ -337,11 +373,21 @@ static void stop(void)
 
 static enum status start(unsigned n, struct disk_shape *shape)
 {
-    enum status status = pci_find_class(PCI_CLASS_NVME, n, &function);
-    if (status != STATUS_OK) {
-        return status;
+    if (n == 0) {
+        namespace_count = controller_count = 0;
     }
-    status = pci_map_window(function, REGISTERS_WINDOW);
+    CHECK(n <= namespace_count);
+    const bool is_new = n == namespace_count;
+    if (is_new) {
+        if (n == DISKS_MAX ||
+            pci_find_class(PCI_CLASS_NVME, controller_count, &function) != STATUS_OK) {
+            return STATUS_NOT_FOUND;
+        }
+        controller_count++;
+        namespaces[namespace_count++] = (struct namespace_entry){function, FIRST_NAMESPACE};
+    }
+    function = namespaces[n].function;
+    enum status status = pci_map_window(function, REGISTERS_WINDOW);
     if (status != STATUS_OK || function->window_bytes[REGISTERS_WINDOW] < REGISTER_DOORBELLS) {
         return refuse("its registers cannot be reached", STATUS_INVALID);
     }
@@ -351,12 +397,16 @@ static enum status start(unsigned n, struct disk_shape *shape)
     looked_at_ns = timer_now_ns();
     pci_enable(function);
     if (pci_set_only_message(function, interrupt, NULL) != STATUS_OK) {
-        return refuse("it has no message interrupts", STATUS_UNSUPPORTED);
+        return refuse("its MSI capability is invalid", STATUS_UNSUPPORTED);
     }
     status = enable();
     if (status != STATUS_OK) {
         return status;
     }
+    if (is_new) {
+        list_namespaces(n);
+    }
+    current_namespace = namespaces[n].id;
     status = find_shape(shape);
     if (status == STATUS_OK && create_queues() != STATUS_OK) {
         status = refuse("it refuses a queue", STATUS_IO_ERROR);
@@ -388,7 +438,7 @@ static void put(unsigned slot, const struct disk_transfer *transfer)
     static const uint8_t codes[] = {
         [DISK_READ] = COMMAND_READ, [DISK_WRITE] = COMMAND_WRITE, [DISK_FLUSH] = COMMAND_FLUSH};
     struct command command = {
-        .code = codes[transfer->command], .id = (uint16_t)slot, .namespace_id = FIRST_NAMESPACE};
+        .code = codes[transfer->command], .id = (uint16_t)slot, .namespace_id = current_namespace};
     if (transfer->bytes > 0) {
         uint64_t sector = transfer->offset >> sector_shift;
         list_pages(slot, &command, transfer);
@@ -457,4 +507,28 @@ static enum status take(unsigned *slot, enum status *outcome)
     return STATUS_OK;
 }
 
-const struct disk_kind nvme_kind = {"NVMe", start, stop, put, take};
+/* 7.6.2. The notification also follows if the queues cannot be deleted. */
+static bool shut_down(void)
+{
+    if (admin_do((struct command){.code = ADMIN_DELETE_SUBMISSION, .words = {1}}) == STATUS_OK) {
+        (void)admin_do((struct command){.code = ADMIN_DELETE_COMPLETION, .words = {1}});
+    }
+    write32(REGISTER_CONFIGURATION, ENTRY_SIZES | ENABLE | SHUTDOWN_NORMAL);
+    const uint64_t deadline_ns = timer_now_ns() + SHUTDOWN_DEADLINE_MS * 1000000ull;
+    while ((read32(REGISTER_STATUS) & STATUS_SHUTDOWN) != STATUS_SHUTDOWN_COMPLETE) {
+        if (timer_now_ns() > deadline_ns) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const struct disk_kind nvme_kind = {
+    .name = "NVMe",
+    .start = start,
+    .stop = stop,
+    .put = put,
+    .take = take,
+    .shut_down = shut_down,
+    .has_timeout = true,
+};

@@ -151,4 +151,5 @@ static enum status take(unsigned *slot, enum status *outcome)
     return STATUS_OK;
 }
 
-const struct disk_kind virtio_blk_kind = {"virtio", start, stop, put, take};
+const struct disk_kind virtio_blk_kind = {
+    .name = "virtio", .start = start, .stop = stop, .put = put, .take = take};

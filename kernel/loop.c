@@ -193,6 +193,7 @@ enum status loop_start(struct node *node, const struct boot_config *boot,
 static _Noreturn void end_machine(void)
 {
     log_flush();
+    disk_shut_down();
     log_format(LOG_WARNING, "power: this node has ended in order; if the machine does not switch itself off, it may be switched off now");
     power_off();
     for (;;) {

@@ -38,6 +38,7 @@ static struct controller {
     unsigned sector;   /* its bytes */
     uint16_t commands; /* what Identify tells of them */
     unsigned flushes;
+    uint8_t last_command;
     bool silent, fails; /* it does not answer; its next command fails */
 } controller;
 
@@ -66,7 +67,8 @@ static void do_command(void)
     const uint8_t *frame = asked->frame;
     uint64_t sector = frame[4] | (uint64_t)frame[5] << 8 | (uint64_t)frame[6] << 16;
     size_t bytes = asked->piece.last_byte + 1ull;
-    assert_true(frame[2] == ATA_FLUSH || header->pieces == 1);
+    controller.last_command = frame[2];
+    assert_true(frame[2] == ATA_FLUSH || frame[2] == ATA_STANDBY_IMMEDIATE || header->pieces == 1);
     uint8_t *memory = fake_board_memory(asked->piece.address);
     switch (frame[2]) {
     case ATA_IDENTIFY:
@@ -81,7 +83,7 @@ static void do_command(void)
         memcpy(memory, controller.disk + sector * controller.sector, bytes);
         break;
     default:
-        controller.flushes++;
+        controller.flushes += frame[2] == ATA_FLUSH;
     }
 }
 
@@ -173,6 +175,7 @@ static enum status begin_with(unsigned sector, uint16_t commands_told)
     /* Firmware has left it so that the link sleeps whenever it can. */
     *port_register(PORT_CONTROL) = 3u << 26;
     *port_register(PORT_DEVICE_SLEEP) = 1;
+    *port_register(PORT_BYTES + PORT_CONTROL) = PORT_CONTROL_START | PORT_CONTROL_RECEIVE;
     fake_board.write = written;
     done_count = 0;
     done_status = STATUS_OK;
@@ -303,9 +306,51 @@ static void test_ahci_node_goes_on_when_the_disk_has_a_pause(void **state)
     assert_int_equal(disk_write(0, buffer, 4096), STATUS_OK);
 }
 
+static void test_ahci_unused_port_is_stopped(void **state)
+{
+    (void)state;
+    assert_false(*port_register(PORT_BYTES + PORT_CONTROL) &
+                 (PORT_CONTROL_START | PORT_CONTROL_RECEIVE));
+}
+
+static void test_ahci_shutdown_follows_pending_writes_and_a_flush(void **state)
+{
+    (void)state;
+    static struct block_request request; /* the driver keeps it */
+    request = a_write(0, 4096);
+    assert_int_equal(disk_submit(&request), STATUS_OK);
+    disk_shut_down();
+    assert_int_equal(controller.flushes, 1);
+    assert_int_equal(controller.last_command, 0xe0);
+}
+
+static void test_ahci_lost_command_restarts_the_node_but_a_pause_does_not(void **state)
+{
+    (void)state;
+    static struct block_request request;
+    static volatile unsigned seconds;
+    request = a_write(0, 4096);
+    controller.silent = true;
+    assert_int_equal(disk_submit(&request), STATUS_OK);
+    fake_board.now_ns += 3600 * 1000000000ull;
+    if (setjmp(fake_board_restarted) == 0) {
+        for (seconds = 0; seconds < 100; seconds++) {
+            disk_poll();
+            fake_board.now_ns += 1000000000;
+        }
+    }
+    assert_int_equal(seconds, DISK_COMMAND_TIMEOUT_S);
+    assert_non_null(strstr(fake_board.log, "a disk command timed out"));
+    assert_int_equal(done_count, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_ahci_unused_port_is_stopped, begin),
+        cmocka_unit_test_setup(test_ahci_shutdown_follows_pending_writes_and_a_flush, begin),
+        cmocka_unit_test_setup(test_ahci_lost_command_restarts_the_node_but_a_pause_does_not,
+                               begin),
         cmocka_unit_test_setup(test_ahci_moves_whole_requests_with_small_and_large_sectors, begin),
         cmocka_unit_test_setup(test_ahci_gives_the_disk_one_command_at_a_time, begin),
         cmocka_unit_test_setup(test_ahci_durable_write_ends_with_a_flush, begin),

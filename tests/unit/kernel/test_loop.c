@@ -310,6 +310,10 @@ bool power_button_pressed(void)
     return false;
 }
 
+void disk_shut_down(void)
+{
+}
+
 void power_off(void)
 {
 }
