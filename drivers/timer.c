@@ -175,7 +175,11 @@ static void cmos_read_fields(uint8_t fields[CMOS_FIELDS])
     static const uint8_t indexes[CMOS_FIELDS] = {CMOS_SECOND, CMOS_MINUTE, CMOS_HOUR, CMOS_DAY, CMOS_MONTH, CMOS_YEAR};
     uint8_t last[CMOS_FIELDS] = {0};
     for (unsigned reads = 0; reads < CMOS_READS_MAX; reads++) {
-        if ((cmos_read(CMOS_STATUS_A) & CMOS_UPDATING) != 0) {
+        const uint8_t status = cmos_read(CMOS_STATUS_A);
+        if (status == UINT8_MAX) {
+            return; /* there is no such clock */
+        }
+        if ((status & CMOS_UPDATING) != 0) {
             continue;
         }
         bool same = true;
@@ -203,7 +207,7 @@ static uint64_t days_since_1970(unsigned year, unsigned month, unsigned day)
 uint64_t timer_wall_clock_ns(void)
 {
     static bool complained;
-    uint8_t fields[CMOS_FIELDS];
+    uint8_t fields[CMOS_FIELDS] = {0};
     cmos_read_fields(fields);
     uint8_t mode = cmos_read(CMOS_STATUS_B);
     bool afternoon = (fields[2] & 0x80) != 0;

@@ -34,6 +34,7 @@ enum condition_kind {
     CONDITION_WORLD_FULL,
     CONDITION_HOST_LOW,
     CONDITION_HOST_FULL,
+    CONDITION_MELTDOWN,
     CONDITION_CRASH_LOOP,
     CONDITION_WORLD_CLOCK,
     CONDITION_NODE_CLOCK,
@@ -98,6 +99,8 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_HOST_FULL] =
         {"host-full", EVENT_DISK, true,
          "free some space there; a node that cannot write pauses, and returns by itself"},
+    [CONDITION_MELTDOWN] = {"meltdown", EVENT_NODE, false,
+                            "run only programs that you trust, or replace that machine"},
     [CONDITION_CRASH_LOOP] = {"crash-loop", EVENT_SERVICE, false,
                               "see why: eidolon log DIR --service NAME"},
     [CONDITION_WORLD_CLOCK] =

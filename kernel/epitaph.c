@@ -9,6 +9,7 @@
 #include "drivers/timer.h"
 #include "include/check.h"
 #include "include/hash64.h"
+#include "kernel/cpu_faults.h"
 #include "kernel/layout.h"
 #include "kernel/limits.h"
 #include "kernel/log.h"
@@ -89,6 +90,7 @@ void epitaph_write_and_reset(const char *text)
     epitaph->checksum = epitaph_checksum(epitaph);
     epitaph->magic = EPITAPH_MAGIC;
     log_flush();
+    cpu_faults_log();
     log_format(LOG_ERROR, "%s; the node restarts", text);
     pause_if_repeated();
     processor_reset();

@@ -21,6 +21,7 @@
 #include "include/cpu_features.h"
 #include "include/release.h"
 #include "kernel/boot_info.h"
+#include "kernel/cpu_faults.h"
 #include "kernel/epitaph.h"
 #include "kernel/isolation.h"
 #include "kernel/libc.h"
@@ -33,6 +34,7 @@
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
 #include "replicate/node/node.h"
+#include "replicate/node/node_conditions.h"
 #include "replicate/node/node_features.h"
 
 /* From boot.S: long mode, interrupts off, on the kernel's stack. `start_info` is the physical address of what the loader tells. */
@@ -69,6 +71,7 @@ static void start_processor(uint64_t start_info)
     memory_init(&info);
     display_start(&info.display);
     epitaph_init();
+    cpu_faults_init();
     libc_init();
     apic_start();
     timer_start(power_start(info.acpi_root));
@@ -199,6 +202,12 @@ _Noreturn void kernel_main(uint64_t start_info)
     start_devices(given.config);
     struct node *node = create_node(&given);
     node_start(node);
+    if (cpu_faults_has_meltdown()) {
+        node_condition_raise(node, CONDITION_MELTDOWN,
+                             "the processor of node %u is vulnerable to Meltdown: any program in "
+                             "the world can read all memory, including the cluster's keys",
+                             given.config->node_number);
+    }
     require_device(PCI_CLASS_NETWORK, loop_start(node, given.config, given.network), "the network", "give the node a network card: virtio (QEMU: a virtio-net-pci device) or Intel 82574");
     loop_run(node, processor_is_emulated());
 }

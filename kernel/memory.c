@@ -127,6 +127,16 @@ static void map_image(const char *start, const char *end, uint64_t rights)
     map_range((uint64_t)start, image_physical(start), (uint64_t)(end - start), rights | ENTRY_GLOBAL);
 }
 
+static _Noreturn void refuse_memory_map(uint64_t ram_end)
+{
+    char sentence[EPITAPH_TEXT_BYTES_MAX];
+    snprintf(sentence, sizeof sentence,
+             "boot: the kernel needs the RAM from 0x%lx to 0x%lx, but the firmware offers none at "
+             "0x%lx; try the other of BIOS and UEFI",
+             image_physical(kernel_image_start), image_physical(kernel_image_end), ram_end);
+    epitaph_write_and_reset(sentence);
+}
+
 /* All RAM but the image, whose pages must not have a second, writable name; and the epitaph's page, whatever the firmware calls it. */
 static void map_direct(void)
 {
@@ -137,7 +147,9 @@ static void map_direct(void)
         uint64_t start = ram[i].start;
         uint64_t end = ram[i].end;
         if (image_start >= start && image_start < end) {
-            CHECK(image_end <= end);
+            if (image_end > end) {
+                refuse_memory_map(end);
+            }
             map_range(DIRECT_MAP_BASE + start, start, image_start - start, rights);
             start = image_end;
         }

@@ -208,6 +208,12 @@ void trap_kernel(const struct trap_frame *frame)
         trap_interrupt((unsigned)frame->vector);
         return;
     }
+    if (frame->vector == TRAP_VECTOR_NMI) {
+        epitaph_write_and_reset("an NMI reported a failure of this machine; see its firmware's event log");
+    }
+    if (frame->vector == TRAP_VECTOR_MACHINE_CHECK) {
+        epitaph_write_and_reset("a machine check reported a failure of this machine; test its memory and cooling");
+    }
     char text[EPITAPH_TEXT_BYTES_MAX];
     snprintf(text, sizeof text,
              "exception %lu in the kernel, error 0x%lx, rip 0x%lx, address 0x%lx, rsp 0x%lx, rax 0x%lx, rdi 0x%lx, rsi 0x%lx",
@@ -217,6 +223,7 @@ void trap_kernel(const struct trap_frame *frame)
 
 void processor_reset(void)
 {
+    __asm__ volatile("wbinvd" : : : "memory"); /* a reset discards the caches, and the epitaph in them */
     /* ICH9 datasheet, 13.7.5: the reset is made when the second bit is set, and is of the kind that was written before. */
     port_out8(CONTROLLER_RESET_PORT, CONTROLLER_RESET_HARD);
     port_out8(CONTROLLER_RESET_PORT, CONTROLLER_RESET_HARD | CONTROLLER_RESET_NOW);

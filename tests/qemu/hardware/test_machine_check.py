@@ -18,11 +18,12 @@ class MachineCheck(TestCase):
             connection.connect(monitor)
             connection.sendall(command.encode())
             wait_until(lambda: "last words of the previous boot" in cluster.log(1), "the node tells why it has restarted")
-        self.assertRegex(cluster.log(1), rf"last words of the previous boot: .*({words}|failure of this machine)")
+        self.assertRegex(cluster.log(1), "last words of the previous boot: .*failure of this machine")
+        self.assertRegex(cluster.log(1), words)
 
     def test_machine_check_is_told_by_the_next_boot(self):
-        self.fail_machine(UNCORRECTED, "exception 18")
+        self.fail_machine(UNCORRECTED, "uncorrected error in bank 1, status 0xbd00000000000134")
 
     def test_machine_check_as_an_interrupt_is_told_by_the_next_boot(self):
         """Boards report failures of memory and buses by an NMI, and so does the button that many have for it."""
-        self.fail_machine("nmi\n", "exception 2 ")
+        self.fail_machine("nmi\n", "an NMI|while the world ran")

@@ -1,0 +1,16 @@
+/* Faults of the processor itself: machine checks, and the Meltdown vulnerability. */
+#ifndef EIDOLON_KERNEL_CPU_FAULTS_H
+#define EIDOLON_KERNEL_CPU_FAULTS_H
+
+#include <stdbool.h>
+
+/* Log and clear what the machine-check banks have kept over the reset, and enable them. */
+void cpu_faults_init(void);
+
+/* Log the errors in the machine-check banks. Callable from a trap. */
+void cpu_faults_log(void);
+
+/* Can ring 3 read the kernel's memory? False under a hypervisor that hides the answer. */
+bool cpu_faults_has_meltdown(void);
+
+#endif
