@@ -69,6 +69,9 @@ enum {
     NET_FRAME_BYTES_MIN = 14,
     CARDS_MAX = 16,
     CARD_LINK_MS = 4000,               /* of each of several: two ends need up to 3 s to agree on a gigabit */
+    CARD_CHECK_MS = 100,               /* a lost link takes longer to come back */
+    CARD_SEARCH_MS = 10000,            /* for each NIC's link, while none has one */
+    CARD_PEERS_MS = 120000,            /* for a peer on a NIC with a link; spanning tree blocks a port for up to 50 s */
     NET_RESET_MS = 1000,               /* between resets: a card that is broken for good must not keep the node busy */
     /* Frames handled in one poll, so that a flood leaves time for everything else. */
     NET_POLL_FRAMES_MAX = 64,

@@ -31,6 +31,8 @@ static uint64_t arp_ticked_at_ns;
 static uint64_t refusal_logged_at_ns;
 static uint64_t refusals;
 static bool receive_left;
+static bool awaits_peers;         /* there are some, and none was heard since the boot */
+static const struct net_events *node_events;
 
 /* -- what lwIP asks of its surroundings -- */
 
@@ -184,6 +186,7 @@ static bool frame_is_for_lwip(const uint8_t *frame, size_t bytes)
             !ethernet_same_ipv4(frame + IPV4_DESTINATION, boot->node_addresses[boot->node_number - 1])) {
             return false;
         }
+        awaits_peers = awaits_peers && !address_is_peer(frame + IPV4_SOURCE);
         if (frame[IPV4_PROTOCOL] == IPV4_PROTOCOL_ICMP || address_is_peer(frame + IPV4_SOURCE) ||
             (frame[IPV4_PROTOCOL] == IPV4_PROTOCOL_UDP && time_server_is(frame + IPV4_SOURCE))) {
             return true;
@@ -247,6 +250,8 @@ enum status net_start(const struct boot_config *boot_config, const struct boot_n
                       const struct net_events *events)
 {
     boot = boot_config;
+    node_events = events;
+    awaits_peers = boot->node_count > 1;
     enum status status = card_start(boot->node_macs[boot->node_number - 1]);
     if (status != STATUS_OK) {
         return status;
@@ -291,6 +296,9 @@ bool net_poll(void)
     world_port_tick(now_ns);
     links_poll(now_ns);
     time_server_tick(now_ns);
+    if (card_check_link(now_ns, awaits_peers) && node_events->majority(node_events->context)) {
+        world_port_announce();
+    }
     card_flush();
     return receive_left;
 }

@@ -76,6 +76,8 @@ $(build)/asan/tests/unit/test_disk_cache: $(call objects_of,asan, \
 $(build)/asan/tests/unit/test_page_view: $(call objects_of,asan, \
 	cluster-sim/command/disks/page_view.c)
 
+$(build)/asan/tests/unit/test_card_link: $(build)/asan/tests/unit/support/fake_board.c.o
+
 # Two boards stand in for the same functions: each test names its own.
 $(addprefix $(build)/asan/tests/unit/test_virtio_,blk net): $(build)/asan/tests/unit/support/fake_virtio.c.o
 $(addprefix $(build)/asan/tests/unit/test_,ahci disk e1000e nvme): $(build)/asan/tests/unit/support/fake_board.c.o

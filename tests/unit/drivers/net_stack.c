@@ -44,6 +44,10 @@ void world_port_answer(const uint8_t *frame)
     (void)frame;
 }
 
+void world_port_announce(void)
+{
+}
+
 void world_port_tick(uint64_t now_ns)
 {
     (void)now_ns;

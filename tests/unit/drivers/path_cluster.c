@@ -60,6 +60,12 @@ enum status card_start(const uint8_t *mac)
     return STATUS_OK;
 }
 
+bool card_check_link(uint64_t now_ns, bool awaits_peers)
+{
+    (void)now_ns, (void)awaits_peers;
+    return false;
+}
+
 unsigned card_mtu(void)
 {
     return paths->mtu;
