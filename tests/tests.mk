@@ -31,6 +31,12 @@ endef
 $(foreach world,$(programs_elf) $(refusals_elf) $(far_window_elf) $(linux_moved) $(linux_planted), \
 	$(eval $(call kernel_with,$(world))))
 
+bochs_objects := $(filter-out %/ahci.c.o %/virtio_net.c.o,$(kernel_objects)) \
+	$(call objects_of,guest,tests/qemu/hardware/bochs/devices.c)
+$(eval $(call kernel_rule,$(build)/tests/bochs_kernel.elf,$(bochs_objects)))
+$(build)/tests/bochs_kernel.elf: | $(programs_elf) # for its directory
+test-qemu: $(build)/tests/bochs_kernel.elf
+
 # For the tests of object links.
 flags_objects/examples/ledger.c.o := -Iobjects/libeidolon
 $(build)/tests/ledger: $(call objects_of,musl,objects/examples/ledger.c) $(musl_libraries)

@@ -8,7 +8,7 @@ from lab import QEMU, START_S, TestCase, altered_hardware, wait_until
 
 DEBIAN_QEMU = "qemu-system-x86_64"  # ours has no bridges and no IOMMUs
 NVME = "-device nvme,serial=d,drive=disk"
-SATA = "-device ich9-ahci,id=sata -device ide-hd,bus=sata.0,drive=disk"
+SATA = "-device ide-hd,bus=ide.0,drive=disk"
 E1000E = "-device e1000e,netdev=network,romfile="
 
 
@@ -38,7 +38,7 @@ class Platform(TestCase):
             wait_until(lambda text=text: text in self.machine.log(1), text, START_S)
 
     def assert_runs(self):
-        self.machine.wait_ok(START_S)
+        self.machine.start()
         self.assertEqual(self.machine.execute("print(6 * 7)"), "42\n")
 
     def assert_shuts_down(self):
