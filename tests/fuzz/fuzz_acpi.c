@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
         fake_acpi_memory[at] = fuzz_byte(&input);
     }
     if (mend) {
-        fake_acpi_mend();
+        fake_acpi_fix_checksums();
     }
     if (acpi_read(fake_acpi_root(), &power)) {
         CHECK(power.end[0] <= SLEEP_TYPE_MAX);

@@ -8,7 +8,7 @@ from lab import QEMU, START_S, TestCase, altered_hardware, wait_until
 
 DEBIAN_QEMU = "qemu-system-x86_64"  # ours has no bridges and no IOMMUs
 NVME = "-device nvme,serial=d,drive=disk"
-SATA = "-device ide-hd,bus=ide.0,drive=disk"
+SATA = "-device ich9-ahci,id=sata -device ide-hd,bus=sata.0,drive=disk"
 E1000E = "-device e1000e,netdev=network,romfile="
 
 
@@ -30,6 +30,7 @@ class Platform(TestCase):
 
     def ask(self, command, **arguments):
         with socket.socket(socket.AF_UNIX) as connection:
+            connection.settimeout(START_S)
             wait_until(lambda: connection.connect_ex(self.monitor) == 0, "QEMU's monitor listens")
             return Monitor(connection).ask(command, **arguments)
 
@@ -67,7 +68,7 @@ class Platform(TestCase):
         self.assert_shuts_down()
 
     def test_platform_x2apic_and_a_late_link_on_a_second_nic_without_msi(self):
-        self.power_on(SATA, """-device virtio-net-pci,id=empty,romfile=
+        self.power_on(NVME, """-device virtio-net-pci,id=empty,romfile=
                                -device virtio-net-pci,id=wired,netdev=network,romfile=,vectors=0""",
                       board="-S", cpu=",+x2apic,tcg-cpuid=off", firmware="wrmsr 0x1b 0xfee00d00")
         for name in "empty", "wired":
@@ -80,7 +81,6 @@ class Platform(TestCase):
             if state == "up":
                 self.assert_runs()
         self.assertNotIn("Meltdown", self.machine.log(1))
-        self.assert_shuts_down()
 
     def test_platform_disk_behind_amd_vi_is_read_and_an_unknown_nic_is_named(self):
         self.power_on(NVME, "-device pcnet,netdev=network,romfile=", DEBIAN_QEMU,
@@ -96,7 +96,7 @@ class Platform(TestCase):
             self.ask("block_set_io_throttle", device="disk", bps=bytes_per_s, bps_rd=0, bps_wr=0,
                      iops=0, iops_rd=0, iops_wr=0)
 
-        self.power_on(NVME, E1000E)
+        self.power_on(NVME, E1000E)  # QEMU hangs in the reset of a throttled SATA disk
         self.assert_runs()
         self.machine.execute("root.kept = 42")
         throttle(1)
@@ -105,3 +105,8 @@ class Platform(TestCase):
         throttle(0)
         self.assert_runs()
         self.assertEqual(self.machine.execute("print(root.kept)"), "42\n")
+
+    def test_platform_sata_disk_is_shut_down(self):
+        self.power_on(SATA, E1000E)
+        self.wait_log("the world runs on node 1")
+        self.assert_shuts_down()

@@ -90,7 +90,7 @@ static void test_acpi_lists_iommus_up_to_a_block_with_a_wrong_length(void **stat
     assert_int_equal(iommus[1].registers, 0xfed92000);
     for (uint8_t length = 0; length < 32; length++) {
         fake_acpi_memory[fake_acpi_bytes() - 16 + BLOCK_LENGTH] = length;
-        fake_acpi_mend();
+        fake_acpi_fix_checksums();
         assert_int_equal(acpi_list_iommus(fake_acpi_root(), iommus, 3), length == 16 ? 2 : 1);
     }
 }

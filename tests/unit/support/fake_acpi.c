@@ -46,7 +46,7 @@ static void seal_table(size_t at)
     seal(at, bytes, at + 9);
 }
 
-void fake_acpi_mend(void)
+void fake_acpi_fix_checksums(void)
 {
     seal_table(LIST_32);
     seal_table(LIST_64);
@@ -90,7 +90,7 @@ void fake_acpi_reset(void)
         put(DMAR + 48 + 16 * block, 16 << 16 | block % 2, 4);
         put(DMAR + 56 + 16 * block, 0xfed90000 + 0x1000 * block, 8);
     }
-    fake_acpi_mend();
+    fake_acpi_fix_checksums();
 }
 
 const uint8_t *fake_acpi_root(void)
@@ -114,5 +114,5 @@ void fake_acpi_make_old(void)
 void fake_acpi_set_fixed_length(uint32_t bytes)
 {
     put(FIXED + 4, bytes, 4);
-    fake_acpi_mend();
+    fake_acpi_fix_checksums();
 }

@@ -28,6 +28,6 @@ void fake_acpi_make_old(void);
 /* Let FACP say that it is so long; its checksum fits where that much is there. */
 void fake_acpi_set_fixed_length(uint32_t bytes);
 /* Let the checksums of root and tables fit what stands there now. */
-void fake_acpi_mend(void);
+void fake_acpi_fix_checksums(void);
 
 #endif
