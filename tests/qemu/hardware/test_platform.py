@@ -106,7 +106,12 @@ class Platform(TestCase):
         self.assert_runs()
         self.assertEqual(self.machine.execute("print(root.kept)"), "42\n")
 
-    def test_platform_sata_disk_is_shut_down(self):
-        self.power_on(SATA, E1000E)
-        self.wait_log("the world runs on node 1")
+    def test_platform_intel_link_returns_and_a_sata_disk_is_shut_down(self):
+        # SeaBIOS can spin for 32 s with a SATA disk.
+        self.power_on(SATA, E1000E, board="-bios /usr/share/qemu/qboot.rom")
+        self.assert_runs()
+        self.ask("set_link", name="network", up=False)
+        self.wait_log(") is down")
+        self.ask("set_link", name="network", up=True)
+        self.assert_runs()
         self.assert_shuts_down()
