@@ -30,6 +30,8 @@ enum {
     /* lane 0, with CAPABILITY_LINK_REPORTS: a struct link_report (replicate/node/node_links.h). */
     NODE_MESSAGE_LINK_REPORT = 84,
     NODE_MESSAGE_LINK_ECHO = 85,
+    /* lane 0, with CAPABILITY_OUTAGES: a time, 8 bytes (replicate/node/node_outage.h). */
+    NODE_MESSAGE_AVAILABLE = 90,
 };
 
 #endif

@@ -48,6 +48,7 @@ enum {
     CAPABILITY_FINALIZE = 1u << 20,    /* can be finalized (replicate/node/node_finalize.h) */
     CAPABILITY_FINALIZED = 1u << 21,   /* its disk is finalized */
     CAPABILITY_AES = 1u << 22,         /* its processor has AES-NI */
+    CAPABILITY_OUTAGES = 1u << 28,     /* understands NODE_MESSAGE_AVAILABLE */
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \

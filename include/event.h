@@ -18,6 +18,7 @@
  *   history    a restore point was dropped or lost
  *   service    a service of the world is in a crash loop, or no longer
  *   network    a lost gateway, an address conflict, a flapping link
+ *   outage     a process was killed after an outage that exceeded its limit
  *
  * The host's events (cluster-sim/command/state/event_file.h) have the same form and more kinds. */
 #ifndef EIDOLON_EVENT_H
@@ -38,5 +39,6 @@
 #define EVENT_PYTHON "python"
 #define EVENT_HISTORY "history"
 #define EVENT_SERVICE "service"
+#define EVENT_OUTAGE "outage"
 
 #endif

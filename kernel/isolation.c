@@ -36,7 +36,8 @@ void isolation_enter(const struct user_registers *registers, bool has_programs)
     to->flushes = space != 0 && !roots.overlaps ? to->flushes_if_possible : FLUSHES_NOT;
     /* Ring 3 may stand between its read of ABI_FLUSH_PAGE and the call, with a TLB that has lost
      * that page since. */
-    to->is_fast = space != 0 && registers->isolated != 0 && registers->rax != ABI_CALL_LEAVE;
+    to->is_fast = space != 0 && registers->isolated != 0 && registers->rax != ABI_CALL_LEAVE &&
+                  !to->traps_leave;
     if (to->has_two_tlbs) {
         invalidate_page(to->closed ? TLB_OF_PROGRAMS : TLB_OF_OWN_CODE);
     }

@@ -60,6 +60,7 @@ struct isolation_switch {
     uint64_t offset_max;      /* of a struct abi_program in the near window */
     uint64_t closing_address; /* for `invlpg`, if `flushes` */
     uint8_t flushes_if_possible;
+    bool traps_leave; /* the loop must see each return to a program */
 };
 
 extern struct isolation_switch isolation_switch;

@@ -8,6 +8,7 @@
 #include "drivers/timer.h"
 #include "include/abi_paging.h"
 #include "kernel/epitaph.h"
+#include "kernel/isolation.h"
 #include "kernel/limits.h"
 #include "kernel/log.h"
 #include "kernel/management.h"
@@ -83,10 +84,25 @@ static bool is_interrupt(const struct user_exit *exit)
     return exit->vector >= TRAP_VECTOR_FIRST && exit->vector != TRAP_VECTOR_SYSCALL;
 }
 
+/* No program runs before the world has handled an outage. False: the world has to wait. */
+static bool preempt_after_outage(struct node *node, struct user_registers *registers)
+{
+    isolation_switch.traps_leave = has_programs(node) && node_world_has_outage(node);
+    if (!isolation_switch.traps_leave) {
+        return true;
+    }
+    programs_preempt(node, registers);
+    return node_world_runnable(node);
+}
+
 /* Ring 3 until an interrupt (the timer is armed), or until the world cannot go on. */
 static void take_turn(struct node *node, struct user_registers *registers)
 {
     for (unsigned traps = 0; traps < WORLD_TRAPS_PER_TURN_MAX; traps++) {
+        if ((traps == 0 || isolation_switch.traps_leave) &&
+            !preempt_after_outage(node, registers)) {
+            return;
+        }
         struct user_exit exit = user_run(registers, node_world_abi(node));
         if (is_interrupt(&exit)) {
             return;

@@ -432,6 +432,13 @@ void programs_count_time(struct node *node, struct user_registers *registers, ui
     }
 }
 
+void programs_preempt(struct node *node, struct user_registers *registers)
+{
+    if (registers->tick_handler != 0) {
+        tick(node, registers, &(struct abi_watch){0});
+    }
+}
+
 void programs_count_wait(struct user_registers *registers, uint64_t waited_ns)
 {
     registers->tick_used_ns += registers->tick_handler != 0 ? waited_ns : 0;

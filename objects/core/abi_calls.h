@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "include/abi.h"
+#include "include/abi_outages.h"
 
 #define ABI_NEVER UINT64_MAX
 
@@ -21,6 +22,21 @@ static inline const volatile struct abi_receive_info *abi_receive_info(void)
 static inline volatile struct abi_ring_state *abi_ring_state(void)
 {
     return (volatile struct abi_ring_state *)ABI_RING_STATE_ADDRESS;
+}
+
+static inline const volatile struct abi_outages *abi_outages(void)
+{
+    return (const volatile struct abi_outages *)ABI_OUTAGES_ADDRESS;
+}
+
+static inline volatile uint32_t *abi_outages_handled(void)
+{
+    return (volatile uint32_t *)ABI_OUTAGES_HANDLED_ADDRESS;
+}
+
+static inline int abi_outage_is_pending(void)
+{
+    return abi_outages()->count != *abi_outages_handled();
 }
 
 /* Returns what include/abi.h says of the call; negative: an error. The compiler refuses code that

@@ -689,7 +689,7 @@ static __attribute__((noinline)) void wait_in_kernel(uint64_t deadline_ns, uint6
     do {
         abi_require(ABI_CALL_WAIT, deadline_ns, resumed, commit_epoch);
     } while (!abi_frame_waits() && abi_info()->resumed == resumed && !(crowded && abi_transmit_room() >= ABI_FRAME_SLOTS_LOW)
-             && abi_info()->off_ns == off_ns
+             && abi_info()->off_ns == off_ns && !abi_outage_is_pending()
              && (!arrivals.is_awaited || abi_call(ABI_CALL_PAGING, ABI_PAGING_ARRIVALS, 0, 0) == arrivals.count)
              && (commit_epoch == 0 || abi_call(ABI_CALL_COMMIT, commit_epoch, 0, 0) == 0)
              && (deadline_ns == ABI_NEVER || abi_clock() < deadline_ns));

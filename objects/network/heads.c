@@ -96,3 +96,19 @@ struct tcp_pcb *heads_time_wait(const struct heads *heads, struct tcp_hdr *segme
 {
     return find(heads, true, segment);
 }
+
+const struct tcp_pcb *heads_sender(const struct heads *heads)
+{
+    struct tcp_hdr segment;
+    if (!heads_segment(heads, &segment))
+        return NULL;
+    const ip_addr_t local = address_at(heads, heads->source);
+    const ip_addr_t remote = address_at(heads, heads->target);
+    const struct tcp_pcb *pcb = NULL;
+    do {
+        pcb =
+            tcp_index_find(pcb, &local, lwip_ntohs(segment.src), &remote, lwip_ntohs(segment.dest));
+    } while (pcb != NULL &&
+             (netns_of_index(pcb->netif_idx) != NETNS_FIRST || pcb->state == TIME_WAIT));
+    return pcb;
+}

@@ -44,5 +44,7 @@ bool heads_tell_of_data(const struct heads *heads);
 /* Look up the segment's connection, or return NULL. Only the second finds those in TIME-WAIT. */
 struct tcp_pcb *heads_connection(const struct heads *heads, struct tcp_hdr *segment);
 struct tcp_pcb *heads_time_wait(const struct heads *heads, struct tcp_hdr *segment);
+/* The connection of a segment that leaves the world, or NULL. */
+const struct tcp_pcb *heads_sender(const struct heads *heads);
 
 #endif

@@ -6,6 +6,7 @@
 #include "objects/core/limits.h"
 #include "objects/network/heads.h"
 #include "objects/network/network.h"
+#include "objects/network/pcb_extra.h"
 #include "objects/network/tcp_index.h"
 
 #define NS_PER_MS 1000000ull
@@ -18,22 +19,16 @@
  * often enough to make it send the next one. The end of that stretch is kept with the connection. */
 #define RECOVERING (1ull << 32)
 
-static u8_t recovery_id;
 static uint64_t recovery_ends_ns; /* until then connections may recover */
-
-void recovery_init(void)
-{
-    recovery_id = tcp_ext_arg_alloc_id();
-}
 
 static uint64_t recovery_of(const struct tcp_pcb *pcb)
 {
-    return (uint64_t)(uintptr_t)tcp_ext_arg_get(pcb, recovery_id);
+    return pcb_extra(pcb, PCB_RECOVERY);
 }
 
 static void set_recovery(struct tcp_pcb *pcb, uint64_t recovery)
 {
-    tcp_ext_arg_set(pcb, recovery_id, (void *)(uintptr_t)recovery);
+    pcb_set_extra(pcb, PCB_RECOVERY, recovery);
 }
 
 /* The same empty ACK, several times. */

@@ -8,9 +8,6 @@ struct abi_frame_slot;
 struct heads;
 struct tcp_pcb;
 
-/* Call once, at first boot. */
-void recovery_init(void);
-
 /* Segments in flight may be lost with the old leader, and a peer's timeout takes a second or more.
  * So this sends duplicate ACKs to trigger fast retransmit, and resends our unacknowledged data.
  * Peers that have dropped the connection answer with a reset. */

@@ -23,6 +23,7 @@
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/nice.h"
+#include "objects/linux/process/outage.h"
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/throttle.h"
@@ -106,6 +107,7 @@ static uint64_t poll(uint64_t now_ns)
         python_begin_history();
         history_take();
     }
+    uint64_t outage_due_ns = outage_poll(now_ns);
     sockets_tidy();
     budget_poll();
     uint64_t dropping_due_ns = dropping_poll(now_ns);
@@ -132,6 +134,7 @@ static uint64_t poll(uint64_t now_ns)
     uint64_t due_ns = earlier(earlier(signals_due_ns, network_due_ns), boot_due_ns);
     due_ns = earlier(due_ns, earlier(throttle_due_ns(now_ns), screens_due_ns));
     due_ns = earlier(due_ns, earlier(dropping_due_ns, earlier(compaction_due_ns, sweep_due_ns)));
+    due_ns = earlier(due_ns, outage_due_ns);
     return earlier(due_ns, earlier(port_due_ns, python_due_ns));
 }
 

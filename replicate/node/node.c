@@ -92,6 +92,7 @@ static void peer_up(void *context, unsigned peer, unsigned lane, const struct pe
         group_peer_up(node->group, peer, hello);
         node_choose_cipher(node);
         node_clock_peer_up(node, peer);
+        node_outage_report(node, peer);
         node_features_peer_up(node, peer);
         node_links_peer_up(node, peer);
         node->last_capabilities[peer] = release_hello_of(hello->flags).capabilities;
@@ -161,6 +162,9 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane, con
     if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_CLOCK) {
         return node_clock_message(node, peer, message);
     }
+    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_AVAILABLE) {
+        return node_outage_message(node, message);
+    }
     if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_MOMENTS) {
         return keeper_message(node, peer, message);
     }
@@ -220,6 +224,16 @@ static int64_t crash_point(void *context, uint64_t epoch, uint64_t spared)
 static int64_t crash_event(void *context, const char *text, bool is_loss)
 {
     return keeper_crash_event(context, text, is_loss);
+}
+
+static int64_t outage_event(void *context, const char *text)
+{
+    return node_outage_event(context, text);
+}
+
+static bool has_majority(void *context)
+{
+    return node_majority(context);
 }
 
 /* A checkpoint from a peer is durable and the group begins anew behind it: the image follows. */
@@ -405,6 +419,7 @@ static enum status create_parts(struct node *node)
         .keys = &node->keys,
         .ops = {.context = node, .submit = submit, .room = room, .describe = describe, .move = move, .before_change = before_change, .all_serve = all_serve,
                 .moments = moments, .report = report, .crash_point = crash_point, .crash_event = crash_event,
+                .outage_event = outage_event, .has_majority = has_majority,
                 .epoch_pages = epoch_pages, .may_change = may_change, .round_trip_ns = round_trip_ns},
         .source = repair_source(node),
     };
@@ -439,6 +454,7 @@ enum status node_create(struct node **out, const struct machine *machine, const 
     node->boot = boot;
     node->started_ns = machine->now_ns(machine->context);
     node->release = release_hello_own();
+    node->release.capabilities |= CAPABILITY_OUTAGES;
     node->release.capabilities |= machine->lacks_for_programs == NULL ? (uint32_t)CAPABILITY_PROGRAMS : 0;
     if (boot->cpu_level == BOOT_CPU_V3 && world_processor_lacks(machine, ABI_VERSION_AVX) == NULL) {
         node->release.capabilities |= CAPABILITY_AVX;
@@ -533,6 +549,7 @@ static void resume_world(struct node *node)
 {
     world_host(node->world);
     node_clock_steer(node);
+    node_outage_resumed(node);
     struct world_facts facts;
     world_facts(node->world, &facts);
     node_log(node, LOG_INFO, "this node hosts the world from epoch %llu on", (unsigned long long)facts.epoch);
@@ -594,6 +611,7 @@ void node_tick(struct node *node)
     }
     if (takes_part(node)) {
         node_clock_tick(node);
+        node_outage_tick(node);
         node_agreement_tick(node);
         node_events_tick(node);
     }
@@ -635,6 +653,7 @@ uint64_t node_deadline_ns(const struct node *node)
     deadline = earlier(deadline, node_agreement_deadline_ns(node));
     deadline = earlier(deadline, node_probe_deadline_ns(node));
     deadline = earlier(deadline, node_clock_deadline_ns(node));
+    deadline = earlier(deadline, node_outage_deadline_ns(node));
     deadline = earlier(deadline, keeper_deadline_ns(node));
     deadline = earlier(deadline, repair_deadline_ns(node));
     return earlier(deadline, store_deadline_ns(node->store));

@@ -54,6 +54,8 @@ void node_arp_received(struct node *node, const struct machine_arp *packet);
 /* -- the world, while this node is its host -- */
 /* May ring 3 be entered now? */
 bool node_world_runnable(const struct node *node);
+/* Has the world yet to handle an outage (include/abi_outages.h)? Then no program may run. */
+bool node_world_has_outage(const struct node *node);
 /* As replicate/world/dry_run.h, if this node has time for one. Nothing of the node but node_world_*
  * may be called between the two. */
 bool node_dry_run_begin(struct node *node);

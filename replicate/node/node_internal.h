@@ -20,6 +20,7 @@
 #include "replicate/node/node_finalize.h"
 #include "replicate/node/node_health.h"
 #include "replicate/node/node_links.h"
+#include "replicate/node/node_outage.h"
 #include "replicate/node/node_paging.h"
 #include "replicate/node/node_placement.h"
 #include "replicate/node/node_wall_clock.h"
@@ -194,6 +195,7 @@ struct node {
     struct node_placement placement;
     struct node_features features;
     struct node_clock clock;
+    struct node_outage outage;
     struct node_events events;
     struct node_conditions conditions;
     struct node_health health;

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "include/abi_outages.h"
 #include "include/abi_rings.h"
 #include "include/check.h"
 #include "replicate/limits.h"
@@ -29,6 +30,7 @@ struct gate {
     uint32_t console_taken, console_released;
     uint32_t notices_taken, notices_released;
     uint32_t mark_count;
+    uint32_t stamp;
     struct gate_mark marks[EPOCHS_IN_FLIGHT_MAX];
     uint64_t frames_released;
     struct abi_frame_slot *copies;
@@ -179,12 +181,25 @@ enum status gate_close_epoch(struct gate *gate, const struct image *image, uint6
     return STATUS_OK;
 }
 
+void gate_set_stamp(struct gate *gate, uint32_t stamp)
+{
+    gate->stamp = stamp;
+}
+
+static bool is_dropped(const struct gate *gate, const struct abi_frame_slot *slot)
+{
+    uint32_t stamp;
+    memcpy(&stamp, slot->frame + ABI_FRAME_STAMP, sizeof stamp);
+    return (stamp != 0 && stamp != gate->stamp) ||
+           (slot->bytes == ABI_FRAME_ERASED_BYTES && slot->frame[ABI_FRAME_EXPENDABLE] == 1);
+}
+
 static void release_until(struct gate *gate, const struct gate_mark *mark)
 {
     const struct machine *machine = gate->machine;
     while (gate->transmit_released != mark->transmit_end) {
         const struct abi_frame_slot *copy = &gate->copies[gate->transmit_released % ABI_FRAME_SLOTS];
-        if (copy->bytes != ABI_FRAME_ERASED_BYTES || copy->frame[ABI_FRAME_EXPENDABLE] != 1) {
+        if (!is_dropped(gate, copy)) {
             machine->world_frame_send(machine->context, copy->frame, copy->bytes);
             gate->frames_released++;
         }

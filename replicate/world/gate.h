@@ -35,6 +35,9 @@ MUST_CHECK enum status gate_pending(const struct gate *gate, const struct image 
  * INVALID: counts or a slot's length break the ring's rule; nothing was taken; the world must be stopped. */
 MUST_CHECK enum status gate_close_epoch(struct gate *gate, const struct image *image, uint64_t epoch);
 
+/* From now on, drop the frames whose ABI_FRAME_STAMP is neither 0 nor `stamp`. */
+void gate_set_stamp(struct gate *gate, uint32_t stamp);
+
 /* Epoch `epoch` is committed: send what it and its elders said, in order. */
 void gate_release_epoch(struct gate *gate, uint64_t epoch);
 

@@ -250,6 +250,7 @@ enum status world_reset(struct world *world, uint64_t epoch)
     };
     take_record(world, &nothing, epoch, image_digest(world->image) + world_record_hash(&nothing));
     world->reset_epoch = epoch;
+    world_outage_leave(world);
     if (!world->hosting && world->clock.epoch < epoch) {
         world->clock = (struct world_clock){0};
     }
@@ -391,6 +392,7 @@ static void announce_resume(struct world *world, uint32_t kind)
     }
     gate_resume(world->gate, info.transmit_released, info.console_released);
     gate_resume_health(world->gate, world->image);
+    world_outage_resume(world, info.history != history);
     machine->world_address_hold(machine->context, true);
 }
 
@@ -501,6 +503,7 @@ void world_step_down(struct world *world)
     world->queue_count = 0;
     world->dirty_since_ns = 0;
     world->delta_bytes = 0;
+    world_outage_leave(world);
     world->epoch = world->committed;
     bool segments_changed = memcmp(world->record.segments, world->committed_record.segments, sizeof world->record.segments) != 0;
     world->record = world->committed_record;
@@ -649,6 +652,7 @@ bool world_real_time(struct world *world, uint64_t real_ns)
     uint64_t set_ns = world_clock_steer(&world->clock, real_ns, now_ns);
     if (set_ns != 0) {
         announce_step(world, set_ns);
+        world_outage_update(world, false);
     }
     return true;
 }
@@ -659,6 +663,7 @@ bool world_step_wall_clock(struct world *world, uint64_t wall_ns)
         return false;
     }
     const uint64_t now_ns = world->machine->now_ns(world->machine->context);
+    world_outage_step(world, world_clock_wall_at(&world->clock, now_ns), wall_ns);
     world_clock_set(&world->clock, now_ns, world_clock_at(&world->clock, now_ns), wall_ns,
                     world->clock.epoch);
     announce_step(world, 1); /* it is no time off */

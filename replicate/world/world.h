@@ -54,6 +54,10 @@ struct world_ops {
     /* The calls of include/abi_crashes.h; `text` is printable ASCII, borrowed. NULL: not served. */
     int64_t (*crash_point)(void *context, uint64_t epoch, uint64_t spared);
     int64_t (*crash_event)(void *context, const char *text, bool is_loss);
+    /* ABI_CALL_OUTAGE_EVENT, likewise. NULL: include/abi_outages.h is not served. */
+    int64_t (*outage_event)(void *context, const char *text);
+    /* Does this node hear a majority? Needed only with `outage_event`. */
+    bool (*has_majority)(void *context);
 };
 
 struct world_config {

@@ -28,7 +28,8 @@ bool world_wait_over(const struct world *world)
 bool world_runnable(const struct world *world)
 {
     if (!world->hosting || world->record.life != WORLD_LIFE_RUNNING || world->paused || world->blocked ||
-        world->awaits != WORLD_AWAITS_NOTHING || image_capture_excludes_world(world->image)) {
+        world->awaits != WORLD_AWAITS_NOTHING || image_capture_excludes_world(world->image) ||
+        world_outage_holds(&world->outage)) {
         return false;
     }
     return world->record.waiting == 0 || world_wait_over(world);
@@ -138,13 +139,8 @@ static uint64_t call_crash_point(const struct world *world, const uint64_t argum
     return (uint64_t)world->ops.crash_point(world->ops.context, arguments[0], arguments[1]);
 }
 
-static bool call_crash_event(struct world *world, const uint64_t arguments[4], uint64_t *result)
+static bool read_event(struct world *world, const uint64_t arguments[4], char *text)
 {
-    char text[ABI_CRASH_EVENT_BYTES_MAX + 1] = {0};
-    if (world->ops.crash_event == NULL) {
-        *result = failure(ABI_ENOSYS);
-        return true;
-    }
     if (!world_read(world, arguments[0], text, (size_t)arguments[1])) {
         return false;
     }
@@ -153,7 +149,40 @@ static bool call_crash_event(struct world *world, const uint64_t arguments[4], u
             text[at] = '?';
         }
     }
+    return true;
+}
+
+static bool call_crash_event(struct world *world, const uint64_t arguments[4], uint64_t *result)
+{
+    char text[ABI_CRASH_EVENT_BYTES_MAX + 1] = {0};
+    if (world->ops.crash_event == NULL) {
+        *result = failure(ABI_ENOSYS);
+        return true;
+    }
+    if (!read_event(world, arguments, text)) {
+        return false;
+    }
     *result = (uint64_t)world->ops.crash_event(world->ops.context, text, arguments[2] != 0);
+    return true;
+}
+
+static bool call_outage(struct world *world, uint64_t number, const uint64_t arguments[4],
+                        uint64_t *result)
+{
+    char text[ABI_OUTAGE_EVENT_BYTES_MAX + 1] = {0};
+    if (world->ops.outage_event == NULL) {
+        *result = failure(ABI_ENOSYS);
+    } else if (number == ABI_CALL_OUTAGE_LIMIT) {
+        if (!world_has_room(world)) { /* the limit must be in the same epoch as the call */
+            world_wait_for_room(world);
+            return false;
+        }
+        *result = (uint64_t)world_outage_set_limit(world, arguments[0]);
+    } else if (read_event(world, arguments, text)) {
+        *result = (uint64_t)world->ops.outage_event(world->ops.context, text);
+    } else {
+        return false;
+    }
     return true;
 }
 
@@ -280,6 +309,9 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
         return true;
     case ABI_CALL_CRASH_EVENT:
         return call_crash_event(world, arguments, result);
+    case ABI_CALL_OUTAGE_LIMIT:
+    case ABI_CALL_OUTAGE_EVENT:
+        return call_outage(world, number, arguments, result);
     case ABI_CALL_FETCH:
         *result = world_paging_call_fetch(world, arguments);
         return true;

@@ -235,6 +235,7 @@ static void freeze_epoch(struct world *world)
     uint64_t epoch = world->epoch + 1;
     flight->frozen_ns = now_ns(world);
     flight->capture_ns = flight->seal_ns = 0;
+    world_outage_store(world);
     world_write_progress(world);
     const uint32_t transmit_first = gate_transmit_taken(world->gate);
     if (gate_close_epoch(world->gate, world->image, epoch) != STATUS_OK) {
@@ -364,6 +365,12 @@ static bool work_pending(const struct world *world)
     return can_capture(world) || (newest->state == FLIGHT_SUBMITTING && !world->part_sealed);
 }
 
+static bool is_up_to_date(const struct world *world)
+{
+    return world->flight_count == 0 && freeze_due_ns(world) > now_ns(world) &&
+           world->ops.has_majority(world->ops.context);
+}
+
 void world_tick(struct world *world)
 {
     if (!world->hosting) {
@@ -379,6 +386,7 @@ void world_tick(struct world *world)
         bulk_look(&world->bulk, world_rings_position(world), now_ns(world));
     }
     epoch_size_review(world, now_ns(world));
+    world_outage_update(world, world_outage_is_limited(world) && is_up_to_date(world));
     if (!world->freezes_held && pipeline_has_room(world) && freeze_due_ns(world) <= now_ns(world) && log_has_room(world)) {
         freeze_epoch(world);
     }
@@ -424,7 +432,7 @@ uint64_t world_deadline_ns(const struct world *world)
         deadline = look < deadline ? look : deadline;
     }
     if (!runnable && world->record.life == WORLD_LIFE_RUNNING && world->record.waiting != 0 && !world->paused &&
-        !image_capture_excludes_world(world->image) &&
+        !image_capture_excludes_world(world->image) && !world_outage_holds(&world->outage) &&
         world->awaits == WORLD_AWAITS_NOTHING && world->record.wait_deadline_ns != UINT64_MAX) {
         uint64_t clock = world_clock_ns(world);
         uint64_t left = world->record.wait_deadline_ns > clock ? world->record.wait_deadline_ns - clock : 0;
@@ -462,6 +470,7 @@ void world_epoch_committed(struct world *world, uint64_t epoch)
     world->committed_record = oldest->record;
     world->flight_first = (world->flight_first + 1) % EPOCHS_IN_FLIGHT_MAX;
     world->flight_count--;
+    world_outage_update(world, true);
     gate_release_epoch(world->gate, epoch);
     image_commit(world->image);
     uint64_t took_ns = now_ns(world) - oldest->frozen_ns;

@@ -9,6 +9,7 @@
 #include "replicate/world/gate.h"
 #include "replicate/world/world.h"
 #include "replicate/world/world_clock.h"
+#include "replicate/world/world_outage.h"
 #include "replicate/world/world_paging.h"
 #include "replicate/world/world_rules.h"
 
@@ -62,6 +63,7 @@ struct world {
     uint64_t reset_epoch;            /* the world began anew then; 0: not in this boot */
     bool clock_guessed;              /* when it was resumed last, nobody knew what its clocks showed */
     struct world_clock clock;        /* of the running world or, on a standby, of what its host runs */
+    struct world_outage outage;
 
     bool is_dry_run;                 /* then `hosting` is set, too */
     struct world *before_dry_run;    /* a copy of all this */

@@ -2,6 +2,7 @@
 
 #include "include/abi_crashes.h"
 #include "include/abi_defects.h"
+#include "include/abi_outages.h"
 #include "replicate/limits.h"
 
 enum { STACK_BYTES = 256 * 1024, GUARD_BYTES = 64 * 1024, HEAP_BYTES_MIN = 1024 * 1024 };
@@ -177,6 +178,8 @@ int64_t world_rules_check_call(const struct world_record *record, uint64_t numbe
                                                           : ABI_REPORT_BYTES_MAX);
     case ABI_CALL_CRASH_EVENT:
         return check_buffer(record, arguments, 0, ABI_CRASH_EVENT_BYTES_MAX);
+    case ABI_CALL_OUTAGE_EVENT:
+        return check_buffer(record, arguments, 0, ABI_OUTAGE_EVENT_BYTES_MAX);
     case ABI_CALL_DISCARD:
     case ABI_CALL_FETCH:
     case ABI_CALL_PAGING:

@@ -20,6 +20,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/stack.h"
 #include "objects/linux/process/fpu.h"
+#include "objects/linux/process/outage.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/stops.h"
 
@@ -185,6 +186,10 @@ static int64_t replace(struct process *process, struct loading *loading,
                        struct registers *registers)
 {
     struct inode *const used[] = {loading->inode, loading->loader};
+    const int64_t outage_limit_ms =
+        outage_find_limit(&loading->start.argv, loading->start.arguments, loading->path);
+    if (outage_limit_ms < 0)
+        return outage_limit_ms;
     struct space *space = space_new();
     if (space == NULL)
         return -ENOMEM;
@@ -199,6 +204,8 @@ static int64_t replace(struct process *process, struct loading *loading,
         error = begin(process, loading, space, registers);
     else
         space_release(space);
+    if (error == 0)
+        outage_set_limit(process, (uint32_t)outage_limit_ms);
     for (unsigned i = 0; i < 2 && used[i] != NULL; i++) {
         used[i]->open_count--;
         inode_release(used[i]);

@@ -54,6 +54,9 @@
 #define THREADS_MAX_MIN 20 /* lowest kernel.threads-max, as on Linux */
 #define PID_AFTER_WRAP 300 /* Linux's RESERVED_PIDS */
 
+#define OUTAGE_EVENTS_MAX 16u             /* killed processes that get an event of their own */
+#define OUTAGE_COMMIT_POLL_NS 20000000ull /* while those events wait for a commit */
+
 static_assert(PROCESSES_MAX <= THREADS_PROGRAM_MAX, "each process has a thread");
 
 #endif

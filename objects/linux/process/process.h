@@ -62,7 +62,9 @@ struct process {
     struct context *context;   /* namespaces/context.h; may replace `fdtable`, `root` and others */
     struct pid_namespace *pid_namespace; /* namespaces/pid_namespace.h; NULL: the first */
     bool awaits_members; /* a PID namespace's init: its exit is reported after all others */
-    uint64_t reserved[3];
+    uint64_t reserved[2];
+    uint32_t outage_limit_ms; /* outage.h; 0: none */
+    uint32_t reserved_too;
     uint16_t coredump_filter; /* stored XOR CORE_FILTER_DEFAULT */
     uint8_t stop_signal;
     bool dumps_core;

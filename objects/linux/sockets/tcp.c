@@ -7,6 +7,7 @@
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/events/fasync.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/process/outage.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/defaults.h"
@@ -251,6 +252,12 @@ static int64_t tcp_send(struct socket *socket, const void *data, size_t bytes,
     struct stream *stream = ip_of(socket)->stream;
     size_t taken;
     int flags = ancillary != NULL ? ancillary->flags : 0;
+    const struct process *process = process_current();
+    if (process != NULL && process->outage_limit_ms != 0) {
+        if (outage_forbids_sending())
+            return -EINTR;
+        stream_limit_outage(stream, process->outage_limit_ms);
+    }
     enum network_status status =
         (flags & MSG_OOB) != 0 && bytes > 0 ? stream_write_urgent(stream, data, &taken)
         : (flags & MSG_MORE) != 0           ? stream_write_part(stream, data, bytes, &taken)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "objects/core/limits.h"
+#include "objects/linux/process/outage.h"
 #include "objects/linux/sockets/udp.h"
 #include "objects/network/network.h"
 
@@ -241,6 +242,8 @@ static int64_t send_with_ancillary(struct socket *socket, const void *data, size
 int64_t udp_socket_send(struct socket *socket, const void *data, size_t bytes,
                         struct ancillary *ancillary)
 {
+    if (outage_forbids_sending())
+        return -EINTR;
     static const struct ancillary plain;
     const struct ancillary *reported = ancillary != NULL ? ancillary : &plain;
     if ((socket->shut & SEND_SHUTDOWN) != 0)

@@ -3,6 +3,7 @@
 
 #include "objects/network/chain.h"
 #include "objects/network/endpoint_lwip.h"
+#include "objects/network/expiry.h"
 #include "objects/network/gso.h"
 #include "objects/network/network.h"
 #include "objects/network/ports.h"
@@ -208,6 +209,12 @@ enum network_status stream_write(struct stream *stream, const void *data, size_t
     stream_watch_progress(stream);
     *taken = done;
     return NETWORK_OK;
+}
+
+void stream_limit_outage(struct stream *stream, uint32_t limit_ms)
+{
+    if (stream->state == STREAM_OPEN && stream->connection != NULL)
+        expiry_limit_connection(stream->connection, limit_ms);
 }
 
 enum network_status stream_write_part(struct stream *stream, const void *data, size_t bytes,

@@ -10,6 +10,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/exec.h"
+#include "objects/linux/process/outage.h"
 #include "objects/linux/process/task.h"
 #include "objects/session/words.h"
 #include "objects/world/run/limits.h"
@@ -127,8 +128,10 @@ static bool read_request(const char *text, const char *end, const struct inode *
     set_user(launch_request, &variables);
     set_own(launch_request, &variables, OWN_PATH, "PATH", USUAL_PATH);
     set_own(launch_request, &variables, OWN_LANG, "LANG", USUAL_LANG);
-    for (unsigned i = 0; i < of_system; i++, variable += strlen(variable) + 1)
-        set(launch_request->environment, &variables, variable);
+    for (unsigned i = 0; i < of_system; i++, variable += strlen(variable) + 1) {
+        if (!outage_is_variable(variable)) /* only services get it, as only they are restarted */
+            set(launch_request->environment, &variables, variable);
+    }
     if (launch_request->user.id != 0) /* what a system says of a home is not meant for everybody */
         set_user(launch_request, &variables);
     for (const char *at = text; (at = next_text(at, end)) != NULL; at += strlen(at) + 1) {
@@ -195,6 +198,9 @@ static const char *sentence_of(int64_t error)
                "PIE)";
     case -E2BIG:
         return "its arguments are too long";
+    case -EINVAL:
+    case -ENOSYS:
+        return "it is damaged, or its EIDOLON_MAX_OUTAGE is refused: see dmesg";
     case -ESRCH:
         return "this world's system has no such user";
     case -EAGAIN:

@@ -3,6 +3,7 @@
 import os
 import subprocess
 import tempfile
+import time
 
 import lab
 from compose_project import Project, addresses, page
@@ -71,6 +72,18 @@ class Systemd(lab.TestCase):
                                              "/sys/fs/cgroup/pids.max"), "20\n")
         wait_until(lambda: "nginx serves" in self.debian.command("log", "--service", "nginx"),
                    "its output in the journal")
+
+    def test_it_restarts_a_service_after_an_outage(self):
+        first = self.nginx()
+        self.sh("systemd-run -u plc -p Type=exec -p Restart=on-failure -E EIDOLON_MAX_OUTAGE=5s "
+                "sleep infinity")
+        self.addCleanup(self.sh, "systemctl stop plc")
+        self.debian.kill_all()
+        time.sleep(7)
+        self.debian.start(DEADLINE_S)
+        wait_until(lambda: self.sh("systemctl show -P NRestarts plc") != "0", "a restart")
+        self.assertIn("(sleep) was killed after an outage", self.debian.command("events"))
+        self.assertEqual(self.nginx(), first)
 
     def test_it_runs_through_a_kill_an_upgrade_and_a_reboot(self):
         first = self.nginx()

@@ -194,6 +194,19 @@ void programs_count_time(struct node *node, struct user_registers *registers, ui
     (void)node, (void)registers, (void)took_ns;
 }
 
+struct isolation_switch isolation_switch;
+
+bool node_world_has_outage(const struct node *node)
+{
+    (void)node;
+    return false;
+}
+
+void programs_preempt(struct node *node, struct user_registers *registers)
+{
+    (void)node, (void)registers;
+}
+
 struct user_exit user_run(struct user_registers *registers, uint32_t abi)
 {
     (void)registers;
