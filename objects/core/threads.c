@@ -35,7 +35,7 @@ static struct queue parked[THREADS_STATIC / 4];
 static unsigned threads_used; /* no thread stands behind so many */
 static uint64_t parked_due_ns; /* no parked thread's deadline is before it */
 static uint32_t any_events;   /* how often threads_any_event came. Wraps */
-static unsigned others_go_first; /* 0 or 1 */
+static unsigned others_go_first; /* before real-time threads up to this priority */
 static uint64_t first_due_ns; /* the nearest deadline of parked real-time threads; 0: not known */
 static uintptr_t scheduler_stack_pointer;
 static uint64_t next_deadline_ns = ABI_NEVER; /* of parked threads and of the poll hook, as of the last scheduling round */
@@ -240,7 +240,8 @@ static void take_parked(struct thread *thread)
 
 static struct thread *queue_take(void)
 {
-    const bool is_urgent = urgent.first != NULL && (others.first == NULL || others_go_first == 0);
+    const bool is_urgent =
+        urgent.first != NULL && (others.first == NULL || urgent.first->priority > others_go_first);
     struct queue *queue = is_urgent ? &urgent : &others;
     struct thread *thread = queue->first;
     if (thread != NULL)
@@ -595,9 +596,14 @@ uint64_t threads_realtime_due_ns(void)
     return nearest;
 }
 
-void threads_let_others_lead(bool lead)
+void threads_let_others_lead(uint8_t priority)
 {
-    others_go_first = lead;
+    others_go_first = priority;
+}
+
+uint8_t threads_others_lead(void)
+{
+    return (uint8_t)others_go_first;
 }
 
 struct thread *threads_first_waiting(void)

@@ -168,8 +168,9 @@ bool threads_have_realtime(void);
 uint8_t threads_top_priority(void);
 /* The nearest deadline of a parked real-time thread, or ABI_NEVER. */
 uint64_t threads_realtime_due_ns(void);
-/* While `lead` is set, ordinary threads run before real-time ones. */
-void threads_let_others_lead(bool lead);
+/* Ordinary threads run before real-time ones up to this priority; 0: before none. */
+void threads_let_others_lead(uint8_t priority);
+uint8_t threads_others_lead(void);
 
 /* The run queue of ordinary threads, linked by `next`. */
 struct thread *threads_first_waiting(void);

@@ -7,21 +7,27 @@
 #include "objects/linux/process/limits.h"
 #include "objects/linux/time/due.h"
 
+/* Time that real-time threads owe to ordinary ones. */
+struct rt_debt {
+    uint64_t ns;
+    bool is_charged; /* for this round */
+    bool is_due;     /* ordinary threads go first */
+};
+
 static struct {
-    bool is_short;       /* the kernel's tick comes sooner than after TURN_NS */
-    bool others_lead;    /* real-time threads are throttled */
-    uint64_t owed_ns;    /* by them to ordinary threads */
-    uint64_t settled_ns; /* until when that is computed */
-    uint64_t due_ns;     /* if the tick is short: when the running task is to make way */
-    uint64_t runtime_us; /* per period, of the real-time thread of this round; 0: none ran */
-} turns;
+    bool is_short;   /* the kernel's tick comes sooner than after TURN_NS */
+    bool has_debts;  /* or is about to */
+    uint64_t due_ns; /* if the tick is short: when the running task is to make way */
+    uint64_t settled_ns;
+    struct rt_debt of_all, of_control;
+} slices;
 
 static uint64_t computed_ns; /* by others that were not through, since an epoch was asked for */
 static bool first_ran_last;
 
 static void set_tick(uint64_t ns)
 {
-    turns.is_short = ns < TURN_NS;
+    slices.is_short = ns < TURN_NS;
     abi_require(ABI_CALL_TICK, (uint64_t)&entry_tick, ns, (uint64_t)entry_tick_words);
 }
 
@@ -32,36 +38,43 @@ static uint64_t less(uint64_t one, uint64_t other)
 
 void turns_init(void)
 {
-    turns.runtime_us = 0; /* earlier releases kept a time there */
-    threads_let_others_lead(turns.others_lead);
+    threads_let_others_lead(0); /* until the next round */
     set_tick(TURN_NS);
 }
 
-static uint64_t owed_ns_max(void)
+static uint64_t debt_ns_max(void)
 {
     return (RT_PERIOD_US - sysctl_get(SYSCTL_SCHED_RT_RUNTIME_US)) * 1000;
 }
 
-/* For how long ordinary threads still go first, once they do. */
-static uint64_t lead_left_ns(void)
+/* For how long ordinary threads still go first. */
+static uint64_t lead_ns(const struct rt_debt *debt, uint64_t max_ns)
 {
-    return turns.owed_ns - less(turns.owed_ns, owed_ns_max() - RT_THROTTLED_NS);
+    return debt->is_due ? debt->ns - less(debt->ns, max_ns - RT_THROTTLED_NS) : 0;
+}
+
+static void settle(struct rt_debt *debt, uint64_t took_ns, uint64_t runtime_us, uint64_t max_ns)
+{
+    if (!debt->is_charged)
+        debt->ns -= less(took_ns, debt->ns);
+    else if (debt->ns < max_ns)
+        debt->ns += less(took_ns, RT_CHARGE_NS_MAX) * (RT_PERIOD_US - runtime_us) / runtime_us;
+    debt->is_charged = false;
+    debt->is_due = debt->ns >= max_ns || lead_ns(debt, max_ns) > 0;
 }
 
 /* Whole rounds count. Otherwise the scheduler's own work for threads that switch often would pass
  * for the share of ordinary threads. */
 static void settle_round(uint64_t now_ns)
 {
-    const uint64_t took_ns = now_ns - turns.settled_ns, max_ns = owed_ns_max();
-    if (turns.runtime_us == 0)
-        turns.owed_ns -= less(took_ns, turns.owed_ns);
-    else if (turns.owed_ns < max_ns)
-        turns.owed_ns +=
-            less(took_ns, RT_CHARGE_NS_MAX) * (RT_PERIOD_US - turns.runtime_us) / turns.runtime_us;
-    turns.settled_ns = now_ns;
-    turns.runtime_us = 0;
-    turns.others_lead = turns.others_lead ? lead_left_ns() > 0 : turns.owed_ns >= max_ns;
-    threads_let_others_lead(turns.others_lead);
+    const uint64_t took_ns = now_ns - slices.settled_ns;
+    settle(&slices.of_all, took_ns, sysctl_get(SYSCTL_SCHED_RT_RUNTIME_US), debt_ns_max());
+    settle(&slices.of_control, took_ns, CONTROL_RUNTIME_US, RT_THROTTLED_NS);
+    slices.settled_ns = now_ns;
+    slices.has_debts = slices.of_all.ns != 0 || slices.of_control.ns != 0;
+    threads_let_others_lead(slices.of_all.is_due       ? RT_PRIORITY_MAX
+                            : slices.of_control.is_due ? CONTROL_PRIORITY
+                                                       : 0);
 }
 
 void turns_poll(uint64_t now_ns)
@@ -73,7 +86,7 @@ void turns_poll(uint64_t now_ns)
         set_tick(TURN_NS);
         entry_watch.tick_is_due = 0;
     }
-    if (turns.owed_ns != 0 || turns.runtime_us != 0)
+    if (slices.has_debts)
         settle_round(now_ns);
 }
 
@@ -94,10 +107,10 @@ static uint64_t realtime_due_ns(void)
 
 static void charge_round(const struct thread *thread, uint64_t now_ns)
 {
-    if (turns.owed_ns == 0)
-        turns.settled_ns = now_ns;
-    turns.runtime_us = less(sysctl_get(SYSCTL_SCHED_RT_RUNTIME_US),
-                            thread->is_control ? CONTROL_RUNTIME_US : RT_PERIOD_US);
+    if (!slices.has_debts)
+        slices.settled_ns = now_ns;
+    slices.has_debts = slices.of_all.is_charged = true;
+    slices.of_control.is_charged = thread->is_control && thread->rt_priority == 0;
 }
 
 void turns_begin(const struct thread *thread, uint64_t now_ns, uint64_t slice_ns)
@@ -106,8 +119,10 @@ void turns_begin(const struct thread *thread, uint64_t now_ns, uint64_t slice_ns
     uint64_t due_ns = realtime_due_ns();
     if (is_realtime)
         charge_round(thread, now_ns);
-    else if (turns.others_lead)
-        due_ns = now_ns + lead_left_ns();
+    else if (slices.of_all.is_due)
+        due_ns = now_ns + lead_ns(&slices.of_all, debt_ns_max());
+    else if (slices.of_control.is_due)
+        due_ns = less(due_ns, now_ns + lead_ns(&slices.of_control, RT_THROTTLED_NS));
     else if (first_ran_last)
         close_epoch_in_pause(now_ns, due_ns);
     if (first_ran_last != is_realtime)
@@ -120,8 +135,8 @@ void turns_begin(const struct thread *thread, uint64_t now_ns, uint64_t slice_ns
     if (ns > TURN_FIRST_NS)
         ns /= 2; /* the kernel does not count its own time: the rest is looked at again */
     if (ns < TURN_NS)
-        turns.due_ns = due_ns;
-    if (ns < TURN_NS || turns.is_short)
+        slices.due_ns = due_ns;
+    if (ns < TURN_NS || slices.is_short)
         set_tick(ns < TURN_NS ? ns : TURN_NS);
 }
 
@@ -142,8 +157,8 @@ void turns_omit_ticks(void)
 
 bool turns_is_over(void)
 {
-    const uint8_t own = thread_current()->priority;
-    if (threads_top_priority() > own && (own != 0 || !turns.others_lead))
+    const uint8_t own = thread_current()->priority, top = threads_top_priority();
+    if (top > own && (own != 0 || top > threads_others_lead()))
         return true;
-    return turns.is_short && own == 0 && abi_clock() >= turns.due_ns;
+    return slices.is_short && own == 0 && abi_clock() >= slices.due_ns;
 }

@@ -5,6 +5,8 @@
  * - While real-time threads run, they come to owe ordinary threads the share that
  *   sched_rt_runtime_us leaves. All other time pays that off. When a whole period's share is owed,
  *   ordinary threads go first for RT_THROTTLED_NS.
+ * - Control tasks also have a tighter budget: an eighth, due as soon as RT_THROTTLED_NS is owed.
+ *   It does not delay threads above their priority.
  * - While others compute, epochs are closed right after the real-time threads have run.
  * - If no thread has priority, is throttled or waits for a page, a slice is TURN_NS and needs no
  *   kernel call. */

@@ -12,6 +12,8 @@ from lab import ROOT, TestCase, wait_until
 
 REALTIME = Path(ROOT, "build", "tests", "linux-alone", "realtime")
 RT_TESTS = "cyclictest", "pi_stress", "pip_stress"
+# pip_stress causes its inversion only if a fork fits into its sleep of 0.5 ms.
+LONGER_SLEEP = b"unsigned sleep(unsigned); int usleep(unsigned us) { return sleep(2); }"
 
 
 def sh(cluster, line):
@@ -32,18 +34,22 @@ class Scheduling(TestCase):
         directory.mkdir()
         for path in {*programs, *libraries}:
             shutil.copy(path, directory)
+        subprocess.run(["gcc", "-shared", "-fPIC", "-xc", "-", "-o", directory / "sleep.so"],
+                       input=LONGER_SLEEP, check=True)
         cluster.command("put", directory, "--to", "/tmp/")
 
         def run(line):
-            return sh(cluster, f"cd /tmp/rt; ./ld-linux-x86-64.so.2 --library-path . ./{line} 2>&1")
+            return sh(cluster, f"cd /tmp/rt; ./ld-linux-x86-64.so.2 --library-path . {line} 2>&1")
 
         for options in "", "--policy=rr --posix_timers":
-            self.assertRegex(run(f"cyclictest -q -m -p 80 -i 10000 -l 100 {options}"),
+            self.assertRegex(run(f"./cyclictest -q -m -p 80 -i 10000 -l 100 {options}"),
                              r"P:80 I:10000 C: +100 ")
         for options in "", "--rr":
-            self.assertRegex(run(f"pi_stress -q -u -g 1 -i 500 {options}"),
+            self.assertRegex(run(f"./pi_stress -q -u -g 1 -i 500 {options}"),
                              r"Total inversion performed: 50\d")
-        self.assertIn("Successfully used priority inheritance", run("pip_stress"))
+        run("./pip_stress")
+        self.assertIn("Successfully used priority inheritance",
+                      run("--preload ./sleep.so ./pip_stress"))
 
     def test_root_kills_a_loop_at_priority_99_after_a_failover(self):
         cluster = self.cluster(system="small")
