@@ -11,6 +11,7 @@
 #include "objects/linux/memory/argv.h"
 #include "objects/linux/process/process.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/process/task.h"
 #include "objects/network/expiry.h"
 #include "objects/network/network.h"
 
@@ -106,13 +107,15 @@ static void add_event(const struct process *process, uint64_t outage_ms)
     char length[48], text[ABI_OUTAGE_EVENT_BYTES_MAX] = "";
     (void)snprintf(length, sizeof length, "an outage of %lu.%03lu s", outage_ms / 1000,
                    outage_ms % 1000);
+    const struct task *leader = task_of(process->id);
+    const char *name = leader != NULL ? leader->name : process->name;
     const char *cause = length;
     if (outage_ms == ABI_OUTAGE_RESTORED)
         cause = "a rewind, restore or recovery";
     else if (outage_ms == ABI_OUTAGE_UNKNOWN)
         cause = "an outage of unknown length, as the nodes' clocks went backwards";
     (void)snprintf(text, sizeof text, "process %d (%.15s) was killed after %s; its limit is %u %s",
-                   process->id, process->name, cause, is_seconds ? limit_ms / 1000 : limit_ms,
+                   process->id, name, cause, is_seconds ? limit_ms / 1000 : limit_ms,
                    is_seconds ? "s" : "ms");
     kmsg_print(KERN_WARNING, "%s", text);
     if (events->count < OUTAGE_EVENTS_MAX)

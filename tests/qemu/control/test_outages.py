@@ -89,6 +89,7 @@ class Outages(Scenario):
         return pid
 
     def start_unit(self):
+        self.shell("mkdir -p /etc/systemd/system")
         self.shell(f"""printf '%s\\n' [Service] Environment=EIDOLON_MAX_OUTAGE={LIMIT} \
             'ExecStart=/usr/bin/outage_writer stay unit {self.plant.address}' Restart=on-failure \
             >/etc/systemd/system/unit.service; systemctl daemon-reload; systemctl start unit""")
@@ -212,16 +213,17 @@ class ThreeNodes(Outages):
         self.start("plain")
 
     def test_idle_time_failover_move_and_a_paused_leader_restart_nothing(self):
-        def epoch():
-            return self.cluster.node(self.cluster.wait_host())["worlds"][0]["committed"]
+        def epoch():  # `eidolon status` would wake the world
+            status = self.cluster.command("node", "manage", 1, "status")
+            return re.search(r"committed (\d+)", status)[1]
 
         def is_idle():
             before = epoch()
             time.sleep(OUTAGE_S)
             return epoch() == before
         connection = self.plant.connections["unit"]
-        wait_until(is_idle, "no epoch for longer than the limit")
         leader = self.cluster.wait_host()
+        wait_until(is_idle, "no epoch for longer than the limit")
         self.cluster.kill(leader)
         self.plant.converse("unit")
         self.cluster.start_node(leader)
