@@ -35,8 +35,8 @@ void card_limit_mtu(unsigned bytes);
  * and may be altered. Returns true if more are waiting. */
 bool card_poll(void (*received)(uint8_t *frame, size_t bytes));
 
-/* Returns a transmit buffer for card_mtu() bytes plus the Ethernet header, or NULL if the queue is
- * full or the link is down. Fill it, then call card_commit.
+/* Returns a transmit buffer for card_mtu() bytes plus the Ethernet header and a VLAN tag, or NULL
+ * if the queue is full or the link is down. Fill it, then call card_commit.
  * Until then, each call returns the same buffer. */
 uint8_t *card_place(void);
 

@@ -17,6 +17,10 @@ enum {
     ETHERNET_TYPE_IPV4 = 0x0800,
     ETHERNET_TYPE_ARP = 0x0806,
     ETHERNET_TYPE_IPV6 = 0x86dd,
+    ETHERNET_TYPE_VLAN = 0x8100,       /* IEEE 802.1Q: a tag precedes the real type */
+    ETHERNET_TAG_CONTROL = 14,         /* priority and VLAN id */
+    ETHERNET_TAG_ID = 0x0fff,
+    ETHERNET_TAG_BYTES = 4,            /* not counted in the MTU */
 
     ARP_FIXED = 14,                    /* hardware and protocol, their address sizes: the same in every packet */
     ARP_FIXED_BYTES = 6,

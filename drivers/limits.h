@@ -64,8 +64,9 @@ enum {
     NET_MTU_DEFAULT = 1500,
     WORLD_PLAIN_PORT = 7000,           /* objects/session/port.h */
     WORLD_DESKTOP_PORT = 7080,         /* objects/web/port_web.h */
+    WORLD_SSH_PORT = 22,
     NET_MTU_MIN = 576,                 /* every IPv4 host takes these (RFC 791); below them a segment is hardly more than its headers */
-    NET_FRAME_BYTES_MAX = NET_MTU_MAX + 14,
+    NET_FRAME_BYTES_MAX = NET_MTU_MAX + 18, /* with a VLAN tag */
     NET_FRAME_BYTES_MIN = 14,
     CARDS_MAX = 16,
     CARD_LINK_MS = 4000,               /* of each of several: two ends need up to 3 s to agree on a gigabit */

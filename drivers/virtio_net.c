@@ -292,7 +292,7 @@ static void virtio_net_commit(size_t bytes)
 {
     CHECK(transmit_place != NO_ENTRY);
     CHECK(bytes >= NET_FRAME_BYTES_MIN);
-    CHECK(bytes <= ETHERNET_HEADER_BYTES + mtu);
+    CHECK(bytes <= ETHERNET_HEADER_BYTES + ETHERNET_TAG_BYTES + mtu);
     uint8_t *buffer = transmit_buffers[transmit_place];
     memset(buffer, 0, HEADER_BYTES);
     virtqueue_put(&transmit_queue, transmit_place, platform_physical(buffer), (uint32_t)(HEADER_BYTES + bytes), 0);

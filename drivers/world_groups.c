@@ -186,7 +186,8 @@ static bool has_port(const struct frame_filter *filter, const uint8_t *udp, unsi
     return (receives & what) != 0;
 }
 
-static bool passes_ipv4(struct world_groups *groups, const uint8_t *frame, size_t bytes)
+static bool passes_ipv4(struct world_groups *groups, const uint8_t *frame, size_t bytes,
+                        bool is_broadcast)
 {
     size_t udp_bytes;
     const uint8_t *udp = content_of_ipv4(frame, bytes, IPV4_PROTOCOL_UDP, &udp_bytes);
@@ -195,7 +196,7 @@ static bool passes_ipv4(struct world_groups *groups, const uint8_t *frame, size_
     }
     uint8_t to[GROUP_BYTES] = {0}, name[sizeof groups->fragmented];
     memcpy(to, frame + IPV4_DESTINATION, IPV4_ADDRESS_BYTES);
-    bool is_broadcast =
+    is_broadcast |=
         ethernet_read32(to) == UINT32_MAX || ethernet_same_ipv4(to, groups->filter.broadcast);
     if (!is_broadcast && !has_group(&groups->filter, to)) {
         return false;
@@ -220,13 +221,18 @@ bool world_groups_pass(struct world_groups *groups, const uint8_t *frame, size_t
         return false;
     }
     if (!ethernet_is_ipv6(frame, bytes)) {
-        return passes_ipv4(groups, frame, bytes);
+        return passes_ipv4(groups, frame, bytes, false);
     }
     const uint8_t *to = frame + IPV6_DESTINATION;
     return frame[IPV6_PROTOCOL] == IPV4_PROTOCOL_UDP &&
            ethernet_read16(frame + IPV6_CONTENT_BYTES) >= UDP_BYTES && is_six(to) &&
            (to[1] & 15) >= SCOPE_LINK && has_group(&groups->filter, to) &&
            has_port(&groups->filter, frame + IPV6_CONTENT, FRAME_FILTER_GROUPS6);
+}
+
+bool world_groups_pass_broadcast(struct world_groups *groups, const uint8_t *frame, size_t bytes)
+{
+    return passes_ipv4(groups, frame, bytes, true);
 }
 
 static bool is_mld_query(const uint8_t *frame, size_t bytes)

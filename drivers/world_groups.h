@@ -44,4 +44,7 @@ bool world_groups_pass(struct world_groups *groups, const uint8_t *frame, size_t
 void world_groups_answer(const struct world_groups *groups, const uint8_t *frame, size_t bytes,
                          const struct world_groups_sender *sender);
 
+/* As world_groups_pass, for a frame that is known to be an IPv4 broadcast. */
+bool world_groups_pass_broadcast(struct world_groups *groups, const uint8_t *frame, size_t bytes);
+
 #endif

@@ -14,6 +14,8 @@
 #include "drivers/timer.h"
 #include "drivers/world_groups.h"
 #include "drivers/world_ipv6.h"
+#include "drivers/world_vlan.h"
+#include "include/object_links.h"
 
 static const uint64_t announce_after_ns[WORLD_ANNOUNCEMENTS] = {0, 50000000, 150000000, 350000000};
 static const uint64_t report_again_after_ns = 1000000000; /* the first report of a group may be lost */
@@ -24,6 +26,7 @@ static const uint8_t nobody[ETHERNET_ADDRESS_BYTES]; /* also the address 0.0.0.0
 static const struct boot_config *boot;
 static const struct boot_network *network;
 static const struct net_events *events;
+static struct vlan vlan;
 static bool held;
 static uint64_t held_since_ns;
 static bool sent_in_round;
@@ -48,6 +51,7 @@ void world_port_start(const struct boot_config *boot_config,
 {
     boot = boot_config;
     network = boot_network;
+    vlan = network != NULL ? network->vlan : (struct vlan){0};
     events = net_events;
     reporter = (struct world_groups_sender){boot->world_mac, boot->world_address, send_copy};
     held_since_ns = timer_now_ns();
@@ -68,9 +72,9 @@ struct arp_party {
     const uint8_t *hardware, *address;
 };
 
-static struct arp_party world_party(void)
+static void tag_and_commit(uint8_t *place, size_t bytes)
 {
-    return (struct arp_party){world_hardware(), boot->world_address};
+    card_commit(world_vlan_tag(&vlan, place, bytes));
 }
 
 static void send_arp(uint8_t operation, const uint8_t *destination, struct arp_party sender,
@@ -92,7 +96,7 @@ static void send_arp(uint8_t operation, const uint8_t *destination, struct arp_p
     memcpy(frame + ARP_SENDER_ADDRESS, sender.address, IPV4_ADDRESS_BYTES);
     memcpy(frame + ARP_TARGET_HARDWARE, target.hardware, ETHERNET_ADDRESS_BYTES);
     memcpy(frame + ARP_TARGET_ADDRESS, target.address, IPV4_ADDRESS_BYTES);
-    card_commit(ETHERNET_FRAME_BYTES_MIN);
+    tag_and_commit(frame, ETHERNET_FRAME_BYTES_MIN);
 }
 
 static void announce_ipv6(void)
@@ -104,10 +108,18 @@ static void announce_ipv6(void)
 }
 
 /* A request for one's own address: switches and neighbours learn from it where the world is now (RFC 5227, 3). */
+static void announce_ipv4(const uint8_t *address)
+{
+    send_arp(ARP_OPERATION_REQUEST, everyone, (struct arp_party){world_hardware(), address},
+             (struct arp_party){nobody, address});
+}
+
 static void announce(void)
 {
-    send_arp(ARP_OPERATION_REQUEST, everyone, world_party(),
-             (struct arp_party){nobody, boot->world_address});
+    announce_ipv4(boot->world_address);
+    if (vlan.id != 0) {
+        announce_ipv4(vlan.address);
+    }
     announce_ipv6();
 }
 
@@ -190,6 +202,9 @@ static bool sender_is_world(const uint8_t *frame, size_t bytes)
         !ethernet_same(frame + ETHERNET_SOURCE, boot->world_mac)) {
         return false;
     }
+    if (world_vlan_applies(&vlan, frame, bytes)) {
+        return world_vlan_may_send(&vlan, frame, bytes);
+    }
     switch (ethernet_read16(frame + ETHERNET_TYPE)) {
     case ETHERNET_TYPE_ARP:
         return ethernet_is_arp(frame, bytes) && ethernet_same(frame + ARP_SENDER_HARDWARE, boot->world_mac) &&
@@ -228,7 +243,7 @@ static void send_placed(uint8_t *place, size_t bytes)
         memset(place + bytes, 0, ETHERNET_FRAME_BYTES_MIN - bytes);
         bytes = ETHERNET_FRAME_BYTES_MIN;
     }
-    card_commit(bytes);
+    tag_and_commit(place, bytes);
 }
 
 static void send_pieces(const uint8_t *frame)
@@ -325,7 +340,8 @@ void world_port_answer(const uint8_t *frame)
         return;
     }
     const uint8_t *asker = frame + ARP_SENDER_HARDWARE;
-    send_arp(ARP_OPERATION_REPLY, asker, world_party(),
+    send_arp(ARP_OPERATION_REPLY, asker,
+             (struct arp_party){world_hardware(), frame + ARP_TARGET_ADDRESS},
              (struct arp_party){asker, frame + ARP_SENDER_ADDRESS});
     const bool is_probe = ethernet_same_ipv4(frame + ARP_SENDER_ADDRESS, nobody);
     if (!is_probe && !neighbour_is_known(frame)) {
@@ -356,6 +372,9 @@ static bool is_for_many(const uint8_t *frame)
 
 bool world_port_owns(const uint8_t *frame, size_t bytes)
 {
+    if (world_vlan_applies(&vlan, frame, bytes)) { /* the node itself is on no VLAN */
+        return true;
+    }
     if (ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_IPV4 && is_for_many(frame)) { /* the node itself wants none */
         return true;
     }
@@ -367,21 +386,24 @@ bool world_port_owns(const uint8_t *frame, size_t bytes)
 }
 
 /* Its plain port has no login, and what browsers send can be read on the way: on a network of others
- * ssh is the only door. */
+ * ssh is the only door.
+ * The VLAN reaches neither ssh nor the relay of object links. */
 static bool refused(const uint8_t *frame, size_t bytes)
 {
     if (network == NULL || network->ssh_only == 0) {
         return false;
     }
     uint16_t port = tcp_reset_port_asked(frame, bytes);
-    if (port != WORLD_PLAIN_PORT && port != WORLD_DESKTOP_PORT) {
+    const bool is_barred = (port == WORLD_SSH_PORT || port == RELAY_PORT) &&
+                           vlan_subnet_has(&vlan, frame + IPV4_DESTINATION);
+    if (port != WORLD_PLAIN_PORT && port != WORLD_DESKTOP_PORT && !is_barred) {
         return false;
     }
     uint8_t *place = card_place();
     if (place != NULL) {
         memset(place, 0, ETHERNET_FRAME_BYTES_MIN);
         tcp_reset_make(frame, place);
-        card_commit(ETHERNET_FRAME_BYTES_MIN);
+        tag_and_commit(place, ETHERNET_FRAME_BYTES_MIN);
     }
     return true;
 }
@@ -407,8 +429,39 @@ static bool passes_groups(const uint8_t *frame, size_t bytes)
     return !ethernet_same(frame + ETHERNET_SOURCE, world_hardware()) && world_groups_pass(&groups, frame, bytes);
 }
 
+static void deliver_unicast(uint8_t *frame, size_t bytes)
+{
+    memcpy(frame + ETHERNET_DESTINATION, boot->world_mac, ETHERNET_ADDRESS_BYTES);
+    segment_size_limit(frame, bytes, card_mtu());
+    events->world_frame(events->context, frame, bytes);
+}
+
+static void receive_on_vlan(uint8_t *tagged, size_t tagged_bytes)
+{
+    const enum world_vlan_kind kind = world_vlan_untag(&vlan, tagged, tagged_bytes);
+    uint8_t *frame = tagged + ETHERNET_TAG_BYTES;
+    const size_t bytes = tagged_bytes - ETHERNET_TAG_BYTES;
+    if (kind == WORLD_VLAN_DROP || bytes > ABI_FRAME_BYTES_MAX) {
+        return;
+    }
+    const bool to_world = ethernet_same(frame + ETHERNET_DESTINATION, world_hardware());
+    const bool to_all = ethernet_same(frame + ETHERNET_DESTINATION, everyone);
+    if (kind == WORLD_VLAN_ARP_REQUEST && (to_world || to_all)) {
+        world_port_answer(frame);
+    } else if (kind == WORLD_VLAN_UNICAST && to_world && !refused(frame, bytes)) {
+        deliver_unicast(frame, bytes);
+    } else if (kind == WORLD_VLAN_BROADCAST && to_all &&
+               world_groups_pass_broadcast(&groups, frame, bytes)) {
+        events->world_frame(events->context, frame, bytes);
+    }
+}
+
 void world_port_receive(uint8_t *frame, size_t bytes)
 {
+    if (held && world_vlan_applies(&vlan, frame, bytes)) {
+        receive_on_vlan(frame, bytes);
+        return;
+    }
     /* What the world's stack would throw away must not cost an epoch. */
     if (!held || bytes > ABI_FRAME_BYTES_MAX) {
         return;
@@ -425,7 +478,5 @@ void world_port_receive(uint8_t *frame, size_t bytes)
         world_port_answer(frame);
         return;
     }
-    memcpy(frame + ETHERNET_DESTINATION, boot->world_mac, ETHERNET_ADDRESS_BYTES);
-    segment_size_limit(frame, bytes, card_mtu());
-    events->world_frame(events->context, frame, bytes);
+    deliver_unicast(frame, bytes);
 }

@@ -3,7 +3,8 @@
  * The world's frames leave under its own addresses or not at all (RING). Requests for its hardware address are answered here, so that
  * they cost no epoch, and only while a majority was heard: a host that is cut off stops answering.
  * The world sees the first one of each neighbour, and of one whose hardware address has changed. drivers/world_ipv6.h has the same
- * for IPv6, and drivers/world_groups.h for broadcast and multicast. */
+ * for IPv6, drivers/world_groups.h for broadcast and multicast, and drivers/world_vlan.h for the
+ * second address. */
 #ifndef EIDOLON_DRIVERS_WORLD_PORT_H
 #define EIDOLON_DRIVERS_WORLD_PORT_H
 

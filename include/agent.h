@@ -35,6 +35,10 @@
  *                     the same with each size in MiB, as DIR/cluster has them (since release 0.7)
  *   agent has-sizes SIZE PROGRAMS MEMORY DISK
  *                     `error STALE` unless the node runs with these
+ *   agent set-vlan ID:ADDRESS/PREFIX|none
+ *                     set the world's VLAN for the node's next start (since release 0.13)
+ *   agent check-vlan ID:ADDRESS/PREFIX|none
+ *                     `error REFUSED` if set-vlan would refuse it; changes nothing
  *   agent has-keys HEX
  *                     `error STALE` unless this is the digest of the node's encryption key
  *                     (cluster-sim/command/state/disk.h; since release 0.9)

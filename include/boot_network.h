@@ -16,6 +16,7 @@
 #include "include/boot_ssh.h"
 #include "include/hash64.h"
 #include "include/status.h"
+#include "include/vlan.h"
 
 #define BOOT_NETWORK_MAGIC 0x54454e4e444945ull /* "EIDNNET" */
 #define BOOT_NETWORK_VERSION 1u
@@ -34,8 +35,9 @@ struct boot_network {
     /* 0 at creation; `eidolon restore` sets a random value. A world that sees it change resets its
      * external connections. */
     uint64_t history;
-    uint8_t reserved_too[16]; /* zero */
-    uint64_t checksum;        /* hash64(BOOT_NETWORK_MAGIC, everything before this field) */
+    struct vlan vlan;        /* since release 0.13; a rolling restart may change it */
+    uint8_t reserved_too[8]; /* zero */
+    uint64_t checksum;       /* hash64(BOOT_NETWORK_MAGIC, everything before this field) */
 };
 
 static_assert(sizeof(struct boot_network) == 64, "layout behind the boot configuration");

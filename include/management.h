@@ -158,6 +158,8 @@
  *                 own code has computed for so long without progress. The rest: struct abi_notices
  *   condition kind NAME reason TEXT
  *                 (for each one that the node has; since release 0.10) include/condition.h
+ *   vlan setting ID:ADDRESS/PREFIX|none
+ *                 (of a node on a host; since release 0.13) include/vlan.h
  *   throttled pid N name NAME
  *                 (only while the world throttles a heavy writer) struct abi_throttled
  *   notice overdue 0|1 reason TEXT

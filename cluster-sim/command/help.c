@@ -13,7 +13,7 @@ const char help_overview[] =
     "Clusters\n"
     "  create, start, stop, destroy  create, boot, power off or delete a cluster\n"
     "  upgrade, resize, ntp          rolling upgrade; change sizes; set a time server\n"
-    "  deploy, image                 install nodes on hosts; write a bootable ISO\n"
+    "  deploy, vlan, image           install nodes on hosts; set a VLAN; write an ISO\n"
     "Programs and files in the world, the replicated Linux machine\n"
     "  up, down, ps                  run the application of a Compose file\n"
     "  shell, ssh, put, get          open a shell or run a command; copy files\n"

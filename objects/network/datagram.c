@@ -19,6 +19,7 @@
 #include "objects/network/network.h"
 #include "objects/network/ports.h"
 #include "objects/network/subscription.h"
+#include "objects/network/vlan_link.h"
 
 struct datagram {
     struct datagram *next;
@@ -117,7 +118,9 @@ static void on_datagram(void *argument, struct udp_pcb *port, struct pbuf *data,
     (void)argument, (void)address;
     (void)pbuf_add_header_force(data, UDP_HLEN);
     dgram_enqueue(choose(best_port(port), remote_port), data, current_head(),
-                  ip_current_netif() == netif_default ? LINK_WIRE : LINK_LOOP);
+                  ip_current_netif() == netif_default       ? LINK_WIRE
+                  : ip_current_netif() == vlan_link_netif() ? LINK_VLAN
+                                                            : LINK_LOOP);
 }
 
 void dgram_deliver(unsigned netns, struct pbuf *data, const uint8_t *head)

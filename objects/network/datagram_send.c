@@ -11,6 +11,7 @@
 #include "objects/network/netns/bridge.h"
 #include "objects/network/netns/udp_nat.h"
 #include "objects/network/network.h"
+#include "objects/network/vlan_link.h"
 
 #define ICMP_CHECKSUM_OFFSET 2
 
@@ -124,9 +125,9 @@ static enum network_status send_to_many(const struct dgram_socket *dgram, const 
                                         size_t bytes, const struct dispatch *how)
 {
     bool is_of_interface = how->to.version == ENDPOINT_IP6 && (how->to.address6[1] & 15) <= 1;
-    bool leaves = how->link == LINK_WIRE && how->hops > 0 && !is_of_interface;
-    enum network_status status =
-        leaves ? send_on(netif_default, dgram, data, bytes, how) : NETWORK_OK;
+    bool leaves = how->link != LINK_LOOP && how->hops > 0 && !is_of_interface;
+    struct netif *netif = how->link == LINK_VLAN ? vlan_link_netif() : netif_default;
+    enum network_status status = leaves ? send_on(netif, dgram, data, bytes, how) : NETWORK_OK;
     struct netif own = {.output = loop_back, .output_ip6 = loop_back6, .num = how->link};
     if (status == NETWORK_OK && (how->loops || how->link == LINK_LOOP))
         (void)send_on(&own, dgram, data, bytes, how);

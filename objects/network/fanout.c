@@ -108,6 +108,8 @@ bool fanout_datagram(struct pbuf *packet, unsigned link)
         (is_from_outside(packet) &&
          (routes_is_own(NETNS_FIRST, &from) || routes_is_own(NETNS_FIRST, &to))))
         return true;
+    if (link == LINK_WIRE && routes_link_of(&from) == LINK_VLAN)
+        link = LINK_VLAN;
     unsigned only_own = heads.six ? DGRAM_OWN_GROUPS6 : DGRAM_OWN_GROUPS4;
     u16_t bytes = (u16_t)heads_read16(heads.content + offsetof(struct udp_hdr, len));
     const bool is_wanted = groups_want(&to, &from, link);

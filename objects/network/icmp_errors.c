@@ -55,6 +55,8 @@ void complaints_hear(const struct heads *heads)
     struct heads sent = heads_of_packet(message + HEAD_BYTES, heads->declared_bytes - HEAD_BYTES);
     if (sent.bytes < HEAD_BYTES || sent.six != heads->six)
         return;
+    if (!sent.six && memcmp(sent.source, heads->target, sizeof(ip4_addr_t)) != 0)
+        return; /* a host on one network must not disturb sockets on the other */
     struct icmp_error icmp_error = {.by = endpoint_at(heads->six, heads->source, 0),
                                     .why = message[1] == NO_NETWORK ? NETWORK_UNREACHABLE
                                                                     : NETWORK_NO_HOST,

@@ -14,6 +14,8 @@
 #include "objects/network/ipv6.h"
 #include "objects/network/netns/bridge.h"
 #include "objects/network/resolver.h"
+#include "objects/network/subscription.h"
+#include "objects/network/vlan_link.h"
 
 static uint8_t resolver_reported[4]; /* by the kernel; a program may have named another one since */
 
@@ -22,6 +24,7 @@ static bool stays_within(const struct tcp_pcb *pcb, struct netif *interface)
 {
     const ip_addr_t *remote = &pcb->remote_ip;
     return ip_addr_isloopback(remote) || ip_addr_eq(remote, netif_ip_addr4(interface)) ||
+           ip_addr_eq(remote, netif_ip_addr4(vlan_link_netif())) ||
            ipv6_is_own(interface, remote) || bridge_contains(remote);
 }
 
@@ -60,20 +63,42 @@ void place_leave_others(struct netif *interface)
 {
     forget_connections(interface, false);
     etharp_cleanup_netif(interface);
+    etharp_cleanup_netif(vlan_link_netif());
     ipv6_leave_others(interface);
     for (unsigned tick = 0; tick <= IP_REASS_MAXAGE; tick++)
         ip_reass_tmr(); /* what it wants to say of that leaves no more than anything else */
 }
 
-void place_leave_bridge_subnet(void)
+static void leave_subnet(bool (*has)(const ip_addr_t *address))
 {
     struct tcp_pcb *pcb = tcp_active_pcbs;
     while (pcb != NULL) {
-        const bool ends = bridge_subnet_has(&pcb->local_ip) || bridge_subnet_has(&pcb->remote_ip);
+        const bool ends = has(&pcb->local_ip) || has(&pcb->remote_ip);
         if (ends)
             forget_connection(pcb);
         pcb = ends ? tcp_active_pcbs : pcb->next;
     }
+}
+
+void place_leave_bridge_subnet(void)
+{
+    leave_subnet(bridge_subnet_has);
+}
+
+static bool is_on_vlan(const ip_addr_t *address)
+{
+    return IP_IS_V4_VAL(*address) && vlan_subnet_has(vlan_link_setting(), (const uint8_t *)address);
+}
+
+void place_notice_vlan(void)
+{
+    const struct vlan setting = abi_info()->vlan;
+    if (memcmp(&setting, vlan_link_setting(), sizeof setting) == 0)
+        return;
+    leave_subnet(is_on_vlan);
+    vlan_link_configure(&setting);
+    leave_subnet(is_on_vlan);
+    subscription_note_change();
 }
 
 static ip4_addr_t address_of(const volatile uint8_t bytes[4])
@@ -118,7 +143,7 @@ void place_notice(struct netif *interface)
                 ip4_addr_eq(&gateway, netif_ip4_gw(interface));
     bool again = resolver_has_changed();
     for (unsigned i = 0; i < sizeof info->mac; i++)
-        interface->hwaddr[i] = info->mac[i];
+        interface->hwaddr[i] = vlan_link_netif()->hwaddr[i] = info->mac[i];
     if (same && !again)
         return;
     if (!same_address) {

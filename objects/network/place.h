@@ -12,6 +12,10 @@ struct netif;
  * that use a removed address are dropped. */
 void place_notice(struct netif *interface);
 
+/* The same for the VLAN. A change drops the connections of its old and its new subnet. Called at
+ * each poll, since a live update may bring this code long after the resume. */
+void place_notice_vlan(void);
+
 /* Drops all external connections, neighbours and partly reassembled datagrams. */
 void place_leave_others(struct netif *interface);
 

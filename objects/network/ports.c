@@ -5,6 +5,7 @@
 
 #include "objects/network/ipv6/routes.h"
 #include "objects/network/tcp_index.h"
+#include "objects/network/vlan_link.h"
 
 #define LOOPBACK_INDEX 1 /* lwIP adds that interface first */
 
@@ -25,6 +26,8 @@ u8_t ports_interface(unsigned link, const ip_addr_t *local)
 {
     if (link == LINK_WIRE)
         return netif_get_index(netif_default);
+    if (link == LINK_VLAN)
+        return netif_get_index(vlan_link_netif());
     return link == LINK_LOOP && !ip_addr_isloopback(local) ? LOOPBACK_INDEX : NETIF_NO_INDEX;
 }
 

@@ -6,6 +6,7 @@
 #include "objects/core/state.h"
 #include "objects/network/datagram_private.h"
 #include "objects/network/groups.h"
+#include "objects/network/vlan_link.h"
 
 struct subscription {
     bool is_current, must_repeat;
@@ -45,8 +46,10 @@ static uint8_t receives_of(const struct dgram_socket *dgram)
     if (IP_IS_V6_VAL(*local))
         return takes_groups ? FRAME_FILTER_GROUPS6 : 0;
     /* lwIP counts the wildcard as a broadcast address. */
+    const bool takes_broadcast =
+        ip_addr_isbroadcast(local, netif_default) || ip_addr_isbroadcast(local, vlan_link_netif());
     return (takes_groups ? FRAME_FILTER_GROUPS4 : 0) |
-           (ip_addr_isbroadcast(local, netif_default) ? FRAME_FILTER_BROADCAST : 0);
+           (takes_broadcast ? FRAME_FILTER_BROADCAST : 0);
 }
 
 static void add_port(struct frame_filter *filter, u16_t port, uint8_t receives)

@@ -301,6 +301,7 @@ static void tell_network(const struct world *world, struct abi_info *info)
     memcpy(info->netmask, network->world_netmask, sizeof info->netmask);
     memcpy(info->gateway, network->world_gateway, sizeof info->gateway);
     memcpy(info->resolver, network->world_resolver, sizeof info->resolver);
+    info->vlan = network->vlan;
     struct rewound rewound = read_rewound(world);
     if (info->history == 0 || info->history != rewound.history || network->history != rewound.boot_history) {
         info->history = network->history;

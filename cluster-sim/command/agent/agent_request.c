@@ -187,6 +187,28 @@ static const char *answer_sizes(struct agent *agent, const char *text, bool sets
     return grow_is_done(&sizes, agent->node) ? "ok\n" : "error STALE the node has other sizes\n";
 }
 
+static const char *answer_vlan(struct agent *agent, const char *text, bool sets)
+{
+    static struct cluster changed;
+    char path[NODE_PATH_BYTES];
+    changed = agent->cluster;
+    if (hosts_set_vlan(&changed.hosts, text) != NULL) {
+        return "error REFUSED this cluster cannot have that VLAN\n";
+    }
+    if (changed.hosts.vlan.id != 0 && host_wire_drops_tags(&agent->wire)) {
+        return "error REFUSED " HOST_WIRE_DROPS_TAGS "\n";
+    }
+    if (!sets) {
+        return "ok\n";
+    }
+    if (cluster_write(&changed, "cluster") != 0 ||
+        disk_write_vlan(node_path(path, agent->node, "boot.conf"), &changed.hosts.vlan) != 0) {
+        return "error IO_ERROR the node's files cannot be written; has the host's disk room?\n";
+    }
+    agent->cluster = changed;
+    return "ok\n";
+}
+
 static const char *answer_keys(const struct agent *agent, const char *digest)
 {
     char own[DISK_KEY_DIGEST_DIGITS + 1];
@@ -306,6 +328,8 @@ void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t with
         answer(agent, ticket, resize(agent, what + 7));
     } else if (strncmp(what, "set-sizes ", 10) == 0 || strncmp(what, "has-sizes ", 10) == 0) {
         answer(agent, ticket, answer_sizes(agent, what + 10, what[0] == 's'));
+    } else if (strncmp(what, "set-vlan ", 9) == 0 || strncmp(what, "check-vlan ", 11) == 0) {
+        answer(agent, ticket, answer_vlan(agent, strchr(what, ' ') + 1, what[0] == 's'));
     } else if (strncmp(what, "has-keys ", 9) == 0) {
         answer(agent, ticket, answer_keys(agent, what + 9));
     } else if (strncmp(what, "events ", 7) == 0) {

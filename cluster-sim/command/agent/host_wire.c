@@ -192,6 +192,13 @@ enum outcome host_wire_check(struct host_wire *wire)
     return OUTCOME_OK;
 }
 
+bool host_wire_drops_tags(const struct host_wire *wire)
+{
+    uint64_t filters = 0;
+    return wire->bridge[0] != 0 && read_number(wire->bridge, "bridge/vlan_filtering", &filters) &&
+           filters != 0;
+}
+
 enum outcome host_wire_join(struct host_wire *wire, const struct cluster *cluster, unsigned node)
 {
     TRY(host_wire_check(wire));

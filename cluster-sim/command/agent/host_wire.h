@@ -28,6 +28,13 @@ MUST_CHECK enum outcome host_wire_name(struct host_wire *wire, const char *bridg
 /* Check that the named device exists and is usable. FAILED: reported, with advice. */
 MUST_CHECK enum outcome host_wire_check(struct host_wire *wire);
 
+/* Whether the bridge would drop tagged frames: a tap device that is created at each start is no
+ * member of any VLAN. The owner configures a named tap device. */
+bool host_wire_drops_tags(const struct host_wire *wire);
+#define HOST_WIRE_DROPS_TAGS                                                                  \
+    "the host's bridge filters VLANs; set its vlan_filtering to 0, or install the node with " \
+    "--tap and a tap device that is in the VLAN (see the manual's page `vlan`)"
+
 /* Set up the device for the NIC of `node`. Idempotent. FAILED: reported, with advice. */
 MUST_CHECK enum outcome host_wire_join(struct host_wire *wire, const struct cluster *cluster,
                                        unsigned node);

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/disks/bundle.h"
 
 const struct command_option install_force_option = {
     "--force",
@@ -28,6 +29,22 @@ static const struct command_option directory_option = {
 static const struct command_option erase_option = {"--erase",
                                                    .help = "also delete the node's disk and keys"};
 
+/* `path`: a bundle, or the directory of a node that was checked when it was installed. */
+static enum outcome check_wire(struct host_wire *wire, const char *path)
+{
+    static struct bundle bundle;
+    TRY(host_wire_check(wire));
+    if (!host_wire_drops_tags(wire) || node_directory_is(path)) {
+        return OUTCOME_OK;
+    }
+    enum outcome outcome = bundle_read(path, &bundle);
+    if (outcome == OUTCOME_OK && bundle.cluster.hosts.vlan.id != 0) {
+        outcome = outcome_fail(OUTCOME_FAILED, "the world has a VLAN, but " HOST_WIRE_DROPS_TAGS);
+    }
+    bundle_free(&bundle);
+    return outcome;
+}
+
 static enum outcome node_command_run(const struct arguments *arguments)
 {
     static struct agent agent;
@@ -38,7 +55,7 @@ static enum outcome node_command_run(const struct arguments *arguments)
                        arguments_option(arguments, &tap_option)));
     /* A service names the node's directory, and may start before the host's network is up. */
     if (!node_directory_is(arguments_word(arguments, 0))) {
-        TRY(host_wire_check(&agent.wire));
+        TRY(check_wire(&agent.wire, arguments_word(arguments, 0)));
     }
     TRY(node_directory_enter(&agent.cluster, &agent.node, arguments_word(arguments, 0),
                              arguments_option(arguments, &directory_option),
@@ -64,7 +81,7 @@ static enum outcome node_command_install(const struct arguments *arguments)
             command_name());
     }
     /* What would keep the node from starting is said here, not in a journal. */
-    TRY(host_wire_check(&wire));
+    TRY(check_wire(&wire, arguments_word(arguments, 0)));
     TRY(node_directory_enter(&cluster, &node, arguments_word(arguments, 0),
                              arguments_option(arguments, &directory_option),
                              arguments_has(arguments, &install_force_option), &changed));

@@ -81,6 +81,9 @@ static const char *compare(const struct cluster *installed, const struct boot_co
         (boot != NULL && offered->world_memory_bytes < boot->world_memory_bytes)) {
         return "other sizes (`resize`)";
     }
+    if (memcmp(&installed->hosts.vlan, &bundle->cluster.hosts.vlan, sizeof(struct vlan)) != 0) {
+        return "another VLAN (`vlan`)";
+    }
     return has_other_kernel(bundle) ? "another kernel (`upgrade`)" : NULL;
 }
 

@@ -75,6 +75,11 @@ bool kernel_named_can_finalize(void)
     return named == NULL || !kernel_lacks_finalize(named);
 }
 
+bool kernel_lacks_vlan(const char *kernel)
+{
+    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "vlan setting ");
+}
+
 /* Nodes share the file of their kernel: then there is nothing to read. */
 bool kernel_same(const char *one, const char *other)
 {

@@ -46,6 +46,9 @@ MUST_CHECK bool kernel_lacks_finalize(const char *kernel);
 /* False: EIDOLON_KERNEL names such a kernel. */
 MUST_CHECK bool kernel_named_can_finalize(void);
 
+/* Is it a kernel of ours that ignores the VLAN, as up to release 0.12? */
+MUST_CHECK bool kernel_lacks_vlan(const char *kernel);
+
 /* Do both files exist, with identical content? */
 MUST_CHECK bool kernel_same(const char *one, const char *other);
 

@@ -105,7 +105,8 @@ static enum outcome blame(struct rolling *rolling, unsigned node)
 static enum outcome start_node(struct rolling *rolling, unsigned node, bool planned)
 {
     struct cluster *cluster = rolling->cluster;
-    enum outcome outcome = rolling->prepare(rolling, node, planned);
+    enum outcome outcome =
+        rolling->prepare != NULL ? rolling->prepare(rolling, node, planned) : OUTCOME_OK;
     rolling->starts[node]++;
     if (outcome == OUTCOME_OK && lifecycle_node_start(cluster, node) == OUTCOME_OK) {
         return OUTCOME_OK;
@@ -275,7 +276,7 @@ enum outcome rolling_lock(const struct cluster *cluster)
     return error == EWOULDBLOCK
                ? outcome_fail(OUTCOME_FAILED,
                               "another upgrade or resize of %s is in progress, or a cold reboot "
-                              "or an import of objects",
+                              "or an import of objects, or a change of its VLAN",
                               cluster->shown)
                : outcome_fail(OUTCOME_FAILED, "cannot lock %s/upgrade.lock: %s", cluster->shown,
                               strerror(error));

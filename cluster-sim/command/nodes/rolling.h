@@ -1,4 +1,4 @@
-/* A rolling restart of a running cluster, for `upgrade` and `resize`.
+/* A rolling restart of a running cluster, for `upgrade`, `resize` and `vlan`.
  *
  * A node restarts only when all are healthy; one that is down is started first. The leader comes
  * last, after a switchover, so sessions and connections survive. Progress is derived from the
@@ -16,7 +16,8 @@ struct rolling {
     bool (*is_changed)(const struct rolling *rolling, unsigned node);
     /* Called before a node of a healthy cluster is stopped; may be NULL. Reports failures. */
     enum outcome (*before_stop)(const struct rolling *rolling, unsigned node);
-    /* Called before each start. `planned`: all were healthy at its stop. FAILED: reported. */
+    /* Called before each start; may be NULL. `planned`: all were healthy at its stop.
+     * FAILED: reported. */
     enum outcome (*prepare)(const struct rolling *rolling, unsigned node, bool planned);
 
     unsigned starts[COMMAND_NODES_MAX + 1]; /* since the node was last healthy */

@@ -44,6 +44,8 @@ void system_look_take_line(struct system_look *look, const char *line)
         look->random = line[2] == '0' ? RANDOM_GOOD : RANDOM_WAS_BROKEN;
     } else if (strcmp(line, "s 1") == 0) {
         look->offers_tables = true;
+    } else if (strcmp(line, "V 1") == 0) {
+        look->supports_vlan = true;
     } else if (strcmp(line, "a 1") == 0) {
         look->python_starts = true;
     } else if (strncmp(line, "o ", 2) == 0) {

@@ -211,6 +211,18 @@ int disk_write_history(const char *path, const struct boot_network *drawn)
     return error;
 }
 
+int disk_write_vlan(const char *path, const struct vlan *vlan)
+{
+    struct boot_module module;
+    int error = read_boot_module(path, &module);
+    module.network.vlan = *vlan;
+    if (error == 0) {
+        error = module.network.magic == 0 ? EINVAL : write_boot_module(path, &module);
+    }
+    explicit_bzero(&module, sizeof module);
+    return error;
+}
+
 int disk_read_history(const char *path, uint64_t *history)
 {
     struct boot_module module;

@@ -63,6 +63,7 @@ struct boot_network hosts_boot_network(const struct hosts *hosts)
     memcpy(network.world_resolver, hosts->resolver, sizeof network.world_resolver);
     network.node_macs_only = (uint8_t)hosts->node_macs_only;
     network.ssh_only = 1;
+    network.vlan = hosts->vlan;
     network.packet_bytes_max[0] = (uint8_t)hosts->mtu;
     network.packet_bytes_max[1] = (uint8_t)(hosts->mtu >> 8);
     return network;
@@ -114,6 +115,64 @@ const char *hosts_address_of(const char *name)
 {
     const char *at = strrchr(name, '@');
     return at == NULL ? name : at + 1;
+}
+
+/* --- The VLAN --- */
+
+static bool overlaps(const struct vlan *vlan, const uint8_t address[4], unsigned prefix)
+{
+    const unsigned shorter = prefix < vlan->prefix_bits ? prefix : vlan->prefix_bits;
+    return ((number_of(address) ^ number_of(vlan->address)) & ~(UINT32_MAX >> shorter)) == 0;
+}
+
+const char *hosts_set_vlan(struct hosts *hosts, const char *text)
+{
+    static const uint8_t internal[4] = {10, 77, 0, 0};
+    struct vlan vlan = {0};
+    char digits[VLAN_TEXT_BYTES];
+    unsigned prefix;
+    uint64_t id;
+    if (strcmp(text, "none") == 0) {
+        hosts->vlan = vlan;
+        return NULL;
+    }
+    const size_t colon = strcspn(text, ":");
+    if (text[colon] == 0 || colon >= sizeof digits ||
+        !hosts_parse_world_address(text + colon + 1, vlan.address, &prefix)) {
+        return "give its id, a free IPv4 address on it and a prefix length of 8 to 30, as in "
+               "20:192.168.20.5/24, or none";
+    }
+    text_copy(digits, colon + 1, text);
+    if (!parse_number(digits, 1, VLAN_ID_MAX, &id)) {
+        return "give an id from 1 to 4094";
+    }
+    vlan.id = (uint16_t)id;
+    vlan.prefix_bits = (uint8_t)prefix;
+    if (overlaps(&vlan, hosts->world_address, hosts->world_prefix)) {
+        return "its subnet overlaps that of --world-address; choose another";
+    }
+    if (overlaps(&vlan, internal, 16)) {
+        return "its subnet overlaps 10.77.0.0/16, which nodes and containers use; choose another";
+    }
+    hosts->vlan = vlan;
+    return NULL;
+}
+
+enum outcome hosts_parse_vlan(struct hosts *hosts, const char *text)
+{
+    const char *why = hosts_set_vlan(hosts, text);
+    return why == NULL ? OUTCOME_OK
+                       : outcome_fail(OUTCOME_USAGE, "`%s` is not a valid VLAN: %s", text, why);
+}
+
+const char *hosts_vlan_text(const struct hosts *hosts, char text[VLAN_TEXT_BYTES])
+{
+    if (hosts->vlan.id == 0) {
+        text_copy(text, VLAN_TEXT_BYTES, "none");
+    } else {
+        (void)snprintf(text, VLAN_TEXT_BYTES, VLAN_FORMAT, VLAN_FORMAT_ARGUMENTS(&hosts->vlan));
+    }
+    return text;
 }
 
 /* --- Options of `create` --- */
@@ -256,6 +315,7 @@ enum outcome hosts_parse(const struct hosts_options *options, struct hosts *host
         {"--world-address", options->world_address},
         {"--gateway", options->gateway},
         {"--resolver", options->resolver},
+        {"--vlan", options->vlan},
         {"--mtu", options->mtu},
         {"--agent-port", options->agent_port},
         {"--node-macs-only", options->node_macs_only ? "" : NULL},
@@ -273,6 +333,7 @@ enum outcome hosts_parse(const struct hosts_options *options, struct hosts *host
         TRY(parse_names(options->hosts, &found));
         TRY(parse_addresses(options, &found));
         TRY(parse_numbers(options, &found));
+        TRY(hosts_parse_vlan(&found, options->vlan != NULL ? options->vlan : "none"));
     }
     *hosts = found;
     return OUTCOME_OK;
@@ -309,6 +370,9 @@ bool hosts_take_line(struct hosts *hosts, const char *key, const char *value)
         text_copy(hosts->names[hosts->count++], COMMAND_HOST_NAME_BYTES_MAX, value);
         return true;
     }
+    if (strcmp(key, "vlan") == 0) {
+        return hosts_set_vlan(hosts, value) == NULL;
+    }
     if (strcmp(key, "world_address") == 0) {
         return hosts_parse_world_address(value, hosts->world_address, &hosts->world_prefix);
     }
@@ -336,7 +400,7 @@ static size_t write_address(char *text, const char *key, const uint8_t address[4
 size_t hosts_write_lines(const struct hosts *hosts, char *text)
 {
     char *at = text;
-    char prefix[8];
+    char prefix[8], vlan[VLAN_TEXT_BYTES];
     *at = 0;
     if (hosts->count == 0) {
         return 0;
@@ -348,6 +412,7 @@ size_t hosts_write_lines(const struct hosts *hosts, char *text)
     at += write_address(at, "world_address", hosts->world_address, prefix);
     at += write_address(at, "gateway", hosts->gateway, "");
     at += write_address(at, "resolver", hosts->resolver, "");
+    at += hosts->vlan.id != 0 ? sprintf(at, "vlan %s\n", hosts_vlan_text(hosts, vlan)) : 0;
     at += hosts->mtu != 0 ? sprintf(at, "mtu %u\n", hosts->mtu) : 0;
     at += hosts->node_macs_only != 0 ? sprintf(at, "node_macs_only 1\n") : 0;
     at += sprintf(at, "agent_port %u\n", hosts->agent_port);

@@ -25,11 +25,12 @@ struct hosts {
     unsigned mtu;            /* the smallest path MTU; 0: that of the bridges */
     unsigned node_macs_only; /* 1: the world sends from its node's MAC address */
     unsigned agent_port;     /* of each host, where its agent listens */
+    struct vlan vlan;
 };
 
 /* The unparsed options of `create`; NULL: not given. */
 struct hosts_options {
-    const char *hosts, *world_address, *gateway, *resolver, *mtu, *agent_port;
+    const char *hosts, *world_address, *gateway, *resolver, *mtu, *agent_port, *vlan;
     bool node_macs_only;
 };
 
@@ -39,6 +40,14 @@ MUST_CHECK enum outcome hosts_parse(const struct hosts_options *options, struct 
 
 /* Parse a world's ADDRESS/PREFIX. False: it is not a valid address for a machine. */
 MUST_CHECK bool hosts_parse_world_address(const char *text, uint8_t address[4], unsigned *prefix);
+
+/* Set the VLAN from ID:ADDRESS/PREFIX or `none`. Returns NULL, or why `text` is refused; *hosts is
+ * then unchanged. hosts_parse_vlan reports that as USAGE. */
+MUST_CHECK const char *hosts_set_vlan(struct hosts *hosts, const char *text);
+MUST_CHECK enum outcome hosts_parse_vlan(struct hosts *hosts, const char *text);
+
+/* The reverse. Returns `text`. */
+const char *hosts_vlan_text(const struct hosts *hosts, char text[VLAN_TEXT_BYTES]);
 
 /* The HOST part of [USER@]HOST. */
 const char *hosts_address_of(const char *name);

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/status/status_print.h"
 #include "cluster-sim/command/status/status_services.h"
 #include "cluster-sim/command/status/status_storage.h"
+#include "cluster-sim/command/status/status_vlan.h"
 #include "include/boot_config.h"
 #include "include/release.h"
 
@@ -166,6 +167,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     printf("\n");
     print_releases(cluster, status);
     print_time(cluster, status);
+    status_print_vlan(cluster, status);
     status_print_storage(cluster, status);
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         status_print_isolation(cluster, status);
@@ -202,6 +204,7 @@ static void print_node_json(unsigned number, const struct node_status *node)
     printf(",\"voter\":%s,\"majority\":%s", node->voter ? "true" : "false", node->majority ? "true" : "false");
     json_string_field("last_words", node->last_words, node->answered);
     json_string_field("release", node->release, node->answered);
+    status_print_node_vlan_json(node);
     status_past_print_node(&node->past, node->answered);
     status_print_store_json(&node->store);
     json_number_field("host_free_bytes", node->space.free_bytes, node->space.size_bytes != 0);
@@ -231,6 +234,7 @@ static void print_world_json(const struct cluster *cluster, const struct cluster
     json_number_field("memory", host->past.memory_bytes, host->past.memory_bytes != 0);
     status_print_copies_json(cluster, status);
     json_string_field("address", world_address(cluster), true);
+    status_print_vlan_json(cluster, status);
     json_string_field("program", cluster->world_program == BOOT_WORLD_LINUX ? "linux" : "python", true);
     system_look_print_json(&status->system);
     status_print_services_json(&status->system);

@@ -56,6 +56,11 @@ const struct command_option gateway_option = {
     "--gateway", "ADDRESS", .help = "the router of that network, or none (required with --hosts)"};
 const struct command_option resolver_option = {
     "--resolver", "ADDRESS", .help = "the world's DNS server, or none", .fallback = "the gateway"};
+const struct command_option vlan_option = {
+    "--vlan", "SETTING",
+    .help = "a second address for the world, on a tagged VLAN: its id, the address and the prefix "
+            "length, as in 20:192.168.20.5/24",
+    .fallback = "none"};
 const struct command_option mtu_option = {"--mtu", "BYTES",
                                           .help = "upper limit for the nodes' packets, 576 to 9000",
                                           .fallback = "the MTU of the bridge"};
@@ -72,6 +77,7 @@ enum outcome create_take_place(const struct arguments *arguments, struct create_
         .world_address = arguments_option(arguments, &world_address_option),
         .gateway = arguments_option(arguments, &gateway_option),
         .resolver = arguments_option(arguments, &resolver_option),
+        .vlan = arguments_option(arguments, &vlan_option),
         .mtu = arguments_option(arguments, &mtu_option),
         .agent_port = arguments_option(arguments, &agent_port_option),
         .node_macs_only = arguments_has(arguments, &node_macs_only_option),
@@ -81,7 +87,14 @@ enum outcome create_take_place(const struct arguments *arguments, struct create_
     if (accel != NULL && !accel_parse(accel, &options->accel)) {
         return outcome_fail(OUTCOME_USAGE, "--accel takes tcg, kvm or auto, not `%s`", accel);
     }
-    return hosts_parse(&texts, &options->hosts);
+    TRY(hosts_parse(&texts, &options->hosts));
+    const char *kernel = getenv("EIDOLON_KERNEL");
+    if (options->hosts.vlan.id != 0 && kernel != NULL && kernel_lacks_vlan(kernel)) {
+        return outcome_fail(
+            OUTCOME_USAGE,
+            "the kernel that EIDOLON_KERNEL names is too old for --vlan; unset that variable");
+    }
+    return OUTCOME_OK;
 }
 
 enum outcome create_explain_place(enum outcome outcome, const struct create_options *place)

@@ -239,6 +239,12 @@ static enum outcome check_fit(const struct cluster *cluster)
                             "cannot read its disks; nothing was changed; to use that release, "
                             "restore a backup with it");
     }
+    if (cluster->hosts.vlan.id != 0 && kernel_lacks_vlan(KERNEL_NEXT)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "upgrade refused: the world has a VLAN, which needs release 0.13; "
+                            "nothing was changed; to remove it: %s vlan %s none",
+                            command_name(), cluster->shown);
+    }
     return fits(cluster, KERNEL_NEXT, reason)
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_FAILED,

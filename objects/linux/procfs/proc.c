@@ -485,6 +485,14 @@ static void remove_tree(struct dentry *top, uint32_t *removed)
     }
 }
 
+void proc_remove(struct inode *dir, const char *name)
+{
+    struct dentry *dentry = directory_lookup(dir, name);
+    uint32_t removed = 0;
+    if (dentry != NULL)
+        remove_tree(dentry, &removed);
+}
+
 void proc_drop_gone(struct inode *dir, unsigned needed, bool (*exists)(const struct inode *inode))
 {
     uint32_t outside_of_calls = 0, numbers = 0;

@@ -75,6 +75,8 @@ void proc_add_path(struct inode *dir, const char *path, enum proc_table table, u
 /* As proc_add_files, for one entry with a numeric name. NULL: out of memory. */
 struct inode *proc_add_number(struct inode *dir, int number, enum proc_numbered what,
                               const struct process *process, int item);
+/* Removes an entry with its few descendants, if it exists. */
+void proc_remove(struct inode *dir, const char *name);
 /* Removes numeric entries for which `exists` is false. `needed` were just added or found. */
 void proc_drop_gone(struct inode *dir, unsigned needed, bool (*exists)(const struct inode *inode));
 

@@ -140,11 +140,11 @@ int64_t proc_fill_arp(struct text *text, const struct inode *inode)
 {
     struct neighbour all[ROUTES_NEIGHBOURS_MAX];
     const unsigned netns = proc_netns(inode);
-    const struct interface interface = interface_of(netns, LINK_WIRE);
     text_add(text,
              "IP address       HW type     Flags       HW address            Mask     Device\n");
     for (unsigned i = 0, count = routes_neighbours(netns, all); i < count; i++) {
         const uint8_t *ip = all[i].address.address, *mac = all[i].hardware;
+        const struct interface interface = interface_of(netns, routes_link_of(&all[i].address));
         const size_t line = text->bytes;
         if (all[i].address.version != ENDPOINT_IP4)
             continue;

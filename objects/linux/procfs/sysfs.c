@@ -119,11 +119,41 @@ static int64_t fill_class_link(struct text *text, const struct inode *inode)
     return 0;
 }
 
-enum { ATTRIBUTE, CLASS_LINK };
+enum { ATTRIBUTE, CLASS_LINK, DEVICES, CLASS_LINKS };
+
+/* `parent` is /sys/class/net or /sys/devices/virtual/net. */
+static void add_interface(struct inode *parent, unsigned link)
+{
+    const struct interface interface = interface_of(NETNS_FIRST, link);
+    if (proc_file_of(parent) == &proc_sysfs_files[CLASS_LINKS]) {
+        proc_add_path(parent, interface.name, PROC_SYSFS, CLASS_LINK, (int)link);
+        return;
+    }
+    struct inode *dir = proc_make_path(parent, interface.name, S_IFDIR | 0755);
+    for (unsigned i = 0; i < sizeof attributes / sizeof *attributes; i++)
+        proc_add_path(dir, attributes[i], PROC_SYSFS, ATTRIBUTE, (int)(link * ATTRIBUTES_MAX + i));
+}
+
+/* The VLAN's interface may come and go, and is not listed in other namespaces. */
+static void list_vlan(struct inode *parent)
+{
+    const struct interface interface = interface_of(NETNS_FIRST, LINK_VLAN);
+    if (!interface_exists(NETNS_FIRST, LINK_VLAN)) {
+        proc_remove(parent, interface.name);
+        return;
+    }
+    add_interface(parent, LINK_VLAN);
+    struct dentry *dentry = directory_lookup(parent, interface.name);
+    const bool hidden = net_namespace_current() != NETNS_FIRST;
+    if (dentry != NULL && dentry->hidden != hidden)
+        dentry->hidden = hidden;
+}
 
 const struct proc_file proc_sysfs_files[] = {
     [ATTRIBUTE] = {.mode = S_IFREG | 0444, .fill = fill_attribute},
-    [CLASS_LINK] = {.mode = S_IFLNK | 0777, .fill = fill_class_link}};
+    [CLASS_LINK] = {.mode = S_IFLNK | 0777, .fill = fill_class_link},
+    [DEVICES] = {.mode = S_IFDIR | 0755, .list = list_vlan},
+    [CLASS_LINKS] = {.mode = S_IFDIR | 0755, .list = list_vlan}};
 
 void sysfs_add(struct inode *root)
 {
@@ -135,12 +165,12 @@ void sysfs_add(struct inode *root)
         (void)proc_make_path(root, empty[i], mode);
     struct inode *devices = proc_make_path(root, "devices/virtual/net", mode);
     struct inode *links = proc_make_path(root, "class/net", mode);
+    if (devices == NULL || links == NULL)
+        return;
+    devices->generator = PROC_SYSFS << 8 | DEVICES;
+    links->generator = PROC_SYSFS << 8 | CLASS_LINKS;
     for (unsigned link = LINK_LOOP; link <= LINK_WIRE; link++) {
-        const struct interface interface = interface_of(NETNS_FIRST, link);
-        struct inode *dir = proc_make_path(devices, interface.name, mode);
-        proc_add_path(links, interface.name, PROC_SYSFS, CLASS_LINK, (int)link);
-        for (unsigned i = 0; i < sizeof attributes / sizeof *attributes; i++)
-            proc_add_path(dir, attributes[i], PROC_SYSFS, ATTRIBUTE,
-                          (int)(link * ATTRIBUTES_MAX + i));
+        add_interface(devices, link);
+        add_interface(links, link);
     }
 }

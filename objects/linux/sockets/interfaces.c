@@ -10,6 +10,7 @@
 #include "objects/linux/sockets/address.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/network/netns/bridge.h"
+#include "objects/network/vlan_link.h"
 
 enum {
     IFF_UP = 1,
@@ -20,6 +21,11 @@ enum {
     IFF_LOWER_UP = 65536
 };
 enum { ARPHRD_ETHER = 1, ARPHRD_LOOPBACK = 772 };
+
+static struct network_count difference(struct network_count all, struct network_count part)
+{
+    return (struct network_count){all.packets - part.packets, all.bytes - part.bytes};
+}
 
 struct interface interface_of(unsigned netns, unsigned link)
 {
@@ -49,6 +55,14 @@ struct interface interface_of(unsigned netns, unsigned link)
         wire.hardware[0] = 0x02;
         wire.hardware[1] = 0x42;
         memcpy(wire.hardware + 2, own.address, sizeof own.address);
+    } else if (link == LINK_VLAN) {
+        memcpy(wire.name, "eth1", sizeof "eth1");
+        wire.flags = up | IFF_BROADCAST;
+        wire.came = vlan_link_counts()->came;
+        wire.left = vlan_link_counts()->left;
+    } else {
+        wire.came = difference(wire.came, vlan_link_counts()->came);
+        wire.left = difference(wire.left, vlan_link_counts()->left);
     }
     memset(wire.broadcast, 0xff, sizeof wire.broadcast);
     return wire;
@@ -56,6 +70,8 @@ struct interface interface_of(unsigned netns, unsigned link)
 
 bool interface_exists(unsigned netns, unsigned link)
 {
+    if (link == LINK_VLAN)
+        return netns == NETNS_FIRST && vlan_link_setting()->id != 0;
     return link == LINK_LOOP ||
            (link == LINK_WIRE && (netns == NETNS_FIRST || netns_host(netns) != 0));
 }
@@ -184,7 +200,8 @@ static int64_t report_list(unsigned netns, uint64_t argument)
     if (!program_take(&list, argument, sizeof list))
         return -EFAULT;
     int32_t fit = list.at == 0 ? 0 : list.bytes / (int32_t)sizeof(struct question), reported = 0;
-    for (unsigned link = LINK_LOOP; link <= LINK_WIRE && (list.at == 0 || reported < fit); link++) {
+    for (unsigned link = LINK_LOOP;
+         interface_exists(netns, link) && (list.at == 0 || reported < fit); link++) {
         struct question question;
         if (answer(SIOCGIFADDR, netns, link, &question) != 0)
             continue;

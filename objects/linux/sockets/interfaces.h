@@ -22,10 +22,11 @@ struct interface {
     struct network_count came, left;
 };
 
-/* `link`: LINK_LOOP or LINK_WIRE, which are their indexes, too. */
+/* `link`: LINK_LOOP, LINK_WIRE or LINK_VLAN, which are their indexes, too. */
 struct interface interface_of(unsigned netns, unsigned link);
 
-/* A new namespace has `eth0` only once it has joined the bridge. */
+/* A new namespace has `eth0` only once it has joined the bridge. Only the first has `eth1`, while
+ * the world has a VLAN. */
 bool interface_exists(unsigned netns, unsigned link);
 
 /* Whether it is not the first namespace, and the caller has CAP_NET_ADMIN. */

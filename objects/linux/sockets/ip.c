@@ -253,6 +253,9 @@ int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
         return source->version == ENDPOINT_IP4 ? -EINVAL : -ENETUNREACH;
     if (source->version == ENDPOINT_IP6 && loops != endpoint_is_loopback(remote))
         return -ENETUNREACH; /* lwIP keeps ::1 apart from all other addresses */
+    if (owner == NETNS_OUTSIDE &&
+        (routes_link_of(source) == LINK_VLAN) != (route->link == LINK_VLAN))
+        return -ENETUNREACH; /* the node would drop it */
     route->source = *source;
     route->source.port = 0;
     return 0;

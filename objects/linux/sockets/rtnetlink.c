@@ -140,7 +140,7 @@ static void report_address(const struct netlink_request *request, const struct o
     if (head.ifa_family == AF_INET) {
         const struct interface interface = interface_of(request->socket->netns, own->link);
         add_address(&answer, IFA_LOCAL, &own->address);
-        if (own->link == LINK_WIRE)
+        if (own->link != LINK_LOOP)
             add_number(&answer, IFA_BROADCAST, broadcast_of(own));
         add_text(&answer, IFA_LABEL, interface.name);
     }
@@ -235,7 +235,7 @@ static void report_neighbours(const struct netlink_request *request)
     struct neighbour all[ROUTES_NEIGHBOURS_MAX];
     for (unsigned i = 0, count = routes_neighbours(request->socket->netns, all); i < count; i++) {
         const struct ndmsg head = {.ndm_family = family_of(&all[i].address),
-                                   .ndm_ifindex = LINK_WIRE,
+                                   .ndm_ifindex = (int)routes_link_of(&all[i].address),
                                    .ndm_state = all[i].is_stale ? NUD_STALE : NUD_REACHABLE,
                                    .ndm_flags = all[i].is_router ? NTF_ROUTER : 0,
                                    .ndm_type = RTN_UNICAST};

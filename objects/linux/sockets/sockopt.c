@@ -264,7 +264,7 @@ static int64_t bound_of_socket(struct socket *socket, int option, int *wanted)
             return -EPERM;
         if (*wanted > 0 && socket->netns != NETNS_FIRST)
             return -EOPNOTSUPP;
-        return *wanted > LINK_WIRE ? -ENODEV : 0;
+        return *wanted > 0 && !interface_exists(NETNS_FIRST, (unsigned)*wanted) ? -ENODEV : 0;
     case SO_RCVLOWAT:
         *wanted = *wanted < 0 ? INT32_MAX : *wanted == 0 ? 1 : *wanted;
         socket->has_low_water = *wanted > 1 && socket->type == SOCK_STREAM;

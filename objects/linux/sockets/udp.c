@@ -9,6 +9,7 @@
 #include "objects/core/limits.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/sockets/cursor.h"
+#include "objects/linux/sockets/interfaces.h"
 
 enum { SO_EE_ORIGIN_LOCAL = 1, SO_EE_ORIGIN_ICMP = 2, SO_EE_ORIGIN_ICMP6 = 3 };
 
@@ -62,8 +63,9 @@ static void add_notes(const struct socket *socket, const struct datagram_info *f
 {
     const int32_t service = facts->service, hops = facts->hops;
     bool is_for_many = routes_is_for_many(&facts->to);
-    const uint32_t link =
-        is_for_many && facts->link == LINK_LOOP ? LINK_LOOP : routes_link_of(&facts->to);
+    const uint32_t link = is_for_many && interface_exists(NETNS_FIRST, facts->link)
+                              ? facts->link
+                              : routes_link_of(&facts->to);
     uint32_t place[3] = {link}, place6[5] = {0, 0, 0, 0, link};
     struct address to;
     ancillary_add_timestamp(socket, facts->wall_ns, ancillary);

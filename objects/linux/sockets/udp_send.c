@@ -5,6 +5,7 @@
 
 #include "objects/core/limits.h"
 #include "objects/linux/process/outage.h"
+#include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/udp.h"
 #include "objects/network/network.h"
 
@@ -30,6 +31,19 @@ static unsigned link_to_many(const struct socket *socket, const struct endpoint 
     return link != 0 ? link : routes_link_of(source);
 }
 
+/* The VLAN carries no multicast, and no broadcast of another subnet. */
+static int64_t route_to_all_on_vlan(const struct socket *socket, const struct endpoint *remote,
+                                    const struct endpoint *source, struct route *route)
+{
+    static const uint8_t limited[] = {255, 255, 255, 255};
+    if (!interface_exists(NETNS_FIRST, LINK_VLAN) || !routes_is_broadcast(remote) ||
+        (routes_link_of(remote) != LINK_VLAN &&
+         memcmp(remote->address, limited, sizeof limited) != 0))
+        return -ENETUNREACH;
+    const struct endpoint subnet = routes_vlan_broadcast();
+    return ip_route_to(socket, &subnet, source, route);
+}
+
 int64_t udp_route_to(const struct socket *socket, const struct endpoint *remote,
                      const struct endpoint *source, unsigned link, struct route *route)
 {
@@ -37,12 +51,14 @@ int64_t udp_route_to(const struct socket *socket, const struct endpoint *remote,
         return ip_route_to(socket, remote, source, route);
     if (socket->netns != NETNS_FIRST)
         return -ENETUNREACH;
-    if (link > LINK_WIRE)
+    if (link != 0 && !interface_exists(NETNS_FIRST, link))
         return -ENODEV;
     if (routes_is_broadcast(remote) && option_value(socket, SOL_SOCKET, SO_BROADCAST) == 0)
         return -EACCES;
     if (link == 0)
         link = link_to_many(socket, remote, source);
+    if (link == LINK_VLAN)
+        return route_to_all_on_vlan(socket, remote, source, route);
     const struct endpoint loopback = routes_loopback(remote->version);
     return ip_route_to(socket, link == LINK_LOOP ? &loopback : remote, source, route);
 }

@@ -11,6 +11,7 @@
 #include "objects/network/ipv6.h"
 #include "objects/network/ipv6/link.h"
 #include "objects/network/netns/bridge.h"
+#include "objects/network/vlan_link.h"
 
 #define PREFIX_BITS 64 /* of all that lwIP takes from routers */
 
@@ -76,11 +77,15 @@ unsigned routes_addresses(unsigned netns, struct own_address all[ROUTES_ADDRESSE
     if (netns != NETNS_FIRST)
         return namespace_addresses(netns, all);
     const struct netif *wire = netif_default;
+    const struct vlan *vlan = vlan_link_setting();
     const uint32_t ever = ROUTES_FOR_EVER;
     unsigned count = 0;
     all[count++] = (struct own_address){loopback, LINK_LOOP, 8, false, ever, ever};
     all[count++] = (struct own_address){
         of_four(netif_ip4_addr(wire)->addr), LINK_WIRE, netmask_bits(), false, ever, ever};
+    if (vlan->id != 0)
+        all[count++] = (struct own_address){
+            endpoint_at(false, vlan->address, 0), LINK_VLAN, vlan->prefix_bits, false, ever, ever};
     all[count++] = (struct own_address){loopback6, LINK_LOOP, 128, false, ever, ever};
     for (unsigned i = LWIP_IPV6_NUM_ADDRESSES; i-- > 0;) {
         bool is_advertised = i > 0;
@@ -96,6 +101,16 @@ unsigned routes_addresses(unsigned netns, struct own_address all[ROUTES_ADDRESSE
     return count;
 }
 
+static struct route vlan_route(void)
+{
+    const struct netif *netif = vlan_link_netif();
+    const u32_t own = netif_ip4_addr(netif)->addr;
+    return (struct route){.target = of_four(own & netif_ip4_netmask(netif)->addr),
+                          .source = of_four(own),
+                          .link = LINK_VLAN,
+                          .prefix_bits = vlan_link_setting()->prefix_bits};
+}
+
 /* Each kind ends with those that lead everywhere. */
 unsigned routes_list(unsigned netns, struct route all[ROUTES_MAX])
 {
@@ -109,6 +124,8 @@ unsigned routes_list(unsigned netns, struct route all[ROUTES_MAX])
                                   .source = of_four(own),
                                   .link = LINK_WIRE,
                                   .prefix_bits = netmask_bits()};
+    if (vlan_link_setting()->id != 0)
+        all[count++] = vlan_route();
     if (gateway != 0)
         all[count++] = (struct route){.gateway = of_four(gateway), .link = LINK_WIRE};
     all[count++] = (struct route){loopback6, any6, any6, .link = LINK_LOOP, .prefix_bits = 128};
@@ -163,6 +180,12 @@ static unsigned host_of(unsigned netns)
     return netns == NETNS_FIRST ? BRIDGE_HOST_WORLD : netns_host(netns);
 }
 
+/* The interface whose subnet has the address, or else the first. */
+static const struct netif *netif_of(const struct endpoint *address)
+{
+    return routes_link_of(address) == LINK_VLAN ? vlan_link_netif() : netif_default;
+}
+
 bool routes_is_own(unsigned netns, const struct endpoint *address)
 {
     ip_addr_t asked = endpoint_address(address);
@@ -170,7 +193,7 @@ bool routes_is_own(unsigned netns, const struct endpoint *address)
         return netns == NETNS_FIRST || netns_loopback_is_up(netns);
     if (bridge_contains(&asked))
         return host_of(netns) != 0 && address->address[3] == host_of(netns);
-    return netns == NETNS_FIRST && (ip_addr_eq(&asked, netif_ip_addr4(netif_default)) ||
+    return netns == NETNS_FIRST && (ip_addr_eq(&asked, netif_ip_addr4(netif_of(address))) ||
                                     ipv6_is_own(netif_default, &asked));
 }
 
@@ -185,7 +208,7 @@ bool routes_is_broadcast(const struct endpoint *address)
     ip_addr_t asked = endpoint_address(address);
     if (address->version != ENDPOINT_IP4 || ip_addr_isany_val(asked))
         return false;
-    return ip_addr_isbroadcast(&asked, netif_default) ||
+    return ip_addr_isbroadcast(&asked, netif_of(address)) ||
            ip_2_ip4(&asked)->addr == PP_HTONL(LWIP_MAKEU32(127, 255, 255, 255));
 }
 
@@ -198,12 +221,19 @@ bool routes_is_for_many(const struct endpoint *address)
 unsigned routes_link_of(const struct endpoint *address)
 {
     ip_addr_t asked = endpoint_address(address);
+    if (address->version == ENDPOINT_IP4 && vlan_subnet_has(vlan_link_setting(), address->address))
+        return LINK_VLAN;
     return ip_addr_isloopback(&asked) ? LINK_LOOP : LINK_WIRE;
 }
 
 struct endpoint routes_loopback(enum endpoint_version version)
 {
     return version == ENDPOINT_IP6 ? loopback6 : loopback;
+}
+
+struct endpoint routes_vlan_broadcast(void)
+{
+    return of_four(lwip_htonl(vlan_broadcast(vlan_link_setting())));
 }
 
 static bool leads_to(const struct route *route, const struct endpoint *target)
@@ -274,8 +304,8 @@ bool routes_find(unsigned netns, const struct endpoint *target, struct route *fo
         return find_on_bridge(netns, target, found);
     if (!routes_is_for_many(target) && !find_gateway(target, &found->gateway))
         return false;
-    found->link = LINK_WIRE;
-    found->source = endpoint_of(netif_ip_addr4(netif_default), 0);
+    found->link = (uint8_t)routes_link_of(target);
+    found->source = endpoint_of(netif_ip_addr4(netif_of(target)), 0);
     found->packet_bytes_max = netif_default->mtu;
     return !six || choose_source6(ip_2_ip6(&address), found);
 }

@@ -10,11 +10,11 @@
 #include "objects/network/endpoint.h"
 #include "objects/network/netns/netns.h"
 
-enum { LINK_LOOP = 1, LINK_WIRE = 2 };
+enum { LINK_LOOP = 1, LINK_WIRE = 2, LINK_VLAN = 3 };
 
 #define ROUTES_FOR_EVER UINT32_MAX
-#define ROUTES_ADDRESSES_MAX (3 + IPV6_ADDRESSES_MAX)
-#define ROUTES_MAX (4 + IPV6_PREFIXES_MAX + IPV6_ROUTERS_MAX)
+#define ROUTES_ADDRESSES_MAX (4 + IPV6_ADDRESSES_MAX)
+#define ROUTES_MAX (5 + IPV6_PREFIXES_MAX + IPV6_ROUTERS_MAX)
 #define ROUTES_NEIGHBOURS_MAX (10 + IPV6_NEIGHBOURS_MAX)
 
 struct own_address {
@@ -59,6 +59,9 @@ unsigned routes_link_of(const struct endpoint *address);
 
 /* The world's address on LINK_LOOP. */
 struct endpoint routes_loopback(enum endpoint_version version);
+
+/* The broadcast address of LINK_VLAN, which must exist. */
+struct endpoint routes_vlan_broadcast(void);
 
 /* Looks up the route to `target`. False: no route, or no source address. */
 bool routes_find(unsigned netns, const struct endpoint *target, struct route *found);

@@ -10,6 +10,7 @@
 #include "objects/network/netns/bridge.h"
 #include "objects/network/network.h"
 #include "objects/network/ports.h"
+#include "objects/network/vlan_link.h"
 
 struct udp_nat_peer {
     ip4_addr_t address;
@@ -175,7 +176,8 @@ enum network_status udp_nat_translate(const struct dgram_socket *dgram, struct d
         remember(nat, &peer);
     }
     if (netns_of_target(netns, &how->to) == NETNS_OUTSIDE)
-        peer.local = *netif_ip4_addr(netif_default);
+        peer.local = *netif_ip4_addr(routes_link_of(&how->to) == LINK_VLAN ? vlan_link_netif()
+                                                                           : netif_default);
     how->to = endpoint_at(false, (const uint8_t *)&peer.address, peer.port);
     how->source = endpoint_at(false, (const uint8_t *)&peer.local, nat->outer->local_port);
     return NETWORK_OK;

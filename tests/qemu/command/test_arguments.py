@@ -42,6 +42,7 @@ def place_options(line, accel):
             "--world-address": f"{line} --world-address 192.0.2.100/24 => name them with --hosts",
             "--gateway": f"{line} --gateway none => name them with --hosts",
             "--resolver": f"{line} --resolver none => name them with --hosts",
+            "--vlan": f"{line} --vlan 20:192.168.20.5/24 => name them with --hosts",
             "--mtu": f"{line} --mtu 1400 => name them with --hosts",
             "--node-macs-only": f"{line} --node-macs-only => name them with --hosts",
             "--agent-port": f"{line} --agent-port 7 => name them with --hosts"}
@@ -121,6 +122,7 @@ ARGUMENTS = {
     "forward remove": MAPPING,
     "forward": MAPPING,
     "move": {**NODE, "--force": "processor unless_it_is_forced"},
+    "vlan": {"SETTING": "DIR 20:192.168.20.5/24 => for a cluster on hosts"},
     "ntp": {"ADDRESS": "DIR somewhere => somewhere", "--step": "upgrade_clock steps_it_back"},
     "upgrade": {"--to": "DIR --to missing => missing",
                 "--finalize": "DIR --finalize --to other => changes no kernel"},

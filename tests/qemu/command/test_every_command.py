@@ -407,6 +407,18 @@ class HostsWithoutRoot(lab.TestCase):
     def test_forward_of_udp_is_refused_with_the_worlds_address(self):
         self.assertExit(self.plant.try_command("forward", "53/udp"), FAILED, "192.0.2.100:53")
 
+    @covers("vlan")
+    def test_vlan_that_is_invalid_or_reaches_no_host_changes_nothing(self):
+        for setting, why in {"20": "as in 20:", "20:10.1.0.5": "prefix", "20:10.1.0.0/24": "free",
+                             "0:10.1.0.5/24": "1 to 4094", "4095:10.1.0.5/24": "1 to 4094",
+                             ":10.1.0.5/24": "1 to 4094", "20:192.0.2.201/30": "--world-address",
+                             "20:192.0.3.1/16": "--world-address",
+                             "20:10.1.0.5/8": "10.77.0.0/16"}.items():
+            self.assertExit(self.plant.try_command("vlan", setting), lab.USAGE, why)
+        self.assertExit(self.plant.try_command("vlan", "4094:10.1.0.5/24"), FAILED,
+                        "nothing was changed")
+        self.assertEqual(self.plant.command("vlan"), "none\n")
+
     @covers("deploy")
     def test_deploy_sends_the_bundle_to_node_install_on_its_host(self):
         before = shutil.copy(self.bundle, self.place)

@@ -154,6 +154,12 @@ static void report(const struct heir *heir)
             "warning: the backup has zeros in place of pages that were lost (%u); check your files",
             heir->content.facts.lost_pages);
     }
+    const char *lines = heir->content.lines;
+    if (lines != NULL && strstr(lines, "\nvlan ") != NULL && heir->options->hosts.vlan.id == 0) {
+        progress(
+            "the original world had a VLAN, and this one has none; on hosts, `%s vlan` adds it",
+            command_name());
+    }
     progress("its programs resume from that point when it starts; their connections to others have "
              "ended, and what happened since is not in it");
     progress(heir->options->clone
