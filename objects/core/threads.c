@@ -589,7 +589,8 @@ uint64_t threads_realtime_due_ns(void)
     uint64_t nearest = ABI_NEVER;
     for (unsigned i = 0; i < threads_used; i++) {
         const struct thread *thread = thread_at(i);
-        if (thread->state == THREAD_PARKED && thread->priority != 0 && thread->deadline_ns < nearest)
+        if (thread->state == THREAD_PARKED && thread->priority != 0 &&
+            thread->deadline_ns < nearest)
             nearest = thread->deadline_ns;
     }
     first_due_ns = nearest;

@@ -118,7 +118,7 @@ static inline struct thread *thread_current(void)
     return threads_running;
 }
 
-/* Let the scheduler choose again. A real-time thread stays ahead of its equals. Only from a thread. */
+/* Let others run. A real-time thread stays ahead of its equals. Only from a thread. */
 void thread_yield(void);
 /* Likewise, but it goes behind them. */
 void thread_yield_to_equals(void);

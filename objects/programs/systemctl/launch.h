@@ -34,7 +34,7 @@ bool launch_stays_root(const char *line);
  * `output` to its user, so that /dev/stdout can be opened. False: an error was reported. */
 bool launch_prepare(const struct unit *unit, int output, void (*report)(const char *sentence));
 
-/* Closes descriptors from `first` up, resets signal handling and scheduling, and calls setsid(2). */
+/* Closes descriptors from `first` up, resets signals and scheduling, and calls setsid(2). */
 void launch_leave_caller(int first);
 
 #endif

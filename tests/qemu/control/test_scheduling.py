@@ -4,6 +4,7 @@ import errno
 import re
 import shutil
 import subprocess
+import tempfile
 from pathlib import Path
 
 from compose_project import Project
@@ -30,7 +31,7 @@ class Scheduling(TestCase):
         cluster = self.cluster(nodes=1, system="small")
         programs = [f"/usr/bin/{name}" for name in RT_TESTS]
         libraries = re.findall(r"(/\S+) \(", subprocess.check_output(["ldd", *programs], text=True))
-        directory = Path(self.folder(), "rt")
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()), "rt")
         directory.mkdir()
         for path in {*programs, *libraries}:
             shutil.copy(path, directory)
@@ -64,7 +65,7 @@ class Scheduling(TestCase):
 
     def test_a_container_needs_capabilities_or_limits(self):
         cluster = self.cluster(nodes=1, system="small")
-        project = Project(self.folder())
+        project = Project(self.enterContext(tempfile.TemporaryDirectory()))
         cluster.environment.update(project.environment)
         project.image = project.save("rt", member("realtime", REALTIME.read_bytes(), mode=0o755),
                                      Cmd=["sh", "-c", "/realtime try >/tmp/said; exec sleep 1d"])
