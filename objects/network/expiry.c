@@ -5,6 +5,7 @@
 #include <lwip/etharp.h>
 #include <lwip/priv/nd6_priv.h>
 #include <lwip/priv/tcp_priv.h>
+#include <lwip/prot/icmp6.h>
 
 #include "objects/core/abi_calls.h"
 #include "objects/network/heads.h"
@@ -20,13 +21,19 @@ void expiry_limit_connection(struct tcp_pcb *pcb, uint32_t limit_ms)
     pcb_set_extra(pcb, PCB_OUTAGE_LIMIT_MS, expiry_shorter(limit_of(pcb), limit_ms));
 }
 
+static bool is_neighbour_discovery(const struct heads *heads)
+{
+    return heads->six && heads->protocol == IP6_NEXTH_ICMP6 && heads->bytes > 0 &&
+           heads->content[0] >= ICMP6_TYPE_RS && heads->content[0] <= ICMP6_TYPE_NA;
+}
+
 /* Other TCP connections lose nothing, so the world stays reachable if every commit is too slow. */
 static bool expires(const struct abi_frame_slot *slot)
 {
     const unsigned type = heads_read16(slot->frame + 12);
     const struct heads heads = heads_of_frame(slot);
     if (heads.protocol != IP_PROTO_TCP)
-        return type == ETHTYPE_IP || type == ETHTYPE_IPV6;
+        return type == ETHTYPE_IP || (type == ETHTYPE_IPV6 && !is_neighbour_discovery(&heads));
     if (!heads_tell_of_data(&heads))
         return false;
     const struct tcp_pcb *pcb = heads_sender(&heads);
@@ -35,8 +42,9 @@ static bool expires(const struct abi_frame_slot *slot)
 
 void expiry_stamp_frame(struct abi_frame_slot *slot)
 {
-    const uint32_t stamp =
-        abi_outages()->limit_ms != 0 && expires(slot) ? *abi_outages_handled() + 1 : 0;
+    /* An undone epoch may have handled the outage, and removed the limit. */
+    const bool is_limited = abi_outages()->limit_ms != 0 || abi_outage_is_pending();
+    const uint32_t stamp = is_limited && expires(slot) ? *abi_outages_handled() + 1 : 0;
     memcpy(slot->frame + ABI_FRAME_STAMP, &stamp, sizeof stamp);
 }
 

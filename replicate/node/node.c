@@ -14,6 +14,7 @@
 #include "consensus/message_types.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/dry_run.h"
+#include "replicate/world/world_outage.h"
 
 void node_log(const struct node *node, enum log_level level, const char *format, ...)
 {
@@ -754,8 +755,25 @@ void node_world_wait_for_room(struct node *node)
     world_wait_for_room(node->world);
 }
 
+/* A peer that is down counts as it was. */
+static bool is_known_to_lack(const struct node *node, uint32_t capability)
+{
+    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+        const uint32_t known = node->last_capabilities[peer];
+        if (known != 0 && (known & capability) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool node_world_call(struct node *node, uint64_t number, const uint64_t arguments[4], uint64_t *result)
 {
+    if (number == ABI_CALL_OUTAGE_LIMIT && !world_outage_is_limited(node->world) &&
+        is_known_to_lack(node, CAPABILITY_OUTAGES)) {
+        *result = (uint64_t)-ABI_ENOSYS; /* as the leader, that peer would ignore the limit */
+        return true;
+    }
     return world_call(node->world, number, arguments, result);
 }
 

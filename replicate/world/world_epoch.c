@@ -97,6 +97,9 @@ static bool path_takes_more(const struct world *world)
 
 static bool pipeline_has_room(const struct world *world)
 {
+    if (world->outage.is_exceeded && world->flight_count > 0) {
+        return false; /* the outage ends when all its epochs are committed */
+    }
     if (!path_takes_more(world) || world->held_for_moment || !image_can_freeze(world->image)) {
         return false;
     }

@@ -122,7 +122,7 @@ static void measure(struct world *world, bool is_current)
         return;
     }
     if (outage->is_exceeded) {
-        if (is_current) {
+        if (is_current && world->flight_count == 0) {
             count_outage(world, length_ms, now_ns);
         }
     } else if (world->flight_count > 0) {

@@ -128,9 +128,9 @@ static void handle_outage(void)
 {
     const uint32_t count = abi_outages()->count; /* first: another outage can come at any time */
     const uint64_t outage_ms = abi_outages()->length_ms;
+    uint32_t shortest_ms = expiry_reset_connections(outage_ms);
     network_deliver();
     expiry_drop_packets();
-    uint32_t shortest_ms = expiry_reset_connections(outage_ms);
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
         if (process->outage_limit_ms == 0 || process->ending || process->ended)

@@ -52,7 +52,8 @@ static struct world *world(void)
 static int64_t call(uint64_t number, uint64_t first, uint64_t second)
 {
     uint64_t result = 0;
-    assert_true(world_call(world(), number, (const uint64_t[4]){first, second}, &result));
+    assert_true(node_world_call(nodes_host(nodes)->node, number, (const uint64_t[4]){first, second},
+                                &result));
     return (int64_t)result;
 }
 
@@ -294,6 +295,38 @@ static void test_owners_steps_of_the_clock_neither_make_nor_hide_an_outage(void 
     assert_long_outage();
 }
 
+static void test_outage_lasts_until_all_its_epochs_are_committed(void **state)
+{
+    (void)state;
+    struct fake_disk *disk = &nodes->node[1].fake.disk;
+    disk->dead_after = disk->completions;
+    for (unsigned i = 0; i < 2; i++) {
+        world()->freeze_asked = true;
+        run(50);
+    }
+    run(LIMIT_MS);
+    for (unsigned i = 0; i < 100 && world()->flight_count == 2; i++) {
+        disk->dead_after++;
+        run(1);
+    }
+    assert_int_equal(world()->flight_count, 1);
+    run(LONG_MS - LIMIT_MS);
+    disk->dead_after = UINT64_MAX;
+    assert_long_outage();
+}
+
+static void test_first_limit_is_refused_beside_an_older_node(void **state)
+{
+    (void)state;
+    struct nodes_node *older = &nodes->node[nodes_host(nodes)->number % 3 + 1];
+    nodes_power_cut(older);
+    nodes_power_on(older);
+    older->node->release.capabilities &= ~(uint32_t)CAPABILITY_OUTAGES;
+    run(SETTLE_MS);
+    assert_int_equal(call(ABI_CALL_OUTAGE_LIMIT, 0, 0), 0);
+    assert_int_equal(call(ABI_CALL_OUTAGE_LIMIT, LIMIT_MS, 0), -ABI_ENOSYS);
+}
+
 static void test_calls_have_bounds(void **state)
 {
     (void)state;
@@ -329,6 +362,8 @@ int main(void)
         ON_THREE(test_one_right_clock_measures_a_power_failure),
         ON_THREE(test_differing_clocks_make_no_outage_of_a_failover),
         ON_ONE(test_owners_steps_of_the_clock_neither_make_nor_hide_an_outage),
+        ON_ONE(test_outage_lasts_until_all_its_epochs_are_committed),
+        ON_THREE(test_first_limit_is_refused_beside_an_older_node),
         ON_ONE(test_calls_have_bounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
