@@ -81,7 +81,7 @@ class Panel:
 
 
 class Tank(Scenario):
-    OPTIONS = {"system": "small"}
+    OPTIONS = {"system": "small", "size": "256M"}
 
     @classmethod
     def setUpClass(cls):
