@@ -38,6 +38,7 @@ enum condition_kind {
     CONDITION_CRASH_LOOP,
     CONDITION_WORLD_CLOCK,
     CONDITION_NODE_CLOCK,
+    CONDITION_LOCKS_EXCEED_RAM,
     CONDITION_KINDS,
 };
 
@@ -110,6 +111,9 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_NODE_CLOCK] =
         {"node-clock", EVENT_CLOCK, false,
          "correct the one that is wrong, or name a time server: eidolon ntp DIR ADDRESS"},
+    [CONDITION_LOCKS_EXCEED_RAM] =
+        {"locks-exceed-ram", EVENT_WORLD, false,
+         "lock less, or give the nodes more memory: eidolon resize DIR --memory MIB"},
 };
 
 #endif

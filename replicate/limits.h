@@ -107,6 +107,20 @@ enum {
     WARM_EVERY_MS = 1000,
     /* The list of pages that a start reads ahead: 32 MiB, several times a server's working set. */
     WARM_PAGES_MAX = 8192,
+    /* Locked pages take at most this share of the pool. The rest is for changes and reads. */
+    LOCKS_POOL_SHARE = 2,
+    /* They are evicted while less than this share is evictable: half of what is kept for reads. */
+    LOCKS_YIELD_SHARE = 16,
+    /* Entries that one step or one eviction locks or unlocks: 1 or 2 ms under emulation. */
+    LOCKS_STEP_ENTRIES = 4096,
+    /* Steps that read nothing take one part in so many of the time, however often locks change. */
+    LOCKS_PACE = 32,
+    /* For so long after loading its image, a leader reads the locked pages before it resumes the
+     * world. The second bound keeps the outage short. */
+    LOCKS_START_MS = 10000,
+    LOCKS_RESUME_MS = 2000,
+    /* Their condition lasts at least so long: a world must not flood the log. */
+    LOCKS_REPORT_MS = 5000,
     /* Page store: reads of pages under way, and the pages of one read. */
     STORE_READS_MAX = 32,
     STORE_READ_BLOCKS = 16,

@@ -593,7 +593,8 @@ void node_tick(struct node *node)
         node_paging_tick(node);
     }
     if (takes_part(node) && node->leading && !node->filling && !world_hosting(node->world) &&
-        node_features_allow_resume(node) && node_arp_is_claimed(node)) {
+        node_features_allow_resume(node) && node_arp_is_claimed(node) &&
+        node_locks_allow_resume(node)) {
         resume_world(node);
     }
     if (takes_part(node)) {
@@ -643,6 +644,7 @@ uint64_t node_deadline_ns(const struct node *node)
         deadline = earlier(deadline, node_now_ns(node) + PAGE_SOURCE_RETRY_NS);
     } else {
         deadline = earlier(deadline, node_paging_deadline_ns(node));
+        deadline = earlier(deadline, node_locks_deadline_ns(node));
     }
     deadline = earlier(deadline, catchup_deadline_ns(node->catchup));
     deadline = earlier(deadline, world_deadline_ns(node->world));

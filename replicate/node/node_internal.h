@@ -21,6 +21,7 @@
 #include "replicate/node/node_health.h"
 #include "replicate/node/node_links.h"
 #include "replicate/node/node_outage.h"
+#include "replicate/node/node_locks.h"
 #include "replicate/node/node_paging.h"
 #include "replicate/node/node_placement.h"
 #include "replicate/node/node_wall_clock.h"
@@ -179,6 +180,7 @@ struct node {
     uint64_t checkpoint_work_ns;      /* epochs_work_ns when the last one began */
     uint64_t checkpoint_retry_ns;
 
+    struct node_locks locks;
     struct node_paging paging;
     struct keeper keeper;
     struct repair repair;

@@ -9,6 +9,7 @@
 #include "include/management.h"
 #include "include/release.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/world/image_locks.h"
 
 void node_say(const struct node_answer *answer, const char *format, ...)
 {
@@ -102,6 +103,8 @@ static void say_paging_metrics(const struct node *node, const struct node_answer
     node_say(answer, "metric paging_frames %u", (unsigned)cache.frames);
     node_say(answer, "metric paging_resident_pages %u", (unsigned)cache.resident);
     node_say(answer, "metric paging_unsaved_pages %u", (unsigned)cache.unsaved);
+    node_say(answer, "metric paging_locked_pages %u",
+             (unsigned)image_locks_facts(world_image(node->world)).locked);
     node_say(answer, "metric paging_lent_frames %u", (unsigned)cache.borrowed);
     node_say(answer, "metric world_unseen_writes %llu", (ull)cache.unseen_writes);
     node_say(answer, "metric paging_misses %llu", (ull)paging.misses);

@@ -241,6 +241,7 @@ void node_paging_start(struct node *node)
     struct node_paging *paging = &node->paging;
     paging->wants_stored_list = paging->warm_count == 0;
     paging->warm_next = paging->preload_next = 0;
+    node_locks_start(node);
 }
 
 static void take_stored_list(struct node *node)
@@ -301,6 +302,7 @@ void node_paging_tick(struct node *node)
         node_paging_fail(node, page, failure);
         return;
     }
+    node_locks_tick(node, now_ns);
     if (paging->wants_stored_list) {
         take_stored_list(node);
     }

@@ -52,6 +52,9 @@ void image_set_sums(struct image *image, struct page *entry, uint64_t hash, uint
     if ((hash == 0) != (entry->hash == 0)) {
         image->used = hash != 0 ? image->used + 1 : image->used - 1;
         entry->heat = hash != 0 ? HEAT_NEW : HEAT_SPARE;
+        if (entry->is_locked) {
+            image->locks.zeros = hash != 0 ? image->locks.zeros - 1 : image->locks.zeros + 1;
+        }
     }
     image->digest += hash - entry->hash;
     image->checks += (uint64_t)check - entry->check;

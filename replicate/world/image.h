@@ -107,7 +107,7 @@ uint32_t image_room_max(const struct image *image);
 /* How much the unsaved pages call for a checkpoint; each level includes the lower ones. */
 enum image_pressure { IMAGE_CALM, IMAGE_WANTS_CHECKPOINT, IMAGE_URGENT, IMAGE_THROTTLED };
 enum image_pressure image_pressure(const struct image *image);
-/* Is the page saved, and not written since it was read? Only such writes are throttled. */
+/* Is the page saved, not locked, and not written since it was read? Only those are throttled. */
 bool image_is_first_write(const struct image *image, uint32_t page);
 
 /* Learn from the machine which pages were used. Each eviction does so, too. */

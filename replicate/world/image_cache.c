@@ -65,7 +65,10 @@ enum page_queue image_queue_for(const struct page *entry)
     if (entry->is_held) {
         return QUEUE_HELD;
     }
-    return entry->state > PAGE_CLEAN || entry->is_reserved ? QUEUE_PINNED : by_heat[entry->heat];
+    if (entry->state > PAGE_CLEAN || entry->is_reserved) {
+        return QUEUE_PINNED;
+    }
+    return entry->is_locked ? QUEUE_LOCKED : by_heat[entry->heat];
 }
 
 void image_requeue(struct image *image, struct page *entry)
@@ -159,38 +162,58 @@ static uint32_t evictable(const struct image *image)
                : 0;
 }
 
+/* Locked pages that count as candidates, because too few others are left. */
+static uint32_t yielding_locks(const struct image *image)
+{
+    const uint32_t least = image_capacity(image) / LOCKS_YIELD_SHARE;
+    const uint32_t locked = image->queues[QUEUE_LOCKED].count;
+    if (locked == 0 || !image_has_source(image) || evictable(image) >= least) {
+        return 0;
+    }
+    return locked < least ? locked : least;
+}
+
 /* The queue has at least a third of the candidates. So the pages that came last stay, and an
  * instruction that needs several gets them all. */
 static enum page_queue victims_queue(const struct image *image)
 {
     const uint32_t third = (evictable(image) + 2) / 3;
+    if (yielding_locks(image) > 0) {
+        return QUEUE_LOCKED;
+    }
     if (image->queues[QUEUE_ONCE].count >= third) {
         return QUEUE_ONCE;
     }
     return image->queues[QUEUE_AGAIN].count >= third ? QUEUE_AGAIN : QUEUE_OWN;
 }
 
-static void evict_oldest(struct image *image, enum page_queue queue)
+/* False: the world has just locked it, so it has changed its queue and used one of *locks_left. */
+static bool evict_oldest(struct image *image, enum page_queue queue, uint32_t *locks_left)
 {
     struct page *entry = &image->entries[image->queues[queue].oldest];
     CHECK(entry->generation == 0);
+    if (!entry->is_locked && *locks_left > 0 && image_lock_if_listed(image, entry)) {
+        --*locks_left;
+        return false;
+    }
+    image->locks.evictions += entry->is_locked;
     image->evictions += entry->hash != 0 && entry->frame != NULL;
     image_remove_entry(image, entry);
+    return true;
 }
 
 static void evict_batch(struct image *image)
 {
-    const uint32_t eighth = (evictable(image) + 7) / 8;
-    const uint32_t batch = eighth < EVICTION_PAGES ? eighth : EVICTION_PAGES;
-    const bool spares_suffice = image->queues[QUEUE_SPARE].count > batch / 8;
-    uint32_t count = 0;
-    for (; count < EVICTION_PAGES && image->queues[QUEUE_SPARE].count > 0; count++) {
-        evict_oldest(image, QUEUE_SPARE);
+    uint32_t count = 0, locks_left = image->locks.table.root != 0 ? LOCKS_STEP_ENTRIES : 0;
+    while (count < EVICTION_PAGES && image->queues[QUEUE_SPARE].count > 0) {
+        count += evict_oldest(image, QUEUE_SPARE, &locks_left);
     }
-    if (!spares_suffice) {
+    const uint32_t eighth = (evictable(image) + yielding_locks(image) + 7) / 8;
+    const uint32_t batch = eighth < EVICTION_PAGES ? eighth : EVICTION_PAGES;
+    if (count <= batch / 8) {
         image_sweep(image);
-        for (; count < batch; count++) {
-            evict_oldest(image, victims_queue(image));
+        while (count < batch) {
+            count += evict_oldest(image, victims_queue(image), &locks_left);
         }
     }
     image_flush_rights(image);
@@ -242,6 +265,10 @@ struct page *image_add_entry(struct image *image, uint32_t page, const struct pa
 
 void image_remove_entry(struct image *image, struct page *entry)
 {
+    if (entry->is_locked) {
+        image_unlock_entry(image, entry);
+        image->locks.needs_pass = true;
+    }
     image_remove_frame(image, entry);
     uint32_t *link = image_bucket(image, entry->number);
     while (&image->entries[*link] != entry) {
@@ -283,5 +310,6 @@ void image_remove_frame(struct image *image, struct page *entry)
     entry->state = entry->hash != 0 ? PAGE_STORED : PAGE_ABSENT;
     entry->heat = HEAT_SPARE;
     image->frames--;
+    image->locks.needs_pass |= entry->is_locked && entry->hash != 0;
     image_requeue(image, entry);
 }

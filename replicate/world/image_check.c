@@ -4,7 +4,7 @@
 
 struct tally {
     uint64_t digest, checks;
-    uint32_t used, shadows, hot, reserved;
+    uint32_t used, shadows, hot, reserved, locked, locked_zeros, unmet;
     uint32_t states[PAGE_FROZEN + 1];
 };
 
@@ -30,6 +30,9 @@ static void check_entry(const struct image *image, const struct page *entry, str
     tally->checks += entry->check;
     tally->used += entry->hash != 0;
     tally->reserved += entry->is_reserved;
+    tally->locked += entry->is_locked;
+    tally->locked_zeros += entry->is_locked && entry->hash == 0;
+    tally->unmet += entry->is_locked && entry->lock_parity != image->locks.parity;
     tally->states[entry->state]++;
 }
 
@@ -63,6 +66,9 @@ void image_check(const struct image *image)
     CHECK(tally.used + image->uncached == image->used);
     CHECK(!image_is_complete(image) || tally.checks == image->checks);
     CHECK(tally.reserved == image->reserved_count);
+    CHECK(tally.locked == image->locks.count);
+    CHECK(tally.locked_zeros == image->locks.zeros);
+    CHECK(tally.unmet == image->locks.unmet);
     CHECK(tally.states[PAGE_DIRTY] == image->dirty_count);
     CHECK(tally.states[PAGE_FROZEN] == image->frozen_left);
     CHECK(tally.states[PAGE_CLEAN] + image->dirty_count + image->frozen_left == image->frames);

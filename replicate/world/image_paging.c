@@ -194,19 +194,28 @@ static bool always_fits(const struct image *image)
     return image_capacity(image) == image->pages_max || !image_has_source(image);
 }
 
+/* Pages that take a frame while all of the world is resident. */
+static uint32_t wanted_frames(const struct image *image)
+{
+    return image->used + image->locks.zeros;
+}
+
 bool image_fits(const struct image *image)
 {
     const uint32_t capacity = image_capacity(image);
-    return always_fits(image) || image->used + held_pages(image) <= capacity - capacity / 16;
+    return always_fits(image) ||
+           wanted_frames(image) + held_pages(image) <= capacity - capacity / 16;
 }
 
-/* Frames for pages that cannot be evicted. */
-static uint32_t pinnable_frames(const struct image *image)
+/* Frames for pages that cannot be evicted. Locks do not reduce them below `least`. */
+static uint32_t pinnable_frames(const struct image *image, uint32_t least)
 {
     const uint32_t capacity = image_capacity(image);
     const uint32_t for_reads = capacity / 8 > ACCESS_PAGES_MAX ? capacity / 8 : ACCESS_PAGES_MAX;
     const uint32_t kept = held_pages(image) + for_reads + image->borrowed;
-    return capacity > kept ? capacity - kept : 0;
+    const uint32_t frames = capacity > kept ? capacity - kept : 0;
+    const uint32_t for_locks = frames > least && !always_fits(image) ? frames - least : 0;
+    return frames - (image->locks.count < for_locks ? image->locks.count : for_locks);
 }
 
 static uint32_t pinned_pages(const struct image *image)
@@ -214,14 +223,24 @@ static uint32_t pinned_pages(const struct image *image)
     return image->queues[QUEUE_UNSAVED].count + image->queues[QUEUE_PINNED].count;
 }
 
-uint32_t image_room_max(const struct image *image)
+static uint32_t room_max(const struct image *image, uint32_t least)
 {
     const uint32_t checkpoint = UNSAVED_PAGES_MAX - held_pages(image);
     if (always_fits(image) && image->borrowed == 0) {
         return image_has_source(image) ? checkpoint : UINT32_MAX;
     }
-    const uint32_t pool = pinnable_frames(image);
+    const uint32_t pool = pinnable_frames(image, least);
     return pool < checkpoint ? pool : checkpoint;
+}
+
+/* Locks never keep a node from applying an epoch. */
+static_assert(EPOCH_WIDE_FRAMES_MIN / 8 * 7 - EPOCH_WIDE_FRAMES_MIN / LOCKS_POOL_SHARE >
+                  FIXED_PAGES + EPOCH_PAGES_WIDE + ACCESS_PAGES_MAX,
+              "a wide one fits beside them");
+
+uint32_t image_room_max(const struct image *image)
+{
+    return room_max(image, EPOCH_PAGES_LARGE + ACCESS_PAGES_MAX);
 }
 
 uint32_t image_room(const struct image *image)
@@ -234,9 +253,9 @@ uint32_t image_room(const struct image *image)
 bool image_may_borrow(const struct image *image)
 {
     const uint32_t capacity = image_capacity(image), margin = 2 * DIRTY_PAGES_MAX;
-    const uint32_t needed = image->used + image->dirty_count + image->borrowed + margin;
+    const uint32_t needed = wanted_frames(image) + image->dirty_count + image->borrowed + margin;
     return image->borrowed < capacity / SHADOW_POOL_SHARE &&
-           pinned_pages(image) + margin < pinnable_frames(image) &&
+           pinned_pages(image) + margin < pinnable_frames(image, 0) &&
            (needed < capacity || !image_fits(image));
 }
 
@@ -253,7 +272,7 @@ enum image_pressure image_pressure(const struct image *image)
     if (unsaved == 0 || !image_has_source(image)) {
         return IMAGE_CALM;
     }
-    const uint32_t most = image_room_max(image), half = image_capacity(image) / 2;
+    const uint32_t most = room_max(image, 0), half = image_capacity(image) / 2;
     const uint32_t budget = most < half || image_fits(image) ? most : half;
     if (image->is_starved || unsaved >= budget / 4 * 3) {
         return IMAGE_THROTTLED;
@@ -267,7 +286,8 @@ enum image_pressure image_pressure(const struct image *image)
 bool image_is_first_write(const struct image *image, uint32_t page)
 {
     const struct page *entry = image_entry(image, page);
-    return entry == NULL || (image_entry_needs_room(entry) && !entry->was_written);
+    return entry == NULL ||
+           (image_entry_needs_room(entry) && !entry->was_written && !entry->is_locked);
 }
 
 /* -- checkpoints -- */

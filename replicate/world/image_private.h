@@ -1,9 +1,10 @@
 /* What the files of the image share: image.c (content, writes), image_capture.c (closing an epoch),
  * image_shadows.c (old content, undo), image_follower.c (deltas), image_cache.c (entries,
- * eviction), image_paging.c (source, checkpoints) and image_check.c. */
+ * eviction), image_paging.c (source, checkpoints), image_locks.c and image_check.c. */
 #ifndef EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 #define EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 
+#include "include/abi_locks.h"
 #include "replicate/world/delta.h"
 #include "replicate/world/image.h"
 #include "replicate/world/page_check.h"
@@ -25,6 +26,7 @@ enum page_queue {
     QUEUE_ONCE,
     QUEUE_AGAIN,
     QUEUE_OWN,
+    QUEUE_LOCKED, /* evicted only as a last resort */
     QUEUE_PINNED, /* saved, but DIRTY, FROZEN or reserved */
     QUEUE_UNSAVED,
     QUEUE_HELD,
@@ -52,6 +54,8 @@ struct page {
     bool was_written : 1; /* since it was read or discarded */
     bool is_touched : 1;  /* known to be written since its last capture */
     bool is_hot : 1;      /* FROZEN, but writable: its capture makes it DIRTY again */
+    bool is_locked : 1;
+    bool lock_parity : 1; /* of the last pass that met it */
 };
 
 struct queue {
@@ -76,6 +80,20 @@ struct change {
     bool gets_frame;
 };
 
+/* replicate/world/image_locks.h */
+struct image_locks {
+    struct abi_locks table;
+    uint32_t count, zeros; /* locked entries; those of them whose hash is 0 */
+    uint32_t excess;
+    uint64_t evictions;
+    bool needs_pass, is_in_pass;
+    /* Of the current pass: */
+    bool parity;
+    uint32_t next, swept; /* the next page of the table; then the last entry that was looked at */
+    uint32_t unmet;       /* locked entries with the other parity */
+    uint32_t refused;     /* pages, at the bound */
+};
+
 struct image {
     const struct machine *machine;
     struct image_config config;
@@ -96,6 +114,7 @@ struct image {
     uint32_t scrubbed; /* the last entry */
     uint32_t missed;
     uint64_t reads, evictions;
+    struct image_locks locks;
 
     uint32_t generation; /* of changes now; the checkpoint under way has all others */
     bool is_starved;     /* a change was refused, and no checkpoint has ended since */
@@ -206,6 +225,13 @@ enum page_queue image_queue_for(const struct page *entry);
 void image_requeue(struct image *image, struct page *entry);
 /* It was used. If also in an earlier period, it gets `heat`. */
 void image_note_use(struct image *image, struct page *entry, enum page_heat heat);
+
+/* -- image_locks.c -- */
+
+/* Locks it if the resident part of the table lists it and the bound allows. Returns is_locked. */
+bool image_lock_if_listed(struct image *image, struct page *entry);
+/* It must be locked. */
+void image_unlock_entry(struct image *image, struct page *entry);
 
 /* -- image_paging.c. Statuses as image_fetch. -- */
 

@@ -120,6 +120,7 @@ void image_undo_open(struct image *image)
     image->dirty_count = image->hot_left = 0;
     image->frozen_count = image->frozen_next = image->frozen_left = 0;
     image->delta = NULL;
+    image->locks.needs_pass = true; /* its count of changes may repeat a value */
     image_flush_rights(image);
 }
 

@@ -3,6 +3,7 @@
 #include "replicate/world/world_paging.h"
 
 #include "include/check.h"
+#include "replicate/world/image_locks.h"
 #include "replicate/world/world_internal.h"
 
 #define NS_PER_S 1000000000ull
@@ -229,6 +230,15 @@ struct abi_paging world_paging_wishes(const struct world *world)
     return wishes;
 }
 
+struct abi_locks world_paging_locks(const struct world *world)
+{
+    struct abi_locks locks;
+    const uint64_t offset = ABI_LOCKS_ADDRESS - ABI_WORLD_BASE;
+    const bool has_table = world->record.abi_version >= ABI_VERSION_PROGRAMS &&
+                           image_read(world->image, offset, &locks, sizeof locks) == STATUS_OK;
+    return has_table ? locks : (struct abi_locks){0};
+}
+
 bool world_awaits_page(const struct world *world)
 {
     return world->awaits == WORLD_AWAITS_PAGE;
@@ -388,6 +398,8 @@ uint64_t world_paging_call_ask(struct world *world, uint64_t what)
         return boot_config_program_mib(world->boot);
     case ABI_PAGING_THROTTLED:
         return report_throttled(world);
+    case ABI_PAGING_LOCKS_MAX:
+        return image_locks_max(world->image);
     case ABI_PAGING_WHOLE:
         return image_is_complete(world->image) && image_fits(world->image) &&
                world->paging->quota == 0 && image_pressure(world->image) < IMAGE_URGENT;

@@ -5,6 +5,7 @@
 #ifndef EIDOLON_REPLICATE_WORLD_PAGING_H
 #define EIDOLON_REPLICATE_WORLD_PAGING_H
 
+#include "include/abi_locks.h"
 #include "replicate/world/world.h"
 
 /* As image_restart; all reads are forgotten. Not while running the world. */
@@ -12,6 +13,8 @@ void world_paging_restart(struct world *world, const struct image_sums *sums,
                           const struct stale_pages *stale);
 /* Read the ABI's fixed pages and keep them: between the restart and world_load. As image_fetch. */
 MUST_CHECK enum status world_paging_hold_fixed(struct world *world);
+/* What the world has at ABI_LOCKS_ADDRESS; zeros if it runs no programs. */
+struct abi_locks world_paging_locks(const struct world *world);
 
 /* As enum node_touch and the node_world_* functions (replicate/node/node.h). */
 enum world_touch { WORLD_TOUCH_READY, WORLD_TOUCH_WAITS, WORLD_TOUCH_MISS, WORLD_TOUCH_LOST };

@@ -143,7 +143,7 @@ static int64_t check_heap_call(const struct world_record *record, uint64_t numbe
                               heap_has_pages(&heap, arguments[0], arguments[1]));
     }
     if (number == ABI_CALL_PAGING) {
-        return invalid_unless(arguments[0] <= ABI_PAGING_WHOLE);
+        return invalid_unless(arguments[0] <= ABI_PAGING_LOCKS_MAX);
     }
     if (number == ABI_CALL_RENEW) { /* a small world's heap begins within the range for code */
         return invalid_unless(arguments[0] >= ABI_IMAGE_BASE + ABI_CODE_BYTES &&
