@@ -18,6 +18,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/compaction.h"
+#include "objects/linux/memory/mlock.h"
 #include "objects/linux/memory/sweep.h"
 #include "objects/linux/memory/vdso.h"
 #include "objects/linux/paging/paging.h"
@@ -110,6 +111,7 @@ static uint64_t poll(uint64_t now_ns)
     uint64_t outage_due_ns = outage_poll(now_ns);
     sockets_tidy();
     budget_poll();
+    mlock_poll();
     uint64_t dropping_due_ns = dropping_poll(now_ns);
     arrival_poll(python_start_ahead, python_end_ahead);
     throttle_poll(now_ns);

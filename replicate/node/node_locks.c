@@ -60,6 +60,10 @@ static void report(struct node *node, uint64_t now_ns)
 
 void node_locks_tick(struct node *node, uint64_t now_ns)
 {
+    if (node->locks.resume_ns == 0 && node_leader(node) != 0 &&
+        node_leader(node) != node->boot->node_number) {
+        node->locks.resume_ns = now_ns; /* a failover or a move never waits */
+    }
     if (has_work(node) && now_ns >= node->locks.step_ns) {
         step(node);
     }

@@ -215,7 +215,8 @@ static uint32_t pinnable_frames(const struct image *image, uint32_t least)
     const uint32_t kept = held_pages(image) + for_reads + image->borrowed;
     const uint32_t frames = capacity > kept ? capacity - kept : 0;
     const uint32_t for_locks = frames > least && !always_fits(image) ? frames - least : 0;
-    return frames - (image->locks.count < for_locks ? image->locks.count : for_locks);
+    const uint32_t locked = image->queues[QUEUE_LOCKED].count; /* the others count as pinned */
+    return frames - (locked < for_locks ? locked : for_locks);
 }
 
 static uint32_t pinned_pages(const struct image *image)

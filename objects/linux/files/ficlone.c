@@ -69,23 +69,24 @@ static int64_t check_range(const struct inode *target, const struct inode *sourc
 
 /* --- Cloning ---------------------------------------------------------------------------------- */
 
-static void unmap_if_mapped(const struct inode *inode, uint64_t first, uint64_t count)
+static bool is_mapped(const struct inode *inode, uint64_t first, uint64_t count)
 {
     for (uint64_t number = first; number < first + count; number++) {
         const uint64_t frame = pages_find(&inode->pages, number);
-        if (frame != 0 && pages_mapping_count(&inode->pages, frame) > 0) {
-            rmap_unmap(inode, number, first + count);
-            return;
-        }
+        if (frame != 0 && pages_mapping_count(&inode->pages, frame) > 0)
+            return true;
     }
+    return false;
 }
 
 /* All in pages. Returns how many are cloned: fewer if memory ends. */
 static uint64_t clone_pages(struct inode *target, uint64_t to, struct inode *source, uint64_t from,
                             uint64_t count)
 {
-    unmap_if_mapped(source, from, count);
-    unmap_if_mapped(target, to, count);
+    if (is_mapped(source, from, count))
+        rmap_protect(source, from, from + count);
+    if (is_mapped(target, to, count))
+        rmap_unmap(target, to, to + count);
     uint64_t done = 0;
     while (done < count) {
         const uint64_t data = less(pages_next(&source->pages, from + done) - from, count);

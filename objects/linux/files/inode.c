@@ -11,6 +11,7 @@
 #include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
+#include "objects/linux/memory/frame_locks.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/rmap.h"
 #include "objects/linux/memory/space.h"
@@ -172,7 +173,7 @@ static void shrink(struct inode *inode, uint64_t bytes)
         memset((char *)frame + end, 0, PAGE_BYTES - end);
     if (inode->pages.has_stale_tail && pages_mapping_count(&inode->pages, frame) > 0)
         rmap_unmap(inode, number, number + 1);
-    spaces_forget_file(inode);
+    (void)spaces_forget_file(inode);
     drop_pages(inode, PAGE_UP(bytes) / PAGE_BYTES, PAGES_NONE);
 }
 
@@ -188,8 +189,7 @@ bool inode_resize(struct inode *inode, uint64_t bytes)
 
 void inode_drop_pages(struct inode *inode, uint64_t first, uint64_t end)
 {
-    spaces_forget_file(inode);
-    if (inode->pages.may_have_clones)
+    if (spaces_forget_file(inode) || inode->pages.may_have_clones)
         rmap_unmap(inode, first, end);
     drop_pages(inode, first, end);
 }
@@ -206,6 +206,8 @@ uint64_t inode_page(struct inode *inode, uint64_t number, bool make)
     uint64_t before = inode->pages.count, frame = memcg_take_page(inode, number);
     if (inode->volume != NULL && inode->pages.count != before)
         inode->volume->pages++;
+    if (inode->is_locked && frame != 0)
+        frame_mark_locked(frame, true);
     return frame;
 }
 

@@ -57,7 +57,8 @@ struct inode {
     bool takes_seals;
     struct pipe_packets *packets; /* of the pipe in `bound`; NULL: it never had any */
     bool is_unmapped;             /* no region maps it; false: not known */
-    uint8_t reserved[15];
+    bool is_locked;               /* by SHM_LOCK */
+    uint8_t reserved[14];
 };
 
 struct dentry {

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
+#include "objects/core/state.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/calls.h"
@@ -33,7 +34,8 @@ struct segment {
     uint64_t bytes;
     int32_t creator_pid, last_process;
     uint64_t attached_s, detached_s;
-    uint64_t reserved[2];
+    uint64_t locker; /* with SHM_LOCKED: the real user whose RLIMIT_MEMLOCK it counts against */
+    uint64_t reserved[1];
 };
 
 static struct ipc_ids segments;
@@ -116,9 +118,12 @@ int64_t linux_shmat(int number, uint64_t at, int flags)
         return -ENOMEM;
     const struct region what = {.inode = segment->inode,
                                 .shared = true,
+                                .flags = (uint16_t)space_future_locks(space),
                                 .refused = writes ? 0 : PROT_WRITE,
                                 .prot = PROT_READ | (writes ? PROT_WRITE : 0u) |
                                         (executes ? PROT_EXEC : 0u)};
+    if (!mlock_admits(&what, bytes))
+        return -EAGAIN;
     what.inode->open_count++; /* SHM_REMAP may replace the last mapping of a removed segment */
     int64_t mapped = space_map(space, at, bytes, replaces, &what);
     if (mapped > 0) {
@@ -127,6 +132,8 @@ int64_t linux_shmat(int number, uint64_t at, int flags)
     }
     what.inode->open_count--;
     inode_release(what.inode);
+    if (mapped > 0)
+        (void)mlock_populate(space, (uint64_t)mapped, (uint64_t)mapped + bytes);
     return mapped;
 }
 
@@ -221,18 +228,58 @@ void segments_remove_all(uint32_t namespace)
         remove_segment(segment);
 }
 
+static bool may_lock(const struct segment *segment, uint32_t user)
+{
+    uint64_t pages = segment->inode->size / PAGE_BYTES;
+    for (uint64_t place = 0; place < segments.end; place++) {
+        const struct segment *other = (const struct segment *)segments.places[place];
+        if (other != NULL && other->inode->is_locked && other->locker == user)
+            pages += other->inode->size / PAGE_BYTES;
+    }
+    return pages <= mlock_limit() / PAGE_BYTES && mlock_admits_file(segment->inode);
+}
+
+static int64_t set_lock(struct segment *segment, bool is_locked)
+{
+    struct inode *inode = segment->inode;
+    const uint32_t user = credentials_current()->uids[REAL];
+    if (is_locked == inode->is_locked)
+        return 0;
+    if (is_locked && !may_lock(segment, user))
+        return -ENOMEM;
+    segment->locker = user;
+    segment->perm.mode ^= SHM_LOCKED;
+    inode->open_count++; /* others may remove it meanwhile */
+    mlock_set_file(inode, is_locked);
+    inode->open_count--;
+    inode_release(inode);
+    return 0;
+}
+
+/* Releases before 0.13 only set the flag. */
+static void lock_flagged_segments(struct state_memory *memory)
+{
+    (void)memory;
+    for (uint64_t place = 0; place < segments.end; place++) {
+        const struct segment *segment = (const struct segment *)segments.places[place];
+        if (segment != NULL && (segment->perm.mode & SHM_LOCKED) != 0)
+            mlock_set_file(segment->inode, true);
+    }
+}
+
+STATE_CONVERSION(17, locked_segments, NULL, lock_flagged_segments);
+
 static int64_t change_segment(struct segment *segment, int command)
 {
-    struct kern_ipc_perm *perm = &segment->perm;
     if (command == SHM_LOCK && !mlock_is_permitted())
         return -EPERM;
-    int64_t error = ipc_perm_may_change(perm);
-    if (error == 0 && command != IPC_RMID) {
-        perm->mode = (perm->mode & ~(uint32_t)SHM_LOCKED) | (command == SHM_LOCK ? SHM_LOCKED : 0u);
-    } else if (error == 0) {
-        remove_segment(segment);
-    }
-    return error;
+    const int64_t error = ipc_perm_may_change(&segment->perm);
+    if (error != 0)
+        return error;
+    if (command != IPC_RMID)
+        return set_lock(segment, command == SHM_LOCK);
+    remove_segment(segment);
+    return 0;
 }
 
 int64_t linux_shmctl(int number, int command, uint64_t user_at)

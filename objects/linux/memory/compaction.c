@@ -8,6 +8,7 @@
 #include "objects/core/threads.h"
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/frame_locks.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
@@ -69,8 +70,8 @@ static void migrate(uint64_t *frame)
 static enum frame_visit visit(uint64_t *frame, bool is_table, bool is_pinned)
 {
     const struct frame_range *window = &STATE(compaction).walk.window;
-    const bool moves =
-        !is_pinned && *frame >= window->first && *frame < window->end && !frame_is_shared(*frame);
+    const bool moves = !is_pinned && *frame >= window->first && *frame < window->end &&
+                       !frame_is_shared(*frame) && !frame_is_locked(*frame);
     STATE(compaction).budget -= is_table ? COMPACT_COST_OF_TABLE : 1;
     if (!moves && !is_table)
         return VISIT_CONTINUE;

@@ -4,9 +4,9 @@
  * a *window* of the first 4 GiB is emptied: a walk of all named files and all address spaces moves
  * each page that it finds there to a free frame elsewhere. Windows are tried in turn.
  *
- * Only a frame with one user moves. Page tables, the heap, and pages of files without a name stay.
- * So the address of a page's frame is not valid across an allocation of more than a page.
- * Nothing is touched that is not resident, and lost pages are skipped. */
+ * Only a frame with one user moves. Page tables, the heap, locked pages, and pages of files without
+ * a name stay. So the address of a page's frame is not valid across an allocation of more than a
+ * page. Nothing is touched that is not resident, and lost pages are skipped. */
 #ifndef OBJECTS_LINUX_MEMORY_COMPACTION_H
 #define OBJECTS_LINUX_MEMORY_COMPACTION_H
 

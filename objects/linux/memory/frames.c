@@ -11,6 +11,7 @@
 #include "include/abi_paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/memory/compaction.h"
+#include "objects/linux/memory/frame_locks.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/sweep.h"
 #include "objects/linux/memory/zone.h"
@@ -410,6 +411,11 @@ void frames_release(uint64_t first, uint64_t count)
 {
     if (count == 0)
         return;
+    /* First, as this can release the lock table's frames, which are never marked themselves. */
+    for (uint64_t i = 0; i < count && frame_locks_use().frames > 0; i++) {
+        if (!frame_is_shared(first + i * PAGE_BYTES))
+            frame_mark_locked(first + i * PAGE_BYTES, false);
+    }
     const uint64_t index = index_of(first);
     const struct zone zone = zone_at(index);
     const uint64_t freed = zone_release(&zone, number_in(&zone, first), count);

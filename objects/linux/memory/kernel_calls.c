@@ -1,5 +1,6 @@
 #include "objects/linux/memory/kernel_calls.h"
 
+#include "include/abi_locks.h"
 #include "include/abi_overlap.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
@@ -18,6 +19,14 @@ uint64_t kernel_discard(uint64_t at, uint64_t bytes)
 {
     int64_t done = abi_call(ABI_CALL_DISCARD, at, bytes, 0);
     return done > 0 ? (uint64_t)done : 0;
+}
+
+void kernel_note_locks(uint32_t root)
+{
+    volatile struct abi_locks *locks = (volatile struct abi_locks *)ABI_LOCKS_ADDRESS;
+    __asm__ volatile("" ::: "memory"); /* the kernel may look between any two stores */
+    locks->root = root;
+    locks->changes++;
 }
 
 bool kernel_allows_overlap(void)

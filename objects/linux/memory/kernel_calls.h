@@ -14,6 +14,8 @@ uint64_t kernel_discard(uint64_t at, uint64_t bytes);
 /* Loads one byte. Returns 0, or ABI_FAULT_MISS or ABI_FAULT_LOST in place of waiting for its page.
  * Defined in entry/entry.S. */
 uint64_t kernel_probe(uint64_t at);
+/* Call after a change of the lock table (include/abi_locks.h). It does not enter the kernel. */
+void kernel_note_locks(uint32_t root);
 /* Whether spaces may overlap the world's own memory now (include/abi_overlap.h). */
 bool kernel_allows_overlap(void);
 

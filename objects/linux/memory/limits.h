@@ -49,10 +49,14 @@
 
 /* Work that a system call does between yields: a few milliseconds under emulation. */
 #define CHUNK_TABLES 32u        /* page tables scanned, of 512 pages each */
+#define CHUNK_LOCKED_TABLES 4u  /* page tables whose pages are locked or unlocked */
 #define CHUNK_REGIONS 256u      /* regions changed */
 #define CHUNK_PAGES 256u        /* pages faulted in, and thereby dirtied */
 #define CHUNK_LOOKUPS 8192u     /* pages or arguments looked up in user memory */
 #define CHUNKS_OF_SMALL_SPACE 8 /* up to 512 MiB is copied or freed without yielding */
+
+/* System calls leave 1/32 of the bound on locked pages to page tables and later page faults. */
+#define LOCKS_SLACK_SHARE 32
 
 /* The OOM killer looks at users, not at processes, unless one process has 1/4 of all memory. */
 #define OOM_LARGE_SHARE 4

@@ -2,13 +2,40 @@
 
 #include <asm-generic/errno.h>
 #include <linux/mman.h>
+#include <stdio.h>
+#include <string.h>
 
+#include "include/abi_defects.h"
+#include "objects/core/abi_calls.h"
+#include "objects/core/console.h"
+#include "objects/core/state.h"
+#include "objects/core/threads.h"
+#include "objects/linux/files/tree.h"
 #include "objects/linux/memory/calls.h"
+#include "objects/linux/memory/frame_locks.h"
+#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
+#include "objects/linux/paging/paging.h"
 #include "objects/linux/paging/prefault.h"
 #include "objects/linux/process/process.h"
+
+/* What mlock_poll has dealt with. */
+struct mlock_reports {
+    uint64_t resumes; /* 1 + the world's count */
+    uint32_t failures;
+    uint32_t reserved;
+};
+
+STATE_VARIABLE(struct mlock_reports, mlock_reports);
+
+static uint64_t less(uint64_t one, uint64_t other)
+{
+    return one < other ? one : other;
+}
+
+/* --- Limits ----------------------------------------------------------------------------------- */
 
 uint64_t mlock_bytes(const struct space *space, uint64_t at, uint64_t end)
 {
@@ -22,7 +49,7 @@ uint64_t mlock_bytes(const struct space *space, uint64_t at, uint64_t end)
     return bytes;
 }
 
-static uint64_t limit(void)
+uint64_t mlock_limit(void)
 {
     return credentials_capable(credentials_current(), CAP_IPC_LOCK)
                ? UINT64_MAX
@@ -31,13 +58,130 @@ static uint64_t limit(void)
 
 bool mlock_is_permitted(void)
 {
-    return limit() > 0;
+    return mlock_limit() > 0;
 }
 
-bool mlock_has_room(uint64_t bytes)
+static bool fits_limit(uint64_t bytes)
 {
-    return limit() == UINT64_MAX ||
-           mlock_bytes(process_current()->space, 0, PROGRAMS_END) + bytes <= limit();
+    return mlock_limit() == UINT64_MAX ||
+           mlock_bytes(process_current()->space, 0, PROGRAMS_END) + bytes <= mlock_limit();
+}
+
+/* How many more frames a system call may lock. */
+static uint64_t cache_room(void)
+{
+    const uint64_t all = paging_locked_pages_max();
+    const uint64_t most = mlock_limit() == UINT64_MAX ? all - all / LOCKS_SLACK_SHARE : all / 4 * 3;
+    return most - less(frame_locks_use().frames, most);
+}
+
+/* Whether a lock gives the region its own copy of each page. */
+static bool is_copied(const struct region *region)
+{
+    return !region->shared && (region->prot & PROT_WRITE) != 0;
+}
+
+static bool is_populated(const struct region *region, unsigned locks)
+{
+    return (locks & REGION_LOCKS) == REGION_LOCKED && region->prot != 0;
+}
+
+/* How many frames faulting in so many absent pages would lock. `offset` counts from the region's
+ * start. It stops beyond `room`. */
+static uint64_t count_absent(const struct region *region, uint64_t offset, uint64_t pages,
+                             uint64_t room)
+{
+    if (region->inode == NULL)
+        return pages;
+    const uint64_t first = (region->offset + offset) / PAGE_BYTES;
+    const uint64_t end = less(first + pages, PAGE_UP(region->inode->size) / PAGE_BYTES);
+    uint64_t count = 0;
+    for (uint64_t number = first; number < end && count <= room; number++) {
+        const uint64_t frame = is_copied(region) ? 0 : pages_find(&region->inode->pages, number);
+        count += frame == 0 || !frame_is_locked(frame);
+    }
+    return count;
+}
+
+/* Likewise for setting `locks` on [at, end) of a region that exists. */
+static uint64_t count_new(const struct space *space, const struct region *region, uint64_t at,
+                          uint64_t end, unsigned locks, uint64_t room)
+{
+    const bool populates = is_populated(region, locks);
+    uint64_t count = 0;
+    for (; at < end && count <= room; at += PAGE_BYTES) {
+        const uint64_t gap = at, *entry = tables_next(space_tables(space), &at, end);
+        const uint64_t absent = (less(at, end) - gap) / PAGE_BYTES;
+        if (populates)
+            count += count_absent(region, gap - region->first, absent, room);
+        if (entry != NULL && (*entry & ENTRY_LOCKED) == 0)
+            count += (populates && is_copied(region)) || !frame_is_locked(tables_frame(*entry));
+    }
+    return count;
+}
+
+/* Yields. */
+static bool range_fits_cache(const struct space *space, uint64_t at, uint64_t end, unsigned locks)
+{
+    const uint64_t room = cache_room();
+    uint64_t count = 0;
+    if (less(end - at, space_bytes(space)) / PAGE_BYTES <= room)
+        return true;
+    for (const struct region *region; at < end && count <= room &&
+                                      (region = space_region(space, at)) != NULL &&
+                                      region->first < end;) {
+        const uint64_t first = region->first > at ? region->first : at;
+        at = space_chunk(space, first, less(region->end, end));
+        count += count_new(space, region, first, at, locks, room);
+        pause_if_overdue();
+    }
+    return count <= room;
+}
+
+static bool mapping_fits_cache(const struct region *what, uint64_t bytes)
+{
+    const uint64_t room = cache_room(), pages = bytes / PAGE_BYTES;
+    return pages <= room || count_absent(what, 0, pages, room) <= room;
+}
+
+bool mlock_admits(const struct region *what, uint64_t bytes)
+{
+    if ((what->flags & REGION_LOCKED) == 0)
+        return true;
+    /* A program that has moved to an older kernel must not lose malloc. mlock_poll reports it. */
+    if (space_future_locks(process_current()->space) != 0 && paging_locked_pages_max() == 0)
+        return fits_limit(bytes);
+    return fits_limit(bytes) &&
+           (!is_populated(what, what->flags) || mapping_fits_cache(what, bytes));
+}
+
+bool mlock_admits_file(struct inode *inode)
+{
+    return mapping_fits_cache(&(struct region){.inode = inode}, PAGE_UP(inode->size));
+}
+
+/* Whether a call that began at `before` has failed after all: the world's memory has run out, or
+ * others have taken the cache's room while it yielded. */
+static bool has_failed(struct frame_locks_use before)
+{
+    const struct frame_locks_use now = frame_locks_use();
+    return now.failures != before.failures ||
+           (now.frames > before.frames && now.frames > paging_locked_pages_max());
+}
+
+/* --- Pages ------------------------------------------------------------------------------------ */
+
+/* Makes the locks of the range's present pages agree with their regions. Yields. */
+static void update_pages(const struct space *space, uint64_t at, uint64_t end)
+{
+    for (const struct region *region;
+         at < end && (region = space_region(space, at)) != NULL && region->first < end;) {
+        const uint64_t first = region->first > at ? region->first : at;
+        uint64_t tables = CHUNK_LOCKED_TABLES;
+        at = tables_span(space_tables(space), first, less(region->end, end), &tables);
+        tables_set_locks(space_tables(space), first, at, (region->flags & REGION_LOCKED) != 0);
+        pause_if_overdue();
+    }
 }
 
 bool mlock_populate(struct space *space, uint64_t at, uint64_t end)
@@ -46,16 +190,42 @@ bool mlock_populate(struct space *space, uint64_t at, uint64_t end)
     for (const struct region *region;
          at < end && !process_current()->ending && (region = space_region(space, at)) != NULL;) {
         const uint64_t first = region->first > at ? region->first : at;
-        const bool writes = !region->shared && (region->prot & PROT_WRITE) != 0;
-        at = region->end < end ? region->end : end;
-        if ((region->flags & REGION_LOCKS) == REGION_LOCKED) {
-            prefault_fetch_memory(first, at, true);
+        const bool writes = is_copied(region);
+        at = less(region->end, end);
+        if (is_populated(region, region->flags)) {
+            /* A copy would make the whole world wait for its original. */
+            if (writes)
+                prefault_fetch_memory(first, at, true);
             is_whole = space_populate(space, first, at, writes) && is_whole;
+            prefault_fetch_memory(first, at, true);
+        } else if (first < at && (region->flags & REGION_LOCKS) == REGION_LOCKED) {
+            is_whole = false; /* PROT_NONE */
         }
         if (at < end)
             pause_if_overdue();
     }
     return is_whole;
+}
+
+void mlock_set_file(struct inode *inode, bool is_locked)
+{
+    inode->is_locked = is_locked;
+    for (uint64_t number = 0; (number = pages_next(&inode->pages, number)) != PAGES_NONE;
+         number++) {
+        frame_mark_locked(pages_find(&inode->pages, number), inode->is_locked);
+        if (!threads_rest) /* not in a conversion */
+            pause_if_overdue();
+    }
+}
+
+/* --- System calls ----------------------------------------------------------------------------- */
+
+static int64_t change_range(struct space *space, uint64_t first, uint64_t end, unsigned locks)
+{
+    const struct region_change change = {.cleared = REGION_LOCKS, .set = locks};
+    const int64_t error = space_change(space, first, end, change);
+    update_pages(space, first, end);
+    return error;
 }
 
 /* `locks` 0 unlocks. */
@@ -65,11 +235,22 @@ static int64_t set_range(uint64_t at, uint64_t bytes, unsigned locks)
     const uint64_t first = at & ~(PAGE_BYTES - 1), end = PAGE_UP(at + bytes);
     if (end < first)
         return -EINVAL;
-    if (locks != 0 && !mlock_has_room(end - first - mlock_bytes(space, first, end)))
+    if (locks == 0)
+        return change_range(space, first, end, 0);
+    const bool fits_cache = range_fits_cache(space, first, end, locks);
+    if (!fits_limit(end - first - mlock_bytes(space, first, end)))
         return -ENOMEM;
-    const struct region_change change = {.cleared = REGION_LOCKS, .set = locks};
-    int64_t error = space_change(space, first, end, change);
-    return error != 0 || mlock_populate(space, first, end) ? error : -ENOMEM;
+    if (!fits_cache)
+        return -EAGAIN;
+    const struct frame_locks_use before = frame_locks_use();
+    const bool had_locks = mlock_bytes(space, first, end) > 0;
+    if (change_range(space, first, end, locks) != 0 || !mlock_populate(space, first, end))
+        return -ENOMEM;
+    if (!has_failed(before))
+        return 0;
+    if (!had_locks)
+        (void)change_range(space, first, end, 0);
+    return -EAGAIN;
 }
 
 int64_t linux_mlock2(uint64_t at, uint64_t bytes, unsigned flags)
@@ -92,12 +273,10 @@ int64_t linux_munlock(uint64_t at, uint64_t bytes)
 
 static void set_all(struct space *space, unsigned locks)
 {
-    const struct region_change change = {.cleared = REGION_LOCKS, .set = locks};
     uint64_t at = 0;
     for (const struct region *region; (region = space_region(space, at)) != NULL;) {
         at = region->end;
-        (void)space_change(space, region->first, at, change); /* nothing is split */
-        pause_if_overdue();
+        (void)change_range(space, region->first, at, locks); /* nothing is split */
     }
 }
 
@@ -110,14 +289,25 @@ int64_t linux_mlockall(unsigned flags)
         return -EINVAL;
     if (!mlock_is_permitted())
         return -EPERM;
-    if ((flags & MCL_CURRENT) != 0 && space_bytes(space) > limit())
+    if ((flags & MCL_CURRENT) != 0 &&
+        (!range_fits_cache(space, 0, PROGRAMS_END, locks) || space_bytes(space) > mlock_limit()))
         return -ENOMEM;
+    if (paging_locked_pages_max() == 0)
+        return -ENOMEM;
+    const unsigned future = space_future_locks(space);
+    const bool had_locks = mlock_bytes(space, 0, PROGRAMS_END) > 0;
     space_set_future_locks(space, (flags & MCL_FUTURE) != 0 ? locks : 0);
-    if ((flags & MCL_CURRENT) != 0) {
-        set_all(space, locks);
-        (void)mlock_populate(space, 0, PROGRAMS_END); /* Linux ignores that, too */
-    }
-    return 0;
+    if ((flags & MCL_CURRENT) == 0)
+        return 0;
+    const struct frame_locks_use before = frame_locks_use();
+    set_all(space, locks);
+    (void)mlock_populate(space, 0, PROGRAMS_END); /* Linux ignores that, too */
+    if (!has_failed(before))
+        return 0;
+    space_set_future_locks(space, future);
+    if (!had_locks)
+        set_all(space, 0);
+    return -ENOMEM;
 }
 
 int64_t linux_munlockall(void)
@@ -126,3 +316,45 @@ int64_t linux_munlockall(void)
     set_all(process_current()->space, 0);
     return 0;
 }
+
+/* --- Events, and earlier releases ------------------------------------------------------------- */
+
+static void report(const char *reason)
+{
+    char text[ABI_REPORT_BYTES_MAX];
+    (void)snprintf(text, sizeof text, "locked memory may leave RAM: %s", reason);
+    if (abi_call(ABI_CALL_REPORT, (uint64_t)text, strlen(text), 0) == -ABI_ENOSYS)
+        console_log(text);
+}
+
+void mlock_poll(void)
+{
+    const struct frame_locks_use use = frame_locks_use();
+    if (use.frames == 0 && use.failures == 0)
+        return;
+    struct mlock_reports *reports = &STATE(mlock_reports);
+    if (reports->failures != use.failures) {
+        reports->failures = use.failures;
+        report("the world was too full to record a lock; free some space, and restart the program");
+    }
+    if (use.frames > 0 && reports->resumes != abi_info()->resumed + 1) {
+        reports->resumes = abi_info()->resumed + 1;
+        if (paging_locked_pages_max() == 0)
+            report("the leader's kernel is older than release 0.13; run `eidolon upgrade`");
+    }
+}
+
+/* Releases before 0.13 only marked the regions. */
+static void lock_marked_regions(struct state_memory *memory)
+{
+    (void)memory;
+    for (const struct space *space = NULL; (space = spaces_next(space)) != NULL;) {
+        for (const struct region *region = space_region(space, 0); region != NULL;
+             region = region->next) {
+            if ((region->flags & REGION_LOCKED) != 0)
+                tables_set_locks(space_tables(space), region->first, region->end, true);
+        }
+    }
+}
+
+STATE_CONVERSION(17, locked_regions, NULL, lock_marked_regions);

@@ -79,7 +79,7 @@ static int64_t check_limits(const struct process *process, const struct region *
     if (bytes > STACK_END)
         return -ENOMEM;
     bytes = PAGE_UP(bytes);
-    if ((what->flags & REGION_LOCKED) != 0 && !mlock_has_room(bytes))
+    if (!mlock_admits(what, bytes))
         return -EAGAIN;
     bool fits = space_bytes(process->space) + bytes <= process_limit(process, RLIMIT_AS);
     return fits && (!is_data(what) || fits_data_limit(process, bytes)) ? 0 : -ENOMEM;
@@ -197,9 +197,7 @@ static uint16_t region_flags(const struct space *space, unsigned map_flags)
 /* The backing inode: the file's, a new one for shared anonymous memory, or none. */
 static int64_t choose_inode(struct region *what, const struct file *file, uint64_t bytes)
 {
-    if (file != NULL && file->kind == &file_regular)
-        what->inode = file->inode;
-    else if (what->shared)
+    if (what->inode == NULL && what->shared)
         what->inode = shared_zeros(bytes);
     if (file != NULL)
         what->refused = refused_by(file, what->shared);
@@ -219,6 +217,7 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
     struct region what = {.prot = protection & ALL_RIGHTS,
                           .shared = (flags & MAP_TYPE) != MAP_PRIVATE,
                           .flags = region_flags(space, flags),
+                          .inode = file != NULL && file->kind == &file_regular ? file->inode : NULL,
                           .offset = anonymous ? 0 : offset};
     int64_t error = check_flags(at, bytes, flags, offset);
     if (error == 0)
@@ -244,8 +243,9 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
     let_go(what.inode);
     if (result > 0 && promised)
         keep_promise((uint64_t)result, bytes);
-    else if (result > 0 &&
-             ((flags & MAP_POPULATE) != 0 || (what.flags & REGION_LOCKS) == REGION_LOCKED))
+    else if (result > 0 && (what.flags & REGION_LOCKS) == REGION_LOCKED)
+        (void)mlock_populate(space, (uint64_t)result, (uint64_t)result + PAGE_UP(bytes));
+    else if (result > 0 && (flags & MAP_POPULATE) != 0)
         (void)space_populate(space, (uint64_t)result, (uint64_t)result + bytes,
                              (protection & PROT_WRITE) != 0);
     return result;
@@ -358,7 +358,9 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
         return -EFAULT;
     uint64_t more = grows ? change.wanted - change.bytes : 0;
     const uint64_t added = (flags & MREMAP_DONTUNMAP) != 0 ? change.wanted : more;
-    error = added > 0 ? check_limits(process, &what, added) : 0;
+    struct region tail = what;
+    tail.offset += change.wanted - added;
+    error = added > 0 ? check_limits(process, &tail, added) : 0;
     if (error != 0)
         return error;
     if (more > 0 && is_promised(&what) && !syscall_hooks.may_map(more))

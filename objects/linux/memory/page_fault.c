@@ -80,14 +80,14 @@ static enum outcome make_own(struct space *space, const struct region *region, u
         return inode_page(region->inode, number, true) != 0 ? DONE : NO_MEMORY_FOR_FILE;
     }
     if (region->shared || !frame_is_shared(frame)) {
-        *entry = tables_entry_for(frame, region->prot, true);
+        tables_replace(&space->tables, page, entry, tables_entry_for(frame, region->prot, true));
         return DONE;
     }
     uint64_t copy = memcg_take_frames(&count, CHARGE_ANON);
     if (copy == 0)
         return NO_MEMORY;
     memcpy((void *)copy, (const void *)frame, PAGE_BYTES);
-    *entry = tables_entry_for(copy, region->prot, true);
+    tables_replace(&space->tables, page, entry, tables_entry_for(copy, region->prot, true));
     tables_forget(&space->tables, page, page + PAGE_BYTES);
     frames_release(frame, 1);
     return DONE;
@@ -115,6 +115,8 @@ static enum outcome bring(struct space *space, uint64_t address, unsigned wanted
                                : fault_in_file(space, region, page, entry, count);
     if (outcome == DONE && wanted == PROT_WRITE && (*entry & ENTRY_WRITABLE) == 0)
         outcome = make_own(space, region, page, entry);
+    if ((region->flags & REGION_LOCKED) != 0)
+        tables_set_locks(&space->tables, page, page + count * PAGE_BYTES, true);
     return outcome;
 }
 

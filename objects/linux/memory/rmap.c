@@ -1,8 +1,7 @@
 #include "objects/linux/memory/rmap.h"
 
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/space.h"
-#include "objects/linux/memory/tables.h"
+#include "objects/linux/memory/space_internal.h"
 
 /* Where the region has that page of its file, or the nearer one of its ends. */
 static uint64_t address_of(const struct region *region, uint64_t number)
@@ -29,15 +28,30 @@ static void unmap_in(struct space *space, const struct region *region, uint64_t 
         space_forget_pages(space, from, end - from);
 }
 
-void rmap_unmap(const struct inode *inode, uint64_t first, uint64_t end)
+static void unmap(const struct inode *inode, uint64_t first, uint64_t end, bool keeps_locked)
 {
     for (struct space *space = NULL; (space = spaces_next(space)) != NULL;) {
         for (const struct region *region = space_region(space, 0); region != NULL;
              region = region->next) {
-            if (region->inode == inode)
-                unmap_in(space, region, address_of(region, first), address_of(region, end));
+            if (region->inode != inode)
+                continue;
+            const uint64_t from = address_of(region, first), to = address_of(region, end);
+            if (!keeps_locked || (region->flags & REGION_LOCKED) == 0)
+                unmap_in(space, region, from, to);
+            else if (region->shared && (region->prot & PROT_WRITE) != 0)
+                tables_protect(&space->tables, from, to, PROT_READ | (region->prot & PROT_EXEC));
         }
     }
+}
+
+void rmap_unmap(const struct inode *inode, uint64_t first, uint64_t end)
+{
+    unmap(inode, first, end, false);
+}
+
+void rmap_protect(const struct inode *inode, uint64_t first, uint64_t end)
+{
+    unmap(inode, first, end, true);
 }
 
 struct replacement {
@@ -59,7 +73,8 @@ static void replace_in_region(const struct space *space, const struct region *re
             continue;
         const uint64_t frame = pages_find(&work->inode->pages, number);
         frame_share(frame);
-        *entry = tables_entry_for(frame, region->prot, region->shared);
+        tables_replace(space_tables(space), at, entry,
+                       tables_entry_for(frame, region->prot, region->shared));
         tables_forget(space_tables(space), at, at + PAGE_BYTES);
         frames_release(old, 1);
         work->left--;

@@ -11,6 +11,8 @@ struct inode;
 
 /* Unmaps the file's pages [first, end); the next access faults. */
 void rmap_unmap(const struct inode *inode, uint64_t first, uint64_t end);
+/* Likewise, but locked pages stay mapped, and only their next write faults. */
+void rmap_protect(const struct inode *inode, uint64_t first, uint64_t end);
 /* Mappings of page `first + i`, before `end`, that show the frame `old[i]` (0: none) show the
  * file's current frame instead. They stay present, because the current system call may have a
  * pointer to one. The search ends early once it has found `count_max`. */

@@ -119,7 +119,8 @@ void space_release(struct space *space)
 /* Does spaces_forget_file for the regions from `region` on that begin below `end`, with one
  * invalidation in the kernel. Returns the next region. */
 static const struct region *forget_file(struct space *space, const struct region *region,
-                                        uint64_t end, const struct inode *inode, bool *is_mapped)
+                                        uint64_t end, const struct inode *inode, bool *is_mapped,
+                                        bool *is_locked)
 {
     uint64_t behind = PAGE_UP(inode->size), lowest = end, highest = 0;
     for (; region != NULL && region->first < end; region = region->next) {
@@ -127,7 +128,9 @@ static const struct region *forget_file(struct space *space, const struct region
             continue;
         *is_mapped = true;
         uint64_t from = region->first;
-        if (!region->shared && behind > region->offset)
+        const bool has_lock = (region->flags & REGION_LOCKED) != 0;
+        *is_locked |= has_lock;
+        if ((!region->shared || has_lock) && behind > region->offset)
             from += behind - region->offset;
         if (from < region->end)
             tables_drop_quietly(&space->tables, from, region->end, &lowest, &highest);
@@ -136,17 +139,18 @@ static const struct region *forget_file(struct space *space, const struct region
     return region;
 }
 
-void spaces_forget_file(struct inode *inode)
+bool spaces_forget_file(struct inode *inode)
 {
     if (inode->is_unmapped)
-        return;
-    bool is_mapped = false;
+        return false;
+    bool is_mapped = false, is_locked = false;
     for (struct space *space = spaces; space != NULL; space = space->next) {
         const struct region *region = space->regions.first;
-        region = forget_file(space, region, ABI_WORLD_BASE, inode, &is_mapped);
-        (void)forget_file(space, region, PROGRAMS_END, inode, &is_mapped);
+        region = forget_file(space, region, ABI_WORLD_BASE, inode, &is_mapped, &is_locked);
+        (void)forget_file(space, region, PROGRAMS_END, inode, &is_mapped, &is_locked);
     }
     inode->is_unmapped = !is_mapped;
+    return is_locked;
 }
 
 uint64_t space_bytes(const struct space *space)

@@ -97,8 +97,9 @@ bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes);
 /* The region at `at`, or the next one. */
 const struct region *space_region(const struct space *space, uint64_t at);
 /* After the file has lost pages: shared mappings fault again; pages past its end are dropped.
- * It scans all regions, unless the file is known to have none. */
-void spaces_forget_file(struct inode *inode);
+ * It scans all regions, unless the file is known to have none. True: there are locked ones, which
+ * have lost only the pages past the end. */
+bool spaces_forget_file(struct inode *inode);
 /* The virtual size. */
 uint64_t space_bytes(const struct space *space);
 uint64_t space_pages(const struct space *space);

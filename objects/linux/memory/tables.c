@@ -6,16 +6,18 @@
 #include "include/abi_paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
+#include "objects/linux/memory/frame_locks.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/regions.h"
 #include "objects/linux/paging/paging.h"
 
 #define TOP_SHIFT 39 /* of an address, to its place in the first table */
 #define LAST_SHIFT 12
+#define LEVELS 4
 
 static uint64_t used_root; /* that the kernel knows */
 
-_Static_assert((ENTRY_HELD & ABI_ENTRY_OWN) == ENTRY_HELD, "a bit for the world alone");
+_Static_assert(((ENTRY_HELD | ENTRY_LOCKED) & ~ABI_ENTRY_OWN) == 0, "bits for the world alone");
 
 void tables_use(const struct tables *tables)
 {
@@ -157,6 +159,70 @@ void tables_end(struct tables *tables)
     *tables = (struct tables){.root = 0};
 }
 
+/* --- Locks. A table has one for each locked page or table directly below it ------------------- */
+
+/* path[0] is `frame`, and the tables for `at` follow, upwards. */
+static void find_path(const struct tables *tables, uint64_t at, uint64_t frame,
+                      uint64_t path[LEVELS + 1])
+{
+    path[0] = frame;
+    path[LEVELS] = tables->root;
+    for (int level = LEVELS, shift = TOP_SHIFT; level > 1; level--, shift -= 9)
+        path[level - 1] = tables_frame(*place_in(path[level], shift, at));
+}
+
+static void unlock_path(const uint64_t *path, unsigned count)
+{
+    for (unsigned level = 0; level < count; level++) {
+        if (frame_unlock(path[level], level == 0) > 0 && level > 0)
+            return;
+    }
+}
+
+/* Returns `entry` with the flag, unless locking has failed. */
+static uint64_t add_lock(const struct tables *tables, uint64_t at, uint64_t entry)
+{
+    uint64_t path[LEVELS + 1];
+    find_path(tables, at, tables_frame(entry), path);
+    for (unsigned level = 0; level <= LEVELS; level++) {
+        const uint32_t count = frame_lock(path[level], level == 0);
+        if (count == 0) {
+            unlock_path(path, level);
+            return entry & ~ENTRY_LOCKED;
+        }
+        if (count > 1 && level > 0)
+            break;
+    }
+    return entry | ENTRY_LOCKED;
+}
+
+/* Returns `entry` without the flag. */
+static inline uint64_t drop_lock(const struct tables *tables, uint64_t at, uint64_t entry)
+{
+    if ((entry & ENTRY_LOCKED) != 0) {
+        uint64_t path[LEVELS + 1];
+        find_path(tables, at, tables_frame(entry), path);
+        unlock_path(path, LEVELS + 1);
+    }
+    return entry & ~ENTRY_LOCKED;
+}
+
+void tables_set_locks(const struct tables *tables, uint64_t first, uint64_t end, bool is_locked)
+{
+    uint64_t at = first;
+    for (uint64_t *entry; (entry = tables_next(tables, &at, end)) != NULL; at += PAGE_BYTES) {
+        if (((*entry & ENTRY_LOCKED) != 0) != is_locked)
+            *entry = is_locked ? add_lock(tables, at, *entry) : drop_lock(tables, at, *entry);
+    }
+}
+
+void tables_replace(const struct tables *tables, uint64_t at, uint64_t *entry, uint64_t value)
+{
+    const uint64_t before = *entry;
+    *entry = (before & ENTRY_LOCKED) != 0 ? add_lock(tables, at, value) : value;
+    (void)drop_lock(tables, at, before);
+}
+
 /* --- Pages ------------------------------------------------------------------------------------ */
 
 /* The pages of a last table, whose first entry is for `base`. */
@@ -273,6 +339,7 @@ void tables_drop_quietly(struct tables *tables, uint64_t first, uint64_t end, ui
             *lowest = at < *lowest ? at : *lowest;
             *highest = at + PAGE_BYTES;
         }
+        (void)drop_lock(tables, at, *entry);
         *entry = 0;
         tables->held--;
         if (run_pages > 0 && frame != run + run_pages * PAGE_BYTES) {
@@ -292,7 +359,8 @@ void tables_protect(struct tables *tables, uint64_t first, uint64_t end, unsigne
          entry = step(tables, entry, &at, end)) {
         /* What is writable now comes with the next fault, which knows whether others see it. */
         uint64_t before = *entry;
-        *entry = tables_entry_for(tables_frame(before), rights, (before & ENTRY_WRITABLE) != 0);
+        *entry = tables_entry_for(tables_frame(before), rights, (before & ENTRY_WRITABLE) != 0) |
+                 (before & ENTRY_LOCKED);
         if (*entry == before || (before & ENTRY_PRESENT) == 0)
             continue;
         lowest = at < lowest ? at : lowest;
@@ -310,7 +378,9 @@ bool tables_move(struct tables *tables, uint64_t from, uint64_t bytes, uint64_t 
     }
     uint64_t at = from;
     for (uint64_t *entry; (entry = tables_next(tables, &at, end)) != NULL; at += PAGE_BYTES) {
-        *tables_entry(tables, at - from + to) = *entry;
+        *tables_entry(tables, at - from + to) =
+            (*entry & ENTRY_LOCKED) != 0 ? add_lock(tables, at - from + to, *entry) : *entry;
+        (void)drop_lock(tables, at, *entry);
         *entry = 0;
     }
     tables_forget(tables, from, end);
@@ -333,7 +403,7 @@ bool tables_copy(struct tables *from, struct tables *to, uint64_t first, uint64_
             highest = at + PAGE_BYTES;
         }
         frame_share(tables_frame(*entry));
-        *other = *entry;
+        *other = *entry & ~ENTRY_LOCKED;
         to->held++;
     }
     tables_forget(from, lowest, highest);

@@ -1,7 +1,8 @@
 /* The four-level page tables of an address space. They are in the world's memory, where the kernel
  * reads them (ABI_CALL_SPACE).
  *
- * An entry is HELD while it references a frame. It is also PRESENT, unless under PROT_NONE. */
+ * An entry is HELD while it references a frame. It is also PRESENT, unless under PROT_NONE.
+ * A LOCKED entry has a lock on its frame (frame_locks.h), and keeps the tables above it locked. */
 #ifndef OBJECTS_LINUX_MEMORY_TABLES_H
 #define OBJECTS_LINUX_MEMORY_TABLES_H
 
@@ -21,10 +22,11 @@ struct tables {
     uint64_t held, count; /* numbers of held pages and of tables */
 };
 
-/* Entry bits (include/abi.h). The kernel ignores HELD. */
+/* Entry bits (include/abi.h). The kernel ignores HELD and LOCKED. */
 #define ENTRY_PRESENT (1ull << 0)
 #define ENTRY_WRITABLE (1ull << 1)
 #define ENTRY_HELD (1ull << 9)
+#define ENTRY_LOCKED (1ull << 10)
 #define ENTRY_NO_EXECUTE (1ull << 63)
 
 /* Allocates the root. False: out of memory. */
@@ -53,6 +55,12 @@ uint64_t tables_span(const struct tables *tables, uint64_t at, uint64_t end, uin
 uint64_t tables_frame(uint64_t entry);
 /* Builds an entry from PROT_... bits. Without `own` it is read-only, for copy on write. */
 uint64_t tables_entry_for(uint64_t frame, unsigned rights, bool own);
+
+/* Locks or unlocks the held pages of the range. Locking can fail as frame_lock does. A lock follows
+ * its page through the functions below, but a copy has none. */
+void tables_set_locks(const struct tables *tables, uint64_t first, uint64_t end, bool is_locked);
+/* Gives the held `entry`, which is for `at`, a `value` from tables_entry_for. */
+void tables_replace(const struct tables *tables, uint64_t at, uint64_t *entry, uint64_t value);
 
 /* Visits the pages from *at on, and their tables, which are pinned. False: the visitor has stopped,
  * and *at is where to continue. */

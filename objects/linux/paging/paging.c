@@ -88,6 +88,12 @@ uint64_t paging_cache_pages(void)
     return paging.cache_pages;
 }
 
+uint64_t paging_locked_pages_max(void)
+{
+    const uint64_t pages = ask(ABI_PAGING_LOCKS_MAX);
+    return pages == 0 && paging_world_fits() ? UINT64_MAX : pages;
+}
+
 uint64_t paging_resident_pages(void)
 {
     return ask(ABI_PAGING_RESIDENT);

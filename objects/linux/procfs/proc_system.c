@@ -8,6 +8,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/calls.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/frame_locks.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/meminfo.h"
 #include "objects/linux/memory/own_heap.h"
@@ -70,6 +71,9 @@ static int64_t fill_memory(struct text *text, const struct inode *inode)
                    (uint64_t[]){info.total, info.free, info.available, 0, info.cached, 0});
     proc_add_sizes(text, "Active Inactive Active(anon) Inactive(anon) Active(file) Inactive(file)",
                    (uint64_t[]){active, inactive, active, 0, 0, inactive});
+    const struct frame_locks_use locks = frame_locks_use();
+    proc_add_sizes(text, "Unevictable Mlocked",
+                   (uint64_t[]){locks.frames * PAGE_BYTES, locks.mapped * PAGE_BYTES});
     proc_add_sizes(text, "SwapTotal SwapFree Dirty Writeback",
                    (uint64_t[]){info.swap_total, info.swap_free, 0, 0});
     proc_add_sizes(text, "AnonPages Shmem Slab SReclaimable SUnreclaim PageTables",

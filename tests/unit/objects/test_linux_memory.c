@@ -19,6 +19,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/compaction.h"
+#include "objects/linux/memory/frame_locks.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/oom.h"
@@ -59,6 +60,11 @@ void kernel_forget(uint64_t at, uint64_t bytes)
 {
     assert_true(bytes > 0 && (at | bytes) % PAGE_BYTES == 0);
     assert_true(at + bytes <= ABI_WORLD_BASE || at >= ABI_OWN_END);
+}
+
+void kernel_note_locks(uint32_t root)
+{
+    (void)root;
 }
 
 bool kernel_allows_overlap(void)
@@ -479,8 +485,17 @@ static void look(struct model *model, uint64_t number)
     assert_int_equal(space_is_free(model->space, at, PAGE_BYTES), !page->mapped);
     bool readable = page->mapped && page->rights != 0;
     assert_int_equal(space_reach(model->space, at, false), readable);
-    if (readable)
-        assert_int_equal(*word_at(model->space, at), expected(page));
+    if (!readable)
+        return;
+    assert_int_equal(*word_at(model->space, at), expected(page));
+    const uint64_t *entry = tables_entry(&model->space->tables, at);
+    const bool is_locked = (space_region(model->space, at)->flags & REGION_LOCKED) != 0;
+    assert_int_equal((*entry & ENTRY_LOCKED) != 0, is_locked);
+    if (is_locked) {
+        assert_true(frame_is_locked(tables_frame(*entry)));
+        assert_true(frame_is_locked((uint64_t)entry));
+        assert_true(frame_is_locked(model->space->tables.root));
+    }
 }
 
 static void write_to(struct model *model, uint64_t number)
@@ -506,6 +521,7 @@ static void map(struct model *model, uint64_t first, uint64_t count)
     uint64_t file_page = chance(FILE_PAGES);
     count = is_file && count > FILE_PAGES - file_page ? FILE_PAGES - file_page : count;
     struct region what = {.prot = (unsigned)chance(8),
+                          .flags = chance(2) == 0 ? REGION_LOCKED : 0,
                           .shared = shared,
                           .inode = is_file ? &file : NULL,
                           .offset = is_file ? file_page * PAGE_BYTES : 0};
@@ -627,6 +643,7 @@ static void test_space_does_what_a_plain_list_says(void **state)
     }
     assert_int_equal(file.open_count, 1);
     assert_int_equal(frames_free(), before);
+    assert_int_equal(frame_locks_use().frames + frame_locks_use().mapped, 0);
     assert_int_equal(shortages, 0);
 }
 
@@ -649,6 +666,18 @@ static void test_space_without_memory_asks_for_an_end(void **state)
     assert_true(space_is_free(space, (uint64_t)at, PAGE_BYTES));
     space_release(space);
     assert_int_equal(frames_free(), before);
+}
+
+static void test_lock_without_memory_fails_and_leaves_nothing(void **state)
+{
+    (void)state;
+    const uint32_t failures = frame_locks_use().failures;
+    uint64_t frame = 0, one = 1;
+    while (frames_free() > 2)
+        frame = frames_take_some(&one);
+    assert_int_equal(frame_lock(frame, true), 0);
+    assert_int_equal(frame_locks_use().failures, failures + 1);
+    assert_int_equal(frames_free(), 2);
 }
 
 static void test_space_has_a_bound_of_regions(void **state)
@@ -733,6 +762,8 @@ int main(void)
         cmocka_unit_test(test_regions_find_what_a_search_of_all_finds),
         cmocka_unit_test_setup_teardown(test_space_does_what_a_plain_list_says, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_space_without_memory_asks_for_an_end, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_lock_without_memory_fails_and_leaves_nothing, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_space_has_a_bound_of_regions, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_space_gives_tables_back_that_hold_nothing, set_up,

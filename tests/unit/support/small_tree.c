@@ -14,6 +14,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/frame_locks.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/rmap.h"
 #include "objects/linux/memory/space.h"
@@ -99,9 +100,16 @@ uint64_t inode_now_ns(void)
     return ++now_ns;
 }
 
-void spaces_forget_file(struct inode *inode)
+void frame_mark_locked(uint64_t frame, bool is_marked)
+{
+    (void)frame, (void)is_marked;
+    abort();
+}
+
+bool spaces_forget_file(struct inode *inode)
 {
     (void)inode;
+    return false;
 }
 
 static uint64_t number_of(uint64_t frame)
