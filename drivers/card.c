@@ -7,7 +7,7 @@
 #include "drivers/timer.h"
 #include "include/check.h"
 
-static const struct card_kind *const kinds[] = {&virtio_net_kind, &e1000e_kind};
+static const struct card_kind *const kinds[] = {&virtio_net_kind, &intel_kind};
 
 static const struct card_kind *card; /* NULL: not started */
 static unsigned mtu;

@@ -34,6 +34,6 @@ static const char card_stays_broken[] =
     "the network card cannot be set up again after a reset; if this comes back, give the node "
     "another one";
 
-extern const struct card_kind virtio_net_kind, e1000e_kind;
+extern const struct card_kind virtio_net_kind, intel_kind;
 
 #endif

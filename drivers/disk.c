@@ -42,7 +42,8 @@ struct slot {
 };
 
 /* In this order they are looked at: what a hypervisor gives a node is mostly meant for it. */
-static const struct disk_kind *const kinds[] = {&virtio_blk_kind, &nvme_kind, &ahci_kind};
+static const struct disk_kind *const kinds[] = {&virtio_blk_kind, &virtio_scsi_kind, &nvme_kind,
+                                                &ahci_kind};
 static const char *const command_names[] = {"read", "write", "flush"};
 
 static const struct disk_kind *kind;

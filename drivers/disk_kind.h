@@ -54,7 +54,7 @@ struct disk_kind {
     bool has_timeout;
 };
 
-extern const struct disk_kind virtio_blk_kind, nvme_kind, ahci_kind;
+extern const struct disk_kind virtio_blk_kind, virtio_scsi_kind, nvme_kind, ahci_kind;
 
 /* The restart reason when a disk requests a reset. */
 static const char disk_wants_reset[] =

@@ -53,6 +53,8 @@ enum {
     DISK_READS_MAX = 56,
     /* Where requests wait for the device, a read lets at most so many others pass. */
     DISK_READ_PASSED_MAX = 4,
+    SCSI_RETRIES_MAX = 5,              /* of a failed command, as Linux's SD_MAX_RETRIES */
+    SCSI_EVENTS_MAX = 32,              /* hot-plug events between two polls; more restart the node */
     DISKS_MAX = 32,                    /* of one kind, that are looked at to find the node's own */
 
     /* Network device: frames in each direction. 256 frames of 1514 bytes are 3 ms of a gigabit line: more than the longest

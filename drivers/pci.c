@@ -491,3 +491,18 @@ enum status pci_set_only_message(struct pci_function *function, void (*handler)(
     function->messages_set = 1;
     return STATUS_OK;
 }
+
+enum status pci_set_single_message(struct pci_function *function, void (*handler)(void *context), void *context)
+{
+    if (function->message_capability != 0) {
+        pci_write16(function, function->message_capability + MESSAGES_CONTROL, 0);
+        function->message_capability = 0;
+    }
+    return pci_set_only_message(function, handler, context);
+}
+
+void pci_write16(struct pci_function *function, unsigned offset, uint16_t value)
+{
+    select_register(function->address, offset);
+    port_out16((uint16_t)(DATA_PORT + (offset & 2)), value);
+}

@@ -72,6 +72,12 @@ enum status pci_set_message(struct pci_function *function, unsigned message, voi
 /* The same for a device of which one message tells all: by MSI-X, else by MSI, else by polling. */
 enum status pci_set_only_message(struct pci_function *function, void (*handler)(void *context), void *context) MUST_CHECK;
 
+/* The same, but never by MSI-X. */
+enum status pci_set_single_message(struct pci_function *function, void (*handler)(void *context), void *context) MUST_CHECK;
+
+/* Write configuration space at an even offset below 256. */
+void pci_write16(struct pci_function *function, unsigned offset, uint16_t value);
+
 /* For a function without messages: call `handler(context)` each PCI_POLL_NS while it is enabled. A
  * function that is polled already keeps its handlers. */
 void pci_set_polled(struct pci_function *function, void (*handler)(void *context), void *context);

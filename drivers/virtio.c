@@ -12,6 +12,7 @@ enum {
     MODERN_DEVICE = 0x1040,            /* + kind */
     TRANSITIONAL_NETWORK = 0x1000,
     TRANSITIONAL_BLOCK = 0x1001,
+    TRANSITIONAL_SCSI = 0x1004,
     TRANSITIONAL_ENTROPY = 0x1005,
 
     CAPABILITY_VENDOR = 9,
@@ -156,6 +157,8 @@ static uint16_t transitional_device(enum virtio_kind kind)
         return TRANSITIONAL_NETWORK;
     case VIRTIO_BLOCK:
         return TRANSITIONAL_BLOCK;
+    case VIRTIO_SCSI:
+        return TRANSITIONAL_SCSI;
     case VIRTIO_ENTROPY:
         return TRANSITIONAL_ENTROPY;
     }
@@ -175,10 +178,15 @@ bool virtio_reset(struct virtio_device *device)
     return false;
 }
 
+/* The modern devices are numbered first, then the transitional ones. */
 static enum status find_function(enum virtio_kind kind, unsigned n, struct pci_function **function)
 {
-    enum status status = pci_find(VENDOR, (uint16_t)(MODERN_DEVICE + kind), n, function);
-    return status == STATUS_OK ? status : pci_find(VENDOR, transitional_device(kind), n, function);
+    for (unsigned modern = 0; modern <= n; modern++) {
+        if (pci_find(VENDOR, (uint16_t)(MODERN_DEVICE + kind), modern, function) != STATUS_OK) {
+            return pci_find(VENDOR, transitional_device(kind), n - modern, function);
+        }
+    }
+    return STATUS_OK;
 }
 
 unsigned virtio_count(enum virtio_kind kind)

@@ -20,6 +20,7 @@ enum virtio_kind {
     VIRTIO_NETWORK = 1,
     VIRTIO_BLOCK = 2,
     VIRTIO_ENTROPY = 4,
+    VIRTIO_SCSI = 8,
 };
 
 #define VIRTIO_FEATURE_INDIRECT (1ull << 28)

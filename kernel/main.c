@@ -149,7 +149,7 @@ static void start_devices(const struct boot_config *boot)
 {
     entropy_start();
     random_init();
-    require_device(PCI_CLASS_STORAGE, disk_start(boot), "the disk", "give the node a disk that it may write: virtio (QEMU: a virtio-blk-pci device), NVMe or SATA");
+    require_device(PCI_CLASS_STORAGE, disk_start(boot), "the disk", "give the node a disk that it may write: virtio (QEMU: a virtio-blk-pci device), virtio-scsi, NVMe or SATA");
     serial_management_start();
 }
 
@@ -208,6 +208,6 @@ _Noreturn void kernel_main(uint64_t start_info)
                              "the world can read all memory, including the cluster's keys",
                              given.config->node_number);
     }
-    require_device(PCI_CLASS_NETWORK, loop_start(node, given.config, given.network), "the network", "give the node a network card: virtio (QEMU: a virtio-net-pci device) or Intel 82574");
+    require_device(PCI_CLASS_NETWORK, loop_start(node, given.config, given.network), "the network", "give the node a network card: virtio (QEMU: a virtio-net-pci device) or Intel (see docs/devices.md)");
     loop_run(node, processor_is_emulated());
 }

@@ -85,8 +85,10 @@ $(build)/asan/tests/unit/test_page_view: $(call objects_of,asan, \
 $(build)/asan/tests/unit/test_card_link: $(build)/asan/tests/unit/support/fake_board.c.o
 
 # Two boards stand in for the same functions: each test names its own.
-$(addprefix $(build)/asan/tests/unit/test_virtio_,blk net): $(build)/asan/tests/unit/support/fake_virtio.c.o
-$(addprefix $(build)/asan/tests/unit/test_,ahci disk e1000e nvme): $(build)/asan/tests/unit/support/fake_board.c.o
+$(addprefix $(build)/asan/tests/unit/test_virtio_,blk net scsi): $(build)/asan/tests/unit/support/fake_virtio.c.o
+$(addprefix $(build)/asan/tests/unit/test_,ahci disk intel nvme): $(build)/asan/tests/unit/support/fake_board.c.o
+$(build)/asan/tests/unit/test_intel: $(build)/asan/libdpdk.a \
+	$(call objects_of,asan,drivers/dpdk.c $(dpdk_users))
 
 # The kernel's network, once for each of five nodes (tests/unit/drivers/net_stack.h).
 net_stack_objects := $(call objects_of,asan,tests/unit/drivers/net_stack.c drivers/net.c \

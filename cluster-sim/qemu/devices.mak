@@ -7,3 +7,6 @@ CONFIG_VIRTIO_NET=y
 # The other devices that the kernel has drivers for. AHCI comes with the machine.
 CONFIG_NVME_PCI=y
 CONFIG_E1000E_PCI_EXPRESS=y
+CONFIG_E1000_PCI=y
+CONFIG_IGB_PCI_EXPRESS=y
+CONFIG_VIRTIO_SCSI=y

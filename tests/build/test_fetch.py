@@ -73,6 +73,17 @@ class Pins(LibraryTest):
         self.fetch("root")
         self.assertEqual((self.unpacked / "root/usr/link").read_text(), "packaged")
 
+    def test_only_the_needed_part_of_dpdk_is_unpacked(self):
+        needed = ["drivers/net/e1000/base/a.c", "drivers/net/e1000/e1000_logs.h",
+                  "drivers/net/igc/base/b.c", "drivers/net/igc/igc_logs.h",
+                  "license/bsd-3-clause.txt"]
+        content = tar_xz({f"dpdk/{path}": "" for path in [*needed, "drivers/net/igc/other.c"]})
+        self.pin("dpdk", "dpdk_1.orig.tar.xz", content)
+        self.offer("dpdk_1.orig.tar.xz", content)
+        self.fetch("dpdk")
+        top = self.unpacked / "dpdk"
+        self.assertEqual(sorted(str(path.relative_to(top)) for path in top.rglob("*.*")), needed)
+
     def test_unknown_name_and_bad_line_are_errors(self):
         self.assertIn("has no lob", self.fetch("lob", status=1))
         (self.tree / "third-party/lock").write_text("# comment\nlib lib_1.orig.tar.xz\n")

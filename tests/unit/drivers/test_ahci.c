@@ -29,6 +29,7 @@ static enum status no_disk(unsigned n, struct disk_shape *shape)
 }
 
 const struct disk_kind virtio_blk_kind = {.start = no_disk};
+const struct disk_kind virtio_scsi_kind = {.start = no_disk};
 const struct disk_kind nvme_kind = {.start = no_disk};
 
 /* -- the controller -- */

@@ -61,7 +61,7 @@ static uint8_t *place(void)
     return frame;
 }
 
-const struct card_kind e1000e_kind = {.count = none};
+const struct card_kind intel_kind = {.count = none};
 const struct card_kind virtio_net_kind = {.name = "test",
                                           .count = count,
                                           .start = start,
@@ -86,6 +86,14 @@ static void run(unsigned duration_ms, bool awaits_peers)
         fake_board.now_ns += CARD_CHECK_MS * 1000000ull;
         link_ups += card_check_link(fake_board.now_ns, awaits_peers);
     }
+}
+
+static void test_card_first_with_a_link_is_chosen_at_boot(void **state)
+{
+    (void)state;
+    links[1] = links[2] = true;
+    assert_int_equal(card_start(unknown), STATUS_OK);
+    assert_int_equal(started, 1);
 }
 
 static void test_card_late_link_is_found_and_then_kept(void **state)
@@ -148,6 +156,7 @@ static void test_card_without_a_link_keeps_no_frames_and_a_bounce_is_no_loss(voi
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_card_first_with_a_link_is_chosen_at_boot, set_up),
         cmocka_unit_test_setup(test_card_late_link_is_found_and_then_kept, set_up),
         cmocka_unit_test_setup(test_card_without_peers_returns_to_the_first_with_a_link_and_the_mtu,
                                set_up),

@@ -113,6 +113,7 @@ static enum status no_disk(unsigned n, struct disk_shape *shape)
 }
 
 const struct disk_kind virtio_blk_kind = {.start = no_disk};
+const struct disk_kind virtio_scsi_kind = {.start = no_disk};
 const struct disk_kind nvme_kind = {
     .name = "test", .start = start, .stop = stop, .put = put, .take = take};
 const struct disk_kind ahci_kind = {.start = no_disk};

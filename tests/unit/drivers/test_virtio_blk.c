@@ -30,6 +30,7 @@ static enum status no_disk(unsigned n, struct disk_shape *shape)
 }
 
 const struct disk_kind nvme_kind = {.start = no_disk};
+const struct disk_kind virtio_scsi_kind = {.start = no_disk};
 const struct disk_kind ahci_kind = {.start = no_disk};
 
 static unsigned done_count, segment_bytes_max;

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { FAKE_BOARD_WINDOW_BYTES = 0x8000 };
+enum { FAKE_BOARD_WINDOW_BYTES = 0x20000 };
 
 extern struct fake_board {
     /* The device's registers: what a read returns is looked up here behind a call of `read`, what is

@@ -10,6 +10,7 @@
 
 /* Capabilities as PCI shows them: 16 bytes each, of the kinds 1, 2 and 4. */
 enum { FIRST = 0x40, STEP = 0x20, CAPABILITIES = 3, STATUS_BIT_NEEDS_RESET = 64 };
+enum { MODERN_DEVICES = 0x1040 };
 
 struct fake_virtio fake_virtio;
 
@@ -91,8 +92,7 @@ void fake_virtio_ask_for_reset(void)
 enum status pci_find(uint16_t vendor, uint16_t device, unsigned n, struct pci_function **found)
 {
     (void)vendor;
-    (void)device;
-    if (n > 0) {
+    if (n > 0 || device < MODERN_DEVICES) {
         return STATUS_NOT_FOUND;
     }
     *found = &function;
