@@ -154,6 +154,9 @@ const char *hosts_set_vlan(struct hosts *hosts, const char *text)
     if (overlaps(&vlan, internal, 16)) {
         return "its subnet overlaps 10.77.0.0/16, which nodes and containers use; choose another";
     }
+    if (vlan_subnet_has(&vlan, hosts->resolver)) {
+        return "its subnet contains the world's --resolver; choose another";
+    }
     hosts->vlan = vlan;
     return NULL;
 }

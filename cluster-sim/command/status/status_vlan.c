@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/state/monitor.h"
 
 static const char *setting_of_node(const struct node_status *node)
 {
@@ -29,6 +30,12 @@ void status_print_vlan(const struct cluster *cluster, const struct cluster_statu
                    command_name(), cluster->shown);
         }
         printf("\n");
+    }
+    char stored[VLAN_TEXT_BYTES];
+    if (strcmp(hosts_vlan_text(&cluster->hosts, stored), setting) != 0 && !monitor_is_here()) {
+        printf("vlan: this directory has %s: it is out of date, or a change is unfinished; set it "
+               "again: %s vlan %s SETTING\n",
+               stored, command_name(), cluster->shown);
     }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         const char *its = setting_of_node(&status->nodes[node]);
