@@ -408,15 +408,15 @@ class HostsWithoutRoot(lab.TestCase):
         self.assertExit(self.plant.try_command("forward", "53/udp"), FAILED, "192.0.2.100:53")
 
     @covers("vlan")
-    def test_vlan_that_is_invalid_or_reaches_no_host_changes_nothing(self):
+    def test_vlan_that_is_invalid_or_for_a_stopped_cluster_changes_nothing(self):
         for setting, why in {"20": "as in 20:", "20:10.1.0.5": "prefix", "20:10.1.0.0/24": "free",
                              "0:10.1.0.5/24": "1 to 4094", "4095:10.1.0.5/24": "1 to 4094",
                              ":10.1.0.5/24": "1 to 4094", "20:192.0.2.201/30": "--world-address",
                              "20:192.0.3.1/16": "--world-address",
                              "20:10.1.0.5/8": "10.77.0.0/16"}.items():
             self.assertExit(self.plant.try_command("vlan", setting), lab.USAGE, why)
-        self.assertExit(self.plant.try_command("vlan", "4094:10.1.0.5/24"), FAILED,
-                        "nothing was changed")
+        self.assertExit(self.plant.try_command("vlan", "4094:10.1.0.5/24"), lab.NO_QUORUM,
+                        "is stopped")
         self.assertEqual(self.plant.command("vlan"), "none\n")
 
     @covers("deploy")
