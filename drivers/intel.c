@@ -224,12 +224,16 @@ static void flush_rings(void)
     }
     if (!is_running) {
         set_rings(); /* the firmware's are in memory that has been reused */
+        pci_enable(function);
     }
     transmit_ring[transmit_reported] = (struct descriptor){
         .address = platform_physical(transmit_buffers), .low = SEND_IFCS | FLUSH_BYTES};
     change32(TCTL, 0, TCTL_EN);
     write32(TRANSMIT_RING + RING_TAIL, (transmit_reported + 1) % NET_FRAMES_MAX);
     dpdk_delay_us(FLUSH_US);
+    if (!is_running) {
+        pci_disable(function);
+    }
     if (wants_flush()) {
         change32(RECEIVE_RING + RING_CONTROL, RING_THRESHOLDS, RING_PREFETCH_ALL);
         write32(RCTL, RCTL_EN);
@@ -311,6 +315,9 @@ static enum status start(unsigned n)
         disable_queues(); /* the firmware's, before DMA is allowed again */
     }
     pci_enable(function);
+    if (!is_running) {
+        pci_disable(function); /* no DMA while it may have the firmware's descriptors */
+    }
     pci_forbid_sleep(function);
     if (!is_present()) {
         return refuse("it does not respond", STATUS_IO_ERROR);
@@ -320,6 +327,7 @@ static enum status start(unsigned n)
     if (failure != NULL) {
         return refuse(failure, STATUS_IO_ERROR);
     }
+    pci_enable(function);
     /* With MSI all models use ICR in the same way; with MSI-X each differs. */
     if (pci_set_single_message(function, interrupt, NULL) != STATUS_OK) {
         return refuse("its interrupt cannot be set up", STATUS_UNSUPPORTED);
@@ -441,6 +449,9 @@ static bool poll(void (*received)(uint8_t *frame, size_t bytes))
 static void flush(void)
 {
     if (transmit_reported != transmit_put) {
+        if (transmit_taken == transmit_reported) {
+            sent_at_ns = timer_now_ns(); /* the last poll may be long ago */
+        }
         transmit_reported = transmit_put;
         __atomic_thread_fence(__ATOMIC_RELEASE);
         write32(TRANSMIT_RING + RING_TAIL, transmit_put);

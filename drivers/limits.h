@@ -71,7 +71,7 @@ enum {
     NET_FRAME_BYTES_MAX = NET_MTU_MAX + 18, /* with a VLAN tag */
     NET_FRAME_BYTES_MIN = 14,
     CARDS_MAX = 16,
-    CARD_LINK_MS = 4000,               /* of each of several: two ends need up to 3 s to agree on a gigabit */
+    CARD_LINK_MS = 8000,               /* of each of several: two ends need 3 s for a gigabit, more for 2.5 */
     CARD_CHECK_MS = 100,               /* a lost link takes longer to come back */
     CARD_SEARCH_MS = 10000,            /* for each NIC's link, while none has one */
     CARD_PEERS_MS = 120000,            /* for a peer on a NIC with a link; spanning tree blocks a port for up to 50 s */

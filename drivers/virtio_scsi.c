@@ -196,7 +196,7 @@ static struct sense sense_of(const struct response *response)
 static enum result result_of_sense(struct sense sense, uint8_t opcode)
 {
     if (sense.is_deferred) {
-        return RESULT_FAILED;
+        return RESULT_RESET; /* an acknowledged write is lost: no flush may succeed now */
     }
     switch (sense.key) {
     case KEY_RECOVERED_ERROR:
@@ -347,6 +347,16 @@ static uint16_t lun_at(const uint8_t *at)
     return (uint16_t)(read_big_endian(at, 2) % LUN_FLAT);
 }
 
+/* A failure hides a disk, which may be the node's own. */
+static bool probe(const uint8_t cdb[CDB_BYTES], size_t bytes)
+{
+    const bool is_done = query(cdb, bytes);
+    if (!is_done && is_running && result_of(&commands[0]) != RESULT_GONE) {
+        log_failure(&commands[0]);
+    }
+    return is_done;
+}
+
 /* A target answers REPORT LUNS at LUN 0, even if it has no device there. */
 static void scan_target(void)
 {
@@ -354,7 +364,7 @@ static void scan_target(void)
     static const uint8_t inquiry[CDB_BYTES] = {INQUIRY, [4] = 36};
     uint16_t luns[REPLY_BYTES / LUN_BYTES - 1];
     unsigned count = 0;
-    if (!query(report_luns, REPLY_BYTES)) {
+    if (!probe(report_luns, REPLY_BYTES)) {
         return;
     }
     const uint64_t listed = read_big_endian(reply, 4) / LUN_BYTES;
@@ -363,7 +373,7 @@ static void scan_target(void)
     }
     for (unsigned i = 0; i < count && unit_count < DISKS_MAX; i++) {
         unit.lun = luns[i];
-        if (query(inquiry, inquiry[4]) && reply[0] == TYPE_DISK) {
+        if (probe(inquiry, inquiry[4]) && reply[0] == TYPE_DISK) {
             units[unit_count++] = unit;
         }
     }

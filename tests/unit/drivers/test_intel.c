@@ -85,6 +85,7 @@ static void written(unsigned offset, uint32_t before)
     uint32_t *value = nic_register(offset);
     if (offset == CTRL && (*value & (CTRL_RST | 1 << 29)) != 0) {
         assert_false(has_cached_descriptors);
+        assert_true(is_running || !fake_board.enabled);
         *value = CTRL_VME;
         *nic_register(0xf00) = 0; /* EXTCNF_CTRL: the semaphore */
         resets++;
@@ -266,6 +267,7 @@ static void test_intel_that_sends_nothing_is_flushed_and_reset(void **state)
     chip = chips;
     begin();
     sends = false;
+    fake_board.now_ns += 3ull * SECOND; /* a stall before the first frame does not count */
     for (unsigned i = 0; i < NET_FRAMES_MAX - 2; i++) {
         send_frame(TAGGED_BYTES);
     }

@@ -131,9 +131,8 @@ static void test_scsi_transient_errors_are_retried_within_a_bound(void **state)
 static void test_scsi_other_errors_fail_at_once(void **state)
 {
     (void)state;
-    static const struct response errors[] = {
-        SENSE(3, 0x11),   {.residual = 512},  {.status = 2},
-        {.status = 0x18}, {.response = 0xff}, {.status = 2, .sense = {0x71, 0, 0xb}}};
+    static const struct response errors[] = {SENSE(3, 0x11),   {.residual = 512},  {.status = 2},
+                                             {.status = 0x18}, {.response = 0xff}, SENSE(7, 0x27)};
     for (unsigned i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         assert_int_equal(transfer(DISK_READ, errors[i], 1), STATUS_IO_ERROR);
     }
@@ -158,7 +157,8 @@ static void expect_restart(const struct response *response)
 static void test_scsi_reset_or_removed_disk_restarts_the_node(void **state)
 {
     static const struct response errors[] = {
-        SENSE(6, 0x29), SENSE(6, 0x28), SENSE(5, 0x25), {.response = 3}, {.response = 4}};
+        SENSE(6, 0x29),  SENSE(6, 0x28),  SENSE(5, 0x25),
+        {.response = 3}, {.response = 4}, {.status = 2, .sense = {0x71, 0, 0xb}}};
     for (unsigned i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         expect_restart(&errors[i]);
         begin(state);
