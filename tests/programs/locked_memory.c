@@ -2,7 +2,9 @@
  * 8 MiB unlocked (tests/qemu/control/test_locked_memory.py). Each byte in the FIFO /tmp/ask is
  * answered by a line in /tmp/answer: `l` reads the locked pages, `u` the unlocked ones, `+` locks
  * 48 MiB more by page faults, and `-` unmaps those. */
+#ifndef _GNU_SOURCE
 #define _GNU_SOURCE
+#endif
 #include <err.h>
 #include <fcntl.h>
 #include <sys/mman.h>

@@ -66,7 +66,7 @@ static void prune(struct abi_locks_link *path[LEAF + 1], unsigned count)
 /* False: there is no memory, and nothing has changed. */
 static bool make_path(uint32_t page, struct abi_locks_link *path[LEAF + 1])
 {
-    for (unsigned last; path[last = find_path(page, path)]->page == 0;) {
+    for (unsigned last; (last = find_path(page, path)) < LEAF || path[LEAF]->page == 0;) {
         uint64_t one = 1;
         const uint64_t frame = frames_take_some(&one);
         if (frame == 0) {

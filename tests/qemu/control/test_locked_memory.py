@@ -101,8 +101,8 @@ class LockedMemory(LockingTest):
 class EarlierRelease(LockingTest):
     @compat.needs_compat
     def test_locks_from_before_an_upgrade_take_effect(self):
-        self.begin(compat.released_cluster(self, "--nodes", "1", "--system", "small", "--size", "1G",
-                                           release=compat.RELEASE_0_8_5))
+        self.begin(compat.released_cluster(self, "--nodes", "1", "--system", "small",
+                                           "--size", "1G", release=compat.RELEASE_0_8_5))
         self.plant.command("upgrade")
         self.write_more_than_the_cache()
         self.assert_resident("after an upgrade")
