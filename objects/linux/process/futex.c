@@ -63,11 +63,7 @@ static void leave(struct task *task)
     *(previous != NULL ? &previous->next_waiting : &list->first) = next;
     *(next != NULL ? &next->previous_waiting : &list->last) = previous;
     task->futex.where = NULL;
-    struct thread *owner = task->thread->lock_owner;
-    if (owner != NULL) {
-        realtime_set_lock_owner(task->thread, NULL);
-        realtime_update(owner);
-    }
+    realtime_set_lock_owner(task->thread, NULL);
 }
 
 static bool is_pi_waiter(const struct task *task)
@@ -214,7 +210,6 @@ static int64_t wait_for_lock(uint64_t word, const struct futex_key *key, struct 
     if (realtime_would_deadlock(thread_current(), owner))
         return -EDEADLK;
     realtime_set_lock_owner(thread_current(), owner);
-    realtime_update(owner);
     const int64_t error = wait(key, deadline_ns, FUTEX_BITSET_MATCH_ANY);
     /* The C library would take EINTR for success. */
     return error == 0 ? finish_lock(word) : error == -ETIMEDOUT ? error : -ERESTARTNOINTR;
@@ -253,14 +248,8 @@ static void make_owner(struct task *heir)
 {
     const struct futex_key key = heir->futex;
     leave(heir);
-    for (struct task *task = next_of(NULL, &key); task != NULL; task = next_of(task, &key)) {
-        struct thread *former = task->thread->lock_owner;
+    for (struct task *task = next_of(NULL, &key); task != NULL; task = next_of(task, &key))
         realtime_set_lock_owner(task->thread, heir->thread);
-        if (former != thread_current()) /* a program may have changed the word */
-            realtime_update(former);
-    }
-    realtime_update(thread_current());
-    realtime_update(heir->thread);
     thread_wake(heir->thread);
 }
 
@@ -328,7 +317,6 @@ static int64_t requeue_to_lock(const struct futex_key *key, uint32_t count, uint
         realtime_set_lock_owner(task->thread, holder);
         moved++;
     }
-    realtime_update(holder);
     value |= FUTEX_WAITERS;
     if (moved > 0 && owner == 0)
         (void)hand_over(word, lock_key, value & FUTEX_OWNER_DIED);

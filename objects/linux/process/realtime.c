@@ -17,59 +17,8 @@ static uint32_t charge_us(uint64_t took_ns)
     return (uint32_t)((took_ns < RT_CHARGE_NS_MAX ? took_ns : RT_CHARGE_NS_MAX) / 1000);
 }
 
-void realtime_set_priority(struct thread *thread, uint8_t rt_priority)
-{
-    /* The part of this turn under an ordinary policy does not count. */
-    if (thread->rt_priority == 0)
-        thread->busy_us = thread == thread_current() ? -(int64_t)charge_us(task_turn_ns()) : 0;
-    thread->rt_priority = rt_priority;
-    realtime_update(thread);
-}
-
-void realtime_set_control(struct thread *thread)
-{
-    thread->is_control = true;
-    realtime_update(thread);
-}
-
-uint8_t realtime_base_priority(const struct thread *thread)
-{
-    return thread->rt_priority == 0 && thread->is_control ? CONTROL_PRIORITY : thread->rt_priority;
-}
-
-void realtime_take_over(void)
-{
-    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task))
-        realtime_update(task->thread);
-}
-
-/* --- Priority inheritance --------------------------------------------------------------------- */
-
-bool realtime_would_deadlock(const struct thread *waiter, const struct thread *owner)
-{
-    while (owner != NULL && owner != waiter)
-        owner = owner->lock_owner;
-    return owner != NULL;
-}
-
-void realtime_set_lock_owner(struct thread *waiter, struct thread *owner)
-{
-    if (waiter->lock_owner != NULL) {
-        *waiter->waiter_link = waiter->next_waiter;
-        if (waiter->next_waiter != NULL)
-            waiter->next_waiter->waiter_link = waiter->waiter_link;
-    }
-    waiter->lock_owner = owner;
-    if (owner == NULL)
-        return;
-    waiter->waiter_link = &owner->first_waiter;
-    waiter->next_waiter = owner->first_waiter;
-    if (waiter->next_waiter != NULL)
-        waiter->next_waiter->waiter_link = &waiter->next_waiter;
-    owner->first_waiter = waiter;
-}
-
-void realtime_update(struct thread *thread)
+/* Restores rule 2 for `thread`, and for the chain of owners behind it. */
+static void update_priority(struct thread *thread)
 {
     for (; thread != NULL; thread = thread->lock_owner) {
         uint8_t priority = realtime_base_priority(thread);
@@ -81,6 +30,88 @@ void realtime_update(struct thread *thread)
         thread_set_priority(thread, priority);
         throttle_excuse(task_of_thread(thread));
     }
+}
+
+void realtime_set_priority(struct thread *thread, uint8_t rt_priority)
+{
+    /* The part of this turn under an ordinary policy does not count. */
+    if (thread->rt_priority == 0)
+        thread->busy_us = thread == thread_current() ? -(int64_t)charge_us(task_turn_ns()) : 0;
+    thread->rt_priority = rt_priority;
+    update_priority(thread);
+}
+
+void realtime_set_control(struct thread *thread)
+{
+    thread->is_control = true;
+    update_priority(thread);
+}
+
+uint8_t realtime_base_priority(const struct thread *thread)
+{
+    return thread->rt_priority == 0 && thread->is_control ? CONTROL_PRIORITY : thread->rt_priority;
+}
+
+static bool has_control_waiter(const struct thread *owner)
+{
+    const struct thread *waiter = owner->first_waiter;
+    while (waiter != NULL && !waiter->is_control)
+        waiter = waiter->next_waiter;
+    return waiter != NULL;
+}
+
+bool realtime_runs_as_control(const struct thread *thread)
+{
+    return thread->rt_priority == 0 && thread->priority == CONTROL_PRIORITY &&
+           (thread->is_control || has_control_waiter(thread));
+}
+
+void realtime_take_over(void)
+{
+    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task))
+        update_priority(task->thread);
+}
+
+/* --- Priority inheritance --------------------------------------------------------------------- */
+
+bool realtime_would_deadlock(const struct thread *waiter, const struct thread *owner)
+{
+    while (owner != NULL && owner != waiter)
+        owner = owner->lock_owner;
+    return owner != NULL;
+}
+
+/* It stops at the first reason, so that releasing all waiters does not take quadratic time. */
+static bool keeps_priority(const struct thread *owner, const struct thread *former_waiter)
+{
+    if (former_waiter->priority < owner->priority ||
+        realtime_base_priority(owner) == owner->priority)
+        return true;
+    const struct thread *waiter = owner->first_waiter;
+    while (waiter != NULL && waiter->priority < owner->priority)
+        waiter = waiter->next_waiter;
+    return waiter != NULL;
+}
+
+void realtime_set_lock_owner(struct thread *waiter, struct thread *owner)
+{
+    if (waiter->lock_owner != NULL) {
+        *waiter->waiter_link = waiter->next_waiter;
+        if (waiter->next_waiter != NULL)
+            waiter->next_waiter->waiter_link = waiter->waiter_link;
+        if (!keeps_priority(waiter->lock_owner, waiter))
+            update_priority(waiter->lock_owner);
+    }
+    waiter->lock_owner = owner;
+    if (owner == NULL)
+        return;
+    waiter->waiter_link = &owner->first_waiter;
+    waiter->next_waiter = owner->first_waiter;
+    if (waiter->next_waiter != NULL)
+        waiter->next_waiter->waiter_link = &waiter->next_waiter;
+    owner->first_waiter = waiter;
+    if (waiter->priority > owner->priority)
+        update_priority(owner);
 }
 
 /* --- Processor time --------------------------------------------------------------------------- */
@@ -98,7 +129,7 @@ uint64_t realtime_slice_ns(const struct task *task)
         return ABI_NEVER;
     if (task->scheduling.policy == SCHED_RR)
         return quantum_left_us(thread) * 1000;
-    return thread->rt_priority == 0 && thread->is_control ? TURN_FIRST_NS : ABI_NEVER;
+    return realtime_runs_as_control(thread) ? TURN_FIRST_NS : ABI_NEVER;
 }
 
 static void check_rttime(struct task *task)
@@ -117,7 +148,7 @@ void realtime_end_turn(struct task *task, uint64_t took_ns)
 {
     struct thread *thread = task->thread;
     if (thread->rt_priority == 0) {
-        if (thread->is_control)
+        if (realtime_runs_as_control(thread))
             thread_move_behind_equals(thread);
         return;
     }

@@ -18,16 +18,15 @@ void realtime_set_priority(struct thread *thread, uint8_t rt_priority);
 /* Makes the thread a control task. Its children do not inherit that. */
 void realtime_set_control(struct thread *thread);
 uint8_t realtime_base_priority(const struct thread *thread);
+/* Whether it has the time slice and budget of control tasks: as one, or on behalf of one. */
+bool realtime_runs_as_control(const struct thread *thread);
 /* In a live update, before threads run: control tasks of earlier releases get their priority. */
 void realtime_take_over(void);
 
 /* Whether `owner` is `waiter`, or waits for it through a chain of locks. O(chain). */
 bool realtime_would_deadlock(const struct thread *waiter, const struct thread *owner);
-/* Records whose lock `waiter` waits for; NULL: nobody's. O(1). The caller then updates the former
- * and the new owner. */
+/* Records whose lock `waiter` waits for (NULL: nobody's), and restores rule 2. */
 void realtime_set_lock_owner(struct thread *waiter, struct thread *owner);
-/* Restores rule 2 for `thread`, which may be NULL, and for the chain of owners behind it. */
-void realtime_update(struct thread *thread);
 
 /* For a task with a priority: the time until its equals get the CPU, or ABI_NEVER. */
 uint64_t realtime_slice_ns(const struct task *task);

@@ -5,6 +5,7 @@
 #include "objects/linux/entry/registers.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/process/limits.h"
+#include "objects/linux/process/realtime.h"
 #include "objects/linux/time/due.h"
 
 /* Time that real-time threads owe to ordinary ones. */
@@ -93,6 +94,8 @@ void turns_poll(uint64_t now_ns)
 /* Otherwise the kernel would close it at an arbitrary time, pausing the world. */
 static void close_epoch_in_pause(uint64_t now_ns, uint64_t due_ns)
 {
+    if (threads_realtime_due_ns() != ABI_NEVER) /* then the timers are probably those of others */
+        due_ns = threads_realtime_due_ns();
     if (computed_ns < TURN_EPOCH_NS || due_ns == ABI_NEVER || due_ns < now_ns + TURN_PAUSE_NS)
         return;
     computed_ns = 0;
@@ -110,7 +113,7 @@ static void charge_round(const struct thread *thread, uint64_t now_ns)
     if (!slices.has_debts)
         slices.settled_ns = now_ns;
     slices.has_debts = slices.of_all.is_charged = true;
-    slices.of_control.is_charged = thread->is_control && thread->rt_priority == 0;
+    slices.of_control.is_charged = realtime_runs_as_control(thread);
 }
 
 void turns_begin(const struct thread *thread, uint64_t now_ns, uint64_t slice_ns)
@@ -159,6 +162,8 @@ bool turns_is_over(void)
 {
     const uint8_t own = thread_current()->priority, top = threads_top_priority();
     if (top > own && (own != 0 || top > threads_others_lead()))
+        return true;
+    if (dues_poll_is_due() && threads_have_realtime()) /* the next turn's tick allows for it */
         return true;
     return slices.is_short && own == 0 && abi_clock() >= slices.due_ns;
 }

@@ -5,6 +5,7 @@
 #include <linux/ptrace.h>
 #include <string.h>
 
+#include "objects/core/abi_calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
@@ -48,6 +49,19 @@ static int64_t trace_me(void)
     return tracee_attach(task, tracer, is_privileged()) == NULL ? -ENOMEM : 0;
 }
 
+/* The yield of a real-time tracer does not let a lower tracee run. */
+static void await_stop(int id)
+{
+    enum { POLL_NS = 1000000 };
+    thread_yield();
+    while (thread_current()->priority != 0 && !threads_rest && !signal_is_due(task_current())) {
+        const struct task *task = task_of(id);
+        if (task == NULL || !task->process->stopped || tracee_is_stopped(task))
+            return;
+        (void)thread_park(task_current(), abi_clock() + POLL_NS);
+    }
+}
+
 static int64_t attach(int id, bool seizes, uint64_t address, uint64_t options)
 {
     struct task *task = task_of(id);
@@ -67,7 +81,7 @@ static int64_t attach(int id, bool seizes, uint64_t address, uint64_t options)
     else
         signal_send(task->process, task, SIGSTOP);
     if (task->process->stopped) /* it is in a ptrace stop when the call returns */
-        thread_yield();
+        await_stop(id);
     return 0;
 }
 

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/ptrace.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
@@ -390,6 +391,17 @@ static void throttling(void)
         sched_yield();
 }
 
+static void tracer(void)
+{
+    const pid_t child = fork();
+    if (child == 0)
+        _exit(become(SCHED_OTHER, 0) || raise(SIGSTOP));
+    REQUIRE(waitpid(child, NULL, WUNTRACED) == child);
+    const bool is_stopped =
+        ptrace(PTRACE_ATTACH, child, 0, 0) == 0 && ptrace(PTRACE_SETOPTIONS, child, 0, 0) == 0;
+    REQUIRE(kill(child, SIGKILL) == 0 && is_stopped);
+}
+
 static const struct {
     const char *name;
     void (*run)(void);
@@ -405,7 +417,7 @@ static const struct {
     CASE(waiter_times_out), CASE(waiter_gets_signal),
     CASE(waiter_dies),      CASE(owner_dies),
     CASE(requeue),          CASE(rttime),
-    CASE(throttling),
+    CASE(throttling),       CASE(tracer),
 };
 
 static void try_privileges(void)
