@@ -222,7 +222,7 @@ static void list_ports(struct pci_function *of)
         refuse("the controller's registers cannot be reached", STATUS_INVALID);
         return;
     }
-    pci_enable(of);
+    pci_enable_registers(of);
     volatile uint8_t *registers = of->windows[REGISTERS_WINDOW];
     take_from_firmware(registers);
     register_write(registers, REGISTER_CONTROL, CONTROL_AHCI);

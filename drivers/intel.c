@@ -23,8 +23,6 @@ enum {
     VENDOR_INTEL = 0x8086,
     CLASS_ETHERNET = 0x020000,
     REGISTERS_BYTES = 0x20000,
-    CONFIG_COMMAND = 0x04,
-    COMMAND_MEMORY = 1 << 1,
     CONFIG_RING_STATUS = 0xe4, /* I219 */
     RING_STATUS_FLUSH = 1 << 8,
 
@@ -311,13 +309,7 @@ static enum status start(unsigned n)
         return refuse("its registers cannot be reached", STATUS_INVALID);
     }
     registers = function->windows[0];
-    if ((pci_read32(function, CONFIG_COMMAND) & COMMAND_MEMORY) != 0) {
-        disable_queues(); /* the firmware's, before DMA is allowed again */
-    }
-    pci_enable(function);
-    if (!is_running) {
-        pci_disable(function); /* no DMA while it may have the firmware's descriptors */
-    }
+    pci_enable_registers(function);
     pci_forbid_sleep(function);
     if (!is_present()) {
         return refuse("it does not respond", STATUS_IO_ERROR);

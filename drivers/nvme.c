@@ -279,13 +279,22 @@ static enum status create_queues(void)
 /* List those of the current controller from entry `first` on. Version 1.0 has no such list. */
 static void list_namespaces(unsigned first)
 {
-    uint32_t ids[DISKS_MAX];
+    uint32_t ids[DISKS_MAX + 1];
     if (read32(REGISTER_VERSION) < VERSION_1_1 ||
         identify(IDENTIFY_ACTIVE_NAMESPACES, 0) != STATUS_OK) {
         return;
     }
     memcpy(ids, identity, sizeof ids);
-    for (unsigned i = 0; first + i < DISKS_MAX && ids[i] != 0 && ids[i] != UINT32_MAX; i++) {
+    unsigned later = 0; /* controllers, each of which keeps room for one namespace */
+    for (struct pci_function *other;
+         pci_find_class(PCI_CLASS_NVME, controller_count + later, &other) == STATUS_OK;) {
+        later++;
+    }
+    for (unsigned i = 0; ids[i] != 0 && ids[i] != UINT32_MAX; i++) {
+        if (first + i + later >= DISKS_MAX) {
+            platform_log(LOG_WARNING, "disk: nvme: namespaces beyond %d are not used", DISKS_MAX);
+            return;
+        }
         namespaces[first + i] = (struct namespace_entry){function, ids[i]};
         namespace_count = first + i + 1;
     }

@@ -343,18 +343,26 @@ enum status pci_map_window(struct pci_function *function, unsigned window)
     return function->windows[window] != NULL ? STATUS_OK : STATUS_INVALID;
 }
 
-void pci_enable(struct pci_function *function)
+void pci_enable_registers(struct pci_function *function)
 {
     /* Firmware need not enable a bridge whose devices it has not used. */
     for (unsigned bus = function->address >> 8; bridges[bus].exists; bus = bridges[bus].address >> 8) {
         const uint32_t bits = read_register16(bridges[bus].address, REGISTER_COMMAND);
         write_register(bridges[bus].address, REGISTER_COMMAND, bits | COMMAND_MEMORY | COMMAND_MASTER);
     }
-    function->has_driver = function->is_enabled = true;
-    poll_due_ns = 0;
+    function->has_driver = true;
     /* The upper half of this register is the status; writing zeros to it changes nothing. */
     uint32_t command = read_register16(function->address, REGISTER_COMMAND);
-    write_register(function->address, REGISTER_COMMAND, command | COMMAND_MEMORY | COMMAND_MASTER | COMMAND_NO_LINE_INTERRUPT);
+    write_register(function->address, REGISTER_COMMAND, command | COMMAND_MEMORY | COMMAND_NO_LINE_INTERRUPT);
+}
+
+void pci_enable(struct pci_function *function)
+{
+    pci_enable_registers(function);
+    function->is_enabled = true;
+    poll_due_ns = 0;
+    const uint32_t command = read_register16(function->address, REGISTER_COMMAND);
+    write_register(function->address, REGISTER_COMMAND, command | COMMAND_MASTER);
 }
 
 void pci_disable(struct pci_function *function)

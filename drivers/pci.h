@@ -57,6 +57,10 @@ unsigned pci_next_capability(const struct pci_function *function, uint8_t id, un
  * NO_SPACE: the address range for unassigned windows is used up. */
 enum status pci_map_window(struct pci_function *function, unsigned window) MUST_CHECK;
 
+/* Make the function's registers reachable without allowing DMA, so that a driver can first stop the
+ * firmware's queues. Their buffers are in memory that has been reused. */
+void pci_enable_registers(struct pci_function *function);
+
 /* Let the function read and write memory by itself, or no longer: then it can neither do that nor interrupt. At any time. */
 void pci_enable(struct pci_function *function);
 void pci_disable(struct pci_function *function);

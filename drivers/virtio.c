@@ -170,6 +170,7 @@ bool virtio_reset(struct virtio_device *device)
     write8(device->common, COMMON_STATUS, 0);
     for (unsigned reads = 0; reads < RESET_READS_MAX; reads++) {
         if (read8(device->common, COMMON_STATUS) == 0) {
+            pci_disable(device->function); /* it is no longer polled */
             return true;
         }
     }
@@ -205,7 +206,7 @@ enum status virtio_open(struct virtio_device *device, enum virtio_kind kind, uns
     if (status != STATUS_OK) {
         return status;
     }
-    pci_enable(opened.function);
+    pci_enable_registers(opened.function);
     status = map_registers(&opened);
     if (status != STATUS_OK) {
         return status;
@@ -213,6 +214,7 @@ enum status virtio_open(struct virtio_device *device, enum virtio_kind kind, uns
     if (!virtio_reset(&opened)) {
         return STATUS_INVALID;
     }
+    pci_enable(opened.function);
     add_status(&opened, STATUS_BIT_ACKNOWLEDGE);
     add_status(&opened, STATUS_BIT_DRIVER);
     write16(opened.common, COMMON_CONFIG_MESSAGE, NO_MESSAGE);
@@ -332,8 +334,10 @@ static void note_change(void *context)
 
 void virtio_start(struct virtio_device *device)
 {
-    /* One that has no message left for it is looked at each time. */
-    device->watched = route_interrupt(device, COMMON_CONFIG_MESSAGE, note_change, device) == STATUS_OK;
+    /* One that has no message left for it is looked at each time. So is one whose queues have
+     * none: with x2APIC it would be polled until a first interrupt that never comes. */
+    device->watched = device->messages > 0 &&
+                      route_interrupt(device, COMMON_CONFIG_MESSAGE, note_change, device) == STATUS_OK;
     add_status(device, STATUS_BIT_DRIVER_OK);
 }
 

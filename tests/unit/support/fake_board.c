@@ -92,6 +92,11 @@ enum status pci_map_window(struct pci_function *of, unsigned number)
     return STATUS_OK;
 }
 
+void pci_enable_registers(struct pci_function *of)
+{
+    (void)of;
+}
+
 void pci_enable(struct pci_function *enabled)
 {
     (void)enabled;

@@ -99,6 +99,11 @@ enum status pci_find(uint16_t vendor, uint16_t device, unsigned n, struct pci_fu
     return STATUS_OK;
 }
 
+void pci_enable_registers(struct pci_function *of)
+{
+    (void)of;
+}
+
 void pci_enable(struct pci_function *enabled)
 {
     (void)enabled;
