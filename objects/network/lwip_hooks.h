@@ -25,6 +25,8 @@
 
 #define LWIP_HOOK_TCP_FIT_UNSENT(pcb, window) gso_fit_unsent(pcb, window)
 
+#define LWIP_ARP_TABLE_FILENAME "objects/network/arp_table.h"
+
 #define LWIP_HOOK_MEMP_MALLOC(pool) pools_allocate(pool)
 #define LWIP_HOOK_MEMP_FREE(pool, element) pools_free(pool, element)
 

@@ -59,6 +59,13 @@ class Vlan(unittest.TestCase):
         self.assertEqual(self.do("if_nameindex()"), [(1, "lo"), (2, "eth0")])
         self.assertEqual(self.do(f"socket().bind(('{OWN}', 0))"), "EADDRNOTAVAIL")
 
+    def test_the_arp_cache_holds_120_devices(self):
+        devices = {f"192.168.20.{host}" for host in range(100, 220)}
+        for self.tap.address in devices:
+            self.tap.resolve(OWN)
+        for listed in self.do("open('/proc/net/arp').read()"), self.ip("neighbour"):
+            self.assertLessEqual(devices, set(listed.split()))
+
     def test_a_listener_follows_a_new_address(self):
         self.do(f"s = listen(world, 502, '{OWN}')")
         self.world.command("vlan 21:192.168.21.5/24")

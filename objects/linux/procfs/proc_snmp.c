@@ -138,15 +138,17 @@ int64_t proc_fill_softnet(struct text *text, const struct inode *inode)
 
 int64_t proc_fill_arp(struct text *text, const struct inode *inode)
 {
-    struct neighbour all[ROUTES_NEIGHBOURS_MAX];
     const unsigned netns = proc_netns(inode);
     text_add(text,
              "IP address       HW type     Flags       HW address            Mask     Device\n");
-    for (unsigned i = 0, count = routes_neighbours(netns, all); i < count; i++) {
-        const uint8_t *ip = all[i].address.address, *mac = all[i].hardware;
-        const struct interface interface = interface_of(netns, routes_link_of(&all[i].address));
+    for (unsigned slot = 0; slot < ROUTES_NEIGHBOURS_MAX; slot++) {
+        struct neighbour entry;
+        if (!routes_neighbour(netns, slot, &entry))
+            continue;
+        const uint8_t *ip = entry.address.address, *mac = entry.hardware;
+        const struct interface interface = interface_of(netns, routes_link_of(&entry.address));
         const size_t line = text->bytes;
-        if (all[i].address.version != ENDPOINT_IP4)
+        if (entry.address.version != ENDPOINT_IP4)
             continue;
         text_add(text, "%u.%u.%u.%u", ip[0], ip[1], ip[2], ip[3]);
         text_fill(text, line, strlen("IP address       "));

@@ -232,18 +232,20 @@ static int report_one_route(const struct netlink_request *request)
 
 static void report_neighbours(const struct netlink_request *request)
 {
-    struct neighbour all[ROUTES_NEIGHBOURS_MAX];
-    for (unsigned i = 0, count = routes_neighbours(request->socket->netns, all); i < count; i++) {
-        const struct ndmsg head = {.ndm_family = family_of(&all[i].address),
-                                   .ndm_ifindex = (int)routes_link_of(&all[i].address),
-                                   .ndm_state = all[i].is_stale ? NUD_STALE : NUD_REACHABLE,
-                                   .ndm_flags = all[i].is_router ? NTF_ROUTER : 0,
+    for (unsigned slot = 0; slot < ROUTES_NEIGHBOURS_MAX; slot++) {
+        struct neighbour entry;
+        if (!routes_neighbour(request->socket->netns, slot, &entry))
+            continue;
+        const struct ndmsg head = {.ndm_family = family_of(&entry.address),
+                                   .ndm_ifindex = (int)routes_link_of(&entry.address),
+                                   .ndm_state = entry.is_stale ? NUD_STALE : NUD_REACHABLE,
+                                   .ndm_flags = entry.is_router ? NTF_ROUTER : 0,
                                    .ndm_type = RTN_UNICAST};
         struct netlink_answer answer = {.bytes = 0};
         netlink_add(&answer, &head, sizeof head);
-        add_address(&answer, NDA_DST, &all[i].address);
-        netlink_add_attribute(&answer, NDA_LLADDR, all[i].hardware, sizeof all[i].hardware);
-        if (is_asked_for(request, &all[i].address))
+        add_address(&answer, NDA_DST, &entry.address);
+        netlink_add_attribute(&answer, NDA_LLADDR, entry.hardware, sizeof entry.hardware);
+        if (is_asked_for(request, &entry.address))
             netlink_report(request, RTM_NEWNEIGH, &answer);
     }
 }

@@ -15,7 +15,7 @@
 
 #define PREFIX_BITS 64 /* of all that lwIP takes from routers */
 
-_Static_assert(ROUTES_NEIGHBOURS_MAX - ARP_TABLE_SIZE >= LWIP_ND6_NUM_NEIGHBORS, "all have room");
+_Static_assert(ROUTES_NEIGHBOURS_MAX - ARP_TABLE_SIZE == LWIP_ND6_NUM_NEIGHBORS, "a slot each");
 
 static const struct endpoint loopback = {.address = {127, 0, 0, 1}},
                              loopback6 = {.address6 = {[15] = 1}, .version = ENDPOINT_IP6},
@@ -149,30 +149,28 @@ unsigned routes_list(unsigned netns, struct route all[ROUTES_MAX])
     return count;
 }
 
-unsigned routes_neighbours(unsigned netns, struct neighbour all[ROUTES_NEIGHBOURS_MAX])
+bool routes_neighbour(unsigned netns, unsigned slot, struct neighbour *neighbour)
 {
     if (netns != NETNS_FIRST)
-        return 0;
-    unsigned count = 0;
-    for (size_t i = 0; i < ARP_TABLE_SIZE; i++) {
+        return false;
+    if (slot < ARP_TABLE_SIZE) {
         ip4_addr_t *address;
         struct netif *netif;
         struct eth_addr *hardware;
-        if (etharp_get_entry(i, &address, &netif, &hardware) == 0)
-            continue;
-        all[count] = (struct neighbour){.address = of_four(address->addr)};
-        memcpy(all[count++].hardware, hardware, sizeof *hardware);
+        if (etharp_get_entry(slot, &address, &netif, &hardware) == 0)
+            return false;
+        *neighbour = (struct neighbour){.address = of_four(address->addr)};
+        memcpy(neighbour->hardware, hardware, sizeof *hardware);
+        return true;
     }
-    for (unsigned i = 0; i < LWIP_ND6_NUM_NEIGHBORS; i++) {
-        const struct nd6_neighbor_cache_entry *known = &neighbor_cache[i];
-        if (known->state == ND6_NO_ENTRY || known->state == ND6_INCOMPLETE)
-            continue;
-        all[count] = (struct neighbour){.address = of_six(&known->next_hop_address, 128),
-                                        .is_router = known->isrouter != 0,
-                                        .is_stale = known->state != ND6_REACHABLE};
-        memcpy(all[count++].hardware, known->lladdr, sizeof known->lladdr);
-    }
-    return count;
+    const struct nd6_neighbor_cache_entry *known = &neighbor_cache[slot - ARP_TABLE_SIZE];
+    if (known->state == ND6_NO_ENTRY || known->state == ND6_INCOMPLETE)
+        return false;
+    *neighbour = (struct neighbour){.address = of_six(&known->next_hop_address, 128),
+                                    .is_router = known->isrouter != 0,
+                                    .is_stale = known->state != ND6_REACHABLE};
+    memcpy(neighbour->hardware, known->lladdr, sizeof known->lladdr);
+    return true;
 }
 
 static unsigned host_of(unsigned netns)

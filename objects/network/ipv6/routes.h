@@ -15,7 +15,7 @@ enum { LINK_LOOP = 1, LINK_WIRE = 2, LINK_VLAN = 3 };
 #define ROUTES_FOR_EVER UINT32_MAX
 #define ROUTES_ADDRESSES_MAX (4 + IPV6_ADDRESSES_MAX)
 #define ROUTES_MAX (5 + IPV6_PREFIXES_MAX + IPV6_ROUTERS_MAX)
-#define ROUTES_NEIGHBOURS_MAX (10 + IPV6_NEIGHBOURS_MAX)
+#define ROUTES_NEIGHBOURS_MAX (127 + IPV6_NEIGHBOURS_MAX)
 
 struct own_address {
     struct endpoint address;
@@ -40,7 +40,9 @@ struct neighbour {
 /* Each fills `all` and returns the count. IPv4 entries come first, ordered by interface. */
 unsigned routes_addresses(unsigned netns, struct own_address all[ROUTES_ADDRESSES_MAX]);
 unsigned routes_list(unsigned netns, struct route all[ROUTES_MAX]);
-unsigned routes_neighbours(unsigned netns, struct neighbour all[ROUTES_NEIGHBOURS_MAX]);
+
+/* Entry `slot`, below ROUTES_NEIGHBOURS_MAX, of the neighbour caches. False: it is unused. */
+bool routes_neighbour(unsigned netns, unsigned slot, struct neighbour *neighbour);
 
 /* Whether the address is local to the namespace. */
 bool routes_is_own(unsigned netns, const struct endpoint *address);
