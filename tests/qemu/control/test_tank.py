@@ -17,6 +17,7 @@ KILLS = int(os.environ.get("EIDOLON_KILLS", "3"))
 OUTAGES = int(os.environ.get("EIDOLON_OUTAGES", "2"))
 EXAMPLE = os.path.join(ROOT, "docs", "examples", "tank")
 OUTAGE_S = 8  # tank.service allows 5
+SERVER_START_S = 180  # see the guide
 EMPTY_MM, FULL_MM = 0, 1000
 NEIGHBOURS = ("while :; do :; done",
               "while dd if=/dev/urandom of=/tmp/written bs=64k count=128; do :; done")
@@ -108,7 +109,7 @@ class Tank(Scenario):
             return subprocess.run(self.panel, input=b"start\n", capture_output=True,
                                   timeout=DEADLINE_S).returncode == 0
         self.plant.level = EMPTY_MM
-        wait_until(accepted, "the controller accepts `start`")
+        wait_until(accepted, "the controller accepts `start`", SERVER_START_S, pause_s=1)
         wait_until(lambda: self.plant.writes and self.plant.writes[-1].pump, "the pump runs")
 
     def outage_events(self):
@@ -160,7 +161,8 @@ class Tank(Scenario):
                 self.cluster.heal()
             else:
                 self.cluster.start()
-            wait_until(lambda: len(self.plant.writes) >= 10, "the controller writes again")
+            wait_until(lambda: len(self.plant.writes) >= 10, "the controller writes again",
+                       SERVER_START_S)
             self.assertEqual(self.plant.writes[:10], [(0, 0, cycle) for cycle in range(1, 11)])
             self.cluster.wait_ok()
             self.start_pump()
