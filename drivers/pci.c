@@ -224,7 +224,8 @@ static void add_bridge(uint16_t address)
 /* A machine has dozens of functions, and some of them are in use by it. */
 static bool is_wanted(uint32_t identity, uint32_t kind)
 {
-    return (identity & 0xffff) == VENDOR_VIRTIO || kind >> 16 == PCI_CLASS_STORAGE || kind >> 16 == PCI_CLASS_NETWORK;
+    return (identity & 0xffff) == VENDOR_VIRTIO || kind >> 16 == PCI_CLASS_STORAGE ||
+           kind >> 16 == PCI_CLASS_NETWORK;
 }
 
 static void add_function(uint16_t address, uint32_t identity)
@@ -243,7 +244,8 @@ static void add_function(uint16_t address, uint32_t identity)
     function->device = (uint16_t)(identity >> 16);
     function->kind = kind;
     platform_log(LOG_INFO, "pci: %02x:%02x.%u is %04x:%04x, class %06x", (unsigned)address >> 8,
-                 (unsigned)address >> 3 & 31, address & 7u, function->vendor, function->device, kind);
+                 (unsigned)address >> 3 & 31, address & 7u, function->vendor, function->device,
+                 kind);
     wake(function, WAKE_MS);
     if (kind >> 16 == PCI_CLASS_STORAGE || kind >> 16 == PCI_CLASS_NETWORK) {
         pci_disable(function); /* the firmware's buffers are in memory that we reuse */
@@ -283,8 +285,10 @@ bool pci_name_unused(enum pci_class base_class, char *text, size_t bytes)
 {
     size_t length = 0;
     for (const struct pci_function *at = functions; at < functions + function_count; at++) {
-        if (at->kind >> 16 == base_class && !at->has_driver && length + sizeof " vvvv:dddd" <= bytes) {
-            length += (size_t)snprintf(text + length, bytes - length, " %04x:%04x", at->vendor, at->device);
+        if (at->kind >> 16 == base_class && !at->has_driver &&
+            length + sizeof " vvvv:dddd" <= bytes) {
+            length += (size_t)snprintf(text + length, bytes - length, " %04x:%04x", at->vendor,
+                                       at->device);
         }
     }
     return length > 0;
@@ -346,14 +350,17 @@ enum status pci_map_window(struct pci_function *function, unsigned window)
 void pci_enable_registers(struct pci_function *function)
 {
     /* Firmware need not enable a bridge whose devices it has not used. */
-    for (unsigned bus = function->address >> 8; bridges[bus].exists; bus = bridges[bus].address >> 8) {
+    for (unsigned bus = function->address >> 8; bridges[bus].exists;
+         bus = bridges[bus].address >> 8) {
         const uint32_t bits = read_register16(bridges[bus].address, REGISTER_COMMAND);
-        write_register(bridges[bus].address, REGISTER_COMMAND, bits | COMMAND_MEMORY | COMMAND_MASTER);
+        write_register(bridges[bus].address, REGISTER_COMMAND,
+                       bits | COMMAND_MEMORY | COMMAND_MASTER);
     }
     function->has_driver = true;
     /* The upper half of this register is the status; writing zeros to it changes nothing. */
     uint32_t command = read_register16(function->address, REGISTER_COMMAND);
-    write_register(function->address, REGISTER_COMMAND, command | COMMAND_MEMORY | COMMAND_NO_LINE_INTERRUPT);
+    write_register(function->address, REGISTER_COMMAND,
+                   command | COMMAND_MEMORY | COMMAND_NO_LINE_INTERRUPT);
 }
 
 void pci_enable(struct pci_function *function)
@@ -407,7 +414,8 @@ static unsigned claim_vector(struct interrupt interrupt)
 void pci_set_polled(struct pci_function *function, void (*handler)(void *context), void *context)
 {
     if (!function->is_polled) {
-        platform_log(LOG_INFO, "pci: %04x:%04x has no MSI, and is polled", function->vendor, function->device);
+        platform_log(LOG_INFO, "pci: %04x:%04x has no MSI, and is polled", function->vendor,
+                     function->device);
         add_interrupt((struct interrupt){function, handler, context}, true);
     }
 }
@@ -500,7 +508,8 @@ enum status pci_set_only_message(struct pci_function *function, void (*handler)(
     return STATUS_OK;
 }
 
-enum status pci_set_single_message(struct pci_function *function, void (*handler)(void *context), void *context)
+enum status pci_set_single_message(struct pci_function *function, void (*handler)(void *context),
+                                   void *context)
 {
     if (function->message_capability != 0) {
         pci_write16(function, function->message_capability + MESSAGES_CONTROL, 0);

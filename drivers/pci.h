@@ -26,7 +26,7 @@ struct pci_function {
     uint32_t messages_set;               /* a bit for each message that has a vector */
     bool has_driver;                     /* it was enabled at least once */
     bool is_enabled;
-    bool is_polled;                      /* it has no messages, or none has arrived in x2APIC mode */
+    bool is_polled; /* it has no messages, or none has arrived in x2APIC mode */
 };
 
 /* List the functions that a driver here could want: disks, network cards, virtio devices.
@@ -77,7 +77,8 @@ enum status pci_set_message(struct pci_function *function, unsigned message, voi
 enum status pci_set_only_message(struct pci_function *function, void (*handler)(void *context), void *context) MUST_CHECK;
 
 /* The same, but never by MSI-X. */
-enum status pci_set_single_message(struct pci_function *function, void (*handler)(void *context), void *context) MUST_CHECK;
+enum status pci_set_single_message(struct pci_function *function, void (*handler)(void *context),
+                                   void *context) MUST_CHECK;
 
 /* Write configuration space at an even offset below 256. */
 void pci_write16(struct pci_function *function, unsigned offset, uint16_t value);

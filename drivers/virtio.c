@@ -336,8 +336,8 @@ void virtio_start(struct virtio_device *device)
 {
     /* One that has no message left for it is looked at each time. So is one whose queues have
      * none: with x2APIC it would be polled until a first interrupt that never comes. */
-    device->watched = device->messages > 0 &&
-                      route_interrupt(device, COMMON_CONFIG_MESSAGE, note_change, device) == STATUS_OK;
+    device->watched = device->messages > 0 && route_interrupt(device, COMMON_CONFIG_MESSAGE,
+                                                              note_change, device) == STATUS_OK;
     add_status(device, STATUS_BIT_DRIVER_OK);
 }
 

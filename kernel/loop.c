@@ -210,7 +210,8 @@ static _Noreturn void end_machine(void)
 {
     log_flush();
     disk_shut_down();
-    log_format(LOG_WARNING, "power: this node has ended in order; if the machine does not switch itself off, it may be switched off now");
+    log_format(LOG_WARNING, "power: this node has ended in order; if the machine does not switch "
+                            "itself off, it may be switched off now");
     power_off();
     for (;;) {
         timer_arm(UINT64_MAX);

@@ -51,12 +51,14 @@ static void require(enum status status, const char *what, const char *remedy)
 }
 
 /* The same after every driver of the class was tried: name the devices that none of them took. */
-static void require_device(enum pci_class base_class, enum status status, const char *what, const char *remedy)
+static void require_device(enum pci_class base_class, enum status status, const char *what,
+                           const char *remedy)
 {
     char ids[4 * sizeof " vvvv:dddd"];
     if (status == STATUS_NOT_FOUND && pci_name_unused(base_class, ids, sizeof ids)) {
         char sentence[EPITAPH_TEXT_BYTES_MAX];
-        snprintf(sentence, sizeof sentence, "boot: %s: no driver for PCI device%s; %s", what, ids, remedy);
+        snprintf(sentence, sizeof sentence, "boot: %s: no driver for PCI device%s; %s", what, ids,
+                 remedy);
         platform_restart(sentence);
     }
     require(status, what, remedy);
@@ -149,7 +151,9 @@ static void start_devices(const struct boot_config *boot)
 {
     entropy_start();
     random_init();
-    require_device(PCI_CLASS_STORAGE, disk_start(boot), "the disk", "give the node a disk that it may write: virtio (QEMU: a virtio-blk-pci device), virtio-scsi, NVMe or SATA");
+    require_device(PCI_CLASS_STORAGE, disk_start(boot), "the disk",
+                   "give the node a disk that it may write: virtio (QEMU: a virtio-blk-pci "
+                   "device), virtio-scsi, NVMe or SATA");
     serial_management_start();
 }
 
@@ -208,6 +212,8 @@ _Noreturn void kernel_main(uint64_t start_info)
                              "the world can read all memory, including the cluster's keys",
                              given.config->node_number);
     }
-    require_device(PCI_CLASS_NETWORK, loop_start(node, given.config, given.network), "the network", "give the node a network card: virtio (QEMU: a virtio-net-pci device) or Intel (see docs/devices.md)");
+    require_device(PCI_CLASS_NETWORK, loop_start(node, given.config, given.network), "the network",
+                   "give the node a network card: virtio (QEMU: a virtio-net-pci device) or Intel "
+                   "(see docs/devices.md)");
     loop_run(node, processor_is_emulated());
 }

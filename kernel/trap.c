@@ -209,10 +209,12 @@ void trap_kernel(const struct trap_frame *frame)
         return;
     }
     if (frame->vector == TRAP_VECTOR_NMI) {
-        epitaph_write_and_reset("an NMI reported a failure of this machine; see its firmware's event log");
+        epitaph_write_and_reset(
+            "an NMI reported a failure of this machine; see its firmware's event log");
     }
     if (frame->vector == TRAP_VECTOR_MACHINE_CHECK) {
-        epitaph_write_and_reset("a machine check reported a failure of this machine; test its memory and cooling");
+        epitaph_write_and_reset(
+            "a machine check reported a failure of this machine; test its memory and cooling");
     }
     char text[EPITAPH_TEXT_BYTES_MAX];
     snprintf(text, sizeof text,
@@ -223,7 +225,8 @@ void trap_kernel(const struct trap_frame *frame)
 
 void processor_reset(void)
 {
-    __asm__ volatile("wbinvd" : : : "memory"); /* a reset discards the caches, and the epitaph in them */
+    /* A reset discards the caches, and the epitaph in them. */
+    __asm__ volatile("wbinvd" : : : "memory");
     /* ICH9 datasheet, 13.7.5: the reset is made when the second bit is set, and is of the kind that was written before. */
     port_out8(CONTROLLER_RESET_PORT, CONTROLLER_RESET_HARD);
     port_out8(CONTROLLER_RESET_PORT, CONTROLLER_RESET_HARD | CONTROLLER_RESET_NOW);
