@@ -367,6 +367,7 @@ static enum status enable(void)
     write32(REGISTER_ADMIN_SIZES, (ADMIN_ENTRIES - 1) << 16 | (ADMIN_ENTRIES - 1));
     write_address(REGISTER_ADMIN_SUBMISSION, admin_commands);
     write_address(REGISTER_ADMIN_COMPLETION, admin_completions);
+    pci_enable(function);
     write32(REGISTER_CONFIGURATION, ENTRY_SIZES | ENABLE);
     return wait_ready(STATUS_READY) ? STATUS_OK
                                     : refuse("it does not become ready", STATUS_IO_ERROR);
@@ -404,7 +405,7 @@ static enum status start(unsigned n, struct disk_shape *shape)
     under_way = 0;
     memset(submitted, 0, sizeof submitted);
     looked_at_ns = timer_now_ns();
-    pci_enable(function);
+    pci_enable_registers(function);
     if (pci_set_only_message(function, interrupt, NULL) != STATUS_OK) {
         return refuse("its MSI capability is invalid", STATUS_UNSUPPORTED);
     }

@@ -38,7 +38,7 @@ from .limits import (
     WRITE_WORDS_MAX,
 )
 from .outage import outages
-from .rtu import RtuClient
+from .rtu import NoReply, RtuClient
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -212,6 +212,8 @@ class Device:
                 self._fails = True
                 if self._is_proved and not self._client.lies:
                     self._connect_from_ms = 0
+                elif isinstance(error, NoReply):  # the other units get the line meanwhile
+                    self._connect_from_ms = now_ms() + RECONNECT_MS
                 if not was_open or not isinstance(error, OSError):
                     return
                 # The connection may have ended long ago: a new one tells.

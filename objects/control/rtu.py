@@ -11,6 +11,7 @@ import _thread
 
 from .client import Client, Refusal
 from .limits import LATE_BYTES_MAX, LATE_REPLIES_MAX
+from .outage import outages
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -80,12 +81,14 @@ _lines: dict[tuple[str, int], _Line] = {}
 
 
 class RtuClient(Client):
-    """One unit of a line. It stays open when the failure of another unit renews the connection."""
+    """One unit of a line. It stays open when the failure of another unit renews the connection.
+    After a lost connection or an outage, all units may have lost power and need their setup."""
 
     def __init__(self, address: str, port: int, unit: int, reply_ms: int) -> None:
         super().__init__(address, port, unit)
         self._line = _lines.setdefault((address, port), _Line(address, port))
         self._reply_ms = reply_ms
+        self._outages = outages.look()  # when it was opened
 
     def in_turn(self, work: Callable[[], None]) -> None:
         with self._line.lock:
@@ -95,16 +98,18 @@ class RtuClient(Client):
                 work()
             except Refusal:
                 raise
-            except BaseException:
+            except BaseException as error:
                 self.lies |= self._line.lies
+                if isinstance(error, OSError) and not self.lies:
+                    self._line.units.clear()
                 self._line.close()  # else requests would queue up behind a cut cable
                 raise
 
     def is_open(self) -> bool:
-        return self._unit in self._line.units
+        return self._unit in self._line.units and self._outages == outages.look()
 
     def open(self, timeout_s: float) -> None:
-        self.lies = False
+        self.lies, self._outages = False, outages.look()
         self._connect()
         self._line.units.add(self._unit)
 

@@ -21,7 +21,8 @@ def frame(data):
 
 class SerialLine:
     def __init__(self, reply=None):
-        """`reply(unit, right)` returns what is sent in place of the right reply."""
+        """`reply(unit, right)` returns what is sent in place of the right reply. It may raise
+        ConnectionError to close the connection."""
         self.reply = reply or (lambda unit, right: right)
         self.requests = collections.Counter()
         self.connections = self.collisions = self.writes = 0

@@ -66,6 +66,20 @@ def scan(t): rack.outputs[0], rack.output_bits[1] = rack.inputs[0] + 1, rack.inp
         silent.clear()
         self.wait_true("seen == {(0, 1), (1, 2)}")
 
+    def test_lost_connection_repeats_the_setup_of_all_units(self):
+        faults = []
+
+        def reply(unit, right):
+            if faults:
+                raise faults.pop()
+            return right
+        line = self.line(reply)
+        self.run_source("units += [connect(unit, setup=[(300, 1)]) for unit in (1, 2, 3)]")
+        line.wait_requests([1, 2, 3], 3)
+        faults.append(ConnectionError())
+        line.wait_requests([1, 2, 3], 5)
+        self.assertEqual((line.connections, line.writes), (2, 6))
+
     def test_late_reply_of_another_unit_and_noise_are_discarded(self):
         line = self.line(lambda unit, right: frame(b"\x09\3\2\0\x63") + right + b"\xff")
         self.run_source("units.append(connect(1))")

@@ -53,7 +53,7 @@ static struct tank compute(uint16_t level, uint32_t missed)
     if (taken != queued) {
         const enum command command = commands[taken++ % COMMANDS_MAX];
         if (command == COMMAND_DOSE) {
-            tank.doses++;
+            tank.doses += tank.running; /* a stopped plant does not move */
         } else {
             tank.running = command == COMMAND_START;
         }

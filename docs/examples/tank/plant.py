@@ -12,7 +12,7 @@ import time
 
 WORKSTATION = "10.77.0.2"  # as a local cluster's world sees 127.0.0.1
 PUMP_MM_S, CONSUMPTION_MM_S, FULL_MM = 50, 10, 1000
-WATCHDOG_S = 5  # the pump stops this long after the last write
+WATCHDOG_S = 8  # the pump stops this long after the last write
 READ_LEVEL = struct.pack(">BHH", 4, 0, 1)
 WRITE_OUTPUTS = struct.pack(">BHHB", 16, 0, 3, 6)
 ILLEGAL_ADDRESS = 2
