@@ -59,7 +59,7 @@ static void prune(struct abi_locks_link *path[LEAF + 1], unsigned count)
         if (count > 0)
             path[count - 1]->used--;
         locks_use.frames--;
-        frames_release(frame, 1);
+        frames_release_unmarked(frame, 1);
     }
 }
 

@@ -411,11 +411,15 @@ void frames_release(uint64_t first, uint64_t count)
 {
     if (count == 0)
         return;
-    /* First, as this can release the lock table's frames, which are never marked themselves. */
     for (uint64_t i = 0; i < count && frame_locks_use().frames > 0; i++) {
         if (!frame_is_shared(first + i * PAGE_BYTES))
             frame_mark_locked(first + i * PAGE_BYTES, false);
     }
+    frames_release_unmarked(first, count);
+}
+
+void frames_release_unmarked(uint64_t first, uint64_t count)
+{
     const uint64_t index = index_of(first);
     const struct zone zone = zone_at(index);
     const uint64_t freed = zone_release(&zone, number_in(&zone, first), count);

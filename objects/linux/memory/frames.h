@@ -40,6 +40,8 @@ const void *frame_count_address(uint64_t frame);
 bool frame_is_reserved(uint64_t frame);
 /* Drops one reference to each. */
 void frames_release(uint64_t first, uint64_t count);
+/* Likewise for one or more that frame_mark_locked has not marked. It does not enter frame_locks. */
+void frames_release_unmarked(uint64_t first, uint64_t count);
 
 /* For compaction: addresses in frames_compactable(), at multiples of 2 MiB from its start. */
 struct frame_range {
