@@ -173,7 +173,9 @@ class OneNode(TestCase):
         self.assertIn("warnings:\n  the world is nearly full", cluster.command("status"))
         wait_until(lambda: "the world is nearly full" in cluster.command("events"), "the event")
         for number in range(24):  # restore points fill the disk
-            if cluster.node(1)["free_bytes"] < self.files_bytes(cluster) + (32 << 20):
+            droppable = sum(point["bytes"] or 0 for point in cluster.moments()[:1]
+                            if point["kind"] == "scheduled")
+            if cluster.node(1)["free_bytes"] + droppable < self.files_bytes(cluster) + (32 << 20):
                 break
             cluster.execute(fill.replace("b'x'", f"bytes([{number + 1}])"))
             cluster.command("history", "keep", f"name{number}")
