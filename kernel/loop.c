@@ -6,6 +6,7 @@
 #include "drivers/power.h"
 #include "drivers/serial.h"
 #include "drivers/timer.h"
+#include "drivers/world_port.h"
 #include "include/abi_paging.h"
 #include "kernel/epitaph.h"
 #include "kernel/isolation.h"
@@ -157,6 +158,9 @@ static uint64_t earliest(uint64_t a_ns, uint64_t b_ns)
 static void tell_link_up(void *context, unsigned peer, unsigned lane)
 {
     node_link_up(context, peer, lane);
+    if (node_majority(context)) {
+        world_port_announce_again();
+    }
 }
 
 static void tell_link_data(void *context, unsigned peer, unsigned lane, const void *data, size_t bytes)
