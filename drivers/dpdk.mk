@@ -5,7 +5,7 @@
 dpdk_omitted := 80003es2lan 82541 82542 82543 vf
 dpdk_files := $(filter-out $(foreach name,osdep $(dpdk_omitted),%_$(name).c), \
 	$(patsubst $(sources_dir)/%,%,$(sort $(wildcard $(sources_dir)/dpdk/drivers/net/*/base/*.c))))
-dpdk_users := drivers/intel_e1000.c drivers/intel_igc.c
+dpdk_users := drivers/nic/intel_e1000.c drivers/nic/intel_igc.c
 
 dpdk_headers := $(generated_include)/dpdk.stamp
 $(dpdk_headers): $(sources_dir)/dpdk.stamp drivers/dpdk.mk drivers/dpdk.h

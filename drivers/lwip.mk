@@ -19,7 +19,7 @@ third_party_flags_host_lwip := -I$(lwip_options_host)
 lwip_flags_host = -isystem $(sources_dir)/lwip/src/include -I$(lwip_options_host)
 
 # Beside its lwIP, the command refuses connections by the nodes' code.
-$(build)/eidolon: $(call objects_of,host,drivers/tcp_reset.c)
+$(build)/eidolon: $(call objects_of,host,drivers/net/tcp_reset.c)
 
 $(foreach variant,guest host asan,$(eval $(call third_party_library,$(variant),lwip,liblwip.a,$(lwip_files))))
 lwip_ipv6_files := $(addprefix lwip/src/core/ipv6/,ethip6.c icmp6.c ip6.c ip6_addr.c ip6_frag.c nd6.c)

@@ -2,8 +2,8 @@
  *
  * The world puts this frame into its transmit ring at each change and each resume. So it takes
  * effect with the commit, and before any later frame leaves. It never reaches the network: a node
- * consumes it (drivers/world_groups.h), and an older one drops it. A world that sends none gets no
- * such datagrams. */
+ * consumes it (drivers/net/world_groups.h), and an older one drops it. A world that sends none gets
+ * no such datagrams. */
 #ifndef EIDOLON_INCLUDE_FRAME_FILTER_H
 #define EIDOLON_INCLUDE_FRAME_FILTER_H
 

@@ -2,7 +2,7 @@
  *
  * The owner sets it in the boot module (boot_network.h), and the node copies it to the ABI page.
  * Frames in the world's rings have no tag: one belongs to the VLAN if its sender's address is in
- * the VLAN's subnet. The node enforces that in both directions (drivers/world_vlan.h). */
+ * the VLAN's subnet. The node enforces that in both directions (drivers/net/world_vlan.h). */
 #ifndef EIDOLON_VLAN_H
 #define EIDOLON_VLAN_H
 

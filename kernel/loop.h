@@ -11,7 +11,7 @@
 
 /* Start the network for `node`; what arrives is told to it from loop_run. `boot` (checked) and
  * `network` (NULL: none) are borrowed for ever.
- * NOT_FOUND, UNSUPPORTED, INVALID: the network device, as drivers/net.h says. */
+ * NOT_FOUND, UNSUPPORTED, INVALID: the network device, as drivers/net/net.h says. */
 MUST_CHECK enum status loop_start(struct node *node, const struct boot_config *boot,
                                   const struct boot_network *network);
 

@@ -3,11 +3,11 @@
 #include <string.h>
 
 #include "drivers/apic.h"
-#include "drivers/disk.h"
+#include "drivers/disk/disk.h"
 #include "drivers/display.h"
 #include "drivers/entropy.h"
 #include "drivers/iommu.h"
-#include "drivers/net.h"
+#include "drivers/net/net.h"
 #include "drivers/pci.h"
 #include "drivers/platform.h"
 #include "drivers/power.h"

@@ -2,7 +2,7 @@
 #ifndef DRIVERS_LWIP_LWIPOPTS_H
 #define DRIVERS_LWIP_LWIPOPTS_H
 
-/* One context, no threads: the raw callback API from the event loop. Timers are ours (drivers/net.c): they run only while a
+/* One context, no threads: the raw callback API from the event loop. Timers are ours (drivers/net/net.c): they run only while a
  * connection needs them. */
 #define NO_SYS 1
 #define SYS_LIGHTWEIGHT_PROT 0
@@ -21,7 +21,7 @@
 #define LWIP_DNS 0
 #define LWIP_IGMP 0
 #define LWIP_RAW 0
-#define LWIP_UDP 1 /* drivers/udp_port.c */
+#define LWIP_UDP 1 /* drivers/net/udp_port.c */
 #define MEMP_NUM_UDP_PCB 1
 #define LWIP_RANDOMIZE_INITIAL_LOCAL_PORTS 1
 #define LWIP_ICMP 1
@@ -30,7 +30,7 @@
 #define IP_FRAG 0
 
 /* Memory: fixed pools; exhaustion is an error that the caller sees (BOUND). Pools and not a heap, as a heap's search grows with the
- * number of blocks. Bytes to send are kept by drivers/link_sender.c, which checks these numbers. */
+ * number of blocks. Bytes to send are kept by drivers/net/link_sender.c, which checks these numbers. */
 #define LWIP_SEND_SEGMENTS 4900
 #define MEM_LIBC_MALLOC 0
 #define MEM_ALIGNMENT 16
@@ -44,7 +44,7 @@
 #define PBUF_POOL_SIZE 1536
 #define PBUF_POOL_BUFSIZE 1600
 
-/* The widest windows. The sender uses what its path needs (drivers/link_window.h). */
+/* The widest windows. The sender uses what its path needs (drivers/net/link_window.h). */
 #define TCP_MSS 8960 /* NET_MTU_MAX without headers; less where the device's wire takes less */
 #define LWIP_WND_SCALE 1
 #define TCP_RCV_SCALE 6

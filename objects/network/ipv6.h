@@ -2,7 +2,7 @@
  *
  * Owns the addresses, and lwIP's neighbour, router and reassembly timers. All addresses share one
  * interface identifier, derived from the MAC address (RFC 4291, appendix A), by which the node
- * recognises them (drivers/world_ipv6.h). There is no duplicate address detection.
+ * recognises them (drivers/net/world_ipv6.h). There is no duplicate address detection.
  *
  * - Each address is announced when new and at each resume; routers are then solicited once.
  * - IDLE: timers run only while a reply or a fragment is awaited. No lifetime wakes the world.

@@ -30,7 +30,7 @@ class Changed(unittest.TestCase):
         self.assertEqual("core", self.changed())
 
     def test_a_file_selects_the_areas_that_name_it_and_an_unnamed_one_selects_all(self):
-        for path, selected in (("drivers/nvme.c", "core disks"), ("drivers/net.c", ALL),
+        for path, selected in (("drivers/disk/nvme.c", "core disks"), ("drivers/net/net.c", ALL),
                                ("docs/guide.md", "core"), ("drivers/README.md", "core"),
                                ("docs/disks.md", "core disks"), ("tests/qemu/test_new.py", "core"),
                                ("tests/qemu/test_module.py", "core disks"),
@@ -58,7 +58,7 @@ class Changed(unittest.TestCase):
         self.assertEqual(ALL, self.changed())
 
     def test_each_area_is_compared_with_its_own_commit(self):
-        self.clone.write("drivers/net.c", "new\n")
+        self.clone.write("drivers/net/net.c", "new\n")
         self.record(disks=self.clone.commit(), network=self.first)
         self.assertEqual("core network", self.changed())
 

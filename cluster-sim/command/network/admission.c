@@ -13,7 +13,7 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"
 #include "drivers/ethernet.h"
-#include "drivers/tcp_reset.h"
+#include "drivers/net/tcp_reset.h"
 
 enum {
     /* No system's default. Loopback does not decrement it, and a world cannot choose it. Every

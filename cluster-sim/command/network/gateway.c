@@ -14,7 +14,7 @@
 #include "cluster-sim/command/network/syn_watch.h"
 #include "cluster-sim/command/state/placement.h"
 #include "drivers/ethernet.h"
-#include "drivers/tcp_reset.h"
+#include "drivers/net/tcp_reset.h"
 
 static struct in_addr make_address(const uint8_t bytes[4])
 {

@@ -22,7 +22,7 @@
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/placement.h"
 #include "drivers/ethernet.h"
-#include "drivers/tcp_reset.h"
+#include "drivers/net/tcp_reset.h"
 
 #define PID_FILE "guard.pid"
 

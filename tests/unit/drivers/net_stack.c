@@ -1,7 +1,7 @@
 #include "tests/unit/drivers/net_stack.h"
 
-#include "drivers/time_server.h"
-#include "drivers/world_port.h"
+#include "drivers/net/time_server.h"
+#include "drivers/net/world_port.h"
 
 __attribute__((constructor)) static void register_copy(void)
 {

@@ -5,8 +5,8 @@
 #ifndef EIDOLON_TESTS_NET_STACK_H
 #define EIDOLON_TESTS_NET_STACK_H
 
-#include "drivers/links.h"
-#include "drivers/net.h"
+#include "drivers/net/links.h"
+#include "drivers/net/net.h"
 
 struct net_stack {
     __typeof__(net_start) *start;

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "drivers/card.h"
 #include "drivers/entropy.h"
 #include "drivers/limits.h"
+#include "drivers/nic/card.h"
 #include "drivers/platform.h"
 #include "drivers/timer.h"
 #include "include/check.h"

@@ -1,5 +1,6 @@
-/* VERIFY: the driver of SATA disks (drivers/ahci.c) gives the disk one command after the other, and
- * tells what became of each. The test is the controller, with a disk of 1 MiB at its second port. */
+/* VERIFY: the driver of SATA disks (drivers/disk/ahci.c) gives the disk one command after the
+ * other, and tells what became of each. The test is the controller, with a disk of 1 MiB at its
+ * second port. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,9 +10,9 @@
 
 #include <cmocka.h>
 
-#include "drivers/disk.h"
+#include "drivers/disk/disk.h"
 
-#include "drivers/ahci.c" /* NOLINT(bugprone-suspicious-include): metal code is in no host library */
+#include "drivers/disk/ahci.c" /* NOLINT(bugprone-suspicious-include): in no host library */
 #include "tests/unit/support/fake_board.h"
 
 enum {

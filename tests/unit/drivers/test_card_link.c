@@ -1,4 +1,4 @@
-/* Which NIC drivers/card.c uses while links come and go, and what becomes of frames. */
+/* Which NIC drivers/nic/card.c uses while links come and go, and what becomes of frames. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "drivers/card.h"
-#include "drivers/card_kind.h"
 #include "drivers/limits.h"
+#include "drivers/nic/card.h"
+#include "drivers/nic/card_kind.h"
 #include "tests/unit/support/fake_board.h"
 
 enum { NICS = 3, ROUND_MS = NICS * (CARD_SEARCH_MS + 2 * CARD_CHECK_MS) };

@@ -1,6 +1,7 @@
-/* Which of several disks is the node's (drivers/disk.c, drivers/disk_content.c): its own one, else a
- * blank one, and never one with data of others. And the order of requests where a disk takes few at a
- * time, and what becomes of reads while it does not answer. The disks are the test's own kind. */
+/* Which of several disks is the node's (drivers/disk/disk.c, drivers/disk/disk_content.c): its own
+ * one, else a blank one, and never one with data of others. And the order of requests where a disk
+ * takes few at a time, and what becomes of reads while it does not answer. The disks are the test's
+ * own kind. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "drivers/disk.h"
-#include "drivers/disk_kind.h"
+#include "drivers/disk/disk.h"
+#include "drivers/disk/disk_kind.h"
 #include "drivers/limits.h"
 #include "include/disk_format.h"
 #include "tests/unit/support/fake_board.h"

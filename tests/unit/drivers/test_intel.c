@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "drivers/intel.c" /* NOLINT(bugprone-suspicious-include): metal code is in no host library */
+#include "drivers/nic/intel.c" /* NOLINT(bugprone-suspicious-include): in no host library */
 #include "tests/unit/support/fake_board.h"
 
 enum { TAGGED_BYTES = 1518, SECOND = 1000000000 };

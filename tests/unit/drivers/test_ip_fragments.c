@@ -1,4 +1,4 @@
-/* Pieces of packets (drivers/ip_fragments.c) fit the wire, and make the packet again. */
+/* Pieces of packets (drivers/net/ip_fragments.c) fit the wire, and make the packet again. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
-#include "drivers/ip_fragments.c"
+#include "drivers/net/ip_fragments.c"
 
 enum { FRAME_BYTES = 1514, CONTENT = 34, CONTENT_BYTES = FRAME_BYTES - CONTENT };
 

@@ -1,5 +1,6 @@
-/* VERIFY: the driver of NVMe disks (drivers/nvme.c) moves what it is asked to, in sectors and pieces
- * that the disk takes, and believes it nothing. The test is the controller, with a disk of 1 MiB. */
+/* VERIFY: the driver of NVMe disks (drivers/disk/nvme.c) moves what it is asked to, in sectors and
+ * pieces that the disk takes, and believes it nothing. The test is the controller, with a disk of 1
+ * MiB. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,9 +10,9 @@
 
 #include <cmocka.h>
 
-#include "drivers/disk.h"
+#include "drivers/disk/disk.h"
 
-#include "drivers/nvme.c" /* NOLINT(bugprone-suspicious-include): metal code is in no host library */
+#include "drivers/disk/nvme.c" /* NOLINT(bugprone-suspicious-include): in no host library */
 #include "tests/unit/support/fake_board.h"
 
 enum { DISK_BYTES = 1 << 20, GENERIC_FAILURE = 6 << 1, DOORBELL_ADMIN = 0x1000, DOORBELL = 0x1008 };

@@ -1,4 +1,5 @@
-/* Segments of the world's connections fit the wire of the node that runs it (drivers/segment_size.c). */
+/* Segments of the world's connections fit the wire of the node that runs it
+ * (drivers/net/segment_size.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +10,7 @@
 #include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
-#include "drivers/segment_size.c"
+#include "drivers/net/segment_size.c"
 
 enum { SEGMENT = 34, FRAME_BYTES = SEGMENT + 32, PACKET_BYTES_MAX = 1400 };
 

@@ -1,4 +1,4 @@
-/* drivers/sntp.h: packets laid out by RFC 5905, section 7.3. */
+/* drivers/net/sntp.h: packets laid out by RFC 5905, section 7.3. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
-#include "drivers/sntp.c"
+#include "drivers/net/sntp.c"
 
 static const uint64_t number = 0x1122334455667788;
 

@@ -1,4 +1,4 @@
-/* The answer of a port that the network may not reach (drivers/tcp_reset.c). */
+/* The answer of a port that the network may not reach (drivers/net/tcp_reset.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
-#include "drivers/tcp_reset.c"
+#include "drivers/net/tcp_reset.c"
 
 enum { OPTIONS_BYTES = 4, SEGMENT = 34 + OPTIONS_BYTES, FRAME_BYTES = SEGMENT + 20 };
 

@@ -1,5 +1,5 @@
-/* Questions to a time server (drivers/time_server.c) are asked as often as it wants them. The test is
- * the server, and the network between. */
+/* Questions to a time server (drivers/net/time_server.c) are asked as often as it wants them. The
+ * test is the server, and the network between. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
-#include "drivers/sntp.c"
-#include "drivers/time_server.c"
+#include "drivers/net/sntp.c"
+#include "drivers/net/time_server.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 enum { PORT = 123, HOUR_S = 3600 };

@@ -1,4 +1,4 @@
-/* VERIFY: the disk's driver (drivers/virtio_blk.c) does what the specification says when the
+/* VERIFY: the disk's driver (drivers/disk/virtio_blk.c) does what the specification says when the
  * disk fails. The disk is tests/unit/support/fake_virtio.h. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,11 +9,11 @@
 
 #include <cmocka.h>
 
-#include "drivers/disk.h"
+#include "drivers/disk/disk.h"
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/virtio.c"
-#include "drivers/virtio_blk.c"
+#include "drivers/disk/virtio_blk.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 #include "tests/unit/support/fake_virtio.h"
 

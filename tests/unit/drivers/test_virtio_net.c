@@ -1,5 +1,5 @@
-/* VERIFY: the card's driver (drivers/virtio_net.c) asks for what it needs, keeps to what the card
- * says of its wire, and gives it the reset that it asks for. The card is fake_virtio.h. */
+/* VERIFY: the card's driver (drivers/nic/virtio_net.c) asks for what it needs, keeps to what the
+ * card says of its wire, and gives it the reset that it asks for. The card is fake_virtio.h. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +19,7 @@ static uint16_t read16_of_strict_card(const struct virtio_device *of, unsigned o
 }
 
 #define virtio_config_read16 read16_of_strict_card
-#include "drivers/virtio_net.c"
+#include "drivers/nic/virtio_net.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 #include "tests/unit/support/fake_virtio.h"
 

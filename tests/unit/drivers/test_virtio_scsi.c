@@ -1,4 +1,4 @@
-/* VERIFY: drivers/virtio_scsi.c handles each answer of a disk, including those that QEMU never
+/* VERIFY: drivers/disk/virtio_scsi.c handles each answer of a disk, including those that QEMU never
  * gives. The controller is tests/unit/support/fake_virtio.h. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/virtio.c"
-#include "drivers/virtio_scsi.c"
+#include "drivers/disk/virtio_scsi.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 #include "tests/unit/support/fake_virtio.h"
 

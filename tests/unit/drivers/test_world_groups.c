@@ -1,4 +1,5 @@
-/* Which broadcast and multicast a node lets pass, and what it reports (drivers/world_groups.c). */
+/* Which broadcast and multicast a node lets pass, and what it reports
+ * (drivers/net/world_groups.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +9,7 @@
 #include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
-#include "drivers/world_groups.c"
+#include "drivers/net/world_groups.c"
 
 enum { PORT = 53, GROUP_PORT = 54, DATAGRAM_BYTES = 42 };
 

@@ -1,4 +1,4 @@
-/* What a node lets pass of the world's IPv6, and what it says itself (drivers/world_ipv6.c). */
+/* What a node lets pass of the world's IPv6, and what it says itself (drivers/net/world_ipv6.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
-#include "drivers/world_ipv6.c"
+#include "drivers/net/world_ipv6.c"
 
 #define OWN_END 0x50, 0x54, 0, 0xff, 0xfe, 1, 2, 3
 

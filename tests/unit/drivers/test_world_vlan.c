@@ -1,4 +1,4 @@
-/* Which frames pass between a world and its VLAN (drivers/world_vlan.c). */
+/* Which frames pass between a world and its VLAN (drivers/net/world_vlan.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
-#include "drivers/world_vlan.c"
+#include "drivers/net/world_vlan.c"
 
 enum { BYTES = ETHERNET_HEADER_BYTES + IPV4_HEADER_BYTES_MIN, TAGGED = BYTES + ETHERNET_TAG_BYTES };
 

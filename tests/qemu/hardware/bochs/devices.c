@@ -1,8 +1,8 @@
 /* Devices for a test kernel on Bochs: its first IDE disk by PIO, and a NIC without a network. They
  * replace the drivers for SATA and virtio-net. */
-#include "drivers/card_kind.h"
-#include "drivers/disk_kind.h"
+#include "drivers/disk/disk_kind.h"
 #include "drivers/limits.h"
+#include "drivers/nic/card_kind.h"
 #include "drivers/processor.h"
 #include "drivers/timer.h"
 #include "kernel/layout.h"

@@ -1,0 +1,155 @@
+/* A virtio block device: VIRTIO 1.0, section 5.2. A transfer is an indirect table of header, data and
+ * status byte. One without a flush command (VIRTIO_BLK_F_FLUSH) is refused: durability would be a
+ * guess. */
+#include "drivers/disk/disk_kind.h"
+
+#include "drivers/limits.h"
+#include "drivers/platform.h"
+#include "drivers/virtio.h"
+
+enum {
+    CONFIG_CAPACITY = 0,
+    CONFIG_SIZE_MAX = 8,
+    TYPE_READ = 0,
+    TYPE_WRITE = 1,
+    TYPE_FLUSH = 4,
+    DEVICE_OK = 0,
+    DEVICE_PENDING = 0xff, /* ours: the device has not written the status yet */
+    PARTS_MAX = 3,
+};
+
+#define FEATURE_SIZE_MAX (1ull << 1)
+#define FEATURE_READ_ONLY (1ull << 5)
+#define FEATURE_FLUSH (1ull << 9)
+
+struct request_header {
+    uint32_t type;
+    uint32_t reserved;
+    uint64_t sector;
+};
+
+struct table {
+    struct virtio_descriptor parts[PARTS_MAX];
+    struct request_header header;
+    uint8_t status;
+};
+
+static struct virtio_device device;
+static struct virtqueue queue;
+static struct table tables[BLOCK_REQUESTS_MAX] __attribute__((aligned(64)));
+
+static void interrupt(void *context)
+{
+    (void)context;
+}
+
+static enum status refuse(const char *why, enum status status)
+{
+    platform_log(LOG_ERROR, "disk: virtio: %s; it is not used", why);
+    return status;
+}
+
+/* A transfer's data is one segment. Some devices offer the feature with 0, for no limit. */
+static size_t transfer_bytes_max(uint64_t features)
+{
+    const uint32_t size_max =
+        (features & FEATURE_SIZE_MAX) != 0 ? virtio_config_read32(&device, CONFIG_SIZE_MAX) : 0;
+    return size_max == 0 || size_max > MACHINE_REQUEST_BYTES_MAX
+               ? MACHINE_REQUEST_BYTES_MAX
+               : size_max - size_max % MACHINE_BLOCK_BYTES;
+}
+
+static enum status start(unsigned n, struct disk_shape *shape)
+{
+    uint64_t features;
+    enum status status = virtio_open(&device, VIRTIO_BLOCK, n);
+    if (status == STATUS_NOT_FOUND) {
+        return status;
+    }
+    if (status != STATUS_OK) {
+        return refuse("it is broken, or older than version 1", status);
+    }
+    status = virtio_negotiate(&device, FEATURE_FLUSH | VIRTIO_FEATURE_INDIRECT,
+                              FEATURE_READ_ONLY | FEATURE_SIZE_MAX, &features);
+    if (status != STATUS_OK) {
+        return refuse("it has no command to flush, or no indirect tables", status);
+    }
+    if ((features & FEATURE_READ_ONLY) != 0) {
+        return refuse("it cannot be written", STATUS_UNSUPPORTED);
+    }
+    const size_t bytes_max = transfer_bytes_max(features);
+    if (bytes_max == 0) {
+        return refuse("its size_max is below 4096 bytes", STATUS_UNSUPPORTED);
+    }
+    status = virtio_start_queue(&device, 0, &queue, interrupt, NULL);
+    if (status != STATUS_OK || queue.size < BLOCK_REQUESTS_MAX) {
+        return refuse("its queue is too short, or has no interrupt",
+                      status != STATUS_OK ? status : STATUS_UNSUPPORTED);
+    }
+    uint64_t sectors = virtio_config_read64(&device, CONFIG_CAPACITY);
+    if (sectors > UINT64_MAX / MACHINE_SECTOR_BYTES) {
+        return refuse("it reports a size that no disk has", STATUS_INVALID);
+    }
+    *shape = (struct disk_shape){.bytes = sectors * MACHINE_SECTOR_BYTES,
+                                 .transfers_max = BLOCK_REQUESTS_MAX,
+                                 .transfer_bytes_max = bytes_max};
+    virtio_start(&device);
+    return STATUS_OK;
+}
+
+static void stop(void)
+{
+    virtio_reset(&device);
+}
+
+static void put(unsigned slot, const struct disk_transfer *transfer)
+{
+    static const uint32_t types[] = {
+        [DISK_READ] = TYPE_READ, [DISK_WRITE] = TYPE_WRITE, [DISK_FLUSH] = TYPE_FLUSH};
+    struct table *table = &tables[slot];
+    table->header = (struct request_header){.type = types[transfer->command],
+                                            .sector = transfer->offset / MACHINE_SECTOR_BYTES};
+    table->status = DEVICE_PENDING;
+
+    uint16_t count = 0;
+    table->parts[count++] = (struct virtio_descriptor){.address = platform_physical(&table->header),
+                                                       .bytes = sizeof table->header,
+                                                       .flags = VIRTIO_DESCRIPTOR_NEXT,
+                                                       .next = 1};
+    if (transfer->bytes > 0) {
+        uint16_t direction = transfer->command == DISK_READ ? VIRTIO_DESCRIPTOR_WRITE : 0;
+        table->parts[count++] =
+            (struct virtio_descriptor){.address = transfer->address,
+                                       .bytes = (uint32_t)transfer->bytes,
+                                       .flags = (uint16_t)(VIRTIO_DESCRIPTOR_NEXT | direction),
+                                       .next = 2};
+    }
+    table->parts[count++] = (struct virtio_descriptor){
+        .address = platform_physical(&table->status), .bytes = 1, .flags = VIRTIO_DESCRIPTOR_WRITE};
+    virtqueue_put(&queue, (uint16_t)slot, platform_physical(table->parts),
+                  (uint32_t)(count * sizeof table->parts[0]), VIRTIO_DESCRIPTOR_INDIRECT);
+    virtqueue_notify(&queue);
+}
+
+static enum status take(unsigned *slot, enum status *outcome)
+{
+    uint16_t number;
+    uint32_t bytes;
+    if (virtio_wants_reset(&device)) {
+        platform_restart(disk_wants_reset);
+    }
+    enum status status = virtqueue_take(&queue, &number, &bytes);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (number >= BLOCK_REQUESTS_MAX) {
+        return STATUS_CORRUPT;
+    }
+    *slot = number;
+    *outcome =
+        *(volatile uint8_t *)&tables[number].status == DEVICE_OK ? STATUS_OK : STATUS_IO_ERROR;
+    return STATUS_OK;
+}
+
+const struct disk_kind virtio_blk_kind = {
+    .name = "virtio", .start = start, .stop = stop, .put = put, .take = take};
