@@ -1,0 +1,36 @@
+/* The regions of a bare-metal node's disk. Found by drivers/disk/, and used by the built-in agent
+ * (replicate/agent/). A node on a host has only `data`, which is its whole disk.
+ *
+ * An installed disk has a GPT, and all regions. A node that boots from its own ISO has no GPT: its
+ * store begins at byte 0, and `state` is the end of the disk, unless the store reaches that far. */
+#ifndef EIDOLON_DISK_LAYOUT_H
+#define EIDOLON_DISK_LAYOUT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    DISK_KERNEL_SLOTS = 2,
+    DISK_KERNEL_SLOT_BYTES = 32 << 20,
+    DISK_STATE_BYTES = 8 << 20,
+};
+
+/* From the start of the disk, in multiples of MACHINE_BLOCK_BYTES. 0 bytes: no such region. */
+struct disk_extent {
+    uint64_t offset, bytes;
+};
+
+struct disk_layout {
+    struct disk_extent data;  /* the store at its start; a bundle is staged in the rest */
+    struct disk_extent state; /* the agent's settings, log and events, encrypted */
+    struct disk_extent kernels[DISK_KERNEL_SLOTS];
+    struct disk_extent configuration; /* the boot module, as it was installed */
+    struct disk_extent environment;   /* GRUB's environment, which selects the kernel slot */
+};
+
+static inline bool disk_layout_is_installed(const struct disk_layout *layout)
+{
+    return layout->environment.bytes != 0;
+}
+
+#endif
