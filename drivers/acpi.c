@@ -57,14 +57,9 @@ enum {
     SLEEP_TYPE_MAX = 7,
 };
 
-/* A table whose checksum holds. */
-struct table {
-    const volatile uint8_t *at;
-    uint32_t bytes;
-};
+static uint8_t known_root[ACPI_ROOT_BYTES];
 
-/* The `width` bytes at `offset`; what lies behind the table's end is zero, as in older tables. */
-static uint64_t get(const struct table *table, uint32_t offset, unsigned width)
+uint64_t acpi_get(const struct acpi_table *table, uint32_t offset, unsigned width)
 {
     uint64_t value = 0;
     for (unsigned at = width; at > 0 && offset + width <= table->bytes; at--) {
@@ -83,45 +78,45 @@ static uint8_t sum(const volatile uint8_t *at, uint32_t bytes)
 }
 
 /* The table at `physical`, if it has this name and is whole. */
-static bool open_table(uint64_t physical, const char name[4], struct table *table)
+static bool open_table(uint64_t physical, const char name[4], struct acpi_table *table)
 {
-    struct table header = {physical != 0 ? platform_map_device(physical, HEADER_BYTES) : NULL,
-                           HEADER_BYTES};
+    struct acpi_table header = {physical != 0 ? platform_map_device(physical, HEADER_BYTES) : NULL,
+                                HEADER_BYTES};
     uint32_t wanted;
     memcpy(&wanted, name, sizeof wanted);
-    if (header.at == NULL || get(&header, 0, sizeof wanted) != wanted) {
+    if (header.at == NULL || acpi_get(&header, 0, sizeof wanted) != wanted) {
         return false;
     }
-    uint32_t bytes = (uint32_t)get(&header, HEADER_LENGTH, 4);
+    uint32_t bytes = (uint32_t)acpi_get(&header, HEADER_LENGTH, 4);
     if (bytes < HEADER_BYTES || bytes > ACPI_TABLE_BYTES_MAX) {
         return false;
     }
-    *table = (struct table){platform_map_device(physical, bytes), bytes};
+    *table = (struct acpi_table){platform_map_device(physical, bytes), bytes};
     return table->at != NULL && sum(table->at, bytes) == 0;
 }
 
 /* The table of all tables; *width: bytes of its entries. */
-static bool open_list(const uint8_t root[ACPI_ROOT_BYTES], struct table *list, unsigned *width)
+static bool open_list(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_table *list, unsigned *width)
 {
-    const struct table whole = {root, ACPI_ROOT_BYTES};
+    const struct acpi_table whole = {root, ACPI_ROOT_BYTES};
     if (memcmp(root, "RSD PTR ", 8) != 0 || sum(root, ROOT_OLD_BYTES) != 0) {
         return false;
     }
     *width = 8;
     if (root[ROOT_REVISION] >= 2 && sum(root, ACPI_ROOT_BYTES) == 0 &&
-        open_table(get(&whole, ROOT_TABLE_64, 8), "XSDT", list)) {
+        open_table(acpi_get(&whole, ROOT_TABLE_64, 8), "XSDT", list)) {
         return true;
     }
     *width = 4;
-    return open_table(get(&whole, ROOT_TABLE_32, 4), "RSDT", list);
+    return open_table(acpi_get(&whole, ROOT_TABLE_32, 4), "RSDT", list);
 }
 
 /* The next table of this name in the list, from entry *next on. */
-static bool next_table(const struct table *list, unsigned width, const char name[4], unsigned *next,
-                       struct table *table)
+static bool next_table(const struct acpi_table *list, unsigned width, const char name[4],
+                       unsigned *next, struct acpi_table *table)
 {
     while (*next < ACPI_TABLES_MAX && HEADER_BYTES + (*next + 1) * width <= list->bytes) {
-        uint64_t physical = get(list, HEADER_BYTES + (*next)++ * width, width);
+        uint64_t physical = acpi_get(list, HEADER_BYTES + (*next)++ * width, width);
         if (open_table(physical, name, table)) {
             return true;
         }
@@ -129,57 +124,57 @@ static bool next_table(const struct table *list, unsigned width, const char name
     return false;
 }
 
-static uint16_t port_of(const struct table *fixed, uint32_t old, uint32_t newer)
+static uint16_t port_of(const struct acpi_table *fixed, uint32_t old, uint32_t newer)
 {
-    uint64_t port = get(fixed, old, 4);
-    if (port == 0 && get(fixed, newer, 1) == ADDRESS_SPACE_PORTS) {
-        port = get(fixed, newer + ADDRESS_VALUE, 8);
+    uint64_t port = acpi_get(fixed, old, 4);
+    if (port == 0 && acpi_get(fixed, newer, 1) == ADDRESS_SPACE_PORTS) {
+        port = acpi_get(fixed, newer + ADDRESS_VALUE, 8);
     }
     return port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
-static void read_fixed(const struct table *fixed, struct acpi_power *power)
+static void read_fixed(const struct acpi_table *fixed, struct acpi_power *power)
 {
     power->timer = port_of(fixed, FIXED_TIMER, FIXED_TIMER_64);
     power->events[0] = port_of(fixed, FIXED_EVENTS_A, FIXED_EVENTS_A_64);
     power->events[1] = port_of(fixed, FIXED_EVENTS_B, FIXED_EVENTS_B_64);
     power->controls[0] = port_of(fixed, FIXED_CONTROLS_A, FIXED_CONTROLS_A_64);
     power->controls[1] = port_of(fixed, FIXED_CONTROLS_B, FIXED_CONTROLS_B_64);
-    uint64_t mode = get(fixed, FIXED_MODE_PORT, 4);
+    uint64_t mode = acpi_get(fixed, FIXED_MODE_PORT, 4);
     power->mode = mode <= UINT16_MAX ? (uint16_t)mode : 0;
-    power->enable = (uint8_t)get(fixed, FIXED_MODE_ENABLE, 1);
-    power->event_bytes = (uint8_t)get(fixed, FIXED_EVENT_BYTES, 1);
+    power->enable = (uint8_t)acpi_get(fixed, FIXED_MODE_ENABLE, 1);
+    power->event_bytes = (uint8_t)acpi_get(fixed, FIXED_EVENT_BYTES, 1);
     power->button = power->events[0] != 0 && power->event_bytes >= 4 &&
-                    (get(fixed, FIXED_FLAGS, 4) & FLAG_BUTTON_IS_A_DEVICE) == 0;
+                    (acpi_get(fixed, FIXED_FLAGS, 4) & FLAG_BUTTON_IS_A_DEVICE) == 0;
 }
 
 /* A constant at *at, which moves behind it. */
-static bool take_constant(const struct table *code, uint32_t *at, uint8_t *value)
+static bool take_constant(const struct acpi_table *code, uint32_t *at, uint8_t *value)
 {
-    uint8_t first = (uint8_t)get(code, (*at)++, 1);
-    *value = first == CODE_BYTE ? (uint8_t)get(code, (*at)++, 1) : first;
+    uint8_t first = (uint8_t)acpi_get(code, (*at)++, 1);
+    *value = first == CODE_BYTE ? (uint8_t)acpi_get(code, (*at)++, 1) : first;
     return *at <= code->bytes && *value <= SLEEP_TYPE_MAX &&
            (first == CODE_BYTE || first == CODE_ZERO || first == CODE_ONE);
 }
 
 /* The AML object _S5_ holds the values that power the machine off. */
-static bool find_end(const struct table *code, uint8_t end[2])
+static bool find_end(const struct acpi_table *code, uint8_t end[2])
 {
     uint32_t name;
     memcpy(&name, "_S5_", sizeof name);
     for (uint32_t at = HEADER_BYTES; at + sizeof name < code->bytes; at++) {
-        if (code->at[at] != '_' || get(code, at, sizeof name) != name) {
+        if (code->at[at] != '_' || acpi_get(code, at, sizeof name) != name) {
             continue;
         }
         bool named = code->at[at - 1] == CODE_NAME ||
                      (code->at[at - 1] == '\\' && code->at[at - 2] == CODE_NAME);
         uint32_t inside = at + sizeof name;
-        if (!named || get(code, inside, 1) != CODE_PACKAGE) {
+        if (!named || acpi_get(code, inside, 1) != CODE_PACKAGE) {
             continue;
         }
         inside += 1;
-        inside += 1 + (uint32_t)(get(code, inside, 1) >> 6); /* how long the package is */
-        inside += 1;                                         /* how many elements it has */
+        inside += 1 + (uint32_t)(acpi_get(code, inside, 1) >> 6); /* how long the package is */
+        inside += 1;                                              /* how many elements it has */
         uint8_t found[2];
         if (take_constant(code, &inside, &found[0]) && take_constant(code, &inside, &found[1])) {
             memcpy(end, found, sizeof found);
@@ -191,18 +186,19 @@ static bool find_end(const struct table *code, uint8_t end[2])
 
 bool acpi_read(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_power *power)
 {
-    struct table list;
-    struct table fixed;
-    struct table code;
+    struct acpi_table list;
+    struct acpi_table fixed;
+    struct acpi_table code;
     unsigned width;
     unsigned next = 0;
     memset(power, 0, sizeof *power);
+    memcpy(known_root, root, sizeof known_root);
     if (!open_list(root, &list, &width) || !next_table(&list, width, "FACP", &next, &fixed)) {
         return false;
     }
     read_fixed(&fixed, power);
-    uint64_t place = get(&fixed, FIXED_CODE_64, 8);
-    if (open_table(place != 0 ? place : get(&fixed, FIXED_CODE, 4), "DSDT", &code)) {
+    uint64_t place = acpi_get(&fixed, FIXED_CODE_64, 8);
+    if (open_table(place != 0 ? place : acpi_get(&fixed, FIXED_CODE, 4), "DSDT", &code)) {
         power->can_end = find_end(&code, power->end);
     }
     next = 0;
@@ -212,9 +208,17 @@ bool acpi_read(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_power *power)
     return true;
 }
 
-static bool is_iommu(const struct table *block, bool is_amd)
+bool acpi_find_table(const char name[4], struct acpi_table *table)
 {
-    const uint64_t type = get(block, 0, is_amd ? 1 : 2);
+    struct acpi_table list;
+    unsigned width;
+    return open_list(known_root, &list, &width) &&
+           next_table(&list, width, name, &(unsigned){0}, table);
+}
+
+static bool is_iommu(const struct acpi_table *block, bool is_amd)
+{
+    const uint64_t type = acpi_get(block, 0, is_amd ? 1 : 2);
     return is_amd ? type == IVRS_IVHD_FIXED || type == IVRS_IVHD_EXTENDED || type == IVRS_IVHD_MIXED
                   : type == DMAR_DRHD;
 }
@@ -222,7 +226,7 @@ static bool is_iommu(const struct table *block, bool is_amd)
 unsigned acpi_list_iommus(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_iommu *iommus,
                           unsigned count_max)
 {
-    struct table list, table;
+    struct acpi_table list, table;
     unsigned width, count = 0;
     if (!open_list(root, &list, &width)) {
         return 0;
@@ -232,11 +236,12 @@ unsigned acpi_list_iommus(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_iommu
         return 0;
     }
     for (uint32_t at = BLOCKS_START; at < table.bytes && count < count_max;) {
-        const struct table block = {table.at + at, (uint32_t)get(&table, at + BLOCK_LENGTH, 2)};
+        const struct acpi_table block = {table.at + at,
+                                         (uint32_t)acpi_get(&table, at + BLOCK_LENGTH, 2)};
         if (block.bytes < BLOCK_HEADER_BYTES || block.bytes > table.bytes - at) {
             break;
         }
-        const uint64_t registers = get(&block, BLOCK_REGISTERS, 8);
+        const uint64_t registers = acpi_get(&block, BLOCK_REGISTERS, 8);
         if (is_iommu(&block, is_amd) && registers != 0 && registers % 4096 == 0) {
             iommus[count++] = (struct acpi_iommu){registers, is_amd};
         }

@@ -31,6 +31,19 @@ struct acpi_power {
  * and zeroes *power if they are missing or corrupt. During boot only. */
 bool acpi_read(const uint8_t root[ACPI_ROOT_BYTES], struct acpi_power *power);
 
+/* A table with a valid length and checksum, including its header. It stays mapped. */
+struct acpi_table {
+    const volatile uint8_t *at;
+    uint32_t bytes;
+};
+
+/* Find the first table with this signature, below the root that acpi_read was given. During boot
+ * only. */
+bool acpi_find_table(const char name[4], struct acpi_table *table);
+
+/* The `width` (1 to 8) bytes at `offset`. Beyond the table's end, fields are zero. */
+uint64_t acpi_get(const struct acpi_table *table, uint32_t offset, unsigned width);
+
 struct acpi_iommu {
     uint64_t registers; /* physical, aligned to a page */
     bool is_amd;
