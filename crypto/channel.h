@@ -67,6 +67,9 @@ struct channel;
 /* Memory that channel_init wants, to be reserved with alignment 64. */
 size_t channel_memory_bytes(void);
 
+/* The same for a channel with CHANNEL_OWNER at one end, which accepts no bodies. */
+size_t channel_owner_memory_bytes(void);
+
 /* Make a closed channel in `memory` (taken). `config` is copied; what it points to is borrowed. */
 struct channel *channel_init(void *memory, const struct channel_config *config);
 
@@ -85,6 +88,9 @@ uint64_t channel_deadline_ns(const struct channel *channel);
 /* Copy the handshake bytes that must be sent now to `out` and return their number (0: none). Must be sent before anything else; so call
  * it after channel_open and after every channel_input, before acting on the event. */
 size_t channel_take_output(struct channel *channel, uint8_t out[CHANNEL_HANDSHAKE_BYTES_MAX]);
+
+/* How many more bytes complete the next step of channel_input. The channel must not be closed. */
+size_t channel_missing_bytes(const struct channel *channel);
 
 /* Use up bytes of the stream until something has happened or none is left: `*data` and `*bytes` advance over what was used. Call again until
  * the event is CHANNEL_NOTHING. Any cutting of the stream into calls gives the same events.

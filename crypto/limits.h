@@ -34,6 +34,18 @@ enum {
                                 2 * (CHANNEL_FRAMING_BYTES + OWNER_MESSAGE_FRONT_BYTES),
     OWNER_OUTPUT_BYTES_MAX =
         CHANNEL_HANDSHAKE_BYTES_MAX + OWNER_REQUESTS_MAX * OWNER_ANSWER_RECORD_BYTES,
+    /* Binary data of one request or reply. A full pipeline holds 512 KiB. */
+    OWNER_DATA_BYTES_MAX = 65536,
+
+    /* The server (owner_server.h). A handshake may take several TCP retransmissions. */
+    OWNER_SERVER_HANDSHAKE_MS = 5000,
+    /* Longer than the background process keeps an unused connection. */
+    OWNER_SERVER_IDLE_MS = 60000,
+    /* Strangers get a few percent of an emulated processor. The burst covers ordinary use. */
+    OWNER_SERVER_HANDSHAKES_PER_SECOND = 20,
+    OWNER_SERVER_HANDSHAKE_BURST = 20,
+    /* Input of one poll: about a millisecond of decryption under emulation. */
+    OWNER_SERVER_ROUND_BYTES = 32768,
 };
 
 static_assert(OWNER_ANSWER_BYTES_MAX <= 2 * OWNER_LINE_BYTES_MAX, "an answer is two messages");

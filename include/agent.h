@@ -54,6 +54,17 @@
  *   agent raw BASE64  write these bytes to the management port; replies once the port has
  *                     answered a subsequent ping
  *
+ * Binary forms (since release 0.14), used if the handshake shows that the agent supports data. The
+ * client pipelines them; the agent handles those of one connection in order.
+ *   agent kernel FROM, agent bundle FROM
+ *                     as above, with the chunk as the request's data: OWNER_DATA_BYTES_MAX bytes,
+ *                     or fewer in the last one
+ *   agent disk FROM BYTES
+ *                     `disk bytes N of N`, with the bytes as the reply's data. FROM and BYTES are
+ *                     multiples of 4096; BYTES is at most OWNER_DATA_BYTES_MAX. There are fewer at
+ *                     the disk's end. A bad sector gives fewer or `error IO_ERROR`, and the client
+ *                     then reads single blocks
+ *
  * Lines of `agent status`:
  *   agent release A.B.C
  *   space size N free N sparse N
