@@ -51,9 +51,12 @@ enum {
     DISK_FETCHED_MS = 100,
     /* Submitted reads; the other slots are kept for writes and flushes. */
     DISK_READS_MAX = 56,
+    DISK_RAW_REQUESTS_MAX = 4, /* the built-in agent's: the slots that the node never needs */
     /* Where requests wait for the device, a read lets at most so many others pass. */
     DISK_READ_PASSED_MAX = 4,
     SCSI_RETRIES_MAX = 5,              /* of a failed command, as Linux's SD_MAX_RETRIES */
+    SCSI_BUSY_DELAY_MS = 10,           /* before the first retry for a busy disk; it doubles */
+    SCSI_BUSY_RETRIES_MAX = 8,         /* 2.55 s in all */
     SCSI_EVENTS_MAX = 32,              /* hot-plug events between two polls; more restart the node */
     DISKS_MAX = 32,                    /* of one kind, that are looked at to find the node's own */
 
@@ -132,7 +135,8 @@ enum {
 #define DISK_USED_BYTES_PLAIN (64ull << 30)
 #define DISK_USED_WORLDS 3
 
-static_assert(BLOCK_REQUESTS_MAX - 1 - DISK_FETCHES_MAX - DISK_READS_MAX >= 64,
+static_assert(BLOCK_REQUESTS_MAX - 1 - DISK_FETCHES_MAX - DISK_READS_MAX >=
+                  64 + DISK_RAW_REQUESTS_MAX,
               "promised by machine.h");
 static_assert(BLOCK_REQUESTS_MAX <= VIRTQUEUE_ENTRIES_MAX, "each request takes one ring entry");
 static_assert(NET_FRAMES_MAX <= VIRTQUEUE_ENTRIES_MAX, "each frame takes one ring entry");

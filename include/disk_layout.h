@@ -13,6 +13,7 @@ enum {
     DISK_KERNEL_SLOTS = 2,
     DISK_KERNEL_SLOT_BYTES = 32 << 20,
     DISK_STATE_BYTES = 8 << 20,
+    DISK_CONFIGURATION_BYTES = 1 << 20,
 };
 
 /* From the start of the disk, in multiples of MACHINE_BLOCK_BYTES. 0 bytes: no such region. */
@@ -26,6 +27,7 @@ struct disk_layout {
     struct disk_extent kernels[DISK_KERNEL_SLOTS];
     struct disk_extent configuration; /* the boot module, as it was installed */
     struct disk_extent environment;   /* GRUB's environment, which selects the kernel slot */
+    struct disk_extent end; /* the node's label, or the backup GPT; a blank disk has zeros here */
 };
 
 static inline bool disk_layout_is_installed(const struct disk_layout *layout)

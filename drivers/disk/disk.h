@@ -12,22 +12,16 @@
 #ifndef EIDOLON_DRIVERS_DISK_H
 #define EIDOLON_DRIVERS_DISK_H
 
-#include "include/boot_config.h"
+#include "drivers/disk/disk_select.h"
 #include "include/machine.h"
 
-/* Find this node's disk (drivers/disk/disk_content.h) and start it. Call once, after pci_start.
- * `boot` is borrowed for the call. If all disks hold foreign data, none is written, and the node
- * restarts with a message. NOT_FOUND: no disk. UNSUPPORTED: it lacks a required feature, which is
- * logged. INVALID, IO_ERROR: the device is broken. */
-enum status disk_start(const struct boot_config *boot) MUST_CHECK;
-
-/* The usable size (disk_content_used_bytes), a multiple of MACHINE_BLOCK_BYTES. 0 before
- * disk_start. */
+/* The size of the node's store, a multiple of MACHINE_BLOCK_BYTES; 0: it is not placed yet. All
+ * requests but the raw ones are relative to the store, and confined to it. */
 uint64_t disk_bytes(void);
 
 /* Queue `request`, which is borrowed until its `done` is called.
  * FULL: BLOCK_REQUESTS_MAX are pending, less those reserved for the functions below; or it is a
- * read, and DISK_READS_MAX are. INVALID: the range is outside the disk, not aligned to
+ * read, and DISK_READS_MAX are. INVALID: the range is outside the store, not aligned to
  * MACHINE_BLOCK_BYTES, or too large. IO_ERROR: the device is disabled. */
 enum status disk_submit(struct block_request *request) MUST_CHECK;
 
@@ -46,6 +40,13 @@ enum status disk_write(uint64_t offset, const void *buffer, size_t bytes) MUST_C
 
 /* As block_retry of include/machine.h. */
 enum status disk_retry(void) MUST_CHECK;
+
+/* As disk_submit, disk_read and disk_write, but for the whole disk. The length may also be a number
+ * of sectors that ends with the disk. FULL: DISK_RAW_REQUESTS_MAX are pending. IO_ERROR: also if no
+ * disk is open. If a raw flush fails, so does the node's next one: its writes may be lost too. */
+enum status disk_raw_submit(struct block_request *request) MUST_CHECK;
+enum status disk_raw_read(uint64_t offset, void *buffer, size_t bytes) MUST_CHECK;
+enum status disk_raw_write(uint64_t offset, const void *buffer, size_t bytes) MUST_CHECK;
 
 /* Call `done` of every completed request. The loop calls this after each wake-up. True: more have
  * completed meanwhile; do not halt. */
