@@ -1,0 +1,63 @@
+/* The format of the `state` region of a bare-metal node's disk (docs/formats.md).
+ *
+ * It consists of records: a header, then a body that is encrypted with XChaCha20-Poly1305. The key
+ * is derived from the identity seed of the loader's boot module. A record's offset in the region is
+ * authenticated. A region of zeros is empty. Little-endian. */
+#ifndef EIDOLON_REPLICATE_AGENT_STATE_FORMAT_H
+#define EIDOLON_REPLICATE_AGENT_STATE_FORMAT_H
+
+#include <assert.h>
+
+#include "include/agent_rules.h"
+#include "include/disk_layout.h"
+#include "include/machine.h"
+
+#define BUILTIN_RECORD_MAGIC 0x3154415453444945ull /* "EIDSTAT1" */
+
+enum {
+    BUILTIN_MODULE_BYTES_MAX = 1024,
+    BUILTIN_SETTINGS_RECORD_BYTES = 2 * MACHINE_BLOCK_BYTES, /* two copies, from offset 0 */
+    BUILTIN_CHUNK_BYTES = 4032,
+    /* Each chunk of a ring has two blocks. */
+    BUILTIN_EVENTS_OFFSET = 1 << 20,
+    BUILTIN_EVENTS_CHUNKS = 64,
+    BUILTIN_LOG_OFFSET = 2 << 20,
+    BUILTIN_LOG_CHUNKS = 256,
+    BUILTIN_STATE_USED_BYTES = BUILTIN_LOG_OFFSET + 2 * BUILTIN_LOG_CHUNKS * MACHINE_BLOCK_BYTES,
+};
+
+struct builtin_record_header {
+    uint64_t magic;
+    uint8_t key_id[8]; /* tells a damaged record from one of another node */
+    uint8_t nonce[24];
+    uint8_t tag[16];
+};
+
+struct builtin_module {
+    uint64_t bytes;
+    uint8_t data[BUILTIN_MODULE_BYTES_MAX];
+};
+
+/* New fields take the place of `reserved`, which every release preserves. Zero is their default. */
+struct builtin_settings {
+    uint64_t sequence;            /* the copy with the higher one counts */
+    uint8_t loaded_hash[32];      /* BLAKE2b of the loader's module that `module` overrides */
+    struct builtin_module module; /* the effective boot module */
+    char stopped[128];            /* why the node stays down; empty: it is to run */
+    uint64_t backup_ms;           /* since 1970; 0: never */
+    struct agent_monitor_keys monitor;
+    uint8_t reserved[4840];
+};
+
+/* A part of a ring's text, from a multiple of BUILTIN_CHUNK_BYTES up to `end`. */
+struct builtin_chunk {
+    uint64_t end; /* counts all bytes that the ring ever had */
+    char text[BUILTIN_CHUNK_BYTES];
+};
+
+static_assert(sizeof(struct builtin_record_header) == 56, "layout of the state region");
+static_assert(sizeof(struct builtin_settings) == BUILTIN_SETTINGS_RECORD_BYTES - 56, "two blocks");
+static_assert(sizeof(struct builtin_chunk) == MACHINE_BLOCK_BYTES - 56, "one block");
+static_assert((int)BUILTIN_STATE_USED_BYTES <= (int)DISK_STATE_BYTES, "the rings fit the region");
+
+#endif
