@@ -27,16 +27,23 @@ enum {
     FIXED_TIMER = 76,
     FIXED_EVENT_BYTES = 88,
     FIXED_FLAGS = 112,
+    FIXED_RESET = 116,
+    FIXED_RESET_VALUE = 128,
     FIXED_EVENTS_A_64 = 148,
     FIXED_EVENTS_B_64 = 160,
     FIXED_CONTROLS_A_64 = 172,
     FIXED_CONTROLS_B_64 = 184,
     FIXED_TIMER_64 = 208,
     FLAG_BUTTON_IS_A_DEVICE = 1 << 4,
+    FLAG_HAS_RESET = 1 << 10,
 
     /* A register's address in the newer form: kind of space, three bytes of widths, address. */
-    ADDRESS_SPACE_PORTS = 1,
     ADDRESS_VALUE = 4,
+
+    /* PCI Firmware Specification 3.0, 4.1.2. */
+    MCFG_ENTRIES = 44,
+    MCFG_ENTRY_BYTES = 16,
+    MCFG_SEGMENT = 8,
 
     /* DMAR (VT-d, 8.3) and IVRS (AMD IOMMU, 5.2) are lists of blocks that begin alike. */
     BLOCKS_START = 48,
@@ -127,14 +134,32 @@ static bool next_table(const struct acpi_table *list, unsigned width, const char
 static uint16_t port_of(const struct acpi_table *fixed, uint32_t old, uint32_t newer)
 {
     uint64_t port = acpi_get(fixed, old, 4);
-    if (port == 0 && acpi_get(fixed, newer, 1) == ADDRESS_SPACE_PORTS) {
+    if (port == 0 && acpi_get(fixed, newer, 1) == ACPI_SPACE_PORTS) {
         port = acpi_get(fixed, newer + ADDRESS_VALUE, 8);
     }
     return port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
+static struct acpi_reset read_reset(const struct acpi_table *fixed)
+{
+    static const uint64_t valid_bits[] = {
+        [ACPI_SPACE_MEMORY] = UINT64_MAX,
+        [ACPI_SPACE_PORTS] = UINT16_MAX,
+        [ACPI_SPACE_PCI] = 0x001f000700ff,
+    };
+    const uint64_t space = acpi_get(fixed, FIXED_RESET, 1);
+    const uint64_t address = acpi_get(fixed, FIXED_RESET + ADDRESS_VALUE, 8);
+    if (fixed->bytes <= FIXED_RESET_VALUE ||
+        (acpi_get(fixed, FIXED_FLAGS, 4) & FLAG_HAS_RESET) == 0 || space > ACPI_SPACE_PCI ||
+        (address & ~valid_bits[space]) != 0) {
+        return (struct acpi_reset){0};
+    }
+    return (struct acpi_reset){address, (enum acpi_space)space, fixed->at[FIXED_RESET_VALUE]};
+}
+
 static void read_fixed(const struct acpi_table *fixed, struct acpi_power *power)
 {
+    power->reset = read_reset(fixed);
     power->timer = port_of(fixed, FIXED_TIMER, FIXED_TIMER_64);
     power->events[0] = port_of(fixed, FIXED_EVENTS_A, FIXED_EVENTS_A_64);
     power->events[1] = port_of(fixed, FIXED_EVENTS_B, FIXED_EVENTS_B_64);
@@ -214,6 +239,19 @@ bool acpi_find_table(const char name[4], struct acpi_table *table)
     unsigned width;
     return open_list(known_root, &list, &width) &&
            next_table(&list, width, name, &(unsigned){0}, table);
+}
+
+unsigned acpi_count_other_segments(void)
+{
+    struct acpi_table mcfg;
+    unsigned count = 0;
+    if (acpi_find_table("MCFG", &mcfg)) {
+        for (uint32_t at = MCFG_ENTRIES; at + MCFG_ENTRY_BYTES <= mcfg.bytes;
+             at += MCFG_ENTRY_BYTES) {
+            count += acpi_get(&mcfg, at + MCFG_SEGMENT, 2) != 0;
+        }
+    }
+    return count;
 }
 
 static bool is_iommu(const struct acpi_table *block, bool is_amd)

@@ -14,6 +14,15 @@ enum {
     ACPI_TIMER_MASK = 0xffffff, /* every PM timer has at least 24 bits */
 };
 
+enum acpi_space { ACPI_SPACE_MEMORY, ACPI_SPACE_PORTS, ACPI_SPACE_PCI };
+
+/* RESET_REG: writing the byte `value` resets the machine. */
+struct acpi_reset {
+    uint64_t address; /* 0: absent. PCI: bus 0; device, function and offset in 16 bits each */
+    enum acpi_space space;
+    uint8_t value;
+};
+
 /* I/O ports from the FADT; 0: absent. */
 struct acpi_power {
     uint16_t timer;
@@ -25,6 +34,7 @@ struct acpi_power {
     bool button;         /* `events` reports the power button */
     bool can_end;        /* `end` is known */
     uint8_t end[2];      /* SLP_TYP values for S5 (power off) */
+    struct acpi_reset reset;
 };
 
 /* Parse the tables below `root`, the boot loader's copy of the RSDP (zeros: none). Returns false
@@ -43,6 +53,9 @@ bool acpi_find_table(const char name[4], struct acpi_table *table);
 
 /* The `width` (1 to 8) bytes at `offset`. Beyond the table's end, fields are zero. */
 uint64_t acpi_get(const struct acpi_table *table, uint32_t offset, unsigned width);
+
+/* The number of MCFG entries for PCI segments other than 0. As acpi_find_table. */
+unsigned acpi_count_other_segments(void);
 
 struct acpi_iommu {
     uint64_t registers; /* physical, aligned to a page */

@@ -25,6 +25,7 @@ enum {
     ENTRY_MASKED = 1 << 16,
     ENTRY_NMI = 4 << 8,
     DIVIDE_BY_16 = 3,
+    ID_BROADCAST = 0xff, /* without interrupt remapping, a device can name only lower ids */
 
     /* Of the model-specific registers (volume 4, 2.1) and of CPUID's seventh leaf. */
     MSR_BASE = 0x1b,
@@ -72,10 +73,9 @@ static uint32_t local_read(size_t offset)
                      : *(volatile uint32_t *)(local + offset);
 }
 
-/* Without interrupt remapping, a device can name only eight bits of it. */
 static uint32_t local_id(void)
 {
-    return is_x2apic ? local_read(LOCAL_ID) & 0xff : local_read(LOCAL_ID) >> 24;
+    return is_x2apic ? local_read(LOCAL_ID) : local_read(LOCAL_ID) >> 24;
 }
 
 static void io_write(uint32_t offset, uint32_t value)
@@ -109,12 +109,17 @@ static bool is_locked(void)
 }
 
 /* Firmware may hand the processor over in x2APIC mode. A physical machine then need not deliver
- * interrupts that are not remapped, so it returns to xAPIC mode if it can, by way of off. */
+ * interrupts that are not remapped, so it returns to xAPIC mode if it can, by way of off. A large
+ * id would be truncated there, and shared with another processor. */
 static void choose_mode(void)
 {
     uint64_t base = read_msr(MSR_BASE);
-    is_x2apic = (base & BASE_BY_MSR) != 0 && (processor_is_virtual() || is_locked());
-    if (is_x2apic) {
+    is_x2apic = (base & BASE_BY_MSR) != 0 && (processor_is_virtual() || is_locked() ||
+                                              read_msr(MSR_X2APIC + LOCAL_ID / 16) >= ID_BROADCAST);
+    if (!apic_is_addressable()) {
+        platform_log(LOG_INFO, "apic: x2APIC id %u is too large for devices, so all are polled",
+                     local_id());
+    } else if (is_x2apic) {
         platform_log(LOG_INFO, "apic: x2APIC mode; each device is polled until it interrupts");
     }
     if (is_x2apic || (base & BASE_BY_MSR) == 0) {
@@ -144,6 +149,11 @@ bool apic_is_x2apic(void)
     return is_x2apic;
 }
 
+bool apic_is_addressable(void)
+{
+    return !is_x2apic || local_id() < ID_BROADCAST;
+}
+
 void apic_end_of_interrupt(void)
 {
     local_write(LOCAL_END, 0);
@@ -154,6 +164,9 @@ void apic_route_legacy(unsigned line, unsigned vector)
     CHECK(line < 16);
     CHECK(vector >= LEGACY_VECTORS);
     CHECK(vector < APIC_SPURIOUS_VECTOR);
+    if (!apic_is_addressable()) {
+        return;
+    }
     uint32_t id = local_id() << 24;
     io_write(IO_REDIRECTION + 2 * line + 1, id);
     io_write(IO_REDIRECTION + 2 * line, vector);
@@ -161,6 +174,7 @@ void apic_route_legacy(unsigned line, unsigned vector)
 
 uint64_t apic_message_address(void)
 {
+    CHECK(apic_is_addressable());
     return local_physical | (uint64_t)local_id() << 12;
 }
 

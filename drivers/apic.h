@@ -14,11 +14,16 @@ enum {
 
 /* Mask the legacy controllers (their vectors become 32..47), enable the local one. Interrupts may be enabled afterwards; from
  * now on an NMI, by which the board reports that it has failed, reaches the processor.
- * A processor that comes in x2APIC mode is put into the usual one, unless it is locked or virtual. */
+ * A processor that comes in x2APIC mode is put into the usual one, unless it is locked or virtual,
+ * or its id is above 254. */
 void apic_start(void);
 
 /* If so, the interrupts of devices may never arrive. */
 bool apic_is_x2apic(void);
+
+/* Can devices interrupt this processor? If not, its id is above 254: apic_route_legacy does nothing,
+ * and apic_message_address must not be called. */
+bool apic_is_addressable(void);
 
 /* Acknowledge the interrupt being handled. The trap code calls it once after each handler. */
 void apic_end_of_interrupt(void);

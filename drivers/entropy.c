@@ -180,6 +180,11 @@ void entropy_start(void)
     }
 }
 
+const char *entropy_source(void)
+{
+    return instruction != INSTRUCTION_NONE ? instruction_names[instruction] : "virtio-rng";
+}
+
 void entropy_fill(void *buffer, size_t bytes)
 {
     uint8_t *to = buffer;

@@ -11,6 +11,9 @@
 /* Find and check the sources. Stops the boot if there is none. After pci_start; once. */
 void entropy_start(void);
 
+/* The name of the best source that still works. */
+const char *entropy_source(void);
+
 /* Fill `buffer`. A source that fails later is left out and logged; if none is left the node stops (CHECK). Not for a hot path:
  * a device source may be waited for. */
 void entropy_fill(void *buffer, size_t bytes);

@@ -23,6 +23,13 @@ enum {
     AMD_QUEUES = 3 << 2 | 7 << 12 | 3 << 28, /* commands; event, PPR and GA logs, with interrupts */
 };
 
+static enum iommu_state state;
+
+static void raise_state(enum iommu_state to)
+{
+    state = to > state ? to : state;
+}
+
 /* If `bit` of the register `status` is set, write that register's bits `keep` without it to
  * `command`, and wait until it is clear. */
 static void disable(volatile uint8_t *unit, unsigned status, unsigned command, uint32_t bit,
@@ -40,9 +47,11 @@ static void disable(volatile uint8_t *unit, unsigned status, unsigned command, u
                          "iommu: %s stays on, so devices may fail; disable DMA protection in the "
                          "firmware's setup",
                          what);
+            raise_state(IOMMU_STAYS_ON);
             return;
         }
     }
+    raise_state(IOMMU_DISABLED);
     platform_log(LOG_INFO, "iommu: %s was on, and is disabled", what);
 }
 
@@ -55,6 +64,7 @@ void iommu_disable_all(const uint8_t root[ACPI_ROOT_BYTES])
         if (unit == NULL) {
             continue;
         }
+        raise_state(IOMMU_OFF);
         if (iommus[i].is_amd) {
             disable(unit, AMD_CONTROL, AMD_CONTROL, AMD_ENABLE, ~(uint32_t)AMD_QUEUES, "AMD-Vi");
         } else {
@@ -64,4 +74,9 @@ void iommu_disable_all(const uint8_t root[ACPI_ROOT_BYTES])
             disable(unit, VTD_PMEN, VTD_PMEN, VTD_PROTECTED_REGIONS, 0, "memory protection");
         }
     }
+}
+
+enum iommu_state iommu_state(void)
+{
+    return state;
 }

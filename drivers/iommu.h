@@ -9,4 +9,8 @@
  * that stays on is logged. */
 void iommu_disable_all(const uint8_t root[ACPI_ROOT_BYTES]);
 
+/* What that call found: of several IOMMUs, the highest value. */
+enum iommu_state { IOMMU_NONE, IOMMU_OFF, IOMMU_DISABLED, IOMMU_STAYS_ON };
+enum iommu_state iommu_state(void);
+
 #endif

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "drivers/acpi.h"
 #include "drivers/apic.h"
 #include "drivers/limits.h"
 #include "drivers/platform.h"
@@ -69,6 +70,7 @@ enum {
     LINK_SLEEPS = 3,
 
     VENDOR_VIRTIO = 0x1af4,
+    VENDOR_INTEL = 0x8086,
 
     BUSES = 256,
     DEVICES_PER_BUS = 32,
@@ -251,33 +253,69 @@ static void add_function(uint16_t address, uint32_t identity)
         pci_disable(function); /* the firmware's buffers are in memory that we reuse */
     }
     measure_windows(function);
-    function->single_capability = (uint16_t)pci_next_capability(function, CAPABILITY_SINGLE, 0);
-    function->message_capability = (uint16_t)pci_next_capability(function, CAPABILITY_MESSAGES, 0);
+    if (apic_is_addressable()) {
+        function->single_capability = (uint16_t)pci_next_capability(function, CAPABILITY_SINGLE, 0);
+        function->message_capability =
+            (uint16_t)pci_next_capability(function, CAPABILITY_MESSAGES, 0);
+    }
+}
+
+/* All buses, as no bridge leads to the other root buses of a server. */
+bool pci_scan(unsigned *next, struct pci_identity *identity)
+{
+    while (*next < BUSES * DEVICES_PER_BUS * FUNCTIONS_PER_DEVICE) {
+        const uint16_t address = (uint16_t)*next;
+        const uint32_t id = read_register(address, REGISTER_IDENTITY);
+        const bool exists = (id & 0xffff) != 0xffff && (id & 0xffff) != 0;
+        const bool has_more =
+            address % FUNCTIONS_PER_DEVICE != 0 ||
+            (exists && (read_register8(address, REGISTER_HEADER) & HEADER_MANY_FUNCTIONS) != 0);
+        *next += has_more ? 1 : FUNCTIONS_PER_DEVICE;
+        if (exists) {
+            *identity = (struct pci_identity){address, (uint16_t)id, (uint16_t)(id >> 16),
+                                              read_register(address, REGISTER_KIND) >> 8, NULL};
+            for (unsigned i = 0; i < function_count; i++) {
+                if (functions[i].address == address) {
+                    identity->function = &functions[i];
+                }
+            }
+            return true;
+        }
+    }
+    return false;
+}
+
+bool pci_is_vmd(uint16_t vendor, uint16_t device)
+{
+    static const uint16_t ids[] = {0x201d, 0x28c0, 0x467f, 0x4c3d, 0x7d0b, 0x9a0b,
+                                   0xa77f, 0xad0b, 0xb06f, 0xb07f, 0xb60b};
+    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+        if (vendor == VENDOR_INTEL && device == ids[i]) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void pci_start(void)
 {
-    /* No bridge leads to the other root buses of a server. */
-    for (unsigned bus = 0; bus < BUSES; bus++) {
-        for (unsigned device = 0; device < DEVICES_PER_BUS; device++) {
-            unsigned count = 1;
-            for (unsigned number = 0; number < count; number++) {
-                uint16_t address = (uint16_t)(bus << 8 | device << 3 | number);
-                uint32_t identity = read_register(address, REGISTER_IDENTITY);
-                if ((identity & 0xffff) == 0xffff || (identity & 0xffff) == 0) {
-                    continue;
-                }
-                uint8_t header = read_register8(address, REGISTER_HEADER);
-                if (number == 0 && (header & HEADER_MANY_FUNCTIONS) != 0) {
-                    count = FUNCTIONS_PER_DEVICE;
-                }
-                if ((header & HEADER_KIND) == HEADER_BRIDGE) {
-                    add_bridge(address);
-                } else if ((header & HEADER_KIND) == HEADER_ENDPOINT) {
-                    add_function(address, identity);
-                }
-            }
+    struct pci_identity found;
+    for (unsigned next = 0; pci_scan(&next, &found);) {
+        const unsigned header = read_register8(found.address, REGISTER_HEADER) & HEADER_KIND;
+        if (header == HEADER_BRIDGE) {
+            add_bridge(found.address);
+        } else if (header == HEADER_ENDPOINT) {
+            add_function(found.address, (uint32_t)found.device << 16 | found.vendor);
         }
+        if (pci_is_vmd(found.vendor, found.device)) {
+            platform_log(LOG_WARNING, "pci: %04x:%04x is Intel VMD, which is unsupported and hides "
+                         "NVMe disks; disable it in the firmware's setup", found.vendor,
+                         found.device);
+        }
+    }
+    if (acpi_count_other_segments() != 0) {
+        platform_log(LOG_WARNING, "pci: this machine has segments other than 0, which are "
+                                  "unsupported; if a disk or NIC is missing, use another slot");
     }
 }
 
@@ -403,6 +441,7 @@ static void handle_message(void *context)
 {
     const struct interrupt *interrupt = context;
     interrupt->function->is_polled = false;
+    interrupt->function->interrupts++;
     interrupt->handler(interrupt->context);
 }
 

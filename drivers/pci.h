@@ -27,12 +27,27 @@ struct pci_function {
     bool has_driver;                     /* it was enabled at least once */
     bool is_enabled;
     bool is_polled; /* it has no messages, or none has arrived in x2APIC mode */
+    uint64_t interrupts; /* messages that have arrived */
+};
+
+/* Any function on the bus, including bridges and those that no driver wants. */
+struct pci_identity {
+    uint16_t address, vendor, device;
+    uint32_t kind;
+    const struct pci_function *function; /* NULL: pci_find does not know it */
 };
 
 /* List the functions that a driver here could want: disks, network cards, virtio devices.
  * They and all bridges are put into D0, and the DMA of disks and NICs is stopped. The others are not
  * touched: SMM may own them. Once, after timer_start. */
 void pci_start(void);
+
+/* Find the next function from address *next on, which starts at 0 and is advanced. False: there are
+ * no more. It only reads. A whole scan takes 8,192 reads, so it is not for a running node. */
+bool pci_scan(unsigned *next, struct pci_identity *identity);
+
+/* Is this Intel's Volume Management Device, which hides the NVMe disks behind it? */
+bool pci_is_vmd(uint16_t vendor, uint16_t device);
 
 /* Write " vvvv:dddd" for each function of the class that no driver has enabled, as many as fit.
  * False: there is none. */

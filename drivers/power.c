@@ -12,9 +12,14 @@ enum {
     CONTROL_SLEEP_TYPE = 10,
     CONTROL_SLEEP_TYPE_BITS = 7 << CONTROL_SLEEP_TYPE,
     CONTROL_SLEEP = 1 << 13,
+
+    PCI_ADDRESS_PORT = 0xcf8,
+    PCI_DATA_PORT = 0xcfc,
+    RESET_WAIT_TICKS = 250000000, /* of the TSC: 50 ms at 5 GHz */
 };
 
 static struct acpi_power power;
+static volatile uint8_t *reset_register; /* if it is in memory */
 static bool listening;
 static uint64_t looked_at_ns;
 
@@ -23,6 +28,9 @@ uint16_t power_start(const uint8_t root[ACPI_ROOT_BYTES])
     if (!acpi_read(root, &power)) {
         platform_log(LOG_INFO,
                      "power: no usable ACPI tables: the machine has to be switched off by hand");
+    }
+    if (power.reset.address != 0 && power.reset.space == ACPI_SPACE_MEMORY) {
+        reset_register = platform_map_device(power.reset.address, 1);
     }
     return power.timer;
 }
@@ -97,5 +105,24 @@ void power_off(void)
     }
     uint64_t until_ns = timer_now_ns() + POWER_OFF_NS_MAX;
     while (timer_now_ns() < until_ns) {
+    }
+}
+
+void power_reset(void)
+{
+    const uint64_t address = power.reset.address;
+    if (address == 0) {
+        return;
+    }
+    if (power.reset.space == ACPI_SPACE_PORTS) {
+        port_out8((uint16_t)address, power.reset.value);
+    } else if (power.reset.space == ACPI_SPACE_PCI) {
+        const uint32_t device = address >> 32 & 31, function = address >> 16 & 7;
+        port_out32(PCI_ADDRESS_PORT, 1u << 31 | device << 11 | function << 8 | (address & 0xfc));
+        port_out8((uint16_t)(PCI_DATA_PORT + (address & 3)), power.reset.value);
+    } else if (reset_register != NULL) {
+        *reset_register = power.reset.value;
+    }
+    for (const uint64_t start = read_tsc(); read_tsc() - start < RESET_WAIT_TICKS;) {
     }
 }

@@ -20,4 +20,8 @@ bool power_button_pressed(void);
 /* Power the machine off. Returns only on failure. */
 void power_off(void);
 
+/* Reset the machine by ACPI's reset register. Returns if there is none, or it has no effect.
+ * Callable from a trap, and before there is a clock. */
+void power_reset(void);
+
 #endif

@@ -24,6 +24,10 @@ enum {
     MEASURE_AGREEMENT = 1000,
     MEASURES_MAX = 500,    /* 10 s */
 
+    CPUID_TSC = 0x15,
+    CPUID_FREQUENCY = 0x16,
+    COUNTER_SHIFT = 4, /* so that the counter's rate fits 32 bits */
+
     CMOS_INDEX = 0x70,
     CMOS_DATA = 0x71,
     CMOS_SECOND = 0x00,
@@ -46,6 +50,10 @@ enum {
 static const uint64_t second_ns = 1000000000;
 static const uint32_t timer_ticks_max = 0xffffffff;
 
+static const char no_reference[] =
+    "boot: neither the interval timer (PIT) nor ACPI's timer counts, and CPUID has no clock rate; "
+    "enable one of them in the firmware's setup (QEMU: -M without pit=off)";
+
 static uint64_t counter_base;
 static uint64_t counter_hz;
 static uint64_t counter_scale;   /* nanoseconds per counter tick */
@@ -59,14 +67,18 @@ struct instant {
 };
 
 /* What the other clocks are measured against. */
-static struct {
-    uint16_t port; /* of ACPI's timer; 0: it is the interval timer */
+static struct reference {
+    enum timer_reference kind;
+    uint16_t port; /* of ACPI's timer */
     uint32_t hz, mask;
-} reference = {.hz = PIT_HZ, .mask = PIT_MASK};
+} reference;
 
 static uint32_t reference_read(void)
 {
-    if (reference.port != 0) {
+    if (reference.kind == TIMER_BY_CPUID) {
+        return (uint32_t)(read_tsc() >> COUNTER_SHIFT);
+    }
+    if (reference.kind == TIMER_BY_ACPI) {
         return port_in32(reference.port);
     }
     port_out8(PIT_COMMAND, PIT_LATCH_0);
@@ -113,9 +125,8 @@ static void measure_once(void)
     struct instant end;
     unsigned reads = 0;
     do {
-        if (++reads > READS_MAX) {
-            platform_restart("boot: neither the interval timer (PIT) nor ACPI's timer counts, and the clock is measured against one of them; "
-                             "give the node one (QEMU: -M without pit=off)");
+        if (++reads > READS_MAX && reference.kind != TIMER_BY_CPUID) {
+            platform_restart(no_reference);
         }
         end = instant_read();
         passed = (end.reference - start.reference) & reference.mask;
@@ -134,11 +145,10 @@ static void measure_once(void)
     counter_base = end.counter;
 }
 
-static bool pit_counts(void)
+/* Make it the reference. False: it does not count. */
+static bool try_reference(struct reference candidate)
 {
-    port_out8(PIT_COMMAND, PIT_CHANNEL_0_MODE_2);
-    port_out8(PIT_DATA, 0);
-    port_out8(PIT_DATA, 0);
+    reference = candidate;
     uint32_t first = reference_read();
     for (unsigned reads = 0; reads < PIT_STILL_READS; reads++) {
         if (reference_read() != first) {
@@ -146,6 +156,38 @@ static bool pit_counts(void)
         }
     }
     return false;
+}
+
+/* Intel SDM volume 3, "Determining the Processor Base Frequency". Skylake reports no crystal; its
+ * base frequency is within 2% of the counter's. 0: unknown. */
+static uint64_t nominal_counter_hz(void)
+{
+    const uint32_t last_leaf = cpuid(0, 0).eax;
+    const struct cpuid_result ratio = cpuid(CPUID_TSC, 0);
+    if (last_leaf < CPUID_TSC || ratio.eax == 0 || ratio.ebx == 0) {
+        return 0;
+    }
+    if (ratio.ecx != 0) {
+        return (uint64_t)ratio.ecx * ratio.ebx / ratio.eax;
+    }
+    return last_leaf < CPUID_FREQUENCY ? 0 : (cpuid(CPUID_FREQUENCY, 0).eax & 0xffff) * 1000000ull;
+}
+
+static void choose_reference(uint16_t acpi_port)
+{
+    port_out8(PIT_COMMAND, PIT_CHANNEL_0_MODE_2);
+    port_out8(PIT_DATA, 0);
+    port_out8(PIT_DATA, 0);
+    const struct reference pit = {TIMER_BY_PIT, 0, PIT_HZ, PIT_MASK};
+    const struct reference acpi = {TIMER_BY_ACPI, acpi_port, ACPI_TIMER_HZ, ACPI_TIMER_MASK};
+    if (try_reference(pit) || (acpi_port != 0 && try_reference(acpi))) {
+        return;
+    }
+    const uint64_t hz = nominal_counter_hz() >> COUNTER_SHIFT;
+    if (hz < PIT_HZ || hz > UINT32_MAX ||
+        !try_reference((struct reference){TIMER_BY_CPUID, 0, (uint32_t)hz, UINT32_MAX})) {
+        platform_restart(no_reference);
+    }
 }
 
 /* An emulator that is held up for whole periods of the interval timer (55 ms) spoils a measurement unseen; two in a row that
@@ -240,15 +282,21 @@ static void timer_interrupt(void *context)
 
 void timer_start(uint16_t acpi_port)
 {
-    if (!pit_counts() && acpi_port != 0) {
-        reference.port = acpi_port;
-        reference.hz = ACPI_TIMER_HZ;
-        reference.mask = ACPI_TIMER_MASK;
-    }
+    static const char *const remarks[] = {
+        [TIMER_BY_PIT] = "",
+        [TIMER_BY_ACPI] = ", by ACPI's timer: the interval timer does not count",
+        [TIMER_BY_CPUID] = ", by CPUID: neither the interval timer nor ACPI's timer counts",
+    };
+    choose_reference(acpi_port);
     apic_timer_prepare(platform_vector_claim(timer_interrupt, NULL));
     measure_clocks();
     platform_log(LOG_INFO, "timer: counter %llu kHz%s", (unsigned long long)(counter_hz / 1000),
-                 reference.port != 0 ? ", by ACPI's timer: the interval timer does not count" : "");
+                 remarks[reference.kind]);
+}
+
+enum timer_reference timer_reference(void)
+{
+    return reference.kind;
 }
 
 uint64_t timer_now_ns(void)

@@ -1,7 +1,7 @@
 /* Time: a monotonic clock from the processor's counter, one deadline interrupt, and the real-time clock.
  *
  * The counter is measured against the programmable interval timer (PIT, channel 0), so the clock needs nothing of the firmware; or, where a machine has
- * none that counts, against ACPI's timer. */
+ * none that counts, against ACPI's timer. Without both, its rate is the one in CPUID. */
 #ifndef EIDOLON_DRIVERS_TIMER_H
 #define EIDOLON_DRIVERS_TIMER_H
 
@@ -9,6 +9,10 @@
 
 /* Measure the counter (about 40 ms), prepare the interrupt. After apic_start; once. `acpi_port`: ACPI's timer, 0: there is none. */
 void timer_start(uint16_t acpi_port);
+
+/* Where the counter's rate comes from. */
+enum timer_reference { TIMER_BY_PIT, TIMER_BY_ACPI, TIMER_BY_CPUID };
+enum timer_reference timer_reference(void);
 
 /* Monotonic nanoseconds since timer_start; 0 before. Callable from a trap. */
 uint64_t timer_now_ns(void);

@@ -32,6 +32,7 @@ struct boot_info {
     struct boot_range modules[BOOT_MODULES]; /* empty: there is none */
     unsigned module_count;
     uint8_t acpi_root[ACPI_ROOT_BYTES]; /* the RSDP; zeros: none */
+    uint64_t efi_system_table;          /* physical; 0: booted by BIOS or PVH */
     struct display_mode display;
 };
 

@@ -9,6 +9,7 @@ enum {
     TAG_MODULE = 3,
     TAG_MEMORY_MAP = 6,
     TAG_DISPLAY = 8,
+    TAG_EFI_SYSTEM_TABLE = 12,
     TAG_ACPI_ROOT_OLD = 14,
     TAG_ACPI_ROOT = 15,
     MEMORY_USABLE = 1,
@@ -109,6 +110,8 @@ static bool take_tag(uint32_t type, const uint8_t *content, size_t bytes, struct
         return take_memory_map(content, bytes, info);
     case TAG_DISPLAY:
         return take_display(content, bytes, info);
+    case TAG_EFI_SYSTEM_TABLE:
+        return take(&info->efi_system_table, sizeof info->efi_system_table, content, bytes);
     case TAG_ACPI_ROOT_OLD:
     case TAG_ACPI_ROOT:
         return take_acpi_root(type, content, bytes, info);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "drivers/apic.h"
+#include "drivers/power.h"
 #include "drivers/processor.h"
 #include "include/check.h"
 #include "kernel/epitaph.h"
@@ -227,6 +228,7 @@ void processor_reset(void)
 {
     /* A reset discards the caches, and the epitaph in them. */
     __asm__ volatile("wbinvd" : : : "memory");
+    power_reset();
     /* ICH9 datasheet, 13.7.5: the reset is made when the second bit is set, and is of the kind that was written before. */
     port_out8(CONTROLLER_RESET_PORT, CONTROLLER_RESET_HARD);
     port_out8(CONTROLLER_RESET_PORT, CONTROLLER_RESET_HARD | CONTROLLER_RESET_NOW);
