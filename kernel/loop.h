@@ -18,4 +18,12 @@ MUST_CHECK enum status loop_start(struct node *node, const struct boot_config *b
 /* Run `node` for ever. `is_emulated`: a follower makes dry runs (replicate/world/dry_run.h). */
 _Noreturn void loop_run(struct node *node, bool is_emulated);
 
+/* The loop of the installer and of maintenance mode, after net_open. It serves the disk (if one is
+ * started), the network, the log and the power button. `poll` runs once in each round, and returns
+ * when it is due again (timer_now_ns); 0: at once. */
+_Noreturn void loop_run_without_node(uint64_t (*poll)(uint64_t now_ns));
+
+/* Shut the disk down and reset the machine. The next boot reports no crash. */
+_Noreturn void loop_reboot(void);
+
 #endif

@@ -10,18 +10,19 @@
 #define LWIP_SOCKET 0
 #define LWIP_TIMERS 0
 
-/* Addresses are fixed by the boot configuration: no DHCP, no probing for duplicates, IPv4 only. */
+/* IPv4 only. Only the installer uses DHCP; drivers/net/address_claim.c probes for duplicates. */
 #define LWIP_IPV4 1
 #define LWIP_IPV6 0
 #define LWIP_ARP 1
 #define ETHARP_SUPPORT_STATIC_ENTRIES 1
 #define LWIP_ACD 0
-#define LWIP_DHCP 0
+#define LWIP_DHCP 1
+#define LWIP_DHCP_DOES_ACD_CHECK 0
 #define LWIP_AUTOIP 0
 #define LWIP_DNS 0
 #define LWIP_IGMP 0
 #define LWIP_RAW 0
-#define LWIP_UDP 1 /* drivers/net/udp_port.c */
+#define LWIP_UDP 1 /* drivers/net/udp_port.c, or DHCP */
 #define MEMP_NUM_UDP_PCB 1
 #define LWIP_RANDOMIZE_INITIAL_LOCAL_PORTS 1
 #define LWIP_ICMP 1
@@ -31,15 +32,20 @@
 
 /* Memory: fixed pools; exhaustion is an error that the caller sees (BOUND). Pools and not a heap, as a heap's search grows with the
  * number of blocks. Bytes to send are kept by drivers/net/link_sender.c, which checks these numbers. */
-#define LWIP_SEND_SEGMENTS 4900
+#define LWIP_LINK_SEGMENTS 4900
+#define LWIP_LINK_PCBS 40
+/* The share of drivers/net/owner_port.c, which never takes more. */
+#define LWIP_OWNER_SEGMENTS 192
+#define LWIP_OWNER_PCBS 48
+#define LWIP_SEND_SEGMENTS (LWIP_LINK_SEGMENTS + LWIP_OWNER_SEGMENTS)
 #define MEM_LIBC_MALLOC 0
 #define MEM_ALIGNMENT 16
 #define MEM_USE_POOLS 1
 #define MEMP_USE_CUSTOM_POOLS 1
 #define MEM_USE_POOLS_TRY_BIGGER_POOL 1
 #define MEMP_NUM_PBUF LWIP_SEND_SEGMENTS
-#define MEMP_NUM_TCP_PCB 40
-#define MEMP_NUM_TCP_PCB_LISTEN 2
+#define MEMP_NUM_TCP_PCB (LWIP_LINK_PCBS + LWIP_OWNER_PCBS)
+#define MEMP_NUM_TCP_PCB_LISTEN 3
 #define MEMP_NUM_TCP_SEG (LWIP_SEND_SEGMENTS + PBUF_POOL_SIZE)
 #define PBUF_POOL_SIZE 1536
 #define PBUF_POOL_BUFSIZE 1600

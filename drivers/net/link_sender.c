@@ -14,7 +14,7 @@ enum { BUFFERS_PER_SEGMENT = 2 };
 static_assert(TCP_SND_BUF >= LINK_WINDOW_BYTES_MAX, "lwIP takes the widest window");
 static_assert(TCP_SND_QUEUELEN >= LINK_WINDOW_BYTES_MAX / LINK_SEGMENT_BYTES * BUFFERS_PER_SEGMENT,
               "lwIP takes its segments");
-static_assert(LWIP_SEND_SEGMENTS >= LINK_SEND_MEMORY_BYTES / LINK_SEGMENT_BYTES,
+static_assert(LWIP_LINK_SEGMENTS >= LINK_SEND_MEMORY_BYTES / LINK_SEGMENT_BYTES,
               "all links can be full at once");
 static_assert(MACHINE_LANES == 2, "link_sender_init divides a peer's share in two");
 

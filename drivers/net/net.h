@@ -33,11 +33,19 @@ struct net_events {
     bool (*majority)(void *context);
 };
 
+/* Start the NIC and lwIP, for drivers/net/owner_address.h alone. `boot` is NULL for the installer.
+ * Arguments and errors are otherwise those of net_start, which may follow. */
+enum status net_open(const struct boot_config *boot, const struct boot_network *network) MUST_CHECK;
+
 /* Start network device, lwIP and links. `boot` (checked), `network` (NULL: none)
  * and `events` are borrowed for ever. After entropy_start; once.
  * NOT_FOUND, UNSUPPORTED, INVALID, IO_ERROR: the card, as card_start says. */
 enum status net_start(const struct boot_config *boot, const struct boot_network *network,
                       const struct net_events *events) MUST_CHECK;
+
+/* Undo net_start until the next boot: reset the links, release the world's address, and ignore all
+ * frames but those for the owner address. Not from within net_poll. */
+void net_stop(void);
 
 /* Handle what arrived and what is due, and tell it. By the loop after every wake. True: more is waiting; do not halt. */
 bool net_poll(void);

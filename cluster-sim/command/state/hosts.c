@@ -234,8 +234,7 @@ static enum outcome parse_names(const char *text, struct hosts *hosts)
     return OUTCOME_OK;
 }
 
-/* Is `address` another one than the world's, in its network? */
-static bool neighbour(const struct hosts *hosts, const uint8_t address[4])
+bool hosts_is_neighbour(const struct hosts *hosts, const uint8_t address[4])
 {
     uint32_t world = number_of(hosts->world_address);
     uint32_t other = number_of(address);
@@ -264,7 +263,8 @@ static enum outcome parse_addresses(const struct hosts_options *options, struct 
                                            "world's network, or --gateway none");
     }
     if (strcmp(options->gateway, "none") != 0 &&
-        (!parse_address(options->gateway, hosts->gateway) || !neighbour(hosts, hosts->gateway))) {
+        (!parse_address(options->gateway, hosts->gateway) ||
+         !hosts_is_neighbour(hosts, hosts->gateway))) {
         return outcome_fail(OUTCOME_USAGE,
                             "`%s` is not a valid gateway for a world at %s: --gateway takes "
                             "another address of the same network, or none",

@@ -49,6 +49,9 @@ MUST_CHECK enum outcome hosts_parse_vlan(struct hosts *hosts, const char *text);
 /* The reverse. Returns `text`. */
 const char *hosts_vlan_text(const struct hosts *hosts, char text[VLAN_TEXT_BYTES]);
 
+/* Can another machine in the world's subnet have `address`? */
+bool hosts_is_neighbour(const struct hosts *hosts, const uint8_t address[4]);
+
 /* The HOST part of [USER@]HOST. */
 const char *hosts_address_of(const char *name);
 

@@ -20,7 +20,7 @@
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/metal_module.h"
 #include "cluster-sim/command/verbs/first_start.h"
 #include "cluster-sim/command/verbs/output.h"
 
@@ -42,6 +42,7 @@ enum { FILES_OPEN_MAX = 16, EXIT_NOT_FOUND = 127, FIRST_START_WAIT_S = 5 };
 /* A private temporary directory beside the output file. */
 struct workshop {
     char path[PATH_MAX];
+    const struct metal_module *module;
 };
 
 /* --- What has to be there --- */
@@ -153,7 +154,6 @@ static int fill(const struct workshop *workshop, const struct cluster *cluster, 
 {
     static const char *const directories[] = {"tree", "tree/boot", "tree/boot/grub"};
     char to[PATH_MAX + 64];
-    char from[NODE_PATH_BYTES];
     struct boot_first first;
     int error = 0;
     for (unsigned at = 0; at < sizeof directories / sizeof directories[0] && error == 0; at++) {
@@ -163,8 +163,8 @@ static int fill(const struct workshop *workshop, const struct cluster *cluster, 
         error = copy_file(kernel, inside(to, workshop, "tree/boot/kernel.elf"));
     }
     if (error == 0) {
-        error = copy_file(node_path(from, node, "boot.conf"),
-                          inside(to, workshop, "tree/boot/node.conf"));
+        error = file_write(inside(to, workshop, "tree/boot/node.conf"), &workshop->module->content,
+                           workshop->module->bytes);
     }
     bool has_first = first_start_read(cluster, node, &first);
     if (error == 0 && has_first) {
@@ -269,9 +269,10 @@ static enum outcome make(const struct workshop *workshop, const struct cluster *
 
 /* Interrupts wait until nothing is left to tidy up; they reach the tools at once, which end. */
 static enum outcome make_in_workshop(const struct cluster *cluster, unsigned node,
-                                     const char *kernel, const char *target, const char *shown)
+                                     const struct metal_module *module, const char *kernel,
+                                     const char *target, const char *shown)
 {
-    struct workshop workshop;
+    struct workshop workshop = {.module = module};
     int directory = (int)(strrchr(target, '/') - target);
     int bytes = snprintf(workshop.path, sizeof workshop.path, "%.*s/.eidolon-image-XXXXXX",
                          directory, target);
@@ -303,28 +304,27 @@ static enum outcome image_write_iso(struct cluster *cluster, const struct argume
     TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
     const char *file = arguments_option(arguments, &iso_option);
     char target[PATH_MAX];
-    char path[NODE_PATH_BYTES];
     char kernel[PATH_MAX];
     if (file[0] == 0 || !cluster_resolve(cluster, file, target)) {
         return outcome_fail(OUTCOME_USAGE, "--iso needs the name of a file");
     }
     TRY(check_target(target, file));
     TRY(check_tools());
-    const char *wrong =
-        disk_check_boot_configuration(cluster, node, node_path(path, node, "boot.conf"));
-    if (wrong != NULL) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the boot configuration %s/%s cannot be used: %s; restore it from a "
-                            "copy: its keys exist nowhere else",
-                            cluster->shown, path, wrong);
-    }
     TRY(kernel_choose(cluster, node, kernel)); /* the node's own kernel.elf stays as it is */
     if (access(kernel, R_OK) != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot read the kernel %s: %s", kernel,
                             strerror(errno));
     }
-    TRY(make_in_workshop(cluster, node, kernel, target, file));
+    struct metal_module module;
+    TRY(metal_module_make(cluster, node, &module));
+    const enum outcome outcome = make_in_workshop(cluster, node, &module, kernel, target, file);
+    explicit_bzero(&module.content, sizeof module.content);
+    TRY(outcome);
     progress("%s boots node %u by BIOS and by UEFI; it holds the cluster's keys", file, node);
+    if (!module.has_agent) {
+        progress("it has no built-in agent, so commands cannot reach the node over the network: %s",
+                 module.why_no_agent);
+    }
     progress("warning: in a virtual machine boot it with KVM: the emulation of any QEMU but "
              "Eidolon's " QEMU_DEFECT);
     return OUTCOME_OK;

@@ -1,0 +1,25 @@
+/* The boot module of a bare-metal node: its boot.conf, followed by the address of its built-in
+ * agent (include/boot_owner.h). Used by `image` and `deploy`. */
+#ifndef EIDOLON_COMMAND_STATE_METAL_MODULE_H
+#define EIDOLON_COMMAND_STATE_METAL_MODULE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "cluster-sim/command/state/cluster.h"
+#include "include/boot_owner.h"
+
+/* It holds the cluster's keys: wipe it with explicit_bzero. */
+struct metal_module {
+    struct boot_owner_module content;
+    size_t bytes; /* of `content` that are used: all if `has_agent` */
+    bool has_agent;
+    char why_no_agent[COMMAND_HOST_NAME_BYTES_MAX + 160]; /* a clause, unless `has_agent` */
+};
+
+/* Make the module of `node`. It has an agent if the node's name in `--hosts` resolves to an address
+ * of the world's subnet. FAILED: boot.conf cannot be used; reported. */
+MUST_CHECK enum outcome metal_module_make(const struct cluster *cluster, unsigned node,
+                                          struct metal_module *module);
+
+#endif
