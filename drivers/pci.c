@@ -227,7 +227,7 @@ static void add_bridge(uint16_t address)
 static bool is_wanted(uint32_t identity, uint32_t kind)
 {
     return (identity & 0xffff) == VENDOR_VIRTIO || kind >> 16 == PCI_CLASS_STORAGE ||
-           kind >> 16 == PCI_CLASS_NETWORK;
+           kind >> 16 == PCI_CLASS_NETWORK || identity == PCI_ID_I6300ESB;
 }
 
 static void add_function(uint16_t address, uint32_t identity)
@@ -555,6 +555,12 @@ enum status pci_set_single_message(struct pci_function *function, void (*handler
         function->message_capability = 0;
     }
     return pci_set_only_message(function, handler, context);
+}
+
+void pci_write8(struct pci_function *function, unsigned offset, uint8_t value)
+{
+    select_register(function->address, offset);
+    port_out8((uint16_t)(DATA_PORT + (offset & 3)), value);
 }
 
 void pci_write16(struct pci_function *function, unsigned offset, uint16_t value)

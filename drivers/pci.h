@@ -12,6 +12,7 @@
 #include "include/status.h"
 
 enum { PCI_WINDOWS = 6 };
+enum { PCI_ID_I6300ESB = 0x25ab8086 }; /* a watchdog: device and vendor */
 enum pci_class { PCI_CLASS_STORAGE = 0x01, PCI_CLASS_NETWORK = 0x02 };
 
 struct pci_function {
@@ -97,6 +98,8 @@ enum status pci_set_single_message(struct pci_function *function, void (*handler
 
 /* Write configuration space at an even offset below 256. */
 void pci_write16(struct pci_function *function, unsigned offset, uint16_t value);
+/* The same at any offset. */
+void pci_write8(struct pci_function *function, unsigned offset, uint8_t value);
 
 /* For a function without messages: call `handler(context)` each PCI_POLL_NS while it is enabled. A
  * function that is polled already keeps its handlers. */

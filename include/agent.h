@@ -46,6 +46,10 @@
  *                     upload a chunk of a new kernel at offset FROM, starting with 0
  *   agent kernel done HEX
  *                     finish the upload; HEX is its BLAKE2b (16 bytes). The next start uses it
+ *   agent kernel confirm HEX
+ *                     an installed bare-metal node boots a new kernel once, on trial; this keeps
+ *                     it. `error STALE`: another one runs. `error BUSY`: it has not caught up
+ *   agent kernel drop such a node forgets an uploaded or failed kernel, or reboots to end a trial
  *   agent bundle FROM BASE64, agent bundle done
  *                     upload and stage a bundle (cluster-sim/command/disks/bundle.h) for the
  *                     stopped node: a new disk and the files that belong to it
@@ -70,6 +74,11 @@
  *   space size N free N sparse N
  *                     bytes of the disk image's file system, and by which the image can still grow
  *   backup last_ms N  the time of the last backup (ms since 1970), if known
+ *   kernel hash HEX|unknown state good|trial next HEX|- failed HEX|-
+ *                     if booted from a slot: the running kernel, one that the next boot tries, and
+ *                     one from which the node fell back
+ *   watchdog state none|unverified|verified device NAME|-
+ *                     on bare metal. verified: it has reset this machine
  *   bundle waits      a bundle is staged, so the node does not start
  *   qemu state running|stopped|failed pid N reason TEXT
  *                     stopped: on request; failed: it does not start, or has exited and not yet

@@ -39,6 +39,8 @@ enum condition_kind {
     CONDITION_WORLD_CLOCK,
     CONDITION_NODE_CLOCK,
     CONDITION_LOCKS_EXCEED_RAM,
+    CONDITION_KERNEL_TRIAL,
+    CONDITION_KERNEL_FAILED,
     CONDITION_KINDS,
 };
 
@@ -114,6 +116,11 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_LOCKS_EXCEED_RAM] =
         {"locks-exceed-ram", EVENT_WORLD, false,
          "lock less, or give the nodes more memory: eidolon resize DIR --memory MIB"},
+    [CONDITION_KERNEL_TRIAL] = {"kernel-trial", EVENT_UPGRADE, false,
+                                "if the upgrade was interrupted, repeat it: eidolon upgrade DIR"},
+    [CONDITION_KERNEL_FAILED] = {"kernel-failed", EVENT_UPGRADE, false,
+                                 "see why: eidolon log DIR NUMBER\n"
+                                 "the next upgrade that succeeds clears this: eidolon upgrade DIR"},
 };
 
 #endif

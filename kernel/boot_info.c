@@ -42,6 +42,7 @@ struct start_memory {
 
 static uint8_t module_copies[BOOT_MODULES][BOOT_MODULE_BYTES_MAX];
 static size_t module_bytes[BOOT_MODULES];
+static char command_line[BOOT_COMMAND_LINE_BYTES];
 
 /* What stands there, while the boot tables are in force. NULL: not within their reach. */
 static const void *reported_at(uint64_t physical, uint64_t bytes)
@@ -150,6 +151,7 @@ enum status boot_info_read(uint64_t reported, struct boot_info *info)
     }
     if (status == STATUS_OK) {
         copy_modules(info);
+        memcpy(command_line, info->command_line, sizeof command_line);
     }
     return status;
 }
@@ -162,4 +164,9 @@ enum status boot_info_module(enum boot_module which, const void **bytes, size_t 
     *bytes = module_copies[which];
     *count = module_bytes[which];
     return STATUS_OK;
+}
+
+const char *boot_info_command_line(void)
+{
+    return command_line;
 }

@@ -26,6 +26,8 @@ enum boot_module {
     BOOT_MODULES,
 };
 
+enum { BOOT_COMMAND_LINE_BYTES = 256 };
+
 struct boot_info {
     struct boot_range ram[BOOT_RAM_RANGES_MAX]; /* disjoint and not adjacent */
     unsigned ram_count;
@@ -34,6 +36,7 @@ struct boot_info {
     uint8_t acpi_root[ACPI_ROOT_BYTES]; /* the RSDP; zeros: none */
     uint64_t efi_system_table;          /* physical; 0: booted by BIOS or PVH */
     struct display_mode display;
+    char command_line[BOOT_COMMAND_LINE_BYTES]; /* from Multiboot2; cut to fit */
 };
 
 /* Add usable RAM, merging adjacent and overlapping ranges. Empty ranges are ignored, and the
@@ -49,5 +52,8 @@ MUST_CHECK enum status boot_info_read(uint64_t reported, struct boot_info *info)
 
 /* A module's first BOOT_MODULE_BYTES_MAX bytes, borrowed for ever. NOT_FOUND: there is none. */
 MUST_CHECK enum status boot_info_module(enum boot_module which, const void **bytes, size_t *count);
+
+/* The kernel's command line, borrowed for ever. It may be empty. */
+const char *boot_info_command_line(void);
 
 #endif

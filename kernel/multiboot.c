@@ -6,6 +6,7 @@ enum {
     HEADER_BYTES = 8, /* of the table, and of each tag */
     TAG_ALIGNMENT = 8,
     TAG_END = 0,
+    TAG_COMMAND_LINE = 1,
     TAG_MODULE = 3,
     TAG_MEMORY_MAP = 6,
     TAG_DISPLAY = 8,
@@ -104,6 +105,10 @@ static bool take_acpi_root(uint32_t type, const uint8_t *content, size_t bytes,
 static bool take_tag(uint32_t type, const uint8_t *content, size_t bytes, struct boot_info *info)
 {
     switch (type) {
+    case TAG_COMMAND_LINE:
+        memcpy(info->command_line, content,
+               bytes < sizeof info->command_line ? bytes : sizeof info->command_line - 1);
+        return true;
     case TAG_MODULE:
         return take_module(content, bytes, info);
     case TAG_MEMORY_MAP:

@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 
+#include "drivers/watchdog/watchdog.h"
 #include "kernel/epitaph.h"
 #include "kernel/log.h"
 #include "kernel/memory.h"
@@ -25,6 +26,7 @@ uint64_t platform_physical(const void *pointer)
 
 void platform_idle(void)
 {
+    watchdog_feed();
     processor_idle();
 }
 

@@ -7,6 +7,7 @@
 #include "drivers/apic.h"
 #include "drivers/power.h"
 #include "drivers/processor.h"
+#include "drivers/watchdog/watchdog.h"
 #include "include/check.h"
 #include "kernel/epitaph.h"
 #include "kernel/layout.h"
@@ -226,6 +227,7 @@ void trap_kernel(const struct trap_frame *frame)
 
 void processor_reset(void)
 {
+    watchdog_stop();
     /* A reset discards the caches, and the epitaph in them. */
     __asm__ volatile("wbinvd" : : : "memory");
     power_reset();

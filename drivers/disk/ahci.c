@@ -14,6 +14,7 @@
 #include "drivers/platform.h"
 #include "drivers/registers.h"
 #include "drivers/timer.h"
+#include "drivers/watchdog/watchdog.h"
 #include "include/machine.h"
 
 enum {
@@ -175,6 +176,7 @@ static bool wait_for(volatile uint8_t *window, unsigned offset, uint32_t mask, u
 {
     uint64_t deadline_ns = timer_now_ns() + ms * 1000000ull;
     while ((register_read(window, offset) & mask) != wanted) {
+        watchdog_feed();
         if (timer_now_ns() > deadline_ns) {
             return false;
         }

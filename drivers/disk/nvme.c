@@ -15,6 +15,7 @@
 #include "drivers/platform.h"
 #include "drivers/registers.h"
 #include "drivers/timer.h"
+#include "drivers/watchdog/watchdog.h"
 #include "include/check.h"
 #include "include/machine.h"
 
@@ -228,6 +229,7 @@ static bool wait_ready(uint32_t wanted)
     uint64_t units = (read32(REGISTER_CAPABILITIES) >> CAPABILITIES_TIMEOUT_SHIFT) + 1;
     uint64_t deadline_ns = timer_now_ns() + units * TIMEOUT_UNIT_MS * 1000000ull;
     while ((read32(REGISTER_STATUS) & STATUS_READY) != wanted) {
+        watchdog_feed();
         if (timer_now_ns() > deadline_ns) {
             return false;
         }
@@ -241,6 +243,7 @@ static enum status admin_do(struct command command)
     uint64_t deadline_ns = timer_now_ns() + ADMIN_DEADLINE_MS * 1000000ull;
     queue_put(&admin, &command);
     while (!queue_take(&admin, &id, &status)) {
+        watchdog_feed();
         if (timer_now_ns() > deadline_ns) {
             return STATUS_TIMED_OUT;
         }
@@ -526,6 +529,7 @@ static bool shut_down(void)
     write32(REGISTER_CONFIGURATION, ENTRY_SIZES | ENABLE | SHUTDOWN_NORMAL);
     const uint64_t deadline_ns = timer_now_ns() + SHUTDOWN_DEADLINE_MS * 1000000ull;
     while ((read32(REGISTER_STATUS) & STATUS_SHUTDOWN) != STATUS_SHUTDOWN_COMPLETE) {
+        watchdog_feed();
         if (timer_now_ns() > deadline_ns) {
             return false;
         }

@@ -5,6 +5,7 @@
 #include "drivers/nic/card_kind.h"
 #include "drivers/platform.h"
 #include "drivers/timer.h"
+#include "drivers/watchdog/watchdog.h"
 #include "include/check.h"
 
 static const struct card_kind *const kinds[] = {&virtio_net_kind, &intel_kind};
@@ -44,6 +45,7 @@ static bool gets_link(const struct card_kind *kind)
 {
     uint64_t deadline_ns = timer_now_ns() + CARD_LINK_MS * 1000000ull;
     while (!kind->has_link()) {
+        watchdog_feed();
         if (timer_now_ns() >= deadline_ns) {
             return false;
         }

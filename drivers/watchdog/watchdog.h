@@ -9,15 +9,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "drivers/acpi.h"
-
 enum {
-    WATCHDOG_TIMEOUT_S = 60, /* twice the timeout of a disk command */
+    WATCHDOG_TIMEOUT_S = 30, /* no wait that does not feed it exceeds 10 s */
     WATCHDOG_TEST_S = 4,
 };
 
-/* Start the first watchdog that works, and log the result. Once, after timer_start. */
-void watchdog_start(const uint8_t acpi_root[ACPI_ROOT_BYTES]);
+/* Start the first watchdog that works, and log the result. Once, after pci_start. */
+void watchdog_start(void);
 
 /* Call from the loop and from every bounded wait. It touches the device once a second at most. */
 void watchdog_feed(void);

@@ -13,6 +13,9 @@ struct builtin_platform {
 
     struct disk_layout layout; /* zeros: there is no usable disk */
     uint64_t memory_bytes;     /* the machine's RAM */
+    const char *command_line;  /* the kernel's (kernel_slot.h); may be NULL */
+    const char *watchdog;      /* the name of the one that runs, or NULL */
+    bool watchdog_has_fired;   /* it claims the last reset */
 
     /* As in struct machine. `log` must pass the line on to builtin_agent_log. Memory from `reserve`
      * must be fit for disk requests. */

@@ -14,9 +14,9 @@
     "part_gpt", "fat", "normal", "loadenv", "test", "regexp", "multiboot2", "echo", "sleep",       \
         "reboot", "serial", "terminal"
 
-/* The file in the ESP's root whose only block is `layout->environment`. GRUB cannot write to a
+/* The file on the ESP whose only block is `layout->environment`. GRUB cannot write to a
  * block list. */
-#define BOOT_SCRIPT_ENVIRONMENT "grubenv"
+#define BOOT_SCRIPT_ENVIRONMENT "eidolon/grubenv"
 
 enum { BOOT_SCRIPT_BYTES_MAX = 4096 };
 

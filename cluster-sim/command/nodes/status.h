@@ -18,6 +18,7 @@
 #include "cluster-sim/command/state/host_space.h"
 #include "include/abi.h"
 #include "include/condition.h"
+#include "replicate/agent/kernel_slot.h"
 
 enum cluster_state { CLUSTER_OK, CLUSTER_DEGRADED, CLUSTER_NO_QUORUM, CLUSTER_STOPPED };
 enum node_state { NODE_DOWN, NODE_JOINING, NODE_UP };
@@ -74,6 +75,13 @@ struct condition {
     uint64_t number;                         /* for NUMBER in the advice */
 };
 
+/* The lines `kernel` and `watchdog` of include/agent.h. Empty: not reported. */
+struct node_kernel {
+    char hash[KERNEL_HASH_TEXT_BYTES], next[KERNEL_HASH_TEXT_BYTES], failed[KERNEL_HASH_TEXT_BYTES];
+    bool is_trial;
+    char watchdog[STATUS_WORD_BYTES], watchdog_device[STATUS_WORD_BYTES];
+};
+
 struct node_status {
     enum node_state state;
     enum node_need need;
@@ -128,6 +136,7 @@ struct node_status {
     char last_words[STATUS_REASON_BYTES];
     struct node_past past;
     struct node_store store;
+    struct node_kernel kernel;
     struct host_space space;
     struct world_health health;
     struct condition conditions[CONDITION_KINDS];
