@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/first_disk.h"
 #include "include/agent.h"
 
 static struct background_call calls[COMMAND_NODES_MAX];
@@ -64,6 +65,25 @@ static void take_space(struct node_status *node, const char *text)
     }
 }
 
+static void take_bundle(const struct cluster *cluster, unsigned node, struct node_status *about,
+                        const char *text)
+{
+    const char *line = strstr(text, "\nbundle copying ");
+    unsigned long long left_mib;
+    about->bundle_left_mib =
+        line != NULL && sscanf(line, " bundle copying left_mib %llu", &left_mib) == 1 ? left_mib
+                                                                                      : 0;
+    about->bundle_waits = strstr(text, "\nbundle waits\n") != NULL;
+    if (about->bundle_waits) {
+        return;
+    }
+    if (node_is_bare_metal(about)) {
+        about->awaits_first_disk = first_disk_is_awaited(cluster, node);
+    } else {
+        bundle_node_was_seen(cluster, node);
+    }
+}
+
 void agents_collect(const struct cluster *cluster, struct cluster_status *status)
 {
     ask_all(cluster, "agent status", COMMAND_STATUS_DEADLINE_MS);
@@ -71,18 +91,20 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         struct node_status *about = &status->nodes[node];
         const struct background_call *call = &calls[node - 1];
         about->host_silent = call->status != STATUS_OK;
+        about->awaits_first_disk = false;
         if (about->host_silent) {
+            about->pid = 0;
+            about->machine = machine_kind_recall(node);
             about->never_seen = !bundle_node_is_known(node);
             text_copy(about->absence, sizeof about->absence, call->sentence);
             continue;
         }
+        about->machine = machine_kind_parse(call->text);
+        machine_kind_remember(node, about->machine);
         take_state(about, call->text);
         take_space(about, call->text);
         take_backup(status, call->text);
-        about->bundle_waits = strstr(call->text, "\nbundle waits\n") != NULL;
-        if (!about->bundle_waits) {
-            bundle_node_was_seen(cluster, node);
-        }
+        take_bundle(cluster, node, about, call->text);
     }
 }
 
@@ -122,6 +144,7 @@ void agents_unasked(const struct cluster *cluster, struct cluster_status *status
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         struct node_status *about = &status->nodes[node];
         about->host_silent = true;
+        about->machine = machine_kind_recall(node);
         about->never_seen = !bundle_node_is_known(node);
         text_copy(about->absence, sizeof about->absence,
                   "its host was not asked, as the background process does not run here");
@@ -148,41 +171,6 @@ static enum outcome judge(unsigned node, enum status status, const char *what)
 static enum outcome ask_one(unsigned node, const char *line, unsigned within_ms, const char *what)
 {
     return judge(node, request(node, line, within_ms), what);
-}
-
-/* If the host has a staged bundle, this directory records whether to install or drop it. */
-static enum status start(unsigned node)
-{
-    enum status status = request(node, "agent start", COMMAND_MANAGEMENT_DEADLINE_MS);
-    if (status == STATUS_BUSY) {
-        bool known = bundle_node_is_known(node);
-        status =
-            request(node, known ? "agent bundle drop" : "agent bundle take", COMMAND_AGENT_END_MS);
-        if (status == STATUS_OK) {
-            status = request(node, "agent start", COMMAND_MANAGEMENT_DEADLINE_MS);
-        }
-    }
-    return status;
-}
-
-enum outcome agents_start_node(const struct cluster *cluster, unsigned node)
-{
-    static struct cluster_status status;
-    const struct node_status *about = &status.nodes[node];
-    enum outcome outcome = judge(node, start(node), "start");
-    uint64_t deadline_ms = clock_ms() + COMMAND_SPAWN_DEADLINE_MS;
-    while (outcome == OUTCOME_OK) {
-        agents_collect(cluster, &status);
-        if (about->pid != 0) {
-            return OUTCOME_OK;
-        }
-        if (clock_ms() >= deadline_ms) {
-            return outcome_fail(OUTCOME_TIMED_OUT, "node %u has not started in %d s: %s", node,
-                                COMMAND_SPAWN_DEADLINE_MS / 1000, about->absence);
-        }
-        sleep_ms(50);
-    }
-    return outcome;
 }
 
 enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node, const char *verb)
@@ -226,23 +214,26 @@ enum status agents_check_sizes(const struct cluster *cluster, unsigned node)
                                       : STATUS_STALE;
 }
 
-void agents_send_to_all(const struct cluster *cluster, const char *verb, unsigned *silent)
+unsigned agents_send_to_all(const struct cluster *cluster, const char *verb,
+                            enum status replies[COMMAND_NODES_MAX + 1])
 {
     char line[32];
+    const bool stops = strcmp(verb, "stop") == 0;
+    unsigned failures = 0;
     (void)snprintf(line, sizeof line, "agent %s", verb);
     ask_all(cluster, line, COMMAND_AGENT_END_MS);
-    *silent = 0;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        if (calls[node - 1].status == STATUS_BUSY) {
-            calls[node - 1].status = start(node);
-        }
+        replies[node] = calls[node - 1].status;
         /* One that was never seen has nothing to end. */
-        bool nothing = strcmp(verb, "stop") == 0 && !bundle_node_is_known(node);
-        if (calls[node - 1].status != STATUS_OK && !nothing) {
+        if (replies[node] == STATUS_OK || (stops && !bundle_node_is_known(node))) {
+            continue;
+        }
+        failures++;
+        if (stops || replies[node] != STATUS_BUSY) {
             progress("%s of node %u failed: %s", verb, node, calls[node - 1].sentence);
-            *silent += 1;
         }
     }
+    return failures;
 }
 
 /* --- Logs --- */

@@ -3,6 +3,7 @@
 #ifndef EIDOLON_COMMAND_AGENTS_H
 #define EIDOLON_COMMAND_AGENTS_H
 
+#include <signal.h>
 #include <stdbool.h>
 
 #include "cluster-sim/command/nodes/status.h"
@@ -10,7 +11,10 @@
 #include "cluster-sim/command/state/event_file.h"
 #include "crypto/identity.h"
 
-/* Is each node's QEMU up? Sets pid, absence and host_silent of all nodes. */
+/* How long a bare-metal machine may take to reboot. A server's firmware needs minutes. */
+enum { AGENTS_BOOT_S = 600 };
+
+/* Does each node run? Sets what `agent status` reports, such as pid, absence and host_silent. */
 void agents_collect(const struct cluster *cluster, struct cluster_status *status);
 
 /* Mark all nodes as unknown, because the background process is unavailable. */
@@ -22,10 +26,16 @@ MUST_CHECK enum outcome agents_require_current(const struct cluster *cluster,
                                                const struct cluster_status *status,
                                                const char *what, bool sends_kept_kernel);
 
-/* Start a node, and return when its QEMU runs. FAILED, TIMED_OUT: reported. */
+/* Start all nodes, and send first disks to bare-metal nodes that await them. Machines may still be
+ * rebooting afterwards. Nodes that do not start are reported, and counted in *failures. Waiting
+ * ends when a signal sets *flag. FAILED, TIMED_OUT: a first disk was not written; reported. */
+MUST_CHECK enum outcome agents_start_all(const struct cluster *cluster,
+                                         const volatile sig_atomic_t *flag, unsigned *failures);
+
+/* Start a node, and return when it runs, after a reboot if need be. FAILED, TIMED_OUT: reported. */
 MUST_CHECK enum outcome agents_start_node(const struct cluster *cluster, unsigned node);
 
-/* Send `verb` to the node's agent: leave, stop, kill, lose-disk or `lose-disk keep`. For an old
+/* Send `verb` to the node's agent, such as leave, stop, kill or lose-disk. For an old
  * agent, leave falls back to stop. FAILED, TIMED_OUT: reported. */
 MUST_CHECK enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node,
                                             const char *verb);
@@ -49,8 +59,10 @@ MUST_CHECK enum outcome agents_give_bundles(const struct cluster *cluster, const
 /* Drop the staged bundles on all hosts. FAILED: a host is unreachable or too old; reported. */
 MUST_CHECK enum outcome agents_drop_bundles(const struct cluster *cluster);
 
-/* Send `verb` (start or stop) to all at once. Silent hosts are reported, and counted in *silent. */
-void agents_send_to_all(const struct cluster *cluster, const char *verb, unsigned *silent);
+/* Send `verb` (start or stop) to all at once. Returns the number of failures. They are reported,
+ * except a start's BUSY. */
+unsigned agents_send_to_all(const struct cluster *cluster, const char *verb,
+                            enum status replies[COMMAND_NODES_MAX + 1]);
 
 /* Add all agents' events from `since_ms` on. `reasons`: for each node why its events are missing,
  * or NULL; valid until the next call. */

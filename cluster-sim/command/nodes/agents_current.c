@@ -74,6 +74,18 @@ enum outcome agents_require_current(const struct cluster *cluster,
                    !kernel_may_be_release(node_path(kernel, node, "kernel.elf"), about->release)) {
             difference = "another kernel (`upgrade`)";
         }
+        if (difference != NULL && node_is_bare_metal(about)) {
+            return outcome_fail(
+                OUTCOME_FAILED,
+                "%s refused: node %u on %s has %s than the directory %s; nothing was changed; use "
+                "the copy of the directory in which that command was run, or restore it from a "
+                "later backup%s",
+                what, node, hosts_address_of(cluster->hosts.names[node - 1]), difference,
+                cluster->shown,
+                about->machine == MACHINE_MEDIUM
+                    ? "; if it is the node's ISO that is out of date, boot a new one from `image`"
+                    : "");
+        }
         if (difference != NULL) {
             char directory[HOSTS_NODE_DIRECTORY_BYTES];
             return outcome_fail(

@@ -28,10 +28,9 @@
 static enum outcome start_all(const struct cluster *cluster,
                               const volatile sig_atomic_t *interrupted)
 {
-    (void)interrupted; /* all requests are sent at once */
     unsigned silent;
     progress("starting the nodes on their hosts");
-    agents_send_to_all(cluster, "start", &silent);
+    TRY(agents_start_all(cluster, interrupted, &silent));
     bool known = silent < cluster->nodes;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         known = known || bundle_node_is_known(node);
@@ -50,7 +49,8 @@ static enum outcome halt_all(const struct cluster *cluster, const char *note)
     unsigned silent = 0;
     enum outcome outcome = background_process_start(cluster);
     if (outcome == OUTCOME_OK) {
-        agents_send_to_all(cluster, "stop", &silent);
+        enum status replies[COMMAND_NODES_MAX + 1];
+        silent = agents_send_to_all(cluster, "stop", replies);
     }
     return silent == 0 ? outcome
                        : outcome_fail(OUTCOME_DEGRADED,
@@ -97,7 +97,7 @@ static enum outcome kill_node(struct cluster *cluster, unsigned node)
 
 static enum outcome lose_disk(struct cluster *cluster, unsigned node, bool keep)
 {
-    if (keep) {
+    if (keep && machine_kind_recall(node) == MACHINE_HOSTED) {
         progress("no other node is known to have the world, so the host is asked to keep the old "
                  "disk as node%u/" ERASED_DISK_FILE ", unless it is blank",
                  node);

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/management.h"
+#include "cluster-sim/command/nodes/first_disk.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status_judge.h"
@@ -341,6 +342,8 @@ static void explain_absences(const struct cluster *cluster, struct cluster_statu
         }
         if (node->pid == 0) {
             qemu_explain_absence(number, node->absence, sizeof node->absence);
+        } else if (node_is_bare_metal(node)) {
+            text_copy(node->absence, sizeof node->absence, "it runs, but has not answered in time");
         } else if (placement_of(cluster)->has_agents) {
             text_copy(node->absence, sizeof node->absence, silent);
         } else {
@@ -403,6 +406,7 @@ void status_collect(const struct cluster *cluster, struct cluster_status *status
         ask_directly(cluster, status);
     }
     explain_absences(cluster, status);
+    first_disk_withhold(cluster, status);
     status->blind = status_is_blind(cluster, status);
     if (status->blind) {
         status_world_knock(cluster, status);

@@ -16,6 +16,7 @@
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/host_space.h"
+#include "cluster-sim/command/state/machine_kind.h"
 #include "include/abi.h"
 #include "include/condition.h"
 #include "replicate/agent/kernel_slot.h"
@@ -89,6 +90,9 @@ struct node_status {
     bool host_silent;                        /* of a cluster on hosts: the agent did not answer, so no one knows whether QEMU runs */
     bool never_seen;                         /* ... nor did any agent ever tell of the node */
     bool bundle_waits;                       /* on its host: `recover` or `world renew` has not finished */
+    uint64_t bundle_left_mib;                /* that its built-in agent still has to copy */
+    enum machine_kind machine;               /* as remembered, if its agent is silent */
+    bool awaits_first_disk;                  /* first_disk.h */
     bool unknown;                            /* nobody tells of the node: `state` says down */
     char absence[STATUS_REASON_BYTES];       /* why there is no QEMU, or no answer */
     bool answered;                           /* its management port did; what follows is then set */
@@ -143,6 +147,12 @@ struct node_status {
     unsigned notice_count;
     struct world_notice notices[ABI_NOTICES_MAX];
 };
+
+/* Does it have a built-in agent? */
+static inline bool node_is_bare_metal(const struct node_status *node)
+{
+    return node->machine != MACHINE_HOSTED;
+}
 
 struct cluster_status {
     unsigned only;                           /* the one node that can be told of, on its host (agent/node_status.h); 0: all */

@@ -200,7 +200,7 @@ static void complete_needs(const struct cluster *cluster, struct cluster_status 
         struct node_status *about = &status->nodes[node];
         if (about->need == NEED_NOTHING && about->reason[0] != 0) {
             about->need = NEED_LOOK;
-        } else if (about->never_seen && about->state == NODE_DOWN &&
+        } else if (about->never_seen && about->state == NODE_DOWN && !node_is_bare_metal(about) &&
                    !(about->unknown && status->world_answers)) {
             about->need = NEED_DEPLOY;
             never_seen++;

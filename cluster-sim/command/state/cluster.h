@@ -19,6 +19,7 @@
  *   DIR/old-world renewal-*             further clusters, of a world that was or is being renewed (swap.h, inner_cluster.h)
  *   DIR/moment-copy .lock              another one, while something is read from a moment (history/copy.h)
  *   DIR/kernel.before .next            what the nodes ran before the last upgrade; what they get while one is under way (upgrade.h)
+ *   DIR/nodeN/machine      what a bare-metal node runs on (machine_kind.h)
  *   DIR/nodeN/qemu.pid qemu.log node.log note    its QEMU, what it said since its start, what the node said, who stopped it last; .log.1: before that
  *   DIR/nodeN/events .1                  what happened to it, for longer than its log is kept (event_file.h)
  *   DIR/nodeN/backup                     as old as the last backup that its machine heard of

@@ -130,7 +130,7 @@ static const char *const node_files[] = {
     "qemu.pid.new", "qemu.log",       "qemu.log.1",     "node.log",     "node.log.1",
     "events",       "events.1",       "backup",         "note",         "note.new",
     "net.sock",     "mgmt.sock",      "disk.sock",      "kernel.elf",   "kernel.elf.new",
-    "first-disk",   "first-disk.new", ERASED_DISK_FILE,
+    "first-disk",   "first-disk.new", ERASED_DISK_FILE, "machine",      "machine.new",
 };
 enum {
     CLUSTER_FILES = sizeof cluster_files / sizeof cluster_files[0],

@@ -73,6 +73,30 @@ static const struct advice takes_part = {
     NULL,
 };
 
+/* A node with a built-in agent has no host, and no disk image. */
+static const struct advice bare_metal[NODE_NEEDS] = {
+    [NEED_HOST] = {"node @n: @r",
+                   "if the machine is on and has had time to boot, look at its screen and its "
+                   "network cable",
+                   NULL},
+    [NEED_DISK_MENDED] = {"node @n takes no part: @r",
+                          "it returns by itself when @f can be written again; if it does not, "
+                          "replace that disk (docs/bare-metal.md)",
+                          NULL},
+    [NEED_DISK_FASTER] = {"node @n: @r", "check @f and its cable",
+                          "the others have all its data, so you can replace that disk "
+                          "(docs/bare-metal.md)"},
+    [NEED_OWN_DISK] = {"node @n takes no part: @r", "put its own disk back into @h",
+                       "if that is lost, it can begin with a blank one, " BLANK},
+    [NEED_WORLD] = {"node @n takes no part: @r", "put its own disk back into @h", NULL},
+};
+
+static const struct advice bare_metal_takes_part = {
+    "node @n takes part, and its agent cannot be asked: @r",
+    "check that this machine can reach @h, and that no other has that address",
+    NULL,
+};
+
 /* It has a new disk, and nobody can let it in. */
 static const struct advice waits = {"node @n: @r", NULL, NULL};
 
@@ -115,7 +139,11 @@ static void say(const struct cluster *cluster, const struct cluster_status *stat
             fputs(hosts_address_of(cluster->hosts.names[node - 1]), to);
             break;
         case 'f':
-            write_file(cluster, node, to);
+            if (node_is_bare_metal(&status->nodes[node])) {
+                fprintf(to, "the disk of %s", placement_host(cluster, node));
+            } else {
+                write_file(cluster, node, to);
+            }
             break;
         default:
             fputs(status->nodes[node].release, to);
@@ -170,10 +198,18 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
 {
     enum node_need need = status->nodes[node].need;
     const struct advice *advice = &advices[need];
+    const bool is_bare_metal = node_is_bare_metal(&status->nodes[node]);
+    if (status->nodes[node].awaits_first_disk) {
+        say(cluster, status, node, "  ", "node @n has a blank disk; send it the world: @e start @d",
+            to);
+        return;
+    }
     if (cluster->nodes == 1 && only_node[need].node != NULL) {
         advice = &only_node[need];
     } else if (need == NEED_HOST && status->nodes[node].state == NODE_UP) {
-        advice = &takes_part;
+        advice = is_bare_metal ? &bare_metal_takes_part : &takes_part;
+    } else if (is_bare_metal && bare_metal[need].node != NULL) {
+        advice = &bare_metal[need];
     } else if (need == NEED_TIME && status->state == CLUSTER_NO_QUORUM) {
         advice = &waits;
     }
@@ -203,14 +239,14 @@ static void advise_nodes(const struct cluster *cluster, const struct cluster_sta
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         enum node_need need = status->nodes[node].need;
         down += need == NEED_START;
-        silent += need == NEED_HOST;
+        silent += need == NEED_HOST && !node_is_bare_metal(&status->nodes[node]);
         if (need != NEED_NOTHING) {
             advise_node(cluster, status, node, to);
         }
     }
     if (silent > 0) {
-        fprintf(to,
-                "  a node that boots from media has no agent, so that its silence is no fault\n");
+        fprintf(to, "  a node under libvirt, or from an ISO before release 0.14, has no agent, so "
+                    "that its silence is no fault\n");
     }
     if (down > 1) {
         fprintf(to, "  or start all that are down: %s start %s\n", command_name(), cluster->shown);
@@ -281,7 +317,8 @@ static void advise_recovery(const struct cluster *cluster, const struct cluster_
     unsigned lost = 0;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         enum node_need need = status->nodes[node].need;
-        lost += need == NEED_TIME || need == NEED_REPAIR || need == NEED_HOST;
+        lost += (need == NEED_TIME || need == NEED_REPAIR || need == NEED_HOST) &&
+                !status->nodes[node].awaits_first_disk;
     }
     if (status->state == CLUSTER_NO_QUORUM && cluster->nodes > 1 && lost > cluster->nodes / 2) {
         fprintf(to,

@@ -23,7 +23,7 @@
 static void print_node_row(unsigned number, const struct node_status *node, bool host)
 {
     char pid[24] = "-", term[24] = "-", commit[24] = "-", epoch[24] = "-";
-    if (node->pid != 0) {
+    if (node->pid != 0 && !node_is_bare_metal(node)) {
         snprintf(pid, sizeof pid, "%ld", (long)node->pid);
     }
     if (node->answered) {
@@ -189,7 +189,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
 static void print_node_json(unsigned number, const struct node_status *node)
 {
     printf("{\"id\":%u", number);
-    json_number_field("pid", (uint64_t)node->pid, node->pid != 0);
+    json_number_field("pid", (uint64_t)node->pid, node->pid != 0 && !node_is_bare_metal(node));
     json_string_field("state", node_state_name(node->state), true);
     json_string_field("reason", node->reason, true);
     json_string_field("role", node->role, node->answered);

@@ -57,6 +57,28 @@ static bool take_node_away(const struct cluster *cluster, unsigned node)
     return false;
 }
 
+/* The same for a node with a built-in agent. */
+static bool erase_machine(const struct cluster *cluster, unsigned node,
+                          const struct node_status *about)
+{
+    const char *address = hosts_address_of(cluster->hosts.names[node - 1]);
+    if (about->machine == MACHINE_ERASED) {
+        return true;
+    }
+    if (agents_send_to_node(cluster, node, "erase") != OUTCOME_OK) {
+        progress("%s may still have node %u, with its data and its keys; switch it on, or erase "
+                 "its disk by other means",
+                 address, node);
+        return false;
+    }
+    machine_kind_remember(node, MACHINE_ERASED);
+    progress("%s: node %u is erased; %s", address, node,
+             about->machine == MACHINE_MEDIUM
+                 ? "switch the machine off, and erase its boot medium, which still has the keys"
+                 : "the machine can be installed again");
+    return true;
+}
+
 /* The nodes belong to the original, which is still in use. */
 static enum outcome spare_hosts(const struct cluster *cluster, const char *original, bool leave)
 {
@@ -99,6 +121,8 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
     }
     if (outcome == OUTCOME_OK) {
         agents_collect(cluster, &status);
+    } else {
+        agents_unasked(cluster, &status);
     }
     if (outcome == OUTCOME_OK && is_outdated(cluster, &status)) {
         progress(leave ? "only the directory is deleted; the nodes stay on their hosts"
@@ -106,7 +130,9 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
         return leave ? OUTCOME_OK : OUTCOME_FAILED;
     }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        left += bundle_node_is_known(node) && !take_node_away(cluster, node);
+        left += node_is_bare_metal(&status.nodes[node])
+                    ? !erase_machine(cluster, node, &status.nodes[node])
+                    : bundle_node_is_known(node) && !take_node_away(cluster, node);
     }
     if (left == 0 || leave) {
         return OUTCOME_OK;
@@ -143,9 +169,9 @@ const struct command cmd_destroy = {
     .name = "destroy",
     .form = "DIR [OPTIONS]",
     .summary = "stop a cluster and delete it, with all its data",
-    .details = "Nodes on hosts are uninstalled over ssh first. If that fails for a host, DIR is "
-               "kept. Your own files in DIR stay. A copy of DIR that is out of date, or whose "
-               "original is on this machine, removes no nodes.",
+    .details = "Nodes on hosts are uninstalled over ssh first, and bare-metal nodes erase their "
+               "disks. If that fails for one, DIR is kept. Your own files in DIR stay. A copy of "
+               "DIR that is out of date, or whose original is on this machine, removes no nodes.",
     .options = {&leave_hosts_option},
     .example = "destroy demo",
     .with = destroy_command,

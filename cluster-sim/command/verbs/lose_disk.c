@@ -44,7 +44,8 @@ const struct command cmd_node_lose_disk = {
     .summary = "erase the disk of a node that is down",
     .details =
         "At its next start the node rejoins and copies the world from the others. If no other node "
-        "has the world, the old disk is kept beside the new one, as disk.img.erased.",
+        "has the world, the old disk is kept beside the new one, as disk.img.erased; a bare-metal "
+        "node refuses instead.",
     .example = "node lose-disk demo 1",
     .on_node = lose_disk_command,
 };

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -125,8 +126,34 @@ static bool follow_nodes(const struct cluster *cluster, const struct cluster_sta
     return advanced;
 }
 
-static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_port,
-                                   unsigned timeout_s)
+/* Could a bare-metal machine that is still in its firmware complete the quorum? */
+static bool awaits_boot(const struct cluster *cluster, const struct cluster_status *status)
+{
+    bool may_boot = false;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        may_boot |= status->nodes[node].host_silent && node_is_bare_metal(&status->nodes[node]);
+    }
+    return may_boot && status->leader == 0;
+}
+
+/* Machines with blank disks may finish booting only after `start` has begun. */
+static enum outcome collect_with_latecomers(struct cluster *cluster, struct cluster_status *status)
+{
+    status_collect(cluster, status);
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (status->nodes[node].awaits_first_disk) {
+            unsigned failures;
+            TRY(cluster_lock(cluster));
+            const enum outcome outcome = agents_start_all(cluster, &interrupted, &failures);
+            cluster_unlock(cluster);
+            status_collect(cluster, status);
+            return outcome;
+        }
+    }
+    return OUTCOME_OK;
+}
+
+static enum outcome wait_for_world(struct cluster *cluster, unsigned host_port, unsigned timeout_s)
 {
     static struct cluster_status status;
     struct start_progress furthest[COMMAND_NODES_MAX + 1] = {0};
@@ -150,9 +177,12 @@ static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_
         } else if (clock_ms() >= deadline_ms) {
             outcome = explain_no_world(cluster, (unsigned)((deadline_ms - began_ms) / 1000));
         } else if (clock_ms() >= next_look_ms) {
-            status_collect(cluster, &status);
-            outcome = check_world_may_come(cluster, &status);
-            if (outcome == OUTCOME_OK && follow_nodes(cluster, &status, furthest) && extends) {
+            outcome = collect_with_latecomers(cluster, &status);
+            outcome = outcome == OUTCOME_OK ? check_world_may_come(cluster, &status) : outcome;
+            const bool is_booting = awaits_boot(cluster, &status) &&
+                                    next_look_ms + timeout_ms < began_ms + AGENTS_BOOT_S * 1000;
+            if (outcome == OUTCOME_OK && (follow_nodes(cluster, &status, furthest) || is_booting) &&
+                extends) {
                 deadline_ms = clock_ms() + timeout_ms;
             }
             next_look_ms = clock_ms() + 2000;

@@ -113,9 +113,12 @@ static enum outcome check_alone(const struct cluster *cluster)
     if (heard.node != 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "node %u%s is not lost: node %u hears it, though its host's agent "
-                            "does not answer; look there (systemctl status 'eidolon-*'), or "
-                            "switch that host off, then try again",
-                            heard.node, host_of(cluster, heard.node), heard.by);
+                            "does not answer; look there (%s), or switch that host off, then try "
+                            "again",
+                            heard.node, host_of(cluster, heard.node), heard.by,
+                            node_is_bare_metal(&status.nodes[heard.node])
+                                ? "at its screen"
+                                : "systemctl status 'eidolon-*'");
     }
     return OUTCOME_OK;
 }
@@ -342,7 +345,17 @@ static void report_next(const struct cluster *cluster)
 {
     char hosts[COMMAND_NODES_MAX * (COMMAND_HOST_NAME_BYTES_MAX + 1) + 1] = "";
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        if (recovery.absent[node]) {
+        const enum machine_kind machine = status.nodes[node].machine;
+        if (machine == MACHINE_MEDIUM) {
+            progress("the ISO of node %u has the old keys%s; replace it: %s image %s %u --iso FILE",
+                     node, recovery.absent[node] ? "" : ", so it works only with the present disk",
+                     command_name(), cluster->shown, node);
+        } else if (recovery.absent[node] && machine == MACHINE_INSTALLED) {
+            progress("install node %u again soon: boot the installer, then: %s deploy %s %s --code "
+                     "CODE",
+                     node, command_name(), cluster->shown,
+                     hosts_address_of(cluster->hosts.names[node - 1]));
+        } else if (recovery.absent[node]) {
             size_t used = strlen(hosts);
             (void)snprintf(hosts + used, sizeof hosts - used, " %s",
                            hosts_address_of(cluster->hosts.names[node - 1]));
