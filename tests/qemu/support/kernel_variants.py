@@ -1,0 +1,47 @@
+"""Copies of the kernel for `eidolon upgrade --to`. Each function returns the path that it wrote."""
+
+import hashlib
+import os
+import struct
+import subprocess
+from pathlib import Path
+
+import lab
+
+KERNEL = os.path.join(lab.BUILD, "kernel.elf")
+HALT = b"\xfa\xf4\xeb\xfd"  # cli; hlt; jmp back to the hlt
+
+
+def hash_of(path):
+    """As nodes report it."""
+    return hashlib.blake2b(Path(path).read_bytes(), digest_size=16).hexdigest()
+
+
+def write(folder, name, content):
+    Path(folder, name).write_bytes(content)
+    return os.path.join(folder, name)
+
+
+def good(folder, name="good.elf"):
+    """It works, and its hash depends on `name`."""
+    return write(folder, name, Path(KERNEL).read_bytes() + name.encode())
+
+
+def unloadable(folder):
+    """GRUB finds no Multiboot2 header in it."""
+    content = Path(KERNEL).read_bytes().replace(struct.pack("<I", 0xE85250D6), bytes(4), 1)
+    return write(folder, "unloadable.elf", content)
+
+
+def hanging(folder, function="entropy_start"):
+    """It halts for good in `function`. By default the watchdog runs by then, and resets QEMU after
+    60 s, or 30 s with `-device i6300esb`."""
+    symbols = subprocess.run(["nm", KERNEL], capture_output=True, text=True, check=True).stdout
+    address, = (int(line.split()[0], 16) for line in symbols.splitlines()
+                if line.endswith(f" {function}"))
+    content = bytearray(Path(KERNEL).read_bytes())
+    program_headers, = struct.unpack_from("<Q", content, 32)
+    text_offset, text_address = struct.unpack_from("<8xQQ", content, program_headers)
+    at = address - text_address + text_offset
+    content[at:at + len(HALT)] = HALT
+    return write(folder, "hanging.elf", content)
