@@ -110,6 +110,23 @@ enum {
     LINK_SEND_MEMORY_BYTES = 6656 << 10,
     LINK_SEGMENT_BYTES = 1400,         /* a link may have one segment for so much of its memory */
 
+    /* With --node-macs-only (node_macs.h). A peer may miss two announcements. */
+    NODE_MAC_ANNOUNCE_MS = 1000,
+    NODE_MAC_SILENCE_MS = 3500,
+
+    /* The owner address. The first probes are faster than in RFC 5227, as the owner waits. */
+    OWNER_PROBES = 3,
+    OWNER_PROBE_MS = 200,
+    OWNER_PROBE_CONFLICT_MS = 2000,
+    OWNER_PROBE_CLAIMED_MS = 10000,
+    OWNER_DHCP_MS = 10000,             /* three requests; then a link-local address */
+    /* The owner port. */
+    OWNER_CONNECTIONS_MAX = 16,
+    OWNER_HALF_OPEN_MAX = 24,
+    OWNER_HALF_OPEN_PER_SOURCE = 4,    /* counts only while all are in use */
+    OWNER_WINDOW_BYTES = 65535,        /* each way: 65 MB/s at a round trip of 1 ms */
+    OWNER_SEND_BUFFERS = 96,           /* for all connections: one window, a fifth of a NIC's ring */
+
     /* Between questions to a time server, and to one that has not answered. An hour of our clock is
      * wrong by seconds at worst, a minute by a few milliseconds. */
     TIME_SERVER_INTERVAL_MS = 64000,

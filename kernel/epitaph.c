@@ -21,9 +21,11 @@ struct epitaph {
     uint64_t magic;
     char text[EPITAPH_TEXT_BYTES_MAX];
     uint64_t checksum;
+    uint32_t early_crashes, early_crashes_inverted; /* older releases leave these as they are */
 };
 
 static char last_words[EPITAPH_TEXT_BYTES_MAX];
+static uint32_t early_crashes;
 
 static struct epitaph *epitaph_place(void)
 {
@@ -42,6 +44,9 @@ void epitaph_init(void)
         memcpy(last_words, epitaph->text, sizeof last_words);
         last_words[sizeof last_words - 1] = '\0';
         log_format(LOG_WARNING, "last words of the previous boot: %s", last_words);
+        if (epitaph->early_crashes == ~epitaph->early_crashes_inverted) {
+            early_crashes = epitaph->early_crashes;
+        }
     }
     memset(epitaph, 0, sizeof *epitaph);
 }
@@ -49,6 +54,11 @@ void epitaph_init(void)
 const char *epitaph_last_words(void)
 {
     return last_words;
+}
+
+unsigned epitaph_early_crashes(void)
+{
+    return early_crashes;
 }
 
 /* Before there is a clock: what ends a boot there ends the next one too. */
@@ -88,6 +98,8 @@ void epitaph_write_and_reset(const char *text)
     memset(epitaph, 0, sizeof *epitaph);
     strncpy(epitaph->text, text, sizeof epitaph->text - 1);
     epitaph->checksum = epitaph_checksum(epitaph);
+    epitaph->early_crashes = timer_now_ns() < EPITAPH_EARLY_MS * 1000000ull ? early_crashes + 1 : 0;
+    epitaph->early_crashes_inverted = ~epitaph->early_crashes;
     epitaph->magic = EPITAPH_MAGIC;
     log_flush();
     cpu_faults_log();

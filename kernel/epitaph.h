@@ -8,6 +8,9 @@ void epitaph_init(void);
 /* The sentence of the previous boot, or "" if it ended without one. Never NULL; static. */
 const char *epitaph_last_words(void);
 
+/* How many boots in a row, up to the previous one, have crashed within EPITAPH_EARLY_MS. */
+unsigned epitaph_early_crashes(void);
+
 /* Write `text` (borrowed) to the log and the kept page, and restart the machine. Callable from any trap. */
 _Noreturn void epitaph_write_and_reset(const char *text);
 

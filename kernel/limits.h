@@ -50,6 +50,18 @@ enum {
     EPITAPH_PAUSE_MS = 2000,
     /* The same before there is a clock: ticks of a counter whose rate is 1 to 5 GHz. */
     EPITAPH_PAUSE_TICKS = 2000000000,
+    /* After so many early crashes in a row, a bare-metal node boots into maintenance mode: the
+     * owner could hardly reach it otherwise. */
+    EPITAPH_EARLY_MS = 60000,
+    AGENT_EARLY_CRASHES_MAX = 5,
+    /* A fault may pass, so maintenance mode tries another boot if the owner does nothing. */
+    AGENT_RETRY_S = 300,
+    /* A silent disk must not prevent a power-off. */
+    AGENT_SYNC_MS_MAX = 3000,
+    /* The built-in agent's clients, of about 370 KiB each. */
+    AGENT_STRANGERS_MAX = 4,
+    AGENT_OWNERS_MAX = 4,
+    AGENT_MONITORS_MAX = 2,
     /* A reason why a world was stopped (replicate/node/node.h). */
     FAULT_REASON_BYTES_MAX = 200,
     /* Longest halt or stay in ring 3 without an interrupt: the loop looks round at least once a second, whatever it was told. */

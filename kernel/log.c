@@ -30,6 +30,7 @@ static struct screen_line {
 static size_t screen_put, screen_taken;
 
 static bool deferred;
+static void (*copy)(const char *lines, size_t bytes);
 
 static size_t smaller(size_t a, size_t b)
 {
@@ -44,7 +45,7 @@ static void queue_for_port(enum log_level level, const char *record, size_t leng
         return;
     }
     if (ring_put == ring_taken) {
-        ring_put = ring_taken = 0;
+        ring_put = ring_taken = deferred ? 0 : ring_put; /* the boot's lines stay for log_copy_to */
         progress_ns = timer_now_ns();
     }
     for (size_t i = 0; i < length; i++) {
@@ -69,6 +70,14 @@ static void show_next_line(void)
 static size_t contiguous_bytes(void)
 {
     return smaller(ring_put - ring_taken, LOG_RING_BYTES - ring_taken % LOG_RING_BYTES);
+}
+
+void log_copy_to(void (*receiver)(const char *lines, size_t bytes))
+{
+    copy = receiver;
+    if (ring_put <= LOG_RING_BYTES) {
+        copy(ring, ring_put);
+    }
 }
 
 void log_defer(void)
@@ -127,6 +136,9 @@ void log_line(enum log_level level, const char *line)
     }
     record[length++] = '\n';
     queue_for_port(level, record, length);
+    if (copy != NULL) {
+        copy(record, length);
+    }
     if (!deferred) {
         log_flush();
     }

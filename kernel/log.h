@@ -17,6 +17,9 @@ void log_line(enum log_level level, const char *line);
 void log_format(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void log_arguments(enum log_level level, const char *format, va_list arguments) __attribute__((format(printf, 2, 0)));
 
+/* Give all lines to `receiver` too, beginning with those of the boot so far. Before log_defer. */
+void log_copy_to(void (*receiver)(const char *lines, size_t bytes));
+
 /* From now on lines wait for log_poll. Those that do not fit LOG_RING_BYTES are dropped, and their
  * number is logged. */
 void log_defer(void);

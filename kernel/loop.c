@@ -7,6 +7,7 @@
 #include "drivers/power.h"
 #include "drivers/serial.h"
 #include "drivers/timer.h"
+#include "drivers/watchdog/watchdog.h"
 #include "include/abi_paging.h"
 #include "kernel/epitaph.h"
 #include "kernel/isolation.h"
@@ -20,6 +21,9 @@
 #include "replicate/limits.h"
 
 enum { SYSCALL_INSTRUCTION_BYTES = 2 };
+
+static const struct loop_agent *agent; /* NULL: there is none */
+static bool node_has_ended;
 
 static bool is_world_address(uint64_t address)
 {
@@ -216,6 +220,7 @@ static _Noreturn void end_machine(void)
     disk_shut_down();
     log_format(LOG_WARNING, "power: this node has ended in order; if the machine does not switch "
                             "itself off, it may be switched off now");
+    watchdog_stop();
     power_off();
     for (;;) {
         timer_arm(UINT64_MAX);
@@ -223,6 +228,15 @@ static _Noreturn void end_machine(void)
     }
 }
 
+void loop_reboot(void)
+{
+    net_flush();
+    log_flush();
+    disk_shut_down();
+    processor_reset();
+}
+
+/* `node` is NULL if none runs. */
 static void heed_power_button(struct node *node)
 {
     static bool leaving;
@@ -230,10 +244,63 @@ static void heed_power_button(struct node *node)
         leaving = true;
         log_format(LOG_WARNING, "power: the button was pressed: this node ends, and gives the world away first if it runs here");
     }
-    if (leaving && node_leave(node)) {
+    if (leaving && (node == NULL || node_leave(node)) && (agent == NULL || agent->sync())) {
         net_flush();
         end_machine();
     }
+}
+
+void loop_set_agent(const struct loop_agent *built_in)
+{
+    agent = built_in;
+}
+
+void loop_end_node(void)
+{
+    node_has_ended = true;
+    net_stop();
+}
+
+static uint64_t devices_deadline_ns(uint64_t now_ns)
+{
+    return earliest(earliest(net_next_deadline_ns(), pci_next_deadline_ns()),
+                    now_ns + LOOP_ROUND_NS_MAX);
+}
+
+void loop_run_without_node(uint64_t (*poll)(uint64_t now_ns))
+{
+    log_defer();
+    for (;;) {
+        const uint64_t interrupts = trap_interrupt_count();
+        watchdog_feed();
+        pci_poll();
+        bool more = disk_poll();
+        more |= net_poll();
+        heed_power_button(NULL);
+        uint64_t deadline_ns = poll(timer_now_ns());
+        net_flush();
+        deadline_ns = earliest(deadline_ns, log_poll());
+        const uint64_t now_ns = timer_now_ns();
+        deadline_ns = earliest(deadline_ns, devices_deadline_ns(now_ns));
+        if (!more && deadline_ns > now_ns && trap_interrupt_count() == interrupts) {
+            timer_arm(deadline_ns);
+            processor_idle();
+        }
+    }
+}
+
+/* Returns when it is due again, or never if it ends the node. */
+static uint64_t run_agent(void)
+{
+    if (agent == NULL) {
+        return UINT64_MAX;
+    }
+    watchdog_feed();
+    const uint64_t deadline_ns = agent->poll(timer_now_ns());
+    if (node_has_ended) {
+        loop_run_without_node(agent->poll);
+    }
+    return deadline_ns;
 }
 
 void loop_run(struct node *node, bool is_emulated)
@@ -243,6 +310,7 @@ void loop_run(struct node *node, bool is_emulated)
     for (;;) {
         uint64_t interrupts = trap_interrupt_count();
         bool more = deliver(node);
+        const uint64_t agent_ns = run_agent();
         node_tick(node);
         heed_power_button(node);
         uint64_t deadline_ns = node_deadline_ns(node);
@@ -256,9 +324,7 @@ void loop_run(struct node *node, bool is_emulated)
         more |= trap_interrupt_count() != interrupts;
 
         uint64_t now_ns = timer_now_ns();
-        deadline_ns = earliest(deadline_ns, net_next_deadline_ns());
-        deadline_ns = earliest(deadline_ns, pci_next_deadline_ns());
-        deadline_ns = earliest(deadline_ns, now_ns + LOOP_ROUND_NS_MAX);
+        deadline_ns = earliest(earliest(deadline_ns, agent_ns), devices_deadline_ns(now_ns));
         if (node_world_runnable(node)) {
             uint64_t least_until_ns = now_ns + WORLD_TURN_NS_MIN;
             if (has_programs(node)) {

@@ -15,6 +15,21 @@
 MUST_CHECK enum status loop_start(struct node *node, const struct boot_config *boot,
                                   const struct boot_network *network);
 
+/* The built-in agent, as the loop sees it. */
+struct loop_agent {
+    /* Once in each round, as in loop_run_without_node. */
+    uint64_t (*poll)(uint64_t now_ns);
+    /* Asked in each round before a power-off, until it returns true. */
+    bool (*sync)(void);
+};
+
+/* `built_in` is borrowed for ever. */
+void loop_set_agent(const struct loop_agent *built_in);
+
+/* From the agent's poll: take the node off the network, and never call it again. loop_run goes on
+ * as loop_run_without_node. */
+void loop_end_node(void);
+
 /* Run `node` for ever. `is_emulated`: a follower makes dry runs (replicate/world/dry_run.h). */
 _Noreturn void loop_run(struct node *node, bool is_emulated);
 

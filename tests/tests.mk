@@ -92,7 +92,7 @@ $(build)/asan/tests/unit/test_intel: $(build)/asan/libdpdk.a \
 
 # The kernel's network, once for each of five nodes (tests/unit/drivers/net_stack.h).
 net_stack_objects := $(call objects_of,asan,tests/unit/drivers/net_stack.c drivers/net/net.c \
-	$(wildcard drivers/net/link*.c))
+	$(wildcard $(patsubst %,drivers/net/%.c,link* owner_* address_claim interface node_macs)))
 net_stacks := $(patsubst %,$(build)/asan/tests/unit/drivers/net_stack_%.o,1 2 3 4 5)
 $(net_stack_objects): private own_flags_asan += \
 	-isystem $(sources_dir)/lwip/src/include -I$(lwip_options_guest)

@@ -278,12 +278,24 @@ void links_start(const struct boot_config *boot_config, const struct net_events 
     for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
         struct tcp_pcb *tcp = tcp_new();
         CHECK(tcp != NULL);
-        err_t error = tcp_bind(tcp, IP_ADDR_ANY, (u16_t)(LINK_PORT_BASE + lane));
+        ip_addr_t own; /* not the owner address, where strangers arrive */
+        memcpy(&own, boot->node_addresses[boot->node_number - 1], sizeof own);
+        err_t error = tcp_bind(tcp, &own, (u16_t)(LINK_PORT_BASE + lane));
         CHECK(error == ERR_OK);
         listeners[lane] = tcp_listen(tcp);
         CHECK(listeners[lane] != NULL);
         tcp_arg(listeners[lane], &listeners[lane]);
         tcp_accept(listeners[lane], accept_connection);
+    }
+}
+
+void links_stop(void)
+{
+    for (unsigned peer = 1; peer <= boot->node_count; peer++) {
+        for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
+            connection_drop(link_of(peer, lane)->current);
+            connection_drop(link_of(peer, lane)->candidate);
+        }
     }
 }
 

@@ -18,6 +18,9 @@
 /* Listen, and start to connect. `boot` and `events` are borrowed for ever. From net_start. */
 void links_start(const struct boot_config *boot, const struct net_events *events);
 
+/* Reset all connections. Nothing here may be called afterwards. From net_stop. */
+void links_stop(void);
+
 /* Tell events that happened, and do what is due. From net_poll. */
 void links_poll(uint64_t now_ns);
 uint64_t links_next_deadline_ns(void);

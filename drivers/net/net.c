@@ -1,11 +1,16 @@
 #include "drivers/net/net.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #include "drivers/entropy.h"
 #include "drivers/ethernet.h"
 #include "drivers/limits.h"
+#include "drivers/net/interface.h"
 #include "drivers/net/links.h"
+#include "drivers/net/node_macs.h"
+#include "drivers/net/owner_address.h"
+#include "drivers/net/owner_port.h"
 #include "drivers/net/time_server.h"
 #include "drivers/net/world_port.h"
 #include "drivers/nic/card.h"
@@ -18,7 +23,6 @@
 #include "lwip/netif.h"
 #include "lwip/sys.h"
 #include "lwip/priv/tcp_priv.h"
-#include "netif/ethernet.h"
 
 static const uint64_t tick_ns = TCP_TMR_INTERVAL * 1000000ull;
 static const uint64_t arp_tick_ns = ARP_TMR_INTERVAL * 1000000ull;
@@ -32,7 +36,10 @@ static uint64_t refusal_logged_at_ns;
 static uint64_t refusals;
 static bool receive_left;
 static bool awaits_peers;         /* there are some, and none was heard since the boot */
-static const struct net_events *node_events;
+static const struct net_events *node_events; /* NULL: no node runs */
+static bool is_bare_metal;        /* net_open was called */
+static bool uses_nic_mac, learns_macs;
+static uint64_t mac_announcement_ns = UINT64_MAX;
 
 /* -- what lwIP asks of its surroundings -- */
 
@@ -41,11 +48,20 @@ void lwip_assert_failed(const char *what, const char *file, int line)
     check_failed(file, line, what);
 }
 
+/* A hashed counter: each SYN of a stranger needs a word, and the hardware's entropy can block. */
 uint32_t lwip_random(void)
 {
-    uint32_t word;
-    entropy_fill(&word, sizeof word);
-    return word;
+    static struct {
+        uint8_t key[32];
+        uint64_t counter;
+    } state;
+    uint32_t words[4];
+    if (state.counter++ == 0) {
+        entropy_fill(state.key, sizeof state.key);
+    }
+    (void)crypto_generichash((uint8_t *)words, sizeof words, (const uint8_t *)&state, sizeof state,
+                             NULL, 0);
+    return words[0];
 }
 
 u32_t sys_now(void)
@@ -104,38 +120,6 @@ static void run_timers(uint64_t now_ns)
 }
 
 /* -- frames -- */
-
-static err_t transmit(struct netif *interface, struct pbuf *packet)
-{
-    (void)interface;
-    if (packet->tot_len < NET_FRAME_BYTES_MIN || packet->tot_len > ETHERNET_HEADER_BYTES + card_mtu()) {
-        return ERR_ARG;
-    }
-    uint8_t *frame = card_place();
-    if (frame == NULL) {
-        return ERR_MEM;
-    }
-    size_t bytes = pbuf_copy_partial(packet, frame, packet->tot_len, 0);
-    if (bytes < ETHERNET_FRAME_BYTES_MIN) {
-        memset(frame + bytes, 0, ETHERNET_FRAME_BYTES_MIN - bytes);
-        bytes = ETHERNET_FRAME_BYTES_MIN;
-    }
-    card_commit(bytes);
-    return ERR_OK;
-}
-
-static err_t netif_setup(struct netif *interface)
-{
-    interface->name[0] = 'e';
-    interface->name[1] = 'n';
-    interface->mtu = (u16_t)card_mtu();
-    interface->hwaddr_len = ETHERNET_ADDRESS_BYTES;
-    memcpy(interface->hwaddr, boot->node_macs[boot->node_number - 1], ETHERNET_ADDRESS_BYTES);
-    interface->flags = NETIF_FLAG_BROADCAST | NETIF_FLAG_ETHARP | NETIF_FLAG_ETHERNET | NETIF_FLAG_LINK_UP;
-    interface->output = etharp_output;
-    interface->linkoutput = transmit;
-    return ERR_OK;
-}
 
 static bool address_is_peer(const uint8_t *address)
 {
@@ -198,18 +182,17 @@ static bool frame_is_for_lwip(const uint8_t *frame, size_t bytes)
     }
 }
 
-static void give_to_lwip(const uint8_t *frame, size_t bytes)
+/* A static entry: no forged answer changes it, and no request delays the first connection. */
+static bool set_peer_mac(unsigned peer)
 {
-    struct pbuf *packet = pbuf_alloc(PBUF_RAW, (u16_t)bytes, PBUF_POOL);
-    if (packet == NULL) {
-        return; /* as if lost on the wire: the sender repeats it */
-    }
-    if (pbuf_take(packet, frame, (u16_t)bytes) != ERR_OK || netif.input(packet, &netif) != ERR_OK) {
-        pbuf_free(packet);
-    }
+    struct eth_addr mac;
+    ip4_addr_t address;
+    memcpy(&mac, node_macs_of(peer), sizeof mac);
+    memcpy(&address, boot->node_addresses[peer - 1], sizeof address);
+    return etharp_add_static_entry(&address, &mac) == ERR_OK;
 }
 
-static void frame_received(uint8_t *frame, size_t bytes)
+static void receive_for_node(uint8_t *frame, size_t bytes)
 {
     static const uint8_t everyone[ETHERNET_ADDRESS_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
     const uint8_t *own_address = boot->node_addresses[boot->node_number - 1];
@@ -217,19 +200,32 @@ static void frame_received(uint8_t *frame, size_t bytes)
     world_port_watch(frame, bytes);
     if (world_port_owns(frame, bytes)) {
         world_port_receive(frame, bytes);
-    } else if (ethernet_same(destination, netif.hwaddr)) {
+    } else if (ethernet_same(destination, netif.hwaddr) ||
+               ethernet_same(destination, boot->node_macs[boot->node_number - 1])) {
         if (frame_is_for_lwip(frame, bytes)) {
-            give_to_lwip(frame, bytes);
+            interface_receive(&netif, frame, bytes);
         }
     } else if (ethernet_same(destination, everyone) && ethernet_is_arp(frame, bytes) &&
                ethernet_read16(frame + ARP_OPERATION) == ARP_OPERATION_REQUEST) {
         if (ethernet_same_ipv4(frame + ARP_TARGET_ADDRESS, own_address)) {
-            give_to_lwip(frame, bytes);
+            interface_receive(&netif, frame, bytes);
         } else if (ethernet_same_ipv4(frame + ARP_TARGET_ADDRESS, boot->world_address) &&
                    !ethernet_same_ipv4(frame + ARP_SENDER_ADDRESS, boot->world_address)) {
             world_port_answer(frame);
         }
     }
+}
+
+static void frame_received(uint8_t *frame, size_t bytes)
+{
+    if ((is_bare_metal && owner_address_receive(frame, bytes)) || node_events == NULL) {
+        return;
+    }
+    const unsigned moved = learns_macs ? node_macs_learn(frame, bytes, timer_now_ns()) : 0;
+    if (moved != 0) {
+        (void)set_peer_mac(moved); /* its entry exists */
+    }
+    receive_for_node(frame, bytes);
 }
 
 /* -- the loop -- */
@@ -246,58 +242,128 @@ static void limit_packets(const struct boot_network *network)
     }
 }
 
-enum status net_start(const struct boot_config *boot_config, const struct boot_network *network,
-                      const struct net_events *events)
+static enum status start_stack(const struct boot_config *boot_config,
+                               const struct boot_network *network)
 {
     boot = boot_config;
-    node_events = events;
-    awaits_peers = boot->node_count > 1;
-    enum status status = card_start(boot->node_macs[boot->node_number - 1]);
+    node_macs_start(boot);
+    enum status status = card_start(boot != NULL ? node_macs_own() : NULL);
     if (status != STATUS_OK) {
         return status;
     }
     limit_packets(network);
-    ip4_addr_t address, netmask, gateway;
-    memcpy(&address, boot->node_addresses[boot->node_number - 1], IPV4_ADDRESS_BYTES);
-    memcpy(&netmask, boot->netmask, IPV4_ADDRESS_BYTES);
-    memcpy(&gateway, boot->gateway, IPV4_ADDRESS_BYTES);
+    learns_macs = network != NULL && network->node_macs_only != 0;
     ticked_at_ns = arp_ticked_at_ns = timer_now_ns();
     lwip_init();
-    if (netif_add(&netif, &address, &netmask, &gateway, NULL, netif_setup, ethernet_input) == NULL) {
-        return STATUS_INVALID;
+    return STATUS_OK;
+}
+
+/* Also whenever a link comes up, as it may be another NIC's. */
+static void follow_nic_mac(void)
+{
+    if (uses_nic_mac) {
+        uint8_t mac[ETHERNET_ADDRESS_BYTES];
+        card_address(mac);
+        node_macs_set_own(mac);
+        for (struct netif *each = netif_list; each != NULL; each = each->next) {
+            memcpy(each->hwaddr, node_macs_own(), sizeof mac);
+        }
     }
-    netif_set_default(&netif);
+}
+
+enum status net_open(const struct boot_config *boot_config, const struct boot_network *network)
+{
+    enum status status = start_stack(boot_config, network);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (boot == NULL) { /* a locally administered address, for a NIC that has none */
+        uint8_t mac[ETHERNET_ADDRESS_BYTES] = {2};
+        entropy_fill(mac + 1, sizeof mac - 1);
+        node_macs_set_own(mac);
+    }
+    is_bare_metal = true;
+    awaits_peers = true;
+    uses_nic_mac = boot == NULL || learns_macs;
+    follow_nic_mac();
+    return STATUS_OK;
+}
+
+enum status net_start(const struct boot_config *boot_config, const struct boot_network *network,
+                      const struct net_events *events)
+{
+    enum status status = is_bare_metal ? STATUS_OK : start_stack(boot_config, network);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    const uint8_t *own = boot->node_addresses[boot->node_number - 1];
+    interface_add(&netif, own, boot->netmask, boot->gateway);
     netif_set_up(&netif);
     for (unsigned node = 1; node <= boot->node_count; node++) {
-        struct eth_addr hardware;
-        ip4_addr_t peer;
-        memcpy(&hardware, boot->node_macs[node - 1], sizeof hardware);
-        memcpy(&peer, boot->node_addresses[node - 1], sizeof peer);
-        /* Peers are known, so nobody can claim to be one by a forged answer, and no request delays the first connection. */
-        if (node != boot->node_number && etharp_add_static_entry(&peer, &hardware) != ERR_OK) {
+        if (node != boot->node_number && !set_peer_mac(node)) {
             return STATUS_INVALID;
         }
     }
+    node_events = events;
+    awaits_peers = boot->node_count > 1;
+    mac_announcement_ns = uses_nic_mac && awaits_peers ? 0 : UINT64_MAX;
     world_port_start(boot, network, events);
     links_start(boot, events);
     time_server_start(events->time, events->context);
-    const uint8_t *own = boot->node_addresses[boot->node_number - 1];
     platform_log(LOG_INFO, "net: node %u at %u.%u.%u.%u, packets of %u bytes", boot->node_number, own[0], own[1], own[2], own[3], card_mtu());
     return STATUS_OK;
 }
 
+void net_stop(void)
+{
+    if (node_events != NULL) {
+        node_events = NULL;
+        world_port_hold(false);
+        time_server_set(boot->time_server, 0);
+        links_stop();
+        netif_remove(&netif);
+    }
+}
+
+static void poll_for_node(uint64_t now_ns)
+{
+    world_port_tick(now_ns);
+    links_poll(now_ns);
+    time_server_tick(now_ns);
+    if (now_ns >= mac_announcement_ns) {
+        mac_announcement_ns = now_ns + NODE_MAC_ANNOUNCE_MS * 1000000ull;
+        (void)etharp_gratuitous(&netif);
+    }
+}
+
+static void handle_link_up(void)
+{
+    follow_nic_mac();
+    owner_address_link_came_up();
+    if (node_events != NULL && node_events->majority(node_events->context)) {
+        world_port_announce();
+    }
+}
+
 bool net_poll(void)
 {
+    if (netif_list == NULL) { /* an installer without a NIC */
+        return false;
+    }
     net_clock_catch_up();
     receive_left = card_poll(frame_received);
     PBUF_CHECK_FREE_OOSEQ(); /* what waits behind a gap in a stream makes way when buffers run out */
     uint64_t now_ns = timer_now_ns();
     run_timers(now_ns);
-    world_port_tick(now_ns);
-    links_poll(now_ns);
-    time_server_tick(now_ns);
-    if (card_check_link(now_ns, awaits_peers) && node_events->majority(node_events->context)) {
-        world_port_announce();
+    if (node_events != NULL) {
+        poll_for_node(now_ns);
+    }
+    if (is_bare_metal) {
+        owner_address_tick(now_ns);
+        awaits_peers = awaits_peers && !owner_port_has_connections(); /* this NIC is right */
+    }
+    if (card_check_link(now_ns, awaits_peers)) {
+        handle_link_up();
     }
     card_flush();
     return receive_left;
@@ -308,13 +374,20 @@ void net_flush(void)
     card_flush();
 }
 
+static uint64_t earliest(uint64_t a_ns, uint64_t b_ns)
+{
+    return a_ns < b_ns ? a_ns : b_ns;
+}
+
 uint64_t net_next_deadline_ns(void)
 {
-    uint64_t deadline_ns = links_next_deadline_ns();
-    uint64_t announcement_ns = world_port_next_deadline_ns();
-    uint64_t question_ns = time_server_next_deadline_ns();
-    deadline_ns = announcement_ns < deadline_ns ? announcement_ns : deadline_ns;
-    deadline_ns = question_ns < deadline_ns ? question_ns : deadline_ns;
+    uint64_t deadline_ns = is_bare_metal ? owner_address_next_deadline_ns() : UINT64_MAX;
+    if (node_events != NULL) {
+        deadline_ns = earliest(deadline_ns, links_next_deadline_ns());
+        deadline_ns = earliest(deadline_ns, world_port_next_deadline_ns());
+        deadline_ns = earliest(deadline_ns, time_server_next_deadline_ns());
+        deadline_ns = earliest(deadline_ns, mac_announcement_ns);
+    }
     if (tick_needed() && ticked_at_ns + tick_ns < deadline_ns) {
         deadline_ns = ticked_at_ns + tick_ns;
     }

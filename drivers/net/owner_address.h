@@ -37,7 +37,7 @@ struct owner_address owner_address_get(void);
 
 /* For net.c. owner_address_receive sees every frame, and returns true if it is for nobody else. */
 bool owner_address_receive(const uint8_t *frame, size_t bytes);
-void owner_address_link_came_up(uint64_t now_ns);
+void owner_address_link_came_up(void);
 void owner_address_tick(uint64_t now_ns);
 uint64_t owner_address_next_deadline_ns(void);
 

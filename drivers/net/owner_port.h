@@ -27,8 +27,7 @@ uint64_t owner_port_next_deadline_ns(void);
 /* Whether the clients have acknowledged all that was sent. For a last reply before a reboot. */
 bool owner_port_is_drained(void);
 
-/* For owner_address.c. lwIP sees a TCP frame only if it is admitted; owner_port_trim follows. */
-bool owner_port_admit(const uint8_t *frame, size_t bytes);
+/* For owner_address.c. After each frame, owner_port_trim frees what exceeds the shares. */
 void owner_port_trim(void);
 bool owner_port_has_connections(void);
 

@@ -7,6 +7,7 @@
 #include "drivers/limits.h"
 #include "drivers/net/ip_fragments.h"
 #include "drivers/net/net.h"
+#include "drivers/net/node_macs.h"
 #include "drivers/net/segment_size.h"
 #include "drivers/net/tcp_reset.h"
 #include "drivers/net/world_groups.h"
@@ -65,7 +66,7 @@ static bool shares_hardware(void)
 /* By which the network knows the world. The world itself knows the one of its own. */
 static const uint8_t *world_hardware(void)
 {
-    return shares_hardware() ? boot->node_macs[boot->node_number - 1] : boot->world_mac;
+    return shares_hardware() ? node_macs_own() : boot->world_mac;
 }
 
 struct arp_party {
@@ -135,7 +136,7 @@ void world_port_probe(const uint8_t address[4], const uint8_t *mac)
 {
     if (boot != NULL) {
         send_arp(ARP_OPERATION_REQUEST, mac != NULL ? mac : everyone,
-                 (struct arp_party){boot->node_macs[boot->node_number - 1], nobody},
+                 (struct arp_party){node_macs_own(), nobody},
                  (struct arp_party){nobody, address});
     }
 }
@@ -143,8 +144,8 @@ void world_port_probe(const uint8_t address[4], const uint8_t *mac)
 void world_port_watch(const uint8_t *frame, size_t bytes)
 {
     if (ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_ARP &&
-        ethernet_is_arp(frame, bytes)) {
-        const uint8_t *own = boot->node_macs[boot->node_number - 1];
+        ethernet_is_arp(frame, bytes) && !node_macs_has(frame + ARP_SENDER_HARDWARE)) {
+        const uint8_t *own = node_macs_own();
         struct machine_arp packet = {.is_for_node = ethernet_same(frame + ARP_TARGET_HARDWARE, own)};
         memcpy(packet.address, frame + ARP_SENDER_ADDRESS, sizeof packet.address);
         memcpy(packet.mac, frame + ARP_SENDER_HARDWARE, sizeof packet.mac);

@@ -32,7 +32,7 @@ void world_port_announce_again(void);
 void world_port_announce(void);
 void world_port_probe(const uint8_t address[4], const uint8_t *mac);
 
-/* Any frame that has arrived: if it is ARP, its sender is reported (net_events). */
+/* Any frame that has arrived: if it is ARP, its sender is reported (net_events), unless a node. */
 void world_port_watch(const uint8_t *frame, size_t bytes);
 
 /* Put a frame of the world on the wire: for struct machine's world_frame_send. A frame that is malformed, not under the world's own

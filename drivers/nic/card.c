@@ -106,7 +106,7 @@ enum status card_start(const uint8_t *mac)
     list_cards();
     card = NULL;
     mtu = NET_MTU_MAX;
-    is_final = place_count < 2 || choose(mac);
+    is_final = place_count < 2 || (mac != NULL && choose(mac));
     if (!is_final && !choose(NULL)) {
         platform_log(LOG_WARNING, "net: none of %u NICs has a link; they are tried in turn",
                      place_count);
@@ -162,6 +162,11 @@ bool card_check_link(uint64_t now_ns, bool awaits_peers)
         search(now_ns);
     }
     return false;
+}
+
+void card_address(uint8_t *mac)
+{
+    card->address(mac);
 }
 
 unsigned card_mtu(void)

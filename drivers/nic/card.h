@@ -15,7 +15,7 @@
 #include "include/status.h"
 
 /* Find and start the NIC. Call once, after pci_start. Among several, it picks the one with address
- * `mac` (6 bytes, borrowed for the call), else waits for the first with a link.
+ * `mac` (6 bytes, borrowed for the call; or NULL), else waits for the first with a link.
  * NOT_FOUND: no NIC. UNSUPPORTED: it lacks a required feature, or its MTU is below NET_MTU_MIN.
  * INVALID, IO_ERROR: it is broken. */
 enum status card_start(const uint8_t *mac) MUST_CHECK;
@@ -23,6 +23,9 @@ enum status card_start(const uint8_t *mac) MUST_CHECK;
 /* Follow the link's state, at most once per CARD_CHECK_MS. Unless `mac` has named the NIC, the others
  * are tried until one has a link while `awaits_peers` is false. True: the link has come up. */
 bool card_check_link(uint64_t now_ns, bool awaits_peers);
+
+/* The current NIC's own MAC address (6 bytes); zeros if it has none. */
+void card_address(uint8_t *mac);
 
 /* The MTU, without the Ethernet header: NET_MTU_MIN to NET_MTU_MAX. After card_start; only
  * card_limit_mtu changes it. */

@@ -44,6 +44,11 @@ void world_port_answer(const uint8_t *frame)
     (void)frame;
 }
 
+void world_port_hold(bool hold)
+{
+    (void)hold;
+}
+
 void world_port_announce(void)
 {
 }
@@ -63,6 +68,12 @@ void time_server_start(void (*reported)(void *context, const struct machine_time
 {
     (void)reported;
     (void)context;
+}
+
+void time_server_set(const uint8_t address[4], uint16_t port)
+{
+    (void)address;
+    (void)port;
 }
 
 bool time_server_is(const uint8_t address[4])

@@ -66,6 +66,11 @@ bool card_check_link(uint64_t now_ns, bool awaits_peers)
     return false;
 }
 
+void card_address(uint8_t *mac)
+{
+    memset(mac, 0, 6);
+}
+
 unsigned card_mtu(void)
 {
     return paths->mtu;

@@ -21,6 +21,8 @@ static uint64_t interrupt_count;
 static uint64_t armed_ns;
 static uint64_t world_armed_ns[ROUNDS_MAX + 1];
 static bool world_runs;
+static bool net_has_stopped;
+static unsigned feeds;
 static bool is_emulated;
 static unsigned round_of_miss;     /* the turn of this one ends with a miss, which takes 700 ns */
 static uint64_t counted_wait_ns;
@@ -71,6 +73,29 @@ bool management_poll(struct node *node)
 {
     (void)node;
     return false;
+}
+
+void net_stop(void)
+{
+    net_has_stopped = true;
+}
+
+void watchdog_feed(void)
+{
+    feeds++;
+}
+
+void watchdog_stop(void)
+{
+}
+
+void processor_reset(void)
+{
+    abort();
+}
+
+void world_port_announce_again(void)
+{
 }
 
 void net_flush(void)
@@ -417,9 +442,32 @@ static void test_loop_counts_the_wait_for_a_page_once(void **state)
     assert_int_equal(counted_wait_ns, 700);
 }
 
+static uint64_t end_node_in_round_2(uint64_t now_ns)
+{
+    if (rounds == 2) {
+        loop_end_node();
+    }
+    return now_ns + 2 * WORLD_TURN_NS_MIN;
+}
+
+static void test_loop_whose_agent_ends_the_node_serves_only_the_agent(void **state)
+{
+    (void)state;
+    loop_set_agent(&(struct loop_agent){.poll = end_node_in_round_2});
+    run_until_halt(0, true);
+    loop_set_agent(NULL);
+    assert_int_equal(world_armed_ns[1], timer_now_ns() + 2 * WORLD_TURN_NS_MIN);
+    assert_true(net_has_stopped);
+    assert_int_equal(rounds, 3);
+    assert_int_equal(feeds, 3);
+    assert_int_equal(ticks[2] + ticks[3], 0);
+    assert_int_equal(armed_ns, world_armed_ns[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_loop_whose_agent_ends_the_node_serves_only_the_agent),
         cmocka_unit_test(test_loop_counts_the_wait_for_a_page_once),
         cmocka_unit_test(test_loop_with_nothing_to_do_halts_after_one_look),
         cmocka_unit_test(test_loop_after_an_interrupt_inside_of_its_work_looks_again_before_it_halts),
