@@ -41,4 +41,9 @@
 #define EVENT_SERVICE "service"
 #define EVENT_OUTAGE "outage"
 
+/* Recorded by the agent or the command. */
+#define EVENT_STOP "stop"
+#define EVENT_UPGRADE "upgrade"
+#define EVENT_BACKUP "backup"
+
 #endif

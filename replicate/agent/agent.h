@@ -16,7 +16,7 @@ MUST_CHECK enum status builtin_agent_create(const struct builtin_platform *platf
                                             const void *module, size_t bytes,
                                             struct builtin_agent **agent);
 
-/* The effective boot module. The network, the owner's server and the node use this one. */
+/* The effective boot module of this boot, for the network, the server and the node. */
 const void *builtin_agent_module(const struct builtin_agent *agent, size_t *bytes);
 
 /* The monitor's public key, or NULL. Later changes go to the platform's `set_monitor`. */

@@ -15,13 +15,13 @@ struct builtin_ring {
     uint64_t offset; /* in the state region */
     unsigned chunks;
     uint64_t end;
-    uint64_t durable, written, batch_end; /* durable <= written <= batch_end <= end */
+    uint64_t durable, written, batch_end; /* up to where it is flushed, written, to write */
     unsigned durable_copy, written_copy;  /* the block that has the text before that position */
 };
 
 struct builtin_journal {
     struct builtin_ring log, events;
-    enum { JOURNAL_IDLE, JOURNAL_WRITING, JOURNAL_FLUSHING } state;
+    enum { JOURNAL_IDLE, JOURNAL_PREPARING, JOURNAL_PREPARED } state; /* of `io` */
     bool is_in_flight, has_failed;
     uint64_t due_ns; /* of the next batch; UINT64_MAX: nothing is new */
     struct block_request io;

@@ -5,9 +5,9 @@
 #include "crypto/limits.h"
 
 enum {
-    /* One client's full pipeline, and a few requests of others. */
-    BUILTIN_QUEUE_MAX = OWNER_REQUESTS_MAX + 4,
-    /* The binary data of one request or reply. */
+    /* The full pipelines of four clients, and the agent's own work. */
+    BUILTIN_QUEUE_MAX = 4 * OWNER_REQUESTS_MAX + 2,
+    /* The buffer of the current request. */
     BUILTIN_DATA_BYTES_MAX = MACHINE_REQUEST_BYTES_MAX,
     /* How often a request polls for the node, or for room in the disk's queue. */
     BUILTIN_POLL_MS = 20,
@@ -21,8 +21,10 @@ enum {
     BUILTIN_EVENT_DELAY_MS = 1000,
     /* A disk that refused a batch is left alone for so long. */
     BUILTIN_JOURNAL_RETRY_MS = 30000,
-    /* The commands in one `agent raw`. They all run in one round of the loop. */
-    BUILTIN_RAW_LINES_MAX = 64,
+    /* Failed reads of a ring at boot, after which the rest is skipped: each may take seconds. */
+    BUILTIN_JOURNAL_ERRORS_MAX = 6,
+    /* About as many events as fit a reply. */
+    BUILTIN_EVENTS_PER_REPLY = 128,
 };
 
 #endif

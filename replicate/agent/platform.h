@@ -29,6 +29,8 @@ struct builtin_platform {
      * builtin_agent_create calls `block_read`. At most two requests are in flight. */
     enum status (*block_read)(void *context, uint64_t offset, void *buffer, size_t bytes);
     enum status (*block_submit)(void *context, struct block_request *request);
+    /* The size of the store at the start of `data`, even while the node is down. */
+    uint64_t (*store_bytes)(void *context);
 
     /* Send the reply to request `ticket`, whose client may be gone. `text` and `data` are
      * borrowed. */
@@ -42,9 +44,6 @@ struct builtin_platform {
     /* End Raft and the world, and release the world's address. Called until it returns true: the
      * node has no disk request in flight any more. */
     bool (*stop_node)(void *context);
-    /* Run the node, whose boot module has not changed since this boot. False, or NULL: that takes
-     * a reboot. */
-    bool (*start_node)(void *context);
     void (*reboot)(void *context, const char *why);
 };
 

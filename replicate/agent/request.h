@@ -8,6 +8,7 @@
 
 #include "include/boot_config.h"
 #include "replicate/agent/agent.h"
+#include "replicate/agent/arguments.h"
 #include "replicate/agent/journal.h"
 #include "replicate/agent/limits.h"
 #include "replicate/agent/state_format.h"
@@ -34,8 +35,9 @@ struct builtin_queue {
         struct builtin_request request;
         builtin_step *step;
         char arguments[OWNER_LINE_BYTES_MAX + 1];
+        uint8_t data[OWNER_DATA_BYTES_MAX];
     } entries[BUILTIN_QUEUE_MAX];
-    uint8_t *buffers;
+    uint8_t *buffer; /* the current request's */
     unsigned first, count;
     enum { QUEUE_READY, QUEUE_SUBMITTING, QUEUE_IN_FLIGHT } state;
     uint64_t due_ns;
@@ -61,9 +63,8 @@ struct builtin_agent {
     uint8_t key[32], key_id[8];       /* of that region */
 
     enum builtin_node_state node;
-    char failure[MACHINE_LOG_BYTES_MAX];
-    bool needs_reboot;      /* before the node runs again */
-    const char *reboot_why; /* NULL: no reboot is pending */
+    char absence[MACHINE_LOG_BYTES_MAX]; /* why it does not run */
+    const char *reboot_why;              /* NULL: no reboot is pending */
     uint64_t reboot_asked_ns;
 
     struct builtin_queue queue;
@@ -100,6 +101,8 @@ void builtin_read(struct builtin_agent *agent, uint64_t offset, void *buffer, si
 void builtin_write(struct builtin_agent *agent, uint64_t offset, const void *buffer, size_t bytes,
                    builtin_step *next);
 void builtin_flush(struct builtin_agent *agent, builtin_step *next);
+/* The default for `on_error`. */
+builtin_step builtin_reply_disk_error;
 /* 0 ms: in the next round of the loop. */
 void builtin_wait(struct builtin_agent *agent, unsigned delay_ms, builtin_step *next);
 
@@ -130,7 +133,7 @@ MUST_CHECK enum status builtin_settings_load(struct builtin_agent *agent,
 
 /* False: the node runs, and the request got BUSY. */
 bool builtin_require_down(struct builtin_agent *agent, struct builtin_request *request);
-/* Reboot once replies and log are out. Queued requests get BUSY from now on. `why` is static. */
+/* Reboot once replies and log are out. Queued requests get CLOSED meanwhile. `why` is static. */
 void builtin_reboot(struct builtin_agent *agent, const char *why);
 
 uint64_t builtin_now_ns(const struct builtin_agent *agent);
@@ -142,13 +145,5 @@ void builtin_log(struct builtin_agent *agent, enum log_level level, const char *
 BUILTIN_PRINTF(4)
 void builtin_event(struct builtin_agent *agent, enum log_level level, const char *kind,
                    const char *format, ...);
-
-/* --- Arguments (dispatch.c) --- */
-
-/* Parse a decimal number up to `max`, and advance *text past it and a space before the next
- * word. */
-bool builtin_take_number(const char **text, uint64_t max, uint64_t *number);
-/* All of `text` must be exactly `bytes` bytes in hexadecimal. */
-bool builtin_parse_hex(const char *text, uint8_t *data, size_t bytes);
 
 #endif

@@ -9,6 +9,7 @@
 #include <assert.h>
 
 #include "include/agent_rules.h"
+#include "include/boot_config.h"
 #include "include/disk_layout.h"
 #include "include/machine.h"
 
@@ -16,7 +17,8 @@
 
 enum {
     BUILTIN_MODULE_BYTES_MAX = 1024,
-    BUILTIN_SETTINGS_RECORD_BYTES = 2 * MACHINE_BLOCK_BYTES, /* two copies, from offset 0 */
+    BUILTIN_SETTINGS_RECORD_BYTES = 2 * MACHINE_BLOCK_BYTES,
+    BUILTIN_SETTINGS_SPACING = 512 << 10, /* of its two copies; the first is at offset 0 */
     BUILTIN_CHUNK_BYTES = 4032,
     /* Each chunk of a ring has two blocks. */
     BUILTIN_EVENTS_OFFSET = 1 << 20,
@@ -35,7 +37,10 @@ struct builtin_record_header {
 
 struct builtin_module {
     uint64_t bytes;
-    uint8_t data[BUILTIN_MODULE_BYTES_MAX];
+    union {
+        uint8_t data[BUILTIN_MODULE_BYTES_MAX];
+        struct boot_config config; /* its first record */
+    };
 };
 
 /* New fields take the place of `reserved`, which every release preserves. Zero is their default. */

@@ -19,10 +19,6 @@
 
 enum event_level { EVENT_INFO, EVENT_WARNING, EVENT_ERROR };
 
-#define EVENT_STOP "stop"
-#define EVENT_UPGRADE "upgrade"
-#define EVENT_BACKUP "backup"
-
 struct event {
     uint64_t time_ms; /* since 1970; 0: unknown */
     enum event_level level;

@@ -1,0 +1,80 @@
+/* Lets the owner read the store, and records the time of the last backup. */
+#include "include/agent.h"
+#include "include/event.h"
+#include "replicate/agent/handlers.h"
+
+static uint64_t store_bytes(const struct builtin_agent *agent)
+{
+    return agent->platform->store_bytes(agent->platform->context);
+}
+
+/* The request's `count` bytes begin at `position` in its buffer. */
+static const uint8_t *describe_piece(struct builtin_agent *agent,
+                                     const struct builtin_request *request)
+{
+    builtin_add_line(agent, "disk bytes %llu of %llu", (unsigned long long)request->count,
+                     (unsigned long long)store_bytes(agent));
+    return request->data + request->position;
+}
+
+static void reply_binary(struct builtin_agent *agent, struct builtin_request *request)
+{
+    builtin_reply_data(agent, request, describe_piece(agent, request), request->count);
+}
+
+static void reply_base64(struct builtin_agent *agent, struct builtin_request *request)
+{
+    builtin_add_base64(agent, describe_piece(agent, request), request->count);
+    builtin_reply_ok(agent, request);
+}
+
+void builtin_serve_disk(struct builtin_agent *agent, struct builtin_request *request)
+{
+    const struct disk_extent *data = &agent->platform->layout.data;
+    const char *rest = request->arguments;
+    uint64_t from, bytes = AGENT_DISK_PIECE_BYTES;
+    if (!builtin_take_number(&rest, INT64_MAX, &from) ||
+        (*rest != '\0' && (!builtin_parse_number(rest, OWNER_DATA_BYTES_MAX, &bytes) ||
+                           (from | bytes) % MACHINE_BLOCK_BYTES != 0))) {
+        builtin_reply_error(agent, request, STATUS_INVALID,
+                            "give an offset, or an offset and a length of at most %d that are "
+                            "multiples of %d",
+                            OWNER_DATA_BYTES_MAX, MACHINE_BLOCK_BYTES);
+        return;
+    }
+    if (data->bytes == 0) {
+        builtin_reply_error(agent, request, STATUS_IO_ERROR, "the node has no usable disk");
+        return;
+    }
+    builtin_step *reply = *rest != '\0' ? reply_binary : reply_base64;
+    const uint64_t left = from < store_bytes(agent) ? store_bytes(agent) - from : 0;
+    request->position = from % MACHINE_BLOCK_BYTES;
+    request->count = bytes < left ? bytes : left;
+    if (request->count == 0) {
+        reply(agent, request);
+        return;
+    }
+    const size_t blocks = (request->position + request->count - 1) / MACHINE_BLOCK_BYTES + 1;
+    builtin_read(agent, data->offset + from - request->position, request->data,
+                 blocks * MACHINE_BLOCK_BYTES, reply);
+}
+
+/* Without a host there is no page cache to drop. */
+void builtin_serve_uncache(struct builtin_agent *agent, struct builtin_request *request)
+{
+    uint64_t from;
+    if (builtin_parse_number(request->arguments, INT64_MAX, &from)) {
+        builtin_reply_ok(agent, request);
+    } else {
+        builtin_reply_error(agent, request, STATUS_INVALID, "an offset is a whole number");
+    }
+}
+
+void builtin_serve_backup(struct builtin_agent *agent, struct builtin_request *request)
+{
+    builtin_event(agent, LOG_INFO, EVENT_BACKUP, "a backup of the world was made");
+    /* The status shows it until the next boot even if it cannot be stored. */
+    agent->settings.backup_ms = builtin_wall_clock_ms(agent);
+    (void)builtin_settings_edit(agent);
+    builtin_settings_save(agent, request, builtin_reply_ok);
+}

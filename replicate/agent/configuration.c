@@ -1,0 +1,89 @@
+/* Serves the requests about the effective boot module's VLAN, time server and keys. */
+#include <stdio.h>
+#include <string.h>
+
+#include "include/management.h"
+#include "replicate/agent/handlers.h"
+
+void builtin_update_checksum(struct boot_config *config)
+{
+    config->checksum = hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
+}
+
+/* The network settings with the request's VLAN. False: the request was refused. */
+static bool accept_vlan(struct builtin_agent *agent, struct builtin_request *request,
+                        struct boot_network *network)
+{
+    const struct builtin_module *module = &agent->settings.module;
+    const char *wrong = "it has no network settings";
+    if (boot_network_find(module->data, module->bytes, network) == STATUS_OK) {
+        wrong = builtin_parse_vlan(request->arguments, module->config.world_address,
+                                   vlan_number_of(network->world_netmask), network->world_resolver,
+                                   &network->vlan);
+    }
+    if (wrong != NULL) {
+        builtin_reply_error(agent, request, STATUS_REFUSED,
+                            "this cluster cannot have that VLAN: %s", wrong);
+        return false;
+    }
+    return builtin_require_state(agent, request);
+}
+
+void builtin_serve_check_vlan(struct builtin_agent *agent, struct builtin_request *request)
+{
+    struct boot_network network;
+    if (accept_vlan(agent, request, &network)) {
+        builtin_reply_ok(agent, request);
+    }
+}
+
+void builtin_serve_set_vlan(struct builtin_agent *agent, struct builtin_request *request)
+{
+    struct boot_network network;
+    if (accept_vlan(agent, request, &network)) {
+        network.checksum = boot_network_checksum(&network);
+        memcpy(builtin_settings_edit(agent)->module.data + BOOT_NETWORK_OFFSET, &network,
+               sizeof network);
+        builtin_settings_save(agent, request, builtin_reply_ok);
+    }
+}
+
+void builtin_serve_has_keys(struct builtin_agent *agent, struct builtin_request *request)
+{
+    char digest[BUILTIN_KEY_DIGEST_DIGITS + 1];
+    builtin_key_digest(agent->settings.module.config.sealing_key, digest);
+    if (strcmp(digest, request->arguments) == 0) {
+        builtin_reply_ok(agent, request);
+    } else {
+        builtin_reply_error(agent, request, STATUS_STALE, "the node has other keys");
+    }
+}
+
+static void apply_time_server(struct builtin_agent *agent, struct builtin_request *request)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX];
+    (void)snprintf(line, sizeof line, "time-server %s", request->arguments);
+    if (agent->node != BUILTIN_NODE_RUNNING || builtin_node_answers(agent, line, "ok\n")) {
+        builtin_reply_ok(agent, request);
+    } else {
+        builtin_reply_error(agent, request, STATUS_REFUSED,
+                            "the time server is stored, but the node refused it; restart the node");
+    }
+}
+
+void builtin_serve_set_time_server(struct builtin_agent *agent, struct builtin_request *request)
+{
+    uint8_t address[4] = {0};
+    uint16_t port = 0;
+    if (strcmp(request->arguments, "none") != 0 &&
+        !builtin_parse_server(request->arguments, address, &port)) {
+        builtin_reply_error(agent, request, STATUS_INVALID,
+                            "a time server is ADDRESS:PORT with a unicast IPv4 address, or none");
+        return;
+    }
+    struct boot_config *config = &builtin_settings_edit(agent)->module.config;
+    memcpy(config->time_server, address, sizeof config->time_server);
+    memcpy(config->time_server_port, &port, sizeof config->time_server_port);
+    builtin_update_checksum(config);
+    builtin_settings_save(agent, request, apply_time_server);
+}

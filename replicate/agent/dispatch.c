@@ -1,0 +1,76 @@
+/* Finds the handler of a request. */
+#include <string.h>
+
+#include "replicate/agent/handlers.h"
+
+#define PREFIX "agent "
+
+enum {
+    QUEUED = 1 << 0,    /* it waits, uses the disk or changes something */
+    ARGUMENTS = 1 << 1, /* words may follow its name */
+    DATA = 1 << 2,      /* it may carry binary data */
+};
+
+/* The first match counts. A name may have several words. */
+static const struct handler {
+    const char *name;
+    builtin_step *first;
+    unsigned flags;
+} handlers[] = {
+    {"status", builtin_serve_status, 0},
+    {"start", builtin_serve_start, QUEUED},
+    {"stop", builtin_serve_stop, QUEUED},
+    {"leave", builtin_serve_leave, QUEUED},
+    {"kill", builtin_serve_kill, QUEUED},
+    {"raw", builtin_serve_raw, QUEUED | ARGUMENTS},
+    {"log", builtin_serve_log, ARGUMENTS},
+    {"events", builtin_serve_events, ARGUMENTS},
+    {"monitor", builtin_serve_monitor, QUEUED | ARGUMENTS},
+    {"disk", builtin_serve_disk, QUEUED | ARGUMENTS},
+    {"uncache", builtin_serve_uncache, ARGUMENTS},
+    {"backup", builtin_serve_backup, QUEUED},
+    {"set-vlan", builtin_serve_set_vlan, QUEUED | ARGUMENTS},
+    {"check-vlan", builtin_serve_check_vlan, ARGUMENTS},
+    {"has-keys", builtin_serve_has_keys, ARGUMENTS},
+    {"set-time-server", builtin_serve_set_time_server, QUEUED | ARGUMENTS},
+};
+
+static const struct handler *find_handler(const char *line, const char **arguments)
+{
+    static const struct handler relay = {"", builtin_serve_relay, ARGUMENTS};
+    if (strncmp(line, PREFIX, strlen(PREFIX)) != 0) {
+        *arguments = line;
+        return &relay;
+    }
+    line += strlen(PREFIX);
+    for (size_t at = 0; at < sizeof handlers / sizeof handlers[0]; at++) {
+        const struct handler *handler = &handlers[at];
+        const size_t length = strlen(handler->name);
+        if (strncmp(line, handler->name, length) == 0 &&
+            (line[length] == '\0' || (line[length] == ' ' && (handler->flags & ARGUMENTS)))) {
+            *arguments = line + length + (line[length] == ' ');
+            return handler;
+        }
+    }
+    return NULL;
+}
+
+void builtin_agent_request(struct builtin_agent *agent, uint64_t ticket, const char *line,
+                           const void *data, size_t bytes)
+{
+    struct builtin_request request = {.ticket = ticket, .data_bytes = bytes};
+    const struct handler *handler = find_handler(line, &request.arguments);
+    if (handler == NULL) {
+        builtin_reply_error(agent, &request, STATUS_INVALID,
+                            "this release's agent does not know that request");
+    } else if (strlen(line) > OWNER_LINE_BYTES_MAX ||
+               bytes > (handler->flags & DATA ? OWNER_DATA_BYTES_MAX : 0)) {
+        builtin_reply_error(agent, &request, STATUS_INVALID, "the request has too much data");
+    } else if (!(handler->flags & QUEUED)) {
+        handler->first(agent, &request);
+    } else if (!builtin_queue_add(agent, &request, data, handler->first)) {
+        builtin_reply_error(agent, &request, STATUS_FULL,
+                            "%d requests are waiting for the node's disk; try again later",
+                            BUILTIN_QUEUE_MAX);
+    }
+}

@@ -1,0 +1,28 @@
+/* The first steps of the ordinary requests (include/agent.h), for the table in dispatch.c. */
+#ifndef EIDOLON_REPLICATE_AGENT_HANDLERS_H
+#define EIDOLON_REPLICATE_AGENT_HANDLERS_H
+
+#include "replicate/agent/request.h"
+
+/* lifecycle.c */
+builtin_step builtin_serve_status, builtin_serve_start, builtin_serve_stop, builtin_serve_leave,
+    builtin_serve_kill;
+
+/* relay.c. The arguments of builtin_serve_relay are the whole line. */
+builtin_step builtin_serve_relay, builtin_serve_raw;
+/* Send `line` to the running node, and return whether its answer begins with `expected`. */
+bool builtin_node_answers(struct builtin_agent *agent, const char *line, const char *expected);
+
+/* monitoring.c */
+builtin_step builtin_serve_log, builtin_serve_events, builtin_serve_monitor;
+
+/* backup.c */
+builtin_step builtin_serve_disk, builtin_serve_uncache, builtin_serve_backup;
+
+/* configuration.c */
+builtin_step builtin_serve_set_vlan, builtin_serve_check_vlan, builtin_serve_has_keys,
+    builtin_serve_set_time_server;
+/* Call after a change to `config`. */
+void builtin_update_checksum(struct boot_config *config);
+
+#endif
