@@ -8,7 +8,7 @@ enum { FEED_NS = 1000000000 };
 
 static const struct watchdog_device *running;
 static uint64_t due_ns = UINT64_MAX;
-static bool has_fired;
+static bool claims_reset;
 
 /* WDAT comes first: it usually describes the TCO, with the board's own details. */
 void watchdog_start(void)
@@ -23,7 +23,7 @@ void watchdog_start(void)
         }
         if (device->start(WATCHDOG_TIMEOUT_S)) {
             running = device;
-            has_fired = flag;
+            claims_reset = flag;
             due_ns = timer_now_ns() + FEED_NS;
             platform_log(flag ? LOG_WARNING : LOG_INFO, "watchdog: %s is running%s", device->name,
                          flag ? ", and reports that it caused the last reset" : "");
@@ -44,11 +44,6 @@ void watchdog_feed(void)
     }
 }
 
-uint64_t watchdog_next_deadline_ns(void)
-{
-    return due_ns;
-}
-
 const char *watchdog_name(void)
 {
     return running != NULL ? running->name : NULL;
@@ -56,7 +51,7 @@ const char *watchdog_name(void)
 
 bool watchdog_has_fired(void)
 {
-    return has_fired;
+    return claims_reset;
 }
 
 void watchdog_starve(bool is_starved)

@@ -7,7 +7,6 @@
 #define EIDOLON_DRIVERS_WATCHDOG_H
 
 #include <stdbool.h>
-#include <stdint.h>
 
 enum {
     WATCHDOG_TIMEOUT_S = 30, /* no wait that does not feed it exceeds 10 s */
@@ -19,9 +18,6 @@ void watchdog_start(void);
 
 /* Call from the loop and from every bounded wait. It touches the device once a second at most. */
 void watchdog_feed(void);
-
-/* The loop must wake by then to feed it. UINT64_MAX: never. */
-uint64_t watchdog_next_deadline_ns(void);
 
 /* "wdat", "i6300esb" or "tco"; NULL: none runs. */
 const char *watchdog_name(void);

@@ -6,6 +6,7 @@
 
 #include "include/event.h"
 #include "replicate/agent/record.h"
+#include "replicate/agent/watchdog_record.h"
 
 enum status builtin_agent_create(const struct builtin_platform *platform, const void *module,
                                  size_t bytes, struct builtin_agent **out)
@@ -30,6 +31,8 @@ enum status builtin_agent_create(const struct builtin_platform *platform, const 
         return STATUS_NO_MEMORY;
     }
     agent->booted = agent->settings.module;
+    builtin_slots_start(agent);
+    builtin_watchdog_record(agent);
     *out = agent;
     return STATUS_OK;
 }
@@ -76,6 +79,7 @@ static uint64_t earlier(uint64_t a, uint64_t b)
 uint64_t builtin_agent_poll(struct builtin_agent *agent)
 {
     uint64_t due_ns = builtin_queue_poll(agent);
+    due_ns = earlier(due_ns, builtin_slots_poll(agent));
     due_ns = earlier(due_ns, poll_reboot(agent));
     return earlier(due_ns, builtin_journal_poll(agent));
 }

@@ -23,6 +23,7 @@ static const struct handler {
     {"leave", builtin_serve_leave, QUEUED},
     {"kill", builtin_serve_kill, QUEUED},
     {"raw", builtin_serve_raw, QUEUED | ARGUMENTS},
+    {"kernel", builtin_slots_request, QUEUED | ARGUMENTS | DATA},
     {"log", builtin_serve_log, ARGUMENTS},
     {"events", builtin_serve_events, ARGUMENTS},
     {"monitor", builtin_serve_monitor, QUEUED | ARGUMENTS},

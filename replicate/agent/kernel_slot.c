@@ -6,6 +6,12 @@
 
 #define SIGNATURE "# GRUB Environment Block\n"
 
+bool kernel_slot_accepts(const void *file, size_t bytes)
+{
+    return bytes >= KERNEL_SECTION_COUNT_OFFSET + sizeof(uint16_t) &&
+           bytes <= KERNEL_SLOT_FILE_BYTES_MAX && memcmp(file, "\177ELF", 4) == 0;
+}
+
 void kernel_slot_hash(const void *file, size_t bytes, char hash[KERNEL_HASH_TEXT_BYTES])
 {
     uint8_t digest[KERNEL_HASH_BYTES];
@@ -38,8 +44,7 @@ bool kernel_slot_install(uint8_t *file, size_t bytes,
                          uint8_t headers[DISK_KERNEL_SLOTS][KERNEL_SLOT_BLOCK_BYTES])
 {
     char hash[KERNEL_HASH_TEXT_BYTES];
-    if (bytes < KERNEL_SECTION_COUNT_OFFSET + sizeof(uint16_t) ||
-        bytes > KERNEL_SLOT_FILE_BYTES_MAX || memcmp(file, "\177ELF", 4) != 0) {
+    if (!kernel_slot_accepts(file, bytes)) {
         return false;
     }
     kernel_slot_hash(file, bytes, hash);

@@ -27,6 +27,9 @@ enum {
     KERNEL_SECTION_COUNT_OFFSET = 60,
 };
 
+/* Begins a line of `agent status`. A kernel file without this text cannot run from a slot. */
+#define KERNEL_STATUS_PREFIX "kernel hash "
+
 enum kernel_slot_state {
     KERNEL_SLOT_VOID, /* empty or being written */
     KERNEL_SLOT_TEST, /* complete, but not confirmed */
@@ -41,6 +44,9 @@ struct kernel_slot_boot {
     char hash[KERNEL_HASH_TEXT_BYTES];
     char failed[KERNEL_HASH_TEXT_BYTES];
 };
+
+/* Is it an ELF file, or the start of one, that fits a slot? */
+bool kernel_slot_accepts(const void *file, size_t bytes);
 
 /* The hash of a kernel file, in hexadecimal. */
 void kernel_slot_hash(const void *file, size_t bytes, char hash[KERNEL_HASH_TEXT_BYTES]);

@@ -9,6 +9,7 @@
 #include "include/event.h"
 #include "include/release.h"
 #include "replicate/agent/handlers.h"
+#include "replicate/agent/watchdog_record.h"
 
 bool builtin_agent_wants_node(const struct builtin_agent *agent)
 {
@@ -60,6 +61,8 @@ void builtin_serve_status(struct builtin_agent *agent, struct builtin_request *r
     builtin_add_line(agent, "agent release " RELEASE_TEXT);
     builtin_add_line(agent, "machine kind %s",
                      disk_layout_is_installed(&agent->platform->layout) ? "installed" : "medium");
+    builtin_slots_add_status(agent);
+    builtin_watchdog_add_status(agent);
     if (agent->settings.backup_ms != 0) {
         builtin_add_line(agent, "backup last_ms %llu",
                          (unsigned long long)agent->settings.backup_ms);

@@ -13,6 +13,8 @@ enum {
     BUILTIN_POLL_MS = 20,
     /* A switchover takes a fraction of a second. */
     BUILTIN_LEAVE_MS = 10000,
+    /* For a new kernel to catch up and be confirmed. Then the previous one boots. */
+    BUILTIN_TRIAL_MS = 600000,
     /* Before a reboot, the last reply needs time to leave. A silent disk must not prevent it. */
     BUILTIN_REBOOT_MS_MIN = 300,
     BUILTIN_REBOOT_MS_MAX = 3000,

@@ -11,6 +11,7 @@
 #include "replicate/agent/arguments.h"
 #include "replicate/agent/journal.h"
 #include "replicate/agent/limits.h"
+#include "replicate/agent/slots.h"
 #include "replicate/agent/state_format.h"
 
 struct builtin_request;
@@ -70,6 +71,7 @@ struct builtin_agent {
     struct builtin_queue queue;
     struct builtin_settings_writer writer;
     struct builtin_journal journal;
+    struct builtin_slots slots;
     char text[OWNER_ANSWER_BYTES_MAX + 1]; /* the reply so far */
     size_t text_bytes;
 };

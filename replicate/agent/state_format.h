@@ -51,7 +51,9 @@ struct builtin_settings {
     char stopped[128];            /* why the node stays down; empty: it is to run */
     uint64_t backup_ms;           /* since 1970; 0: never */
     struct agent_monitor_keys monitor;
-    uint8_t reserved[4840];
+    char watchdog[15]; /* the device that watchdog_record.h observes */
+    uint8_t watchdog_has_fired;
+    uint8_t reserved[4824];
 };
 
 /* A part of a ring's text, from a multiple of BUILTIN_CHUNK_BYTES up to `end`. */

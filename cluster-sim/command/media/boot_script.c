@@ -49,6 +49,7 @@ static const char logic[] =
     "done\n"
     "boot_first good\n"
     "boot_first lost\n"
+    "boot_first test\n"
     "echo 'Eidolon: no kernel on this disk can be loaded; install the node again'\n"
     "sleep 30\n"
     "reboot\n";

@@ -1,7 +1,8 @@
 /* GRUB's script for an installed disk, which chooses a kernel slot (replicate/agent/kernel_slot.h).
  *
  * It boots the first of these that loads: the untested slot, once, if the environment asks for it;
- * the good slots, newest first; a slot whose header is unreadable. Otherwise it reboots. */
+ * the good slots, newest first; a slot whose header is unreadable; the untested slot.
+ * Otherwise it reboots. */
 #ifndef EIDOLON_COMMAND_BOOT_SCRIPT_H
 #define EIDOLON_COMMAND_BOOT_SCRIPT_H
 
@@ -10,8 +11,8 @@
 #include "include/disk_layout.h"
 
 /* The GRUB modules that it needs, besides the firmware's disk and video drivers. */
-#define BOOT_SCRIPT_MODULES                                                                        \
-    "part_gpt", "fat", "normal", "loadenv", "test", "regexp", "multiboot2", "echo", "sleep",       \
+#define BOOT_SCRIPT_MODULES                                                                  \
+    "part_gpt", "fat", "normal", "loadenv", "test", "regexp", "multiboot2", "echo", "sleep", \
         "reboot", "serial", "terminal"
 
 /* The file on the ESP whose only block is `layout->environment`. GRUB cannot write to a

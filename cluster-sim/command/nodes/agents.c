@@ -65,6 +65,25 @@ static void take_space(struct node_status *node, const char *text)
     }
 }
 
+/* A `-` matches no conversion, and leaves its field empty. */
+static void take_kernel(struct node_kernel *kernel, const char *text)
+{
+    const char *line = strstr(text, "\n" KERNEL_STATUS_PREFIX);
+    char state[STATUS_WORD_BYTES] = "";
+    if (line != NULL) {
+        (void)sscanf(line, " kernel hash %32[0-9a-z] state %31s next %32[0-9a-f]", kernel->hash,
+                     state, kernel->next);
+        (void)sscanf(line, " kernel hash %*s state %*s next %*s failed %32[0-9a-f]",
+                     kernel->failed);
+        kernel->is_trial = strcmp(state, "trial") == 0;
+    }
+    line = strstr(text, "\nwatchdog ");
+    if (line != NULL) {
+        (void)sscanf(line, " watchdog state %31[a-z] device %31[0-9a-z]", kernel->watchdog,
+                     kernel->watchdog_device);
+    }
+}
+
 static void take_bundle(const struct cluster *cluster, unsigned node, struct node_status *about,
                         const char *text)
 {
@@ -91,6 +110,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         struct node_status *about = &status->nodes[node];
         const struct background_call *call = &calls[node - 1];
         about->host_silent = call->status != STATUS_OK;
+        about->kernel = (struct node_kernel){0};
         about->awaits_first_disk = false;
         if (about->host_silent) {
             about->pid = 0;
@@ -103,6 +123,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         machine_kind_remember(node, about->machine);
         take_state(about, call->text);
         take_space(about, call->text);
+        take_kernel(&about->kernel, call->text);
         take_backup(status, call->text);
         take_bundle(cluster, node, about, call->text);
     }

@@ -35,6 +35,9 @@ MUST_CHECK enum outcome agents_start_all(const struct cluster *cluster,
 /* Start a node, and return when it runs, after a reboot if need be. FAILED, TIMED_OUT: reported. */
 MUST_CHECK enum outcome agents_start_node(const struct cluster *cluster, unsigned node);
 
+/* Once a signal sets *flag, agents_start_node succeeds without waiting for a machine's boot. */
+void agents_skip_boot_on(const volatile sig_atomic_t *flag);
+
 /* Send `verb` to the node's agent, such as leave, stop, kill or lose-disk. For an old
  * agent, leave falls back to stop. FAILED, TIMED_OUT: reported. */
 MUST_CHECK enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node,

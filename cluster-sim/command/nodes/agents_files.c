@@ -126,8 +126,8 @@ enum outcome agents_give_kernel(const struct cluster *cluster, unsigned node, co
     TRY(send_all(&sending, 1, "kernel"));
     (void)crypto_generichash_final(&sending.checksum, checksum, sizeof checksum);
     format_hex(checksum, sizeof checksum, line + strlen(line));
-    ask(&sending, 0, COMMAND_MANAGEMENT_DEADLINE_MS, line);
-    return await(&sending, 1, COMMAND_MANAGEMENT_DEADLINE_MS, "kernel");
+    ask(&sending, 0, COMMAND_AGENT_END_MS, line); /* a built-in agent reads it all back */
+    return await(&sending, 1, COMMAND_AGENT_END_MS, "kernel");
 }
 
 enum outcome agents_give_bundles(const struct cluster *cluster, const char *directory,

@@ -9,7 +9,12 @@
 enum { LOOK_MS = 50, METAL_LOOK_MS = 250 };
 
 static struct cluster_status status;
-static const volatile sig_atomic_t never, *interrupted = &never;
+static const volatile sig_atomic_t never, *interrupted = &never, *skips_boot = &never;
+
+void agents_skip_boot_on(const volatile sig_atomic_t *flag)
+{
+    skips_boot = flag;
+}
 
 /* --- Waiting --- */
 
@@ -35,7 +40,7 @@ static enum outcome await_running(const struct cluster *cluster, unsigned node, 
         const bool is_booting = about->host_silent && node_is_bare_metal(about);
         const uint64_t now_ms = clock_ms();
         const unsigned waited_s = (unsigned)((now_ms - began_ms) / 1000);
-        if (is_booting && !through_boot) {
+        if (is_booting && (!through_boot || *skips_boot)) {
             break;
         }
         booted_ms = is_booting ? now_ms : booted_ms;

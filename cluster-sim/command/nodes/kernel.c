@@ -80,6 +80,41 @@ bool kernel_lacks_vlan(const char *kernel)
     return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "vlan setting ");
 }
 
+void kernel_hash(const char *kernel, char hash[KERNEL_HASH_TEXT_BYTES])
+{
+    struct content content = {0};
+    text_copy(hash, KERNEL_HASH_TEXT_BYTES, "unreadable");
+    if (content_read(kernel, &content)) {
+        kernel_slot_hash(content.data, content.bytes, hash);
+    }
+    free(content.data);
+}
+
+bool kernel_has_hash(const char *kernel, const char *hash)
+{
+    char actual[KERNEL_HASH_TEXT_BYTES];
+    kernel_hash(kernel, actual);
+    return strcmp(actual, hash) == 0;
+}
+
+const char *kernel_slot_obstacle(const char *kernel)
+{
+    struct content content = {0};
+    const char *obstacle = NULL;
+    _Static_assert(DISK_KERNEL_SLOT_BYTES == 32 << 20, "the message has the size");
+    if (!content_read(kernel, &content)) {
+        obstacle = "cannot be read";
+    } else if (content.bytes > KERNEL_SLOT_FILE_BYTES_MAX) {
+        obstacle = "is too large for its slot of 32 MiB";
+    } else if (!kernel_slot_accepts(content.data, content.bytes)) {
+        obstacle = "is not an ELF file";
+    } else if (!kernel_has_text(kernel, KERNEL_STATUS_PREFIX)) {
+        obstacle = "has no built-in agent, which came with release 0.14";
+    }
+    free(content.data);
+    return obstacle;
+}
+
 /* Nodes share the file of their kernel: then there is nothing to read. */
 bool kernel_same(const char *one, const char *other)
 {

@@ -11,6 +11,7 @@
 
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "replicate/agent/kernel_slot.h"
 #include <limits.h>
 #include <stdbool.h>
 
@@ -48,6 +49,13 @@ MUST_CHECK bool kernel_named_can_finalize(void);
 
 /* Is it a kernel of ours that ignores the VLAN, as up to release 0.12? */
 MUST_CHECK bool kernel_lacks_vlan(const char *kernel);
+
+/* The hash by which an installed node names it; `unreadable`, which none reports, on failure. */
+void kernel_hash(const char *kernel, char hash[KERNEL_HASH_TEXT_BYTES]);
+MUST_CHECK bool kernel_has_hash(const char *kernel, const char *hash);
+
+/* Why an installed node cannot run it, to follow "that kernel". NULL: it can. */
+const char *kernel_slot_obstacle(const char *kernel);
 
 /* Do both files exist, with identical content? */
 MUST_CHECK bool kernel_same(const char *one, const char *other);

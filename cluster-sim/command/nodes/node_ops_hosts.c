@@ -180,6 +180,11 @@ static bool find_kernel(const struct cluster_status *status, unsigned node, char
     char kept[NODE_PATH_BYTES];
     text_copy(path, PATH_MAX, node_path(kept, node, "kernel.elf"));
     const struct node_status *about = &status->nodes[node];
+    /* During a trial, the copy is the kernel that the node would fall back to. */
+    if (about->kernel.hash[0] != 0) {
+        return about->kernel.is_trial ? access(path, R_OK) == 0
+                                      : kernel_has_hash(path, about->kernel.hash);
+    }
     return about->pid != 0 && access(path, R_OK) == 0 &&
            (!about->answered || kernel_may_be_release(path, about->release));
 }

@@ -29,6 +29,11 @@ enum {
 
 static volatile sig_atomic_t interrupted;
 
+bool rolling_is_interrupted(void)
+{
+    return interrupted != 0;
+}
+
 /* --- Looking --- */
 
 /* Has the node all that it needs to vote, and to run the world if its processor can? */
@@ -111,6 +116,9 @@ static enum outcome start_node(struct rolling *rolling, unsigned node, bool plan
     if (outcome == OUTCOME_OK && lifecycle_node_start(cluster, node) == OUTCOME_OK) {
         return OUTCOME_OK;
     }
+    if (interrupted && node_is_bare_metal(&rolling->status->nodes[node])) {
+        return fail_interrupted(rolling);
+    }
     snprintf(rolling->reason, sizeof rolling->reason, "it cannot be started, see the error above");
     rolling->blamed = node;
     return OUTCOME_DEGRADED;
@@ -166,16 +174,26 @@ static enum outcome restart_refused(struct rolling *rolling)
     return OUTCOME_OK;
 }
 
+/* A silent machine may be rebooting, after its watchdog or an interrupted change. */
+static uint64_t patience_ms(const struct node_status *node)
+{
+    return node->host_silent && node_is_bare_metal(node) ? AGENTS_BOOT_S * 1000
+                                                         : COMMAND_UPGRADE_NODE_MS;
+}
+
 /* Until `status` is ok and every node has its whole image. DEGRADED: `blamed` and `reason` say why
  * not, or there is nobody to blame and it was said. */
 static enum outcome await_healthy(struct rolling *rolling)
 {
     struct cluster *cluster = rolling->cluster;
     uint64_t began_ms = clock_ms();
-    uint64_t fetched = 0;
+    uint64_t fetched = 0, limit_ms = 0;
     bool reported = false;
     for (;;) {
         status_collect(cluster, rolling->status);
+        if (rolling->observe != NULL) {
+            TRY(rolling->observe(rolling, find_unwell(rolling) == 0 && is_healthy(rolling)));
+        }
         unsigned unwell = find_unwell(rolling);
         if (unwell == 0 && is_healthy(rolling)) {
             memset(rolling->starts, 0, sizeof rolling->starts);
@@ -208,7 +226,9 @@ static enum outcome await_healthy(struct rolling *rolling)
             progress("waiting for node %u: %s", unwell, why(rolling, unwell));
             reported = true;
         }
-        if (clock_ms() > began_ms + COMMAND_UPGRADE_NODE_MS) {
+        const uint64_t wanted_ms = patience_ms(&rolling->status->nodes[unwell]);
+        limit_ms = wanted_ms > limit_ms ? wanted_ms : limit_ms;
+        if (clock_ms() > began_ms + limit_ms) {
             return unwell != 0
                        ? blame(rolling, unwell)
                        : outcome_fail(OUTCOME_DEGRADED,
@@ -305,5 +325,6 @@ enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status 
         TRY(agents_require_current(cluster, status, verb, false));
     }
     deadline_catch_signals(&interrupted);
+    agents_skip_boot_on(&interrupted);
     return OUTCOME_OK;
 }

@@ -19,6 +19,9 @@ struct rolling {
     /* Called before each start; may be NULL. `planned`: all were healthy at its stop.
      * FAILED: reported. */
     enum outcome (*prepare)(const struct rolling *rolling, unsigned node, bool planned);
+    /* Called with each new status; may be NULL. It can give a node a `reason`, so that the wait
+     * continues. It fails as rolling_run does. */
+    enum outcome (*observe)(struct rolling *rolling, bool is_healthy);
 
     unsigned starts[COMMAND_NODES_MAX + 1]; /* since the node was last healthy */
     unsigned moves;
@@ -38,6 +41,9 @@ unsigned rolling_next(const struct rolling *rolling);
 /* Run until all nodes are changed and healthy. DEGRADED with `blamed` set: that node is unhealthy.
  * Only the other failures are reported. */
 MUST_CHECK enum outcome rolling_run(struct rolling *rolling);
+
+/* Has SIGINT or SIGTERM arrived? For hooks that wait. */
+bool rolling_is_interrupted(void);
 
 /* Exclude other upgrades, resizes and cold reboots until the command ends. FAILED: reported. */
 MUST_CHECK enum outcome rolling_lock(const struct cluster *cluster);

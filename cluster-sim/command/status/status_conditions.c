@@ -78,6 +78,17 @@ static void derive(struct cluster_status *status, unsigned number)
         const enum condition_kind kind = host_space_describe(&node->space, number, text);
         add(node, kind, "%s", text);
     }
+    if (node->kernel.is_trial) {
+        add(node, CONDITION_KERNEL_TRIAL,
+            "node %u runs a new kernel on trial, and falls back unless `upgrade` confirms it",
+            number);
+    } else if (node->kernel.failed[0] != 0) {
+        struct condition *failed =
+            add(node, CONDITION_KERNEL_FAILED,
+                "node %u fell back from the kernel %s to its previous one", number,
+                node->kernel.failed);
+        failed->number = number;
+    }
     if (node->store.damaged > 0) {
         add(node, CONDITION_BLOCKS_LOST,
             "node %u found damaged blocks that it could not repair: %" PRIu64, number,

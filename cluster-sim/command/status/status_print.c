@@ -12,6 +12,7 @@
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_print.h"
+#include "cluster-sim/command/status/status_kernel.h"
 #include "cluster-sim/command/status/status_services.h"
 #include "cluster-sim/command/status/status_storage.h"
 #include "cluster-sim/command/status/status_vlan.h"
@@ -166,6 +167,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     }
     printf("\n");
     print_releases(cluster, status);
+    status_print_watchdogs(cluster, status);
     print_time(cluster, status);
     status_print_vlan(cluster, status);
     status_print_storage(cluster, status);
@@ -204,6 +206,7 @@ static void print_node_json(unsigned number, const struct node_status *node)
     printf(",\"voter\":%s,\"majority\":%s", node->voter ? "true" : "false", node->majority ? "true" : "false");
     json_string_field("last_words", node->last_words, node->answered);
     json_string_field("release", node->release, node->answered);
+    status_print_kernel_json(&node->kernel);
     status_print_node_vlan_json(node);
     status_past_print_node(&node->past, node->answered);
     status_print_store_json(&node->store);

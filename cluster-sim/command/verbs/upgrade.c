@@ -18,6 +18,7 @@
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/history/releases.h"
 #include "cluster-sim/command/verbs/upgrade_finalize.h"
+#include "cluster-sim/command/verbs/upgrade_metal.h"
 #include "cluster-sim/command/verbs/upgrade_world.h"
 #include "include/release.h"
 
@@ -52,12 +53,17 @@ static const char *previous_kernel_path(void)
 static bool runs(const struct cluster *cluster, unsigned node, const char *kernel)
 {
     char path[PATH_MAX];
+    if (status.nodes[node].kernel.hash[0] != 0) {
+        return kernel_has_hash(kernel, status.nodes[node].kernel.hash);
+    }
     return node_ops(cluster)->find_kernel(&status, node, path) && kernel_same(path, kernel);
 }
 
 static bool is_changed(const struct rolling *rolling, unsigned node)
 {
-    return runs(rolling->cluster, node, rolling->cluster->kernel);
+    return node_is_bare_metal(&status.nodes[node])
+               ? upgrade_metal_is_changed(rolling, node)
+               : runs(rolling->cluster, node, rolling->cluster->kernel);
 }
 
 /* Beside an old background process a node also needs its guard, which it gets when it starts. */
@@ -71,19 +77,24 @@ static bool is_upgraded(const struct rolling *rolling, unsigned node)
 static enum outcome give_kernel(const struct rolling *rolling, unsigned node, bool planned)
 {
     (void)planned;
-    return node_ops(rolling->cluster)->give_kernel(rolling->cluster, node);
+    return node_is_bare_metal(&status.nodes[node])
+               ? upgrade_metal_prepare(rolling, node)
+               : node_ops(rolling->cluster)->give_kernel(rolling->cluster, node);
 }
 
 /* All nodes on their way to `kernel`. */
 static struct rolling change_to(struct cluster *cluster, const char *kernel)
 {
     cluster->kernel = kernel;
+    upgrade_metal_begin(cluster);
     return (struct rolling){.cluster = cluster,
                             .status = &status,
                             .verb = "upgrade",
                             .options = options,
                             .is_changed = is_changed,
-                            .prepare = give_kernel};
+                            .before_stop = upgrade_metal_before_stop,
+                            .prepare = give_kernel,
+                            .observe = upgrade_metal_observe};
 }
 
 /* --- The whole way --- */
@@ -142,9 +153,24 @@ static void settle_spare(const struct cluster *cluster, bool is_done)
     unlink(KERNEL_SPARE);
 }
 
+/* With this node down, no other can restart. */
+static enum outcome fail_silent(const struct cluster *cluster, unsigned node)
+{
+    return outcome_fail(OUTCOME_DEGRADED,
+                        "not upgraded: node %u does not answer under the new kernel; reset its "
+                        "machine, and it boots the previous one; then return any other nodes to "
+                        "that: %s upgrade %s --to %s/%s",
+                        node, command_name(), cluster->shown, cluster->shown,
+                        previous_kernel_path());
+}
+
 static enum outcome go_back(struct cluster *cluster, const struct rolling *failed)
 {
     unsigned node = failed->blamed;
+    const bool is_metal = node_is_bare_metal(&status.nodes[node]);
+    if (is_metal) {
+        status_collect(cluster, &status); /* its start may have taken minutes */
+    }
     bool down = status.nodes[node].pid == 0;
     if (failed->starts[node] == 0 && (down || !runs(cluster, node, KERNEL_NEXT))) {
         return outcome_fail(OUTCOME_DEGRADED,
@@ -152,11 +178,15 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
                             "look at: %s status %s",
                             node, failed->reason, command_name(), cluster->shown);
     }
+    if (is_metal && status.nodes[node].host_silent) {
+        return fail_silent(cluster, node);
+    }
     char reason[REASON_BYTES_MAX];
     if (access(previous_kernel_path(), R_OK) != 0 ||
         !fits(cluster, previous_kernel_path(), reason) ||
         is_ruled_out(cluster, previous_kernel_path()) ||
-        !releases_may_run(cluster, previous_kernel_path())) {
+        !releases_may_run(cluster, previous_kernel_path()) ||
+        !upgrade_metal_may_run(failed, previous_kernel_path())) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "node %u is unhealthy under the new kernel: %s; the others keep "
                             "running; look at: %s status %s",
@@ -165,7 +195,9 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
     progress("node %u is unhealthy under the new kernel: %s; rolling back to the previous one",
              node, failed->reason);
     struct rolling back = change_to(cluster, previous_kernel_path());
-    enum outcome outcome = down ? OUTCOME_OK : lifecycle_node_stop(cluster, node);
+    const bool has_fallen_back = is_metal && !runs(cluster, node, KERNEL_NEXT);
+    enum outcome outcome =
+        down || has_fallen_back ? OUTCOME_OK : lifecycle_node_stop(cluster, node);
     /* If the only node failed to start, the background process has ended, too. */
     if (outcome == OUTCOME_OK && node_ops(cluster)->none_runs(cluster)) {
         outcome = lifecycle_node_start(cluster, node);
@@ -292,13 +324,17 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
         return outcome_fail(OUTCOME_USAGE, "the name of the kernel is too long");
     }
     TRY(kernel_keep(cluster, path, KERNEL_NEXT)); /* it may be rebuilt meanwhile */
+    struct rolling change = change_to(cluster, KERNEL_NEXT);
+    change.is_changed = is_upgraded;
+    TRY(upgrade_metal_check(&change, named != NULL));
     TRY(check_fit(cluster));
     is_undo = named != NULL && file_is_same(path, KERNEL_BEFORE);
     TRY(keep_previous_kernel(cluster));
     enum outcome outcome = OUTCOME_OK;
-    struct rolling change = change_to(cluster, KERNEL_NEXT);
-    change.is_changed = is_upgraded;
     bool changed = status.state != CLUSTER_OK || rolling_next(&change) != 0;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        changed |= status.nodes[node].kernel.is_trial;
+    }
     if (rolling_next(&change) != 0) {
         outcome = releases_prepare(cluster, &status, KERNEL_NEXT);
     }
@@ -308,6 +344,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     }
     settle_spare(cluster, outcome == OUTCOME_OK);
     if (outcome == OUTCOME_OK) {
+        TRY(upgrade_metal_finish(&change));
         report_done(cluster, changed);
         suggest_finalize(cluster);
         report_old_background(cluster);

@@ -22,6 +22,12 @@ static enum outcome check_nodes(const struct cluster *cluster)
                                 "nothing was changed; look at: %s status %s",
                                 node, about->reason, command_name(), cluster->shown);
         }
+        if (about->kernel.is_trial) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "cannot finalize: node %u runs its kernel on trial, and may fall "
+                                "back; nothing was changed; first run: %s upgrade %s",
+                                node, command_name(), cluster->shown);
+        }
         if (!about->can_finalize) {
             return outcome_fail(OUTCOME_FAILED,
                                 "cannot finalize: node %u runs the older release %s; nothing was "

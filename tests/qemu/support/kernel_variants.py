@@ -8,7 +8,7 @@ from pathlib import Path
 
 import lab
 
-KERNEL = os.path.join(lab.BUILD, "kernel.elf")
+KERNEL = os.path.join(lab.ROOT, "build", "kernel.elf")
 HALT = b"\xfa\xf4\xeb\xfd"  # cli; hlt; jmp back to the hlt
 
 
