@@ -6,6 +6,7 @@
 
 #include "drivers/acpi.h"
 #include "drivers/apic.h"
+#include "drivers/disk/ahci_handoff.h"
 #include "drivers/limits.h"
 #include "drivers/platform.h"
 #include "drivers/processor.h"
@@ -249,10 +250,14 @@ static void add_function(uint16_t address, uint32_t identity)
                  (unsigned)address >> 3 & 31, address & 7u, function->vendor, function->device,
                  kind);
     wake(function, WAKE_MS);
+    measure_windows(function);
+    if (kind == PCI_CLASS_AHCI &&
+        (read_register16(address, REGISTER_COMMAND) & COMMAND_MEMORY) != 0) {
+        ahci_handoff(function);
+    }
     if (kind >> 16 == PCI_CLASS_STORAGE || kind >> 16 == PCI_CLASS_NETWORK) {
         pci_disable(function); /* the firmware's buffers are in memory that we reuse */
     }
-    measure_windows(function);
     if (apic_is_addressable()) {
         function->single_capability = (uint16_t)pci_next_capability(function, CAPABILITY_SINGLE, 0);
         function->message_capability =

@@ -35,6 +35,7 @@ enum condition_kind {
     CONDITION_HOST_LOW,
     CONDITION_HOST_FULL,
     CONDITION_MELTDOWN,
+    CONDITION_DISK_FAILING,
     CONDITION_CRASH_LOOP,
     CONDITION_WORLD_CLOCK,
     CONDITION_NODE_CLOCK,
@@ -104,6 +105,8 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
          "free some space there; a node that cannot write pauses, and returns by itself"},
     [CONDITION_MELTDOWN] = {"meltdown", EVENT_NODE, false,
                             "run only programs that you trust, or replace that machine"},
+    [CONDITION_DISK_FAILING] = {"disk-failing", EVENT_DISK, false,
+                                "replace it soon, after a backup: eidolon backup DIR FILE"},
     [CONDITION_CRASH_LOOP] = {"crash-loop", EVENT_SERVICE, false,
                               "see why: eidolon log DIR --service NAME"},
     [CONDITION_WORLD_CLOCK] =

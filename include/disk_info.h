@@ -23,7 +23,7 @@ struct disk_info {
     /* Printable ASCII. Only `model` has spaces, and only it can be empty. */
     char driver[16];
     char model[DISK_NAME_BYTES];
-    char serial[DISK_NAME_BYTES]; /* if it is missing or not unique, the position: "nvme-0" */
+    char serial[DISK_NAME_BYTES]; /* if it is missing or not unique, the position: "NVMe-0" */
     uint64_t bytes;               /* a multiple of sector_bytes */
     uint32_t sector_bytes;
     enum disk_holds holds;

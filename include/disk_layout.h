@@ -30,6 +30,12 @@ struct disk_layout {
     struct disk_extent end; /* the node's label, or the backup GPT; a blank disk has zeros here */
 };
 
+/* The room behind the store that the bundle of a full world needs. */
+static inline uint64_t disk_staging_bytes(uint64_t world_bytes)
+{
+    return world_bytes + world_bytes / 16 + DISK_KERNEL_SLOT_BYTES;
+}
+
 static inline bool disk_layout_is_installed(const struct disk_layout *layout)
 {
     return layout->environment.bytes != 0;

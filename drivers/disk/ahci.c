@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "drivers/disk/ahci_handoff.h"
 #include "drivers/limits.h"
 #include "drivers/pci.h"
 #include "drivers/platform.h"
@@ -18,22 +19,14 @@
 #include "include/machine.h"
 
 enum {
-    PCI_CLASS_AHCI = 0x010601,
-    REGISTERS_WINDOW = 5,
-
     /* 3.1, of the controller */
     REGISTER_CAPABILITIES = 0x00,
     REGISTER_CONTROL = 0x04,
     REGISTER_INTERRUPTS = 0x08,
     REGISTER_PORTS = 0x0c,
-    REGISTER_CAPABILITIES_2 = 0x24,
-    REGISTER_HANDOFF = 0x28,
     CAPABILITIES_64_BIT = 1u << 31,
-    CAPABILITIES_2_HANDOFF = 1 << 0,
     CONTROL_INTERRUPTS = 1 << 1,
     CONTROL_AHCI = 1u << 31,
-    HANDOFF_FIRMWARE = 1 << 0,
-    HANDOFF_OURS = 1 << 1,
 
     /* 3.3, of a port */
     PORT_FIRST = 0x100,
@@ -81,9 +74,20 @@ enum {
     ATA_STANDBY_IMMEDIATE = 0xe0,
     ATA_FLUSH = 0xea,
     ATA_IDENTIFY = 0xec,
+    ATA_SMART = 0xb0,
+    SMART_RETURN_STATUS = 0xda, /* its feature */
+    SMART_GOOD = 0xc24f,        /* bits 8 to 23 of the LBA, in the command and in its answer */
+    SMART_THRESHOLD_EXCEEDED = 0x2cf4,
+    ANSWER_LBA_MID = RECEIVED_ANSWER + 5,
 
     /* 7.16 of ACS: words of IDENTIFY DEVICE */
     IDENTITY_WORDS = 256,
+    IDENTITY_SERIAL = 10,
+    IDENTITY_SERIAL_WORDS = 10,
+    IDENTITY_MODEL = 27,
+    IDENTITY_MODEL_WORDS = 20,
+    IDENTITY_ENABLED = 85,
+    IDENTITY_ENABLED_SMART = 1 << 0,
     IDENTITY_COMMANDS = 83,
     IDENTITY_48_BIT_AND_FLUSH = 1 << 10 | 1 << 13,
     IDENTITY_SECTORS = 100,
@@ -192,18 +196,9 @@ static enum status refuse(const char *why, enum status status)
 
 /* -- finding disks -- */
 
-/* 10.6.3: firmware may still use the controller. One that does not let go is taken from it. */
-static void take_from_firmware(volatile uint8_t *registers)
-{
-    if ((register_read(registers, REGISTER_CAPABILITIES_2) & CAPABILITIES_2_HANDOFF) != 0) {
-        set_bits(registers, REGISTER_HANDOFF, HANDOFF_OURS);
-        wait_for(registers, REGISTER_HANDOFF, HANDOFF_FIRMWARE, 0, STEP_DEADLINE_MS);
-    }
-}
-
 static volatile uint8_t *port_of(const struct pci_function *of, unsigned number)
 {
-    return of->windows[REGISTERS_WINDOW] + PORT_FIRST + number * PORT_BYTES;
+    return of->windows[AHCI_WINDOW] + PORT_FIRST + number * PORT_BYTES;
 }
 
 /* 10.1.2 */
@@ -219,16 +214,16 @@ static bool stop_port(void)
 
 static void list_ports(struct pci_function *of)
 {
-    if (pci_map_window(of, REGISTERS_WINDOW) != STATUS_OK ||
-        of->window_bytes[REGISTERS_WINDOW] < PORT_FIRST) {
+    if (pci_map_window(of, AHCI_WINDOW) != STATUS_OK ||
+        of->window_bytes[AHCI_WINDOW] < PORT_FIRST) {
         refuse("the controller's registers cannot be reached", STATUS_INVALID);
         return;
     }
     pci_enable_registers(of);
-    volatile uint8_t *registers = of->windows[REGISTERS_WINDOW];
-    take_from_firmware(registers);
+    volatile uint8_t *registers = of->windows[AHCI_WINDOW];
+    ahci_handoff(of);
     register_write(registers, REGISTER_CONTROL, CONTROL_AHCI);
-    uint64_t room = (of->window_bytes[REGISTERS_WINDOW] - PORT_FIRST) / PORT_BYTES;
+    uint64_t room = (of->window_bytes[AHCI_WINDOW] - PORT_FIRST) / PORT_BYTES;
     uint32_t there = register_read(registers, REGISTER_PORTS);
     there &= room < PORTS_MAX ? (1u << room) - 1 : UINT32_MAX;
     for (unsigned i = 0; i < PORTS_MAX; i++) {
@@ -289,7 +284,7 @@ static void issue(uint8_t command, uint64_t sector, uint64_t address, size_t byt
         FRAME_FROM_HOST,
         FRAME_IS_COMMAND,
         command,
-        0,
+        command == ATA_SMART ? SMART_RETURN_STATUS : 0,
         (uint8_t)sector,
         (uint8_t)(sector >> 8),
         (uint8_t)(sector >> 16),
@@ -384,7 +379,7 @@ static enum status start(unsigned n, struct disk_shape *shape)
     port = port_of(function, places[n].port);
     busy = interrupted = false;
     pci_enable(function);
-    volatile uint8_t *registers = function->windows[REGISTERS_WINDOW];
+    volatile uint8_t *registers = function->windows[AHCI_WINDOW];
     if ((register_read(registers, REGISTER_CAPABILITIES) & CAPABILITIES_64_BIT) == 0) {
         return refuse("its controller reaches only 4 GiB of memory", STATUS_UNSUPPORTED);
     }
@@ -435,7 +430,7 @@ static enum status take(unsigned *slot, enum status *outcome)
     interrupted = false; /* before the look: what comes behind it interrupts again */
     uint32_t causes = register_read(port, PORT_INTERRUPTS);
     register_write(port, PORT_INTERRUPTS, causes);
-    register_write(function->windows[REGISTERS_WINDOW], REGISTER_INTERRUPTS, UINT32_MAX);
+    register_write(function->windows[AHCI_WINDOW], REGISTER_INTERRUPTS, UINT32_MAX);
     if (causes == UINT32_MAX || (register_read(port, PORT_STATUS) & PORT_STATUS_DETECTED) == 0) {
         return STATUS_CORRUPT; /* it was pulled */
     }
@@ -459,21 +454,59 @@ static enum status take(unsigned *slot, enum status *outcome)
     return STATUS_OK;
 }
 
-static bool run_without_data(uint8_t command)
+/* A failed command stays issued. */
+static bool run_without_data(uint8_t command, uint64_t lba)
 {
-    issue(command, 0, 0, 0, 0);
-    return wait_for(port, PORT_ISSUED, 1, 0, DISK_DEADLINE_MS) &&
-           (register_read(port, PORT_INTERRUPTS) & INTERRUPT_TASK_ERROR) == 0;
+    const uint64_t deadline_ns = timer_now_ns() + DISK_DEADLINE_MS * 1000000ull;
+    bool is_done, has_failed;
+    issue(command, lba, 0, 0, 0);
+    do {
+        is_done = (register_read(port, PORT_ISSUED) & 1) == 0;
+        has_failed = (register_read(port, PORT_INTERRUPTS) & INTERRUPT_TASK_ERROR) != 0;
+    } while (!is_done && !has_failed && timer_now_ns() < deadline_ns);
+    return is_done && !has_failed;
+}
+
+static void copy_string(char *text, const uint16_t *words, size_t count)
+{
+    for (size_t at = 0; at < count; at++) {
+        text[2 * at] = (char)(words[at] >> 8);
+        text[2 * at + 1] = (char)words[at];
+    }
+}
+
+static bool describe(struct disk_info *disk)
+{
+    copy_string(disk->serial, identity + IDENTITY_SERIAL, IDENTITY_SERIAL_WORDS);
+    copy_string(disk->model, identity + IDENTITY_MODEL, IDENTITY_MODEL_WORDS);
+    disk->sector_bytes = sector_bytes;
+    if ((identity[IDENTITY_ENABLED] & IDENTITY_ENABLED_SMART) == 0) {
+        return true;
+    }
+    if (!run_without_data(ATA_SMART, SMART_GOOD << 8)) {
+        return false;
+    }
+    uint16_t verdict;
+    __atomic_thread_fence(__ATOMIC_ACQUIRE);
+    memcpy(&verdict, received + ANSWER_LBA_MID, sizeof verdict);
+    if (verdict == SMART_THRESHOLD_EXCEEDED) {
+        disk->health = DISK_HEALTH_FAILING;
+        disk->health_reason = "a SMART threshold is exceeded";
+    } else if (verdict == SMART_GOOD) {
+        disk->health = DISK_HEALTH_GOOD;
+    }
+    return true;
 }
 
 static bool shut_down(void)
 {
-    return !busy && run_without_data(ATA_FLUSH) && run_without_data(ATA_STANDBY_IMMEDIATE);
+    return !busy && run_without_data(ATA_FLUSH, 0) && run_without_data(ATA_STANDBY_IMMEDIATE, 0);
 }
 
 const struct disk_kind ahci_kind = {
     .name = "SATA",
     .start = start,
+    .describe = describe,
     .stop = stop,
     .put = put,
     .take = take,

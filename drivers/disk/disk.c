@@ -1,4 +1,4 @@
-/* The driver-independent block layer: request queues, completion order, waiting, disk selection.
+/* The driver-independent block layer: request queues, completion order, waiting.
  *
  * A slot is FREE, WAITS for room in the device's queue, is WITH_DEVICE, or is DONE and awaits its
  * callback. A bounce buffer's slot goes directly from WITH_DEVICE to FREE. */
@@ -6,8 +6,7 @@
 
 #include <string.h>
 
-#include "drivers/disk/disk_content.h"
-#include "drivers/disk/disk_kind.h"
+#include "drivers/disk/disk_device.h"
 #include "drivers/limits.h"
 #include "drivers/platform.h"
 #include "drivers/timer.h"
@@ -38,19 +37,19 @@ struct slot {
     struct disk_transfer left; /* its first bytes, as many as the device takes, are under way */
     enum slot_state state;
     enum status outcome;
+    bool is_raw;
     unsigned age_s; /* WITH_DEVICE */
 };
 
-/* In this order they are looked at: what a hypervisor gives a node is mostly meant for it. */
-static const struct disk_kind *const kinds[] = {&virtio_blk_kind, &virtio_scsi_kind, &nvme_kind,
-                                                &ahci_kind};
 static const char *const command_names[] = {"read", "write", "flush"};
 
-static const struct disk_kind *kind;
+static const struct disk_kind *kind; /* NULL: no disk is open */
 static struct disk_shape shape;
-static uint64_t used_bytes;
-static bool failed;
-static bool has_refused;             /* a write or a flush */
+static struct disk_extent store;
+static bool failed = true;
+static unsigned raw_count;           /* submitted raw requests */
+static bool owes_flush_error;        /* a raw flush got it in place of the node */
+static bool has_refused;             /* a write or a flush of the node */
 static struct disk_transfer refused; /* the last such write; 0 bytes: none */
 
 static struct slot slots[BLOCK_REQUESTS_MAX];
@@ -81,14 +80,20 @@ static uint8_t bounce_memory[BOUNCES][MACHINE_REQUEST_BYTES_MAX] __attribute__((
 
 uint64_t disk_bytes(void)
 {
-    return used_bytes;
+    return store.bytes;
 }
 
-static bool range_valid(uint64_t offset, size_t bytes)
+/* Check a request's range, and make its offset relative to the disk. */
+static bool locate(bool is_raw, uint64_t *offset, size_t bytes)
 {
-    return bytes > 0 && bytes <= MACHINE_REQUEST_BYTES_MAX && bytes % MACHINE_BLOCK_BYTES == 0 &&
-           offset % MACHINE_BLOCK_BYTES == 0 && offset <= shape.bytes &&
-           bytes <= shape.bytes - offset;
+    const struct disk_extent within = is_raw ? (struct disk_extent){0, shape.bytes} : store;
+    if (bytes == 0 || bytes > MACHINE_REQUEST_BYTES_MAX || *offset % MACHINE_BLOCK_BYTES != 0 ||
+        *offset > within.bytes || bytes > within.bytes - *offset ||
+        (bytes % MACHINE_BLOCK_BYTES != 0 && bytes != within.bytes - *offset)) {
+        return false;
+    }
+    *offset += within.offset;
+    return true;
 }
 
 /* -- the device -- */
@@ -135,14 +140,15 @@ static void give_waiting(void)
 }
 
 static void begin(struct disk_transfer transfer, struct block_request *request,
-                  struct bounce *bounce)
+                  struct bounce *bounce, bool is_raw)
 {
     CHECK(free_count > 0);
     uint16_t number = free_slots[--free_count];
     slots[number] =
         (struct slot){.state = SLOT_WAITS, .left = transfer, .request = request, .bounce = bounce};
+    slots[number].is_raw = is_raw;
     if (is_read(request)) {
-        reads.count++;
+        reads.count += !is_raw;
         reads.waiting[reads.put++ % BLOCK_REQUESTS_MAX] = number;
     } else if (request != NULL) {
         waiting[waiting_put++ % BLOCK_REQUESTS_MAX] = number;
@@ -191,11 +197,17 @@ static void take_back(unsigned number, enum status outcome)
     size_t done = part_bytes(slot);
     with_device--;
     reads.with_device -= is_read(slot->request);
+    if (slot->left.command == DISK_FLUSH && slot->is_raw) {
+        owes_flush_error |= outcome != STATUS_OK && store.bytes > 0;
+    } else if (slot->left.command == DISK_FLUSH && owes_flush_error) {
+        owes_flush_error = false;
+        outcome = STATUS_IO_ERROR;
+    }
     if (outcome != STATUS_OK) {
         platform_log(LOG_ERROR, "disk: a %s at byte %llu failed", command_names[slot->left.command],
                      (unsigned long long)slot->left.offset);
-        has_refused |= slot->left.command != DISK_READ;
-        refused = slot->left.command == DISK_WRITE ? slot->left : refused;
+        has_refused |= !slot->is_raw && slot->left.command != DISK_READ;
+        refused = !slot->is_raw && slot->left.command == DISK_WRITE ? slot->left : refused;
     } else if (done < slot->left.bytes) {
         slot->left.offset += done;
         slot->left.address += done;
@@ -235,29 +247,42 @@ static void outdate(uint64_t offset, size_t bytes)
     }
 }
 
-enum status disk_submit(struct block_request *request)
+static enum status submit_request(struct block_request *request, bool is_raw)
 {
+    uint64_t offset = request->offset;
     if (failed) {
         return STATUS_IO_ERROR;
     }
-    if (request->operation != BLOCK_FLUSH && !range_valid(request->offset, request->bytes)) {
+    if (request->operation != BLOCK_FLUSH && !locate(is_raw, &offset, request->bytes)) {
         return STATUS_INVALID;
     }
     /* A slot stays for each bounce buffer. */
-    if (free_count <= BOUNCES || (is_read(request) && reads.count == DISK_READS_MAX)) {
+    if (free_count <= BOUNCES || (is_raw ? raw_count == DISK_RAW_REQUESTS_MAX
+                                         : is_read(request) && reads.count == DISK_READS_MAX)) {
         return STATUS_FULL;
     }
     struct disk_transfer transfer = {.command = DISK_FLUSH};
     if (request->operation == BLOCK_WRITE) {
-        transfer = (struct disk_transfer){DISK_WRITE, request->offset,
+        transfer = (struct disk_transfer){DISK_WRITE, offset,
                                           platform_physical(request->buffer), request->bytes};
-        outdate(request->offset, request->bytes);
+        outdate(offset, request->bytes);
     } else if (is_read(request)) {
-        transfer = (struct disk_transfer){DISK_READ, request->offset,
+        transfer = (struct disk_transfer){DISK_READ, offset,
                                           platform_physical(request->buffer), request->bytes};
     }
-    begin(transfer, request, NULL);
+    raw_count += is_raw;
+    begin(transfer, request, NULL, is_raw);
     return STATUS_OK;
+}
+
+enum status disk_submit(struct block_request *request)
+{
+    return submit_request(request, false);
+}
+
+enum status disk_raw_submit(struct block_request *request)
+{
+    return submit_request(request, true);
 }
 
 static void wait_for(const struct bounce *bounce, uint64_t longest_ns)
@@ -285,11 +310,11 @@ static uint8_t *memory_of(const struct bounce *bounce)
 
 /* Ask for it, and wait `longest_ns` at most. */
 static void ask(struct bounce *bounce, enum disk_command command, uint64_t offset, size_t bytes,
-                uint64_t longest_ns)
+                bool is_raw, uint64_t longest_ns)
 {
     *bounce = (struct bounce){.state = BOUNCE_IN_FLIGHT, .offset = offset, .bytes = bytes};
     begin((struct disk_transfer){command, offset, platform_physical(memory_of(bounce)), bytes},
-          NULL, bounce);
+          NULL, bounce, is_raw);
     wait_for(bounce, longest_ns);
 }
 
@@ -301,9 +326,10 @@ static bool sync_possible(void)
 }
 
 /* One request through the first bounce buffer (0 bytes: a flush), waited for. */
-static enum status sync_request(enum disk_command command, uint64_t offset, size_t bytes)
+static enum status sync_request(enum disk_command command, uint64_t offset, size_t bytes,
+                                bool is_raw)
 {
-    ask(&bounces[0], command, offset, bytes, BLOCK_SYNC_DEADLINE_MS * 1000000ull);
+    ask(&bounces[0], command, offset, bytes, is_raw, BLOCK_SYNC_DEADLINE_MS * 1000000ull);
     if (bounces[0].state == BOUNCE_IN_FLIGHT) {
         platform_log(LOG_ERROR, "disk: no answer to a %s at byte %llu within %d ms",
                      command_names[command], (unsigned long long)offset, BLOCK_SYNC_DEADLINE_MS);
@@ -312,24 +338,24 @@ static enum status sync_request(enum disk_command command, uint64_t offset, size
     return bounces[0].status;
 }
 
-enum status disk_read(uint64_t offset, void *buffer, size_t bytes)
+static enum status sync_read(uint64_t offset, void *buffer, size_t bytes, bool is_raw)
 {
-    if (!range_valid(offset, bytes)) {
+    if (kind != NULL && !locate(is_raw, &offset, bytes)) {
         return STATUS_INVALID;
     }
     if (!sync_possible()) {
         return STATUS_IO_ERROR;
     }
-    enum status status = sync_request(DISK_READ, offset, bytes);
+    enum status status = sync_request(DISK_READ, offset, bytes, is_raw);
     if (status == STATUS_OK) {
         memcpy(buffer, bounce_memory[0], bytes);
     }
     return status;
 }
 
-enum status disk_write(uint64_t offset, const void *buffer, size_t bytes)
+static enum status sync_write(uint64_t offset, const void *buffer, size_t bytes, bool is_raw)
 {
-    if (!range_valid(offset, bytes)) {
+    if (kind != NULL && !locate(is_raw, &offset, bytes)) {
         return STATUS_INVALID;
     }
     if (!sync_possible()) {
@@ -337,8 +363,28 @@ enum status disk_write(uint64_t offset, const void *buffer, size_t bytes)
     }
     outdate(offset, bytes);
     memcpy(bounce_memory[0], buffer, bytes);
-    enum status status = sync_request(DISK_WRITE, offset, bytes);
-    return status == STATUS_OK ? sync_request(DISK_FLUSH, 0, 0) : status;
+    enum status status = sync_request(DISK_WRITE, offset, bytes, is_raw);
+    return status == STATUS_OK ? sync_request(DISK_FLUSH, 0, 0, is_raw) : status;
+}
+
+enum status disk_read(uint64_t offset, void *buffer, size_t bytes)
+{
+    return sync_read(offset, buffer, bytes, false);
+}
+
+enum status disk_write(uint64_t offset, const void *buffer, size_t bytes)
+{
+    return sync_write(offset, buffer, bytes, false);
+}
+
+enum status disk_raw_read(uint64_t offset, void *buffer, size_t bytes)
+{
+    return sync_read(offset, buffer, bytes, true);
+}
+
+enum status disk_raw_write(uint64_t offset, const void *buffer, size_t bytes)
+{
+    return sync_write(offset, buffer, bytes, true);
 }
 
 enum status disk_retry(void)
@@ -350,11 +396,11 @@ enum status disk_retry(void)
         return failed ? STATUS_IO_ERROR : STATUS_BUSY;
     }
     if (refused.bytes > 0 &&
-        (sync_request(DISK_READ, refused.offset, refused.bytes) != STATUS_OK ||
-         sync_request(DISK_WRITE, refused.offset, refused.bytes) != STATUS_OK)) {
+        (sync_request(DISK_READ, refused.offset, refused.bytes, false) != STATUS_OK ||
+         sync_request(DISK_WRITE, refused.offset, refused.bytes, false) != STATUS_OK)) {
         return STATUS_IO_ERROR;
     }
-    return sync_request(DISK_FLUSH, 0, 0);
+    return sync_request(DISK_FLUSH, 0, 0, false);
 }
 
 /* What was asked for before, whether it is there or not; NULL: it was not, or was written to
@@ -385,7 +431,7 @@ static struct bounce *free_bounce(void)
 
 enum status disk_fetch(uint64_t offset, void *buffer, size_t bytes)
 {
-    if (!range_valid(offset, bytes)) {
+    if (!locate(false, &offset, bytes)) {
         return STATUS_INVALID;
     }
     collect();
@@ -398,7 +444,7 @@ enum status disk_fetch(uint64_t offset, void *buffer, size_t bytes)
         if (bounce == NULL) {
             return STATUS_BUSY;
         }
-        ask(bounce, DISK_READ, offset, bytes, DISK_FETCH_WAIT_US * 1000ull);
+        ask(bounce, DISK_READ, offset, bytes, false, DISK_FETCH_WAIT_US * 1000ull);
     }
     if (bounce->state == BOUNCE_IN_FLIGHT) {
         return STATUS_BUSY;
@@ -443,7 +489,8 @@ bool disk_poll(void)
         enum status outcome = slot->outcome;
         slot->state = SLOT_FREE;
         free_slots[free_count++] = (uint16_t)(slot - slots);
-        reads.count -= is_read(request);
+        reads.count -= is_read(request) && !slot->is_raw;
+        raw_count -= slot->is_raw;
         request->done(request, outcome);
     }
     return completed_taken != completed_put;
@@ -451,7 +498,7 @@ bool disk_poll(void)
 
 void disk_shut_down(void)
 {
-    if (kind->shut_down == NULL) {
+    if (kind == NULL || kind->shut_down == NULL) {
         return;
     }
     const uint64_t deadline_ns = timer_now_ns() + BLOCK_SYNC_DEADLINE_MS * 1000000ull;
@@ -467,22 +514,22 @@ void disk_shut_down(void)
 
 /* -- which disk -- */
 
-static enum status start(const struct disk_kind *of, unsigned n)
+enum status disk_device_open(const struct disk_kind *of, unsigned n, uint64_t *bytes)
 {
     enum status status = of->start(n, &shape);
     if (status != STATUS_OK) {
         return status;
     }
     kind = of;
-    failed = has_refused = false;
+    failed = has_refused = owes_flush_error = false;
     refused.bytes = 0;
     memset(bounces, 0, sizeof bounces);
-    shape.bytes -= shape.bytes % MACHINE_BLOCK_BYTES;
+    *bytes = shape.bytes;
     CHECK(shape.transfers_max >= 1);
     CHECK(shape.transfer_bytes_max >= MACHINE_BLOCK_BYTES);
     memset(slots, 0, sizeof slots);
     memset(&reads, 0, sizeof reads);
-    free_count = with_device = 0;
+    free_count = with_device = raw_count = 0;
     waiting_put = waiting_taken = completed_put = completed_taken = 0;
     for (unsigned i = 0; i < BLOCK_REQUESTS_MAX; i++) {
         free_slots[free_count++] = (uint16_t)(BLOCK_REQUESTS_MAX - 1 - i);
@@ -490,69 +537,19 @@ static enum status start(const struct disk_kind *of, unsigned n)
     return STATUS_OK;
 }
 
-/* What the search for the node's disk has found so far. */
-struct search {
-    const struct disk_kind *kind;
-    unsigned n;
-    enum disk_content content; /* of the best one */
-    unsigned others;           /* disks with data of others */
-    unsigned usable;
-    enum status status; /* why the last unusable one is that */
-};
-
-/* Look at all disks of a kind. True: the node's own was found, and is started. */
-static bool search_kind(const struct disk_kind *of, const struct boot_config *boot,
-                        struct search *search)
+void disk_device_close(void)
 {
-    for (unsigned n = 0; n < DISKS_MAX; n++) {
-        enum status status = start(of, n);
-        if (status == STATUS_NOT_FOUND) {
-            break;
-        }
-        if (status != STATUS_OK) {
-            search->status = status != STATUS_EMPTY ? status : search->status;
-            continue;
-        }
-        enum disk_content content = disk_content_look(boot, shape.bytes, disk_read);
-        search->usable++;
-        search->others += content == DISK_OF_OTHERS;
-        if (content < search->content) {
-            *search =
-                (struct search){of, n, content, search->others, search->usable, search->status};
-        }
-        if (content == DISK_OF_NODE) {
-            return true;
-        }
-        of->stop();
+    if (kind != NULL) {
+        kind->stop();
     }
-    return false;
+    kind = NULL;
+    failed = true;
+    with_device = 0;
+    store = (struct disk_extent){0};
 }
 
-enum status disk_start(const struct boot_config *boot)
+void disk_device_set_store(struct disk_extent extent)
 {
-    struct search search = {.content = DISK_OF_OTHERS, .status = STATUS_NOT_FOUND};
-    bool started = false;
-    for (unsigned i = 0; i < sizeof kinds / sizeof kinds[0] && !started; i++) {
-        started = search_kind(kinds[i], boot, &search);
-    }
-    /* One that cannot be read is the node's if there is no other: then the node says so. */
-    if (search.kind == NULL || (search.content == DISK_UNREADABLE && search.usable > 1)) {
-        if (search.others > 0) {
-            platform_restart(
-                "boot: the disk holds data of others, and is not written: give the node a "
-                "blank one, or erase it whole (Linux: blkdiscard -f DISK) if nobody "
-                "needs them");
-        }
-        return search.usable > 0 ? STATUS_IO_ERROR : search.status;
-    }
-    if (!started) {
-        enum status status = start(search.kind, search.n);
-        if (status != STATUS_OK) {
-            return status;
-        }
-    }
-    used_bytes = disk_content_used_bytes(boot, shape.bytes, disk_read);
-    platform_log(LOG_INFO, "disk: %s, %llu MiB", kind->name,
-                 (unsigned long long)(shape.bytes >> 20));
-    return STATUS_OK;
+    CHECK(extent.offset + extent.bytes <= shape.bytes);
+    store = extent;
 }

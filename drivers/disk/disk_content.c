@@ -7,15 +7,9 @@
 #include "include/disk_format.h"
 #include "include/machine.h"
 
-enum {
-    FRONT_BYTES = (DISK_VOTE_BLOCK_FIRST + DISK_VOTE_BLOCKS) * DISK_BLOCK_BYTES,
-    PIECE_BYTES = 64 * 1024,
-    /* Where some formats keep what describes the disk: the copy of a partition table, members of
-     * software and firmware RAID. */
-    END_BYTES = 256 * 1024,
-};
+enum { FRONT_BYTES = (DISK_VOTE_BLOCK_FIRST + DISK_VOTE_BLOCKS) * DISK_BLOCK_BYTES };
 
-static uint8_t piece[PIECE_BYTES] __attribute__((aligned(8)));
+uint8_t disk_scratch[DISK_SCRATCH_BYTES] __attribute__((aligned(8)));
 
 /* Does a block in front say that it is of this node? `known`: it is one of Eidolon's, whoever's. */
 static bool is_of_node(const struct boot_config *boot, const uint8_t *block, bool *known)
@@ -40,13 +34,13 @@ static bool is_of_node(const struct boot_config *boot, const uint8_t *block, boo
 /* Zeros from `start` to `end`? IO_ERROR: it cannot be read. */
 static enum status is_zero(uint64_t start, uint64_t end, disk_reader *read, bool *zero)
 {
-    for (uint64_t at = start; at < end; at += PIECE_BYTES) {
-        size_t bytes = end - at < PIECE_BYTES ? (size_t)(end - at) : PIECE_BYTES;
-        enum status status = read(at, piece, bytes);
+    for (uint64_t at = start; at < end; at += DISK_SCRATCH_BYTES) {
+        size_t bytes = end - at < DISK_SCRATCH_BYTES ? (size_t)(end - at) : DISK_SCRATCH_BYTES;
+        enum status status = read(at, disk_scratch, bytes);
         if (status != STATUS_OK) {
             return status;
         }
-        if (piece[0] != 0 || memcmp(piece, piece + 1, bytes - 1) != 0) {
+        if (disk_scratch[0] != 0 || memcmp(disk_scratch, disk_scratch + 1, bytes - 1) != 0) {
             *zero = false;
             return STATUS_OK;
         }
@@ -55,22 +49,28 @@ static enum status is_zero(uint64_t start, uint64_t end, disk_reader *read, bool
     return STATUS_OK;
 }
 
+bool disk_content_is_zero(uint64_t start, uint64_t end, disk_reader *read)
+{
+    bool zero;
+    return is_zero(start, end, read, &zero) == STATUS_OK && zero;
+}
+
 /* Nothing in front says whose it is. A log of ours behind it does: each of its rounds begins there. */
 static enum disk_content look_further(const struct boot_config *boot, uint64_t bytes,
                                       disk_reader *read)
 {
     uint64_t magic = 0;
     if (bytes > DISK_LOG_OFFSET) {
-        if (read(DISK_LOG_OFFSET, piece, DISK_BLOCK_BYTES) != STATUS_OK) {
+        if (read(DISK_LOG_OFFSET, disk_scratch, DISK_BLOCK_BYTES) != STATUS_OK) {
             return DISK_UNREADABLE;
         }
-        memcpy(&magic, piece, sizeof magic);
+        memcpy(&magic, disk_scratch, sizeof magic);
     }
     if (magic == DISK_LOG_MAGIC) {
         return DISK_DOUBTFUL;
     }
     uint64_t front_end = bytes < DISK_LOG_OFFSET ? bytes : DISK_LOG_OFFSET;
-    uint64_t end_start = bytes < front_end + END_BYTES ? front_end : bytes - END_BYTES;
+    uint64_t end_start = bytes < front_end + DISK_END_BYTES ? front_end : bytes - DISK_END_BYTES;
     bool front_zero, end_zero;
     if (is_zero(0, front_end, read, &front_zero) != STATUS_OK ||
         is_zero(end_start, bytes, read, &end_zero) != STATUS_OK) {
@@ -89,9 +89,9 @@ enum disk_content disk_content_look(const struct boot_config *boot, uint64_t byt
     unsigned unreadable = 0;
     for (size_t at = 0; at < FRONT_BYTES && bytes >= FRONT_BYTES && unreadable < 2;
          at += DISK_BLOCK_BYTES) {
-        if (read(at, piece, DISK_BLOCK_BYTES) != STATUS_OK) {
+        if (read(at, disk_scratch, DISK_BLOCK_BYTES) != STATUS_OK) {
             unreadable++;
-        } else if (is_of_node(boot, piece, &known)) {
+        } else if (is_of_node(boot, disk_scratch, &known)) {
             return DISK_OF_NODE;
         }
     }
@@ -109,8 +109,8 @@ uint64_t disk_content_used_bytes(const struct boot_config *boot, uint64_t bytes,
     bytes = bytes < DISK_BYTES_MAX ? bytes : DISK_BYTES_MAX;
     for (uint64_t block = 0; block < DISK_VOTE_BLOCK_FIRST && wanted < bytes; block++) {
         struct disk_superblock superblock = {0};
-        if (read(block * DISK_BLOCK_BYTES, piece, DISK_BLOCK_BYTES) == STATUS_OK) {
-            memcpy(&superblock, piece, sizeof superblock);
+        if (read(block * DISK_BLOCK_BYTES, disk_scratch, DISK_BLOCK_BYTES) == STATUS_OK) {
+            memcpy(&superblock, disk_scratch, sizeof superblock);
         }
         if (superblock.magic == DISK_MAGIC && superblock.disk_bytes > wanted) {
             wanted = superblock.disk_bytes / DISK_BLOCK_BYTES * DISK_BLOCK_BYTES;

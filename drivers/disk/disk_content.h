@@ -6,7 +6,17 @@
 #define EIDOLON_DRIVERS_DISK_CONTENT_H
 
 #include "include/boot_config.h"
+#include "include/disk_info.h"
 #include "include/status.h"
+
+enum {
+    /* Some formats describe the disk at its end: a backup GPT, software and firmware RAID. */
+    DISK_END_BYTES = 256 * 1024,
+    DISK_SCRATCH_BYTES = 64 * 1024,
+};
+
+/* The buffer of all code that inspects a disk. Any call into that code overwrites it. */
+extern uint8_t disk_scratch[DISK_SCRATCH_BYTES];
 
 /* In order of preference. */
 enum disk_content {
@@ -17,8 +27,11 @@ enum disk_content {
     DISK_OF_OTHERS, /* never to be written */
 };
 
-/* Reads a disk, as disk_read. */
+/* Reads a disk, as disk_raw_read. */
 typedef enum status disk_reader(uint64_t offset, void *buffer, size_t bytes);
+
+/* Is that range readable, and all zeros? */
+bool disk_content_is_zero(uint64_t start, uint64_t end, disk_reader *read);
 
 /* Classify a disk of `bytes` bytes. Read-only. */
 enum disk_content disk_content_look(const struct boot_config *boot, uint64_t bytes,

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "include/disk_info.h"
 #include "include/status.h"
 
 enum disk_command { DISK_READ, DISK_WRITE, DISK_FLUSH };
@@ -18,7 +19,7 @@ struct disk_transfer {
     enum disk_command command;
     uint64_t offset;  /* bytes from the start of the disk, a multiple of MACHINE_BLOCK_BYTES */
     uint64_t address; /* physical and contiguous; a multiple of 4 */
-    size_t bytes;     /* a multiple of MACHINE_BLOCK_BYTES; 0: a flush */
+    size_t bytes;     /* whole sectors; 0: a flush */
 };
 
 /* The capacity and limits of a started disk. */
@@ -35,6 +36,10 @@ struct disk_kind {
      * been tried. May block. NOT_FOUND: `n` is too large.
      * EMPTY: the device is not a disk. Other failures are logged. */
     enum status (*start)(unsigned n, struct disk_shape *shape);
+
+    /* Directly after `start`: set what is known of model, serial number, sector size and health.
+     * The names may have any bytes. May block. False: the disk must be started again. Optional. */
+    bool (*describe)(struct disk_info *disk);
 
     /* Stop the disk. It does no DMA after this returns. */
     void (*stop)(void);

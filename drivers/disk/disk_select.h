@@ -16,12 +16,14 @@ enum status disk_start(const struct boot_config *boot) MUST_CHECK;
 
 /* For a node with a built-in agent: open its disk for raw requests. `loaded` is the configuration
  * from the boot loader, not the effective one. It prefers the node's installed disk, then a disk
- * with its store or label, then a blank one, which it labels.
+ * with its store or label, then a blank one, which it labels. `is_installed`: the kernel came from
+ * a slot, so only an installed disk will do.
  *
  * On failure no disk is open, *layout is all zeros, and `reason` says what to do. FOREIGN: all
- * disks hold other data. EXISTS: the node is installed on two. Otherwise as disk_start. */
-enum status disk_select(const struct boot_config *loaded, struct disk_layout *layout,
-                        char reason[REASON_BYTES_MAX]) MUST_CHECK;
+ * disks hold other data. EXISTS: the node is installed on two. NO_SPACE: too small.
+ * Otherwise as disk_start. */
+enum status disk_select(const struct boot_config *loaded, bool is_installed,
+                        struct disk_layout *layout, char reason[REASON_BYTES_MAX]) MUST_CHECK;
 
 /* After disk_select: decide the size of the store, which disk_bytes then returns. A store never
  * shrinks, nor exceeds `data`. It gets `wanted_bytes`, the cluster's disk size. If that is 0, an

@@ -8,6 +8,7 @@
 
 #include <assert.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "drivers/limits.h"
@@ -50,10 +51,12 @@ enum {
 
     ADMIN_DELETE_SUBMISSION = 0x00,
     ADMIN_CREATE_SUBMISSION = 0x01,
+    ADMIN_GET_LOG = 0x02,
     ADMIN_DELETE_COMPLETION = 0x04,
     ADMIN_CREATE_COMPLETION = 0x05,
     ADMIN_IDENTIFY = 0x06,
     ADMIN_SET_FEATURE = 0x09,
+    LOG_SMART = 0x02 | (512 / 4 - 1) << 16, /* with its length */
     FEATURE_QUEUES = 0x07,
     IDENTIFY_NAMESPACE = 0,
     IDENTIFY_CONTROLLER = 1,
@@ -70,6 +73,10 @@ enum {
     COMPLETION_DO_NOT_RETRY = 1 << 14,
 
     /* 5.15.2, offsets into what Identify returns */
+    CONTROLLER_SERIAL = 4,
+    CONTROLLER_MODEL = 24,
+    SERIAL_BYTES = 20,
+    MODEL_BYTES = 40,
     CONTROLLER_TRANSFER_MAX = 77,
     NAMESPACE_FORMAT = 26,
     NAMESPACE_ATTRIBUTES = 99,
@@ -430,6 +437,43 @@ static enum status start(unsigned n, struct disk_shape *shape)
     return status;
 }
 
+/* 5.14.1.2: the bits of Critical Warning. Bit 1, the temperature, is not a lasting fault. */
+static void set_health(struct disk_info *disk, uint8_t warnings)
+{
+    static const char *const reasons[] = {"its spare blocks are nearly used up", NULL,
+                                          "its reliability is degraded", "it has become read-only",
+                                          "its power-loss protection has failed"};
+    disk->health = DISK_HEALTH_GOOD;
+    for (unsigned bit = 0; bit < sizeof reasons / sizeof reasons[0]; bit++) {
+        if ((warnings >> bit & 1) != 0 && reasons[bit] != NULL) {
+            disk->health = DISK_HEALTH_FAILING;
+            disk->health_reason = reasons[bit];
+        }
+    }
+}
+
+static bool describe(struct disk_info *disk)
+{
+    disk->sector_bytes = 1u << sector_shift;
+    if (identify(IDENTIFY_CONTROLLER, 0) != STATUS_OK) {
+        return false;
+    }
+    memcpy(disk->serial, identity + CONTROLLER_SERIAL, SERIAL_BYTES);
+    memcpy(disk->model, identity + CONTROLLER_MODEL, MODEL_BYTES);
+    if (current_namespace != FIRST_NAMESPACE) {
+        snprintf(disk->serial + SERIAL_BYTES, sizeof disk->serial - SERIAL_BYTES, " %u",
+                 (unsigned)current_namespace);
+    }
+    const enum status status = admin_do((struct command){.code = ADMIN_GET_LOG,
+                                                         .namespace_id = UINT32_MAX,
+                                                         .page = platform_physical(identity),
+                                                         .words = {LOG_SMART}});
+    if (status == STATUS_OK) {
+        set_health(disk, identity[0]);
+    }
+    return status != STATUS_TIMED_OUT;
+}
+
 /* -- transfers -- */
 
 /* 4.3: the first page from where the memory begins, then one whole page, or a list of them. */
@@ -540,6 +584,7 @@ static bool shut_down(void)
 const struct disk_kind nvme_kind = {
     .name = "NVMe",
     .start = start,
+    .describe = describe,
     .stop = stop,
     .put = put,
     .take = take,

@@ -3,16 +3,23 @@
  * guess. */
 #include "drivers/disk/disk_kind.h"
 
+#include <string.h>
+
 #include "drivers/limits.h"
 #include "drivers/platform.h"
+#include "drivers/timer.h"
 #include "drivers/virtio.h"
 
 enum {
     CONFIG_CAPACITY = 0,
     CONFIG_SIZE_MAX = 8,
+    CONFIG_BLK_SIZE = 20,
     TYPE_READ = 0,
     TYPE_WRITE = 1,
     TYPE_FLUSH = 4,
+    TYPE_GET_ID = 8,
+    ID_BYTES = 20,
+    HALT_NS = 1000000,
     DEVICE_OK = 0,
     DEVICE_PENDING = 0xff, /* ours: the device has not written the status yet */
     PARTS_MAX = 3,
@@ -20,6 +27,7 @@ enum {
 
 #define FEATURE_SIZE_MAX (1ull << 1)
 #define FEATURE_READ_ONLY (1ull << 5)
+#define FEATURE_BLK_SIZE (1ull << 6)
 #define FEATURE_FLUSH (1ull << 9)
 
 struct request_header {
@@ -36,6 +44,7 @@ struct table {
 
 static struct virtio_device device;
 static struct virtqueue queue;
+static bool has_large_sectors;
 static struct table tables[BLOCK_REQUESTS_MAX] __attribute__((aligned(64)));
 
 static void interrupt(void *context)
@@ -70,7 +79,7 @@ static enum status start(unsigned n, struct disk_shape *shape)
         return refuse("it is broken, or older than version 1", status);
     }
     status = virtio_negotiate(&device, FEATURE_FLUSH | VIRTIO_FEATURE_INDIRECT,
-                              FEATURE_READ_ONLY | FEATURE_SIZE_MAX, &features);
+                              FEATURE_READ_ONLY | FEATURE_SIZE_MAX | FEATURE_BLK_SIZE, &features);
     if (status != STATUS_OK) {
         return refuse("it has no command to flush, or no indirect tables", status);
     }
@@ -93,6 +102,8 @@ static enum status start(unsigned n, struct disk_shape *shape)
     *shape = (struct disk_shape){.bytes = sectors * MACHINE_SECTOR_BYTES,
                                  .transfers_max = BLOCK_REQUESTS_MAX,
                                  .transfer_bytes_max = bytes_max};
+    has_large_sectors = (features & FEATURE_BLK_SIZE) != 0 &&
+                        virtio_config_read32(&device, CONFIG_BLK_SIZE) == MACHINE_BLOCK_BYTES;
     virtio_start(&device);
     return STATUS_OK;
 }
@@ -102,12 +113,10 @@ static void stop(void)
     virtio_reset(&device);
 }
 
-static void put(unsigned slot, const struct disk_transfer *transfer)
+static void put_request(unsigned slot, uint32_t type, const struct disk_transfer *transfer)
 {
-    static const uint32_t types[] = {
-        [DISK_READ] = TYPE_READ, [DISK_WRITE] = TYPE_WRITE, [DISK_FLUSH] = TYPE_FLUSH};
     struct table *table = &tables[slot];
-    table->header = (struct request_header){.type = types[transfer->command],
+    table->header = (struct request_header){.type = type,
                                             .sector = transfer->offset / MACHINE_SECTOR_BYTES};
     table->status = DEVICE_PENDING;
 
@@ -131,6 +140,13 @@ static void put(unsigned slot, const struct disk_transfer *transfer)
     virtqueue_notify(&queue);
 }
 
+static void put(unsigned slot, const struct disk_transfer *transfer)
+{
+    static const uint32_t types[] = {
+        [DISK_READ] = TYPE_READ, [DISK_WRITE] = TYPE_WRITE, [DISK_FLUSH] = TYPE_FLUSH};
+    put_request(slot, types[transfer->command], transfer);
+}
+
 static enum status take(unsigned *slot, enum status *outcome)
 {
     uint16_t number;
@@ -151,5 +167,25 @@ static enum status take(unsigned *slot, enum status *outcome)
     return STATUS_OK;
 }
 
+static bool describe(struct disk_info *disk)
+{
+    static char id[ID_BYTES];
+    const uint64_t deadline_ns = timer_now_ns() + BLOCK_SYNC_DEADLINE_MS * 1000000ull;
+    unsigned slot;
+    enum status status, outcome = STATUS_IO_ERROR;
+    disk->sector_bytes = has_large_sectors ? MACHINE_BLOCK_BYTES : MACHINE_SECTOR_BYTES;
+    memset(id, 0, sizeof id);
+    put_request(0, TYPE_GET_ID,
+                &(struct disk_transfer){DISK_READ, 0, platform_physical(id), sizeof id});
+    while ((status = take(&slot, &outcome)) == STATUS_EMPTY && timer_now_ns() < deadline_ns) {
+        timer_arm(timer_now_ns() + HALT_NS);
+        platform_idle();
+    }
+    if (outcome == STATUS_OK) {
+        memcpy(disk->serial, id, sizeof id);
+    }
+    return status == STATUS_OK;
+}
+
 const struct disk_kind virtio_blk_kind = {
-    .name = "virtio", .start = start, .stop = stop, .put = put, .take = take};
+    .name = "virtio", .start = start, .describe = describe, .stop = stop, .put = put, .take = take};

@@ -40,6 +40,7 @@ enum {
     READ_CAPACITY_16 = 0x10,
     REPORT_LUNS = 0xa0,
     TYPE_DISK = 0,
+    VPD_SERIAL = 0x80,
     VPD_BLOCK_LIMITS = 0xb0,
     MODE_ALL_PAGES = 0x3f,
     MODE_WRITE_PROTECTED = 0x80,
@@ -95,7 +96,8 @@ struct command {
     _Alignas(16) struct virtio_descriptor parts[3];
     struct response response;
     struct request request;
-    uint8_t part_count, retries;
+    uint8_t part_count, retries, busy_retries;
+    uint64_t due_ns; /* when it is submitted again; 0: it is not delayed */
 };
 
 struct unit {
@@ -108,7 +110,7 @@ struct sense {
     bool is_deferred; /* the error belongs to an earlier command */
 };
 
-enum result { RESULT_DONE, RESULT_RETRY, RESULT_FAILED, RESULT_RESET, RESULT_GONE };
+enum result { RESULT_DONE, RESULT_RETRY, RESULT_BUSY, RESULT_FAILED, RESULT_RESET, RESULT_GONE };
 
 static struct unit units[DISKS_MAX];
 static unsigned unit_count;
@@ -121,6 +123,7 @@ static struct event events[SCSI_EVENTS_MAX];
 static uint8_t reply[REPLY_BYTES];
 static struct unit unit;
 static uint64_t sector_bytes;
+static unsigned delayed_count;
 static bool is_running; /* the controller */
 
 static uint64_t read_big_endian(const uint8_t *at, unsigned bytes)
@@ -222,7 +225,7 @@ static enum result result_of(const struct command *command)
     case RESPONSE_RESET:
         return RESULT_RESET;
     case RESPONSE_BUSY:
-        return RESULT_RETRY;
+        return RESULT_BUSY;
     default:
         return RESULT_FAILED;
     }
@@ -233,10 +236,39 @@ static enum result result_of(const struct command *command)
         return result_of_sense(sense_of(&command->response), command->request.cdb[0]);
     case SCSI_BUSY:
     case SCSI_TASK_SET_FULL:
-        return RESULT_RETRY;
+        return RESULT_BUSY;
     default:
         return RESULT_FAILED;
     }
+}
+
+static void resubmit_due(void)
+{
+    for (unsigned slot = 0; delayed_count > 0 && slot < BLOCK_REQUESTS_MAX; slot++) {
+        if (commands[slot].due_ns != 0 && commands[slot].due_ns <= timer_now_ns()) {
+            commands[slot].due_ns = 0;
+            delayed_count--;
+            submit(slot);
+        }
+    }
+}
+
+/* As virtqueue_take, but a command for which the disk is busy is delayed and repeated. */
+static enum status take_command(uint16_t *slot)
+{
+    uint32_t bytes;
+    enum status status;
+    resubmit_due();
+    while ((status = virtqueue_take(&queue, slot, &bytes)) == STATUS_OK) {
+        struct command *command = &commands[*slot];
+        if (result_of(command) != RESULT_BUSY || command->busy_retries == SCSI_BUSY_RETRIES_MAX) {
+            break;
+        }
+        command->due_ns =
+            timer_now_ns() + (SCSI_BUSY_DELAY_MS * 1000000ull << command->busy_retries++);
+        delayed_count++;
+    }
+    return status;
 }
 
 static void log_failure(const struct command *command)
@@ -277,9 +309,8 @@ static bool wait_for_command(void)
 {
     const uint64_t deadline_ns = timer_now_ns() + BLOCK_SYNC_DEADLINE_MS * 1000000ull;
     uint16_t slot;
-    uint32_t bytes;
     enum status status;
-    while ((status = virtqueue_take(&queue, &slot, &bytes)) == STATUS_EMPTY &&
+    while ((status = take_command(&slot)) == STATUS_EMPTY &&
            timer_now_ns() < deadline_ns) {
         timer_arm(timer_now_ns() + HALT_NS);
         platform_idle();
@@ -321,6 +352,8 @@ static enum status start_controller(void)
         return refuse("the controller is broken, or older than version 1", status);
     }
     is_running = true;
+    memset(commands, 0, sizeof commands);
+    delayed_count = 0;
     if (virtio_negotiate(&device, VIRTIO_FEATURE_INDIRECT, FEATURE_HOTPLUG, &features) !=
             STATUS_OK ||
         virtio_config_read32(&device, CONFIG_SENSE_SIZE) != SENSE_BYTES ||
@@ -461,6 +494,20 @@ static enum status start(unsigned n, struct disk_shape *shape)
     return status == STATUS_OK ? find_shape(shape) : status;
 }
 
+static bool describe(struct disk_info *disk)
+{
+    static const uint8_t inquiry[CDB_BYTES] = {INQUIRY, [4] = 36};
+    static const uint8_t serial[CDB_BYTES] = {INQUIRY, 1, VPD_SERIAL, [4] = 4 + DISK_NAME_BYTES};
+    disk->sector_bytes = (uint32_t)sector_bytes;
+    if (query(inquiry, inquiry[4])) {
+        memcpy(disk->model, reply + 8, 8 + 16); /* vendor and product */
+    }
+    if (query(serial, serial[4]) && reply[1] == VPD_SERIAL) {
+        memcpy(disk->serial, reply + 4, limited(reply[3], DISK_NAME_BYTES));
+    }
+    return is_running;
+}
+
 /* -- transfers -- */
 
 static void put(unsigned slot, const struct disk_transfer *transfer)
@@ -511,9 +558,8 @@ static enum status take(unsigned *slot, enum status *outcome)
         return STATUS_CORRUPT;
     }
     uint16_t entry;
-    uint32_t bytes;
     enum status status;
-    while ((status = virtqueue_take(&queue, &entry, &bytes)) == STATUS_OK) {
+    while ((status = take_command(&entry)) == STATUS_OK) {
         struct command *command = &commands[entry];
         const enum result result = result_of(command);
         if (result == RESULT_RETRY && command->retries++ < SCSI_RETRIES_MAX) {
@@ -535,4 +581,4 @@ static enum status take(unsigned *slot, enum status *outcome)
 }
 
 const struct disk_kind virtio_scsi_kind = {
-    .name = "virtio-scsi", .start = start, .stop = stop, .put = put, .take = take};
+    .name = "virtio-scsi", .start = start, .describe = describe, .stop = stop, .put = put, .take = take};

@@ -13,6 +13,7 @@
 #include "drivers/disk/disk.h"
 
 #include "drivers/disk/ahci.c" /* NOLINT(bugprone-suspicious-include): in no host library */
+#include "drivers/disk/ahci_handoff.c" /* NOLINT(bugprone-suspicious-include): likewise */
 #include "tests/unit/support/fake_board.h"
 
 enum {

@@ -3,4 +3,8 @@
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "drivers/disk/disk.c"
 #include "drivers/disk/disk_content.c"
+#include "drivers/disk/disk_label.c"
+#include "drivers/disk/disk_owner.c"
+#include "drivers/disk/disk_select.c"
+#include "drivers/disk/gpt.c"
 /* NOLINTEND(bugprone-suspicious-include) */
