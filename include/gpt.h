@@ -9,7 +9,7 @@
 
 #define GPT_SIGNATURE 0x5452415020494645ull /* "EFI PART" */
 
-/* An installation begins by writing this text, padded with zeros, in place of the MBR. */
+/* An installation begins by writing this text in place of the MBR. */
 #define GPT_UNFINISHED_TEXT "Eidolon: unfinished installation\n"
 
 enum {

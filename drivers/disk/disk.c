@@ -10,6 +10,7 @@
 #include "drivers/limits.h"
 #include "drivers/platform.h"
 #include "drivers/timer.h"
+#include "drivers/watchdog/watchdog.h"
 #include "include/check.h"
 
 enum {
@@ -47,6 +48,7 @@ static const struct disk_kind *kind; /* NULL: no disk is open */
 static struct disk_shape shape;
 static struct disk_extent store;
 static bool failed = true;
+static bool is_store_abandoned;
 static unsigned raw_count;           /* submitted raw requests */
 static bool owes_flush_error;        /* a raw flush got it in place of the node */
 static bool has_refused;             /* a write or a flush of the node */
@@ -329,6 +331,7 @@ static bool sync_possible(void)
 static enum status sync_request(enum disk_command command, uint64_t offset, size_t bytes,
                                 bool is_raw)
 {
+    watchdog_feed();
     ask(&bounces[0], command, offset, bytes, is_raw, BLOCK_SYNC_DEADLINE_MS * 1000000ull);
     if (bounces[0].state == BOUNCE_IN_FLIGHT) {
         platform_log(LOG_ERROR, "disk: no answer to a %s at byte %llu within %d ms",
@@ -491,9 +494,22 @@ bool disk_poll(void)
         free_slots[free_count++] = (uint16_t)(slot - slots);
         reads.count -= is_read(request) && !slot->is_raw;
         raw_count -= slot->is_raw;
-        request->done(request, outcome);
+        if (slot->is_raw || !is_store_abandoned) {
+            request->done(request, outcome);
+        }
     }
     return completed_taken != completed_put;
+}
+
+bool disk_abandon_store(void)
+{
+    is_store_abandoned = true;
+    for (const struct slot *slot = slots; slot < slots + BLOCK_REQUESTS_MAX; slot++) {
+        if (!slot->is_raw && (slot->state == SLOT_WAITS || slot->state == SLOT_WITH_DEVICE)) {
+            return failed;
+        }
+    }
+    return true;
 }
 
 void disk_shut_down(void)
@@ -521,7 +537,7 @@ enum status disk_device_open(const struct disk_kind *of, unsigned n, uint64_t *b
         return status;
     }
     kind = of;
-    failed = has_refused = owes_flush_error = false;
+    failed = has_refused = owes_flush_error = is_store_abandoned = false;
     refused.bytes = 0;
     memset(bounces, 0, sizeof bounces);
     *bytes = shape.bytes;

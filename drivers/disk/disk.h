@@ -52,6 +52,10 @@ enum status disk_raw_write(uint64_t offset, const void *buffer, size_t bytes) MU
  * completed meanwhile; do not halt. */
 bool disk_poll(void);
 
+/* The node has stopped: from now on only raw requests get their `done`. True once all the others
+ * have completed, so that the store no longer changes. */
+bool disk_abandon_store(void);
+
 /* Wait for pending requests, at most BLOCK_SYNC_DEADLINE_MS, and tell the disk that its power will
  * go. Nothing else may be called afterwards. */
 void disk_shut_down(void);

@@ -92,7 +92,6 @@ static enum disk_holds inspect_ownerless(struct disk_info *disk)
 
 static enum disk_holds inspect(struct disk_info *disk, struct disk_layout *layout)
 {
-    static const struct mbr unfinished = {.code = GPT_UNFINISHED_TEXT};
     if (gpt_read(disk, disk_raw_read, layout) == STATUS_OK) {
         return inspect_installed(disk, layout);
     }
@@ -101,7 +100,8 @@ static enum disk_holds inspect(struct disk_info *disk, struct disk_layout *layou
         if (!read_record(at, &record, sizeof record)) {
             continue;
         }
-        if (at == 0 && memcmp(&record.mbr, &unfinished, sizeof unfinished) == 0) {
+        if (at == 0 && record.mbr.signature == 0 &&
+ memcmp(record.mbr.code, GPT_UNFINISHED_TEXT, sizeof GPT_UNFINISHED_TEXT) == 0) {
             return inspect_unfinished(disk);
         }
         if (is_superblock(&record.superblock)) {

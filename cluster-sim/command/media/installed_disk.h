@@ -1,6 +1,6 @@
 /* Builds an installed node's disk (docs/formats.md) as a sequence of writes.
  *
- * The first write marks the disk as unfinished, and only the last ones make it bootable. So an
+ * The first write marks the disk as unfinished, and only the last one makes it bootable. So an
  * interrupted installation never starts an incomplete node, and can be repeated. */
 #ifndef EIDOLON_COMMAND_MEDIA_INSTALLED_DISK_H
 #define EIDOLON_COMMAND_MEDIA_INSTALLED_DISK_H
