@@ -218,6 +218,15 @@ $(build)/tests/image_tool: $(call objects_of,asan,tests/qemu/support/image_tool.
 	@mkdir -p $(@D)
 	$(quiet)$(CC) $(asan_flags) $^ -larchive -ljansson -o $@
 
+# An installed disk without the installer, for tests/qemu/support/metal.py.
+built-first test-qemu: $(build)/tests/install_tool
+$(build)/tests/install_tool: $(call objects_of,host,tests/qemu/support/install_tool.c) \
+	$(filter-out %/command/main.c.o,$(command_objects)) \
+	$(addprefix $(build)/host/,libportable.a libraft.a libsodium.a liblwip.a)
+	$(call say,LD,'$@')
+	@mkdir -p $(@D)
+	$(quiet)$(CC) $(host_flags) $^ -lslirp -lzstd -larchive -ljansson -lyaml -o $@
+
 # A port forward, with the command's lwIP.
 flags_tests/unit/command/test_connection.c.o = $(lwip_flags_host)
 $(build)/asan/tests/unit/test_connection: $(build)/host/liblwip.a $(call objects_of,asan, \

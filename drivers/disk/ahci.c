@@ -461,6 +461,7 @@ static bool run_without_data(uint8_t command, uint64_t lba)
     bool is_done, has_failed;
     issue(command, lba, 0, 0, 0);
     do {
+        watchdog_feed();
         is_done = (register_read(port, PORT_ISSUED) & 1) == 0;
         has_failed = (register_read(port, PORT_INTERRUPTS) & INTERRUPT_TASK_ERROR) != 0;
     } while (!is_done && !has_failed && timer_now_ns() < deadline_ns);

@@ -265,12 +265,12 @@ static enum status submit_request(struct block_request *request, bool is_raw)
     }
     struct disk_transfer transfer = {.command = DISK_FLUSH};
     if (request->operation == BLOCK_WRITE) {
-        transfer = (struct disk_transfer){DISK_WRITE, offset,
-                                          platform_physical(request->buffer), request->bytes};
+        transfer = (struct disk_transfer){DISK_WRITE, offset, platform_physical(request->buffer),
+                                          request->bytes};
         outdate(offset, request->bytes);
     } else if (is_read(request)) {
-        transfer = (struct disk_transfer){DISK_READ, offset,
-                                          platform_physical(request->buffer), request->bytes};
+        transfer = (struct disk_transfer){DISK_READ, offset, platform_physical(request->buffer),
+                                          request->bytes};
     }
     raw_count += is_raw;
     begin(transfer, request, NULL, is_raw);

@@ -90,8 +90,8 @@ enum status disk_label_claim(const struct boot_config *boot, uint64_t bytes, uin
         *state = (struct disk_extent){0};
         return STATUS_OK;
     } else if (status != STATUS_IO_ERROR) {
-        label =
-            (struct disk_label){DISK_LABEL_MAGIC, DISK_LABEL_VERSION, boot->node_number, {0}, best, 0};
+        label = (struct disk_label){
+            DISK_LABEL_MAGIC, DISK_LABEL_VERSION, boot->node_number, {0}, best, 0};
         memcpy(label.cluster_id, boot->cluster_id, sizeof label.cluster_id);
         status = clear_state(best);
     }

@@ -101,7 +101,7 @@ static enum disk_holds inspect(struct disk_info *disk, struct disk_layout *layou
             continue;
         }
         if (at == 0 && record.mbr.signature == 0 &&
- memcmp(record.mbr.code, GPT_UNFINISHED_TEXT, sizeof GPT_UNFINISHED_TEXT) == 0) {
+            memcmp(record.mbr.code, GPT_UNFINISHED_TEXT, sizeof GPT_UNFINISHED_TEXT) == 0) {
             return inspect_unfinished(disk);
         }
         if (is_superblock(&record.superblock)) {

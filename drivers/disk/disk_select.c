@@ -11,8 +11,9 @@
 #include "drivers/limits.h"
 #include "drivers/platform.h"
 
-#define FOREIGN_REMEDY                                                                             \
-    "give the node a blank one, or erase it whole (Linux: blkdiscard -f DISK) if nobody needs them"
+#define FOREIGN_REMEDY                                                                          \
+    "give the node a blank one, or erase it whole (Linux: blkdiscard -f DISK) if nobody needs " \
+    "them"
 
 /* In order of preference: a hypervisor's disk is most likely meant for the node. */
 static const struct disk_kind *const kinds[] = {&virtio_blk_kind, &virtio_scsi_kind, &nvme_kind,
@@ -283,9 +284,10 @@ static enum status explain(enum rank rank, const struct disk_info *disk,
                  (unsigned long long)(disk_bytes_min(boot->world_memory_bytes) >> 20) + 1);
         return STATUS_NO_SPACE;
     case RANK_OTHER_NODE:
-        snprintf(reason, REASON_BYTES_MAX,
-                 "the disk holds data of node %u of %s cluster, and is not written: " FOREIGN_REMEDY,
-                 (unsigned)disk->node_number, is_ours ? "this" : "another");
+        snprintf(
+            reason, REASON_BYTES_MAX,
+            "the disk holds data of node %u of %s cluster, and is not written: " FOREIGN_REMEDY,
+            (unsigned)disk->node_number, is_ours ? "this" : "another");
         return STATUS_FOREIGN;
     case RANK_FOREIGN:
         snprintf(reason, REASON_BYTES_MAX,
@@ -310,8 +312,7 @@ static enum status lay_out_whole_disk(const struct boot_config *boot, enum rank 
         disk_label_claim(boot, bytes, store_bytes, reserved_bytes, &layout->state);
     const bool has_state = layout->state.bytes != 0;
     layout->data.bytes = has_state ? layout->state.offset : bytes;
-    layout->end.bytes =
-        smaller(DISK_END_BYTES, bytes - layout->state.offset - layout->state.bytes);
+    layout->end.bytes = smaller(DISK_END_BYTES, bytes - layout->state.offset - layout->state.bytes);
     layout->end.offset = bytes - layout->end.bytes;
     return status;
 }

@@ -116,8 +116,8 @@ static void stop(void)
 static void put_request(unsigned slot, uint32_t type, const struct disk_transfer *transfer)
 {
     struct table *table = &tables[slot];
-    table->header = (struct request_header){.type = type,
-                                            .sector = transfer->offset / MACHINE_SECTOR_BYTES};
+    table->header =
+        (struct request_header){.type = type, .sector = transfer->offset / MACHINE_SECTOR_BYTES};
     table->status = DEVICE_PENDING;
 
     uint16_t count = 0;

@@ -310,8 +310,7 @@ static bool wait_for_command(void)
     const uint64_t deadline_ns = timer_now_ns() + BLOCK_SYNC_DEADLINE_MS * 1000000ull;
     uint16_t slot;
     enum status status;
-    while ((status = take_command(&slot)) == STATUS_EMPTY &&
-           timer_now_ns() < deadline_ns) {
+    while ((status = take_command(&slot)) == STATUS_EMPTY && timer_now_ns() < deadline_ns) {
         timer_arm(timer_now_ns() + HALT_NS);
         platform_idle();
     }
@@ -580,5 +579,9 @@ static enum status take(unsigned *slot, enum status *outcome)
     return status;
 }
 
-const struct disk_kind virtio_scsi_kind = {
-    .name = "virtio-scsi", .start = start, .describe = describe, .stop = stop, .put = put, .take = take};
+const struct disk_kind virtio_scsi_kind = {.name = "virtio-scsi",
+                                           .start = start,
+                                           .describe = describe,
+                                           .stop = stop,
+                                           .put = put,
+                                           .take = take};

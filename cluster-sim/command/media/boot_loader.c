@@ -47,8 +47,9 @@ static enum outcome load(const char *path, size_t bytes_max, struct boot_loader_
 
 static enum outcome build_for_bios(const struct workshop *workshop, struct boot_loader *loader)
 {
-    static const char *const arguments[] = {"grub-mkimage", "-Oi386-pc", "-p", PREFIX, "-ocore",
-                                            "biosdisk", "vbe", BOOT_SCRIPT_MODULES, NULL};
+    static const char *const arguments[] = {
+        "grub-mkimage", "-Oi386-pc",         "-p", PREFIX, "-ocore", "biosdisk",
+        "vbe",          BOOT_SCRIPT_MODULES, NULL};
     const struct disk_extent partition = partition_extent(GPT_BIOS_BOOT, 0);
     const uint64_t first = partition.offset / BIOS_SECTOR_BYTES, second = first + 1;
     char path[WORKSHOP_PATH_BYTES];
@@ -71,9 +72,9 @@ static enum outcome format_esp(const struct workshop *workshop, uint32_t sector_
     (void)snprintf(cluster, sizeof cluster, "%u", CLUSTER_BYTES / sector_bytes);
     (void)snprintf(fat, sizeof fat, "%u", FAT_BYTES / sector_bytes);
     const char *size_code = sector_bytes == BIOS_SECTOR_BYTES ? "-S2" : "-S5";
-    const char *const arguments[] = {"mformat", "-iesp", "-C", size_code, "-h64", "-s32", "-m0xf8",
-                                     "-T", total, "-H", hidden, "-c", cluster, "-R", cluster,
-                                     "-L", fat, "-r", fat, "::", NULL};
+    const char *const arguments[] = {"mformat", "-iesp", "-C", size_code, "-h64", "-s32",  "-m0xf8",
+                                     "-T",      total,   "-H", hidden,    "-c",   cluster, "-R",
+                                     cluster,   "-L",    fat,  "-r",      fat,    "::",    NULL};
     return workshop_run(workshop, arguments, "esp", PRODUCT);
 }
 
@@ -110,8 +111,8 @@ static enum outcome find_environment(const uint8_t environment[CLUSTER_BYTES],
 static enum outcome build_esp(const struct workshop *workshop, uint32_t sector_bytes,
                               size_t module_bytes, struct boot_loader *loader)
 {
-    static const char *const grub[] = {"grub-mkimage", "-Ox86_64-efi", "-p", PREFIX, "-oefi",
-                                       "efi_gop", BOOT_SCRIPT_MODULES, NULL};
+    static const char *const grub[] = {"grub-mkimage", "-Ox86_64-efi",      "-p", PREFIX, "-oefi",
+                                       "efi_gop",      BOOT_SCRIPT_MODULES, NULL};
     static const char environment_path[] = "::" BOOT_SCRIPT_ENVIRONMENT;
     static const char *const steps[][6] = {
         {"mmd", "-iesp", "::EFI", "::EFI/BOOT", "::eidolon"},
@@ -143,8 +144,9 @@ enum outcome boot_loader_build(uint32_t sector_bytes, size_t module_bytes,
     *loader = (struct boot_loader){0};
     const int error = workshop_open(&workshop, parent);
     if (error != 0) {
-        return outcome_fail(OUTCOME_FAILED, "cannot write to %s: %s; set TMPDIR to another directory",
-                            parent, strerror(error));
+        return outcome_fail(OUTCOME_FAILED,
+                            "cannot write to %s: %s; set TMPDIR to another directory", parent,
+                            strerror(error));
     }
     enum outcome outcome = build_for_bios(&workshop, loader);
     if (outcome == OUTCOME_OK) {

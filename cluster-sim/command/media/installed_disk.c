@@ -97,8 +97,9 @@ static enum outcome check_plan(const struct installed_disk_plan *plan)
     const uint64_t ample = least + disk_staging_bytes((uint64_t)cluster->world_memory_mib << 20);
     if ((plan->sector_bytes != 512 && plan->sector_bytes != BLOCK) ||
         plan->disk_bytes % plan->sector_bytes != 0) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the disk does not consist of sectors of 512 or 4096 bytes; use another");
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "the disk does not consist of sectors of 512 or 4096 bytes; use another");
     }
     if (plan->disk_bytes < least) {
         return outcome_fail(OUTCOME_FAILED,
@@ -140,7 +141,8 @@ static void add_table(const struct installed_disk_plan *plan, struct installed_d
     disk->regions[STEP_MBR] = padded(0, disk->first_block, BLOCK);
 }
 
-/* Whatever a boot could mistake for its own is zeroed: an old kernel, state or log. */
+/* Whatever a boot could mistake for its own is zeroed: an old kernel, state or superblock.
+ * The log ignores the records of other incarnations. */
 static void add_partitions(const struct installed_disk_plan *plan, struct installed_disk *disk)
 {
     const struct bundle *bundle = plan->bundle;
@@ -160,11 +162,11 @@ static void add_partitions(const struct installed_disk_plan *plan, struct instal
     regions[STEP_CONFIGURATION] =
         (struct region){at[GPT_CONFIGURATION], plan->module, plan->module_bytes};
     regions[STEP_STATE] = (struct region){.extent = at[GPT_STATE]};
-    regions[STEP_STORE] =
-        (struct region){{at[GPT_DATA].offset, disk_store_offset(store_bytes(&bundle->cluster))},
-                        bundle->parts[BUNDLE_FIRST_DISK].data,
-                        bundle->parts[BUNDLE_FIRST_DISK].bytes};
-    const size_t blocks = bundle->parts[BUNDLE_FIRST_WORLD].bytes / sizeof(struct first_world_block);
+    regions[STEP_STORE] = (struct region){{at[GPT_DATA].offset, DISK_LOG_OFFSET + BLOCK},
+                                          bundle->parts[BUNDLE_FIRST_DISK].data,
+                                          bundle->parts[BUNDLE_FIRST_DISK].bytes};
+    const size_t blocks =
+        bundle->parts[BUNDLE_FIRST_WORLD].bytes / sizeof(struct first_world_block);
     regions[STEP_WORLD] =
         padded(at[GPT_DATA].offset, bundle->parts[BUNDLE_FIRST_WORLD].data, blocks * BLOCK);
 }
@@ -187,7 +189,8 @@ enum outcome installed_disk_build(const struct installed_disk_plan *plan,
                                   struct installed_disk **disk)
 {
     TRY(check_plan(plan));
-    struct installed_disk *made = calloc(1, sizeof *made + plan->bundle->parts[BUNDLE_KERNEL].bytes);
+    struct installed_disk *made =
+        calloc(1, sizeof *made + plan->bundle->parts[BUNDLE_KERNEL].bytes);
     if (made == NULL) {
         return outcome_fail(OUTCOME_FAILED, "out of memory");
     }

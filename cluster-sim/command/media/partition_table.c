@@ -24,7 +24,8 @@ struct disk_extent partition_extent(enum gpt_partition partition, uint64_t disk_
     for (unsigned at = 0; at < partition; at++) {
         extent.offset += partitions[at].bytes;
     }
-    const uint64_t unusable = extent.offset + PARTITION_ALIGNMENT + disk_bytes % PARTITION_ALIGNMENT;
+    const uint64_t unusable =
+        extent.offset + PARTITION_ALIGNMENT + disk_bytes % PARTITION_ALIGNMENT;
     if (partition == GPT_DATA && disk_bytes > unusable) {
         extent.bytes = disk_bytes - unusable;
     }
@@ -68,8 +69,8 @@ void partition_table_encode(uint64_t disk_bytes, uint32_t sector_bytes, uint64_t
     for (unsigned at = 0; at < GPT_PARTITIONS; at++) {
         entries[at] = make_entry(at, disk_bytes, sector_bytes);
     }
-    entries[GPT_CONFIGURATION].attributes =
-        environment_offset / DISK_BLOCK_BYTES << GPT_ENVIRONMENT_SHIFT;
+    entries[GPT_CONFIGURATION].attributes = environment_offset / DISK_BLOCK_BYTES
+                                            << GPT_ENVIRONMENT_SHIFT;
     const uint64_t last = disk_bytes / sector_bytes - 1;
     struct gpt_header header = {
         .signature = GPT_SIGNATURE,

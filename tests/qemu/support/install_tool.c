@@ -25,7 +25,8 @@ static enum outcome install(char **words, int image)
     TRY(installed_disk_build(&plan, &disk));
     struct installed_extent extent;
     while (installed_disk_next(disk, &extent) && !(extent.is_committal && is_interrupted)) {
-        if (pwrite(image, extent.data, extent.bytes, (off_t)extent.offset) != (ssize_t)extent.bytes) {
+        if (pwrite(image, extent.data, extent.bytes, (off_t)extent.offset) !=
+            (ssize_t)extent.bytes) {
             return outcome_fail(OUTCOME_FAILED, "cannot write %s", words[3]);
         }
     }

@@ -156,6 +156,16 @@ class TestCase(lab.TestCase):
         machine.wait_log("net: node")
         return iso
 
+    def write_installed_disk(self, cluster, host, machine, sector_bytes=512, options=(),
+                             code=lab.OK):
+        """Install the node of `host` straight into the disk file of a machine that is off."""
+        result = subprocess.run(
+            [f"{lab.BUILD}/tests/install_tool", cluster.directory,
+             f"{cluster.directory}/{host}.node", machine.disk_path, str(sector_bytes), *options],
+            capture_output=True, text=True)
+        self.assertEqual(result.returncode, code, result.stderr)
+        return result.stderr
+
     def serve_dhcp(self, *options):
         """dnsmasq on the workstation, with more `options`."""
         server = subprocess.Popen(
