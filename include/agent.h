@@ -28,7 +28,10 @@
  *                     end: `disk bytes N of N` and, unless it is empty, `data BASE64`
  *   agent uncache FROM
  *                     drop 1 GiB of that image from the host's page cache (since release 0.9)
- *   agent lose-disk   erase the stopped node's disk
+ *   agent lose-disk [keep]
+ *                     erase the stopped node's disk. keep: it may be the only copy, so a host keeps
+ *                     the old image, and a built-in agent refuses unless the store is empty
+ *   agent erase       built-in only: erase the stopped node's store, keys and partition table
  *   agent resize MIB  resize the stopped node's memory and disk for a world of MIB; a disk that
  *                     cannot grow is erased (cluster-sim/command/verbs/resize.h)
  *   agent set-sizes SIZE PROGRAMS MEMORY DISK
@@ -80,6 +83,8 @@
  *   watchdog state none|unverified|verified device NAME|-
  *                     on bare metal. verified: it has reset this machine
  *   bundle waits      a bundle is staged, so the node does not start
+ *   bundle copying left_mib N
+ *                     built-in only: `bundle take` has replied, and is not finished yet
  *   qemu state running|stopped|failed pid N reason TEXT
  *                     stopped: on request; failed: it does not start, or has exited and not yet
  *                     restarted. pid: 0 unless it runs */

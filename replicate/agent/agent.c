@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "include/event.h"
+#include "replicate/agent/bundle.h"
 #include "replicate/agent/record.h"
 #include "replicate/agent/watchdog_record.h"
 
@@ -27,7 +28,7 @@ enum status builtin_agent_create(const struct builtin_platform *platform, const 
     memcpy(agent->booted.data, module, bytes);
     builtin_record_derive_key(agent, &agent->booted);
     if (builtin_settings_load(agent, &agent->booted) != STATUS_OK ||
-        builtin_journal_load(agent) != STATUS_OK) {
+        builtin_journal_load(agent) != STATUS_OK || builtin_bundle_init(agent) != STATUS_OK) {
         return STATUS_NO_MEMORY;
     }
     agent->booted = agent->settings.module;

@@ -1,6 +1,8 @@
 /* Finds the handler of a request. */
 #include <string.h>
 
+#include "replicate/agent/bundle.h"
+#include "replicate/agent/erase.h"
 #include "replicate/agent/handlers.h"
 
 #define PREFIX "agent "
@@ -30,6 +32,12 @@ static const struct handler {
     {"disk", builtin_serve_disk, QUEUED | ARGUMENTS},
     {"uncache", builtin_serve_uncache, ARGUMENTS},
     {"backup", builtin_serve_backup, QUEUED},
+    {"bundle done", builtin_bundle_done, QUEUED},
+    {"bundle take", builtin_bundle_take, QUEUED},
+    {"bundle drop", builtin_bundle_drop, QUEUED},
+    {"bundle", builtin_bundle_chunk, QUEUED | ARGUMENTS | DATA},
+    {"lose-disk", builtin_lose_disk, QUEUED | ARGUMENTS},
+    {"erase", builtin_erase, QUEUED},
     {"set-vlan", builtin_serve_set_vlan, QUEUED | ARGUMENTS},
     {"check-vlan", builtin_serve_check_vlan, ARGUMENTS},
     {"has-keys", builtin_serve_has_keys, ARGUMENTS},

@@ -8,12 +8,14 @@
 
 #include "include/event.h"
 #include "include/release.h"
+#include "replicate/agent/bundle.h"
 #include "replicate/agent/handlers.h"
 #include "replicate/agent/watchdog_record.h"
 
 bool builtin_agent_wants_node(const struct builtin_agent *agent)
 {
-    return agent->node != BUILTIN_NODE_FAILED && agent->settings.stopped[0] == '\0';
+    return agent->node != BUILTIN_NODE_FAILED && agent->settings.stopped[0] == '\0' &&
+           !builtin_bundle_waits(agent);
 }
 
 void builtin_agent_node_started(struct builtin_agent *agent)
@@ -67,6 +69,7 @@ void builtin_serve_status(struct builtin_agent *agent, struct builtin_request *r
         builtin_add_line(agent, "backup last_ms %llu",
                          (unsigned long long)agent->settings.backup_ms);
     }
+    builtin_bundle_describe(agent);
     /* The command takes a pid of 0 for a node that is down. */
     builtin_add_line(agent, "qemu state %s pid %d reason %s", states[agent->node],
                      agent->node == BUILTIN_NODE_RUNNING, explain_state(agent));
@@ -86,6 +89,9 @@ void builtin_serve_start(struct builtin_agent *agent, struct builtin_request *re
 {
     if (agent->node == BUILTIN_NODE_RUNNING) {
         builtin_reply_ok(agent, request);
+    } else if (builtin_bundle_waits(agent)) {
+        builtin_reply_error(agent, request, STATUS_BUSY,
+                            "a bundle is staged there; `eidolon start` installs or drops it");
     } else if (agent->settings.stopped[0] == '\0') {
         start(agent, request);
     } else {

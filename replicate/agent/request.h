@@ -54,6 +54,13 @@ struct builtin_settings_writer {
     builtin_step *next, *on_error;
 };
 
+/* Private to erase.c: what to zero, in this order. */
+enum { BUILTIN_ERASE_EXTENTS = 4 };
+struct builtin_eraser {
+    struct disk_extent extents[BUILTIN_ERASE_EXTENTS];
+    builtin_step *next;
+};
+
 enum builtin_node_state { BUILTIN_NODE_STOPPED, BUILTIN_NODE_RUNNING, BUILTIN_NODE_FAILED };
 
 struct builtin_agent {
@@ -72,6 +79,8 @@ struct builtin_agent {
     struct builtin_settings_writer writer;
     struct builtin_journal journal;
     struct builtin_slots slots;
+    struct builtin_eraser eraser;
+    struct builtin_bundle *bundle;
     char text[OWNER_ANSWER_BYTES_MAX + 1]; /* the reply so far */
     size_t text_bytes;
 };

@@ -43,6 +43,29 @@ struct builtin_module {
     };
 };
 
+enum { BUILTIN_BUNDLE_NONE, BUILTIN_BUNDLE_STAGED, BUILTIN_BUNDLE_COPYING };
+
+/* See bundle.h. */
+struct builtin_staged_bundle {
+    uint64_t state;
+    struct builtin_staging {
+        uint64_t offset;  /* of the first batch, in the `data` region */
+        uint64_t batches; /* 0: the new store is blank */
+        uint64_t seed;    /* random, so that batches of another upload do not verify */
+    } staging;
+    uint8_t module[BUILTIN_MODULE_BYTES_MAX]; /* up to its boot_owner record */
+};
+
+/* Blocks of a staged store. They hold no key, and their content is already encrypted. */
+enum { BUILTIN_BATCH_BLOCKS = 63 };
+struct builtin_batch {
+    uint64_t checksum; /* hash64(seed + the batch's index, all that follows) */
+    uint64_t count;
+    uint64_t numbers[BUILTIN_BATCH_BLOCKS]; /* in the store */
+    uint8_t zeros[MACHINE_BLOCK_BYTES - 8 * (2 + BUILTIN_BATCH_BLOCKS)];
+    uint8_t blocks[BUILTIN_BATCH_BLOCKS][MACHINE_BLOCK_BYTES];
+};
+
 /* New fields take the place of `reserved`, which every release preserves. Zero is their default. */
 struct builtin_settings {
     uint64_t sequence;            /* the copy with the higher one counts */
@@ -53,7 +76,8 @@ struct builtin_settings {
     struct agent_monitor_keys monitor;
     char watchdog[15]; /* the device that watchdog_record.h observes */
     uint8_t watchdog_has_fired;
-    uint8_t reserved[4824];
+    struct builtin_staged_bundle bundle;
+    uint8_t reserved[3768];
 };
 
 /* A part of a ring's text, from a multiple of BUILTIN_CHUNK_BYTES up to `end`. */
@@ -64,6 +88,7 @@ struct builtin_chunk {
 
 static_assert(sizeof(struct builtin_record_header) == 56, "layout of the state region");
 static_assert(sizeof(struct builtin_settings) == BUILTIN_SETTINGS_RECORD_BYTES - 56, "two blocks");
+static_assert(sizeof(struct builtin_batch) == MACHINE_REQUEST_BYTES_MAX, "one disk request");
 static_assert(sizeof(struct builtin_chunk) == MACHINE_BLOCK_BYTES - 56, "one block");
 static_assert((int)BUILTIN_STATE_USED_BYTES <= (int)DISK_STATE_BYTES, "the rings fit the region");
 

@@ -14,18 +14,14 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 
-#define HEADING "eidolon-node"
-enum { VERSION = 1, HEAD_BYTES_MAX = 512, STEP_BYTES = 1 << 20 };
+enum { VERSION = 1, STEP_BYTES = 1 << 20 };
 
-static const struct {
-    const char *name;
-    size_t bytes_max;
-} kinds[BUNDLE_PARTS] = {
-    [BUNDLE_CLUSTER] = {"cluster", COMMAND_SMALL_FILE_BYTES_MAX - 1},
-    [BUNDLE_BOOT_CONFIGURATION] = {"boot.conf", COMMAND_SMALL_FILE_BYTES_MAX - 1},
-    [BUNDLE_FIRST_DISK] = {"first-disk", STORE_FILE_HEAD_BYTES},
-    [BUNDLE_FIRST_WORLD] = {FIRST_WORLD_FILE, (size_t)COMMAND_FIRST_WORLD_MIB_MAX << 20},
-    [BUNDLE_KERNEL] = {"kernel.elf", COMMAND_KERNEL_BYTES_MAX},
+static const size_t part_bytes_max[BUNDLE_PARTS] = {
+    [BUNDLE_CLUSTER] = COMMAND_SMALL_FILE_BYTES_MAX - 1,
+    [BUNDLE_BOOT_CONFIGURATION] = COMMAND_SMALL_FILE_BYTES_MAX - 1,
+    [BUNDLE_FIRST_DISK] = STORE_FILE_HEAD_BYTES,
+    [BUNDLE_FIRST_WORLD] = (size_t)COMMAND_FIRST_WORLD_MIB_MAX << 20,
+    [BUNDLE_KERNEL] = COMMAND_KERNEL_BYTES_MAX,
 };
 
 /* --- Writing --- */
@@ -51,15 +47,15 @@ static void checksum_of(const struct file_part *parts, unsigned count,
 /* Write a heading and the parts behind it. Returns 0 or an errno value. */
 static int join(unsigned node, char *const contents[], const size_t sizes[], const char *path)
 {
-    char head[HEAD_BYTES_MAX], digits[2 * BUNDLE_CHECKSUM_BYTES + 1];
+    char head[BUNDLE_HEADER_BYTES_MAX], digits[2 * BUNDLE_CHECKSUM_BYTES + 1];
     struct file_part parts[1 + BUNDLE_PARTS] = {{head, 0}};
     uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
-    int lines = snprintf(head, sizeof head, HEADING " %d\nnode %u\n", VERSION, node);
+    int lines = snprintf(head, sizeof head, BUNDLE_HEADING "%d\nnode %u\n", VERSION, node);
     for (unsigned at = 0; at < BUNDLE_PARTS; at++) {
         parts[1 + at] = (struct file_part){contents[at], sizes[at]};
         if (sizes[at] > 0) {
             lines += snprintf(head + lines, sizeof head - (size_t)lines, "part %s %zu\n",
-                              kinds[at].name, sizes[at]);
+                              bundle_part_names[at], sizes[at]);
         }
     }
     parts[0].bytes = (size_t)lines;
@@ -95,7 +91,7 @@ static int write_parts(const struct cluster *cluster, unsigned node, const char 
             (at == BUNDLE_FIRST_WORLD && !begins_with_world(contents[BUNDLE_FIRST_DISK]))) {
             continue;
         }
-        error = file_map(paths[at], kinds[at].bytes_max, &contents[at], &sizes[at]);
+        error = file_map(paths[at], part_bytes_max[at], &contents[at], &sizes[at]);
         if (error == ENOENT && (at == BUNDLE_FIRST_DISK || at == BUNDLE_FIRST_WORLD)) {
             error = 0;
         }
@@ -153,60 +149,25 @@ void bundle_node_was_seen(const struct cluster *cluster, unsigned node)
 
 /* --- Reading --- */
 
-/* The lines up to the empty one, which are ended by zeros. False: they are not ours. */
-static bool parse_head(struct bundle *bundle, char *head, size_t *checked, size_t sizes[])
-{
-    unsigned expected = 0; /* the part that may come next */
-    uint64_t number;
-    char *rest = head;
-    char *line = strsep(&rest, "\n");
-    if (line == NULL || strcmp(line, HEADING " 1") != 0) {
-        return false;
-    }
-    line = strsep(&rest, "\n");
-    if (line == NULL || strncmp(line, "node ", 5) != 0 ||
-        !parse_number(line + 5, 1, COMMAND_NODES_MAX, &number)) {
-        return false;
-    }
-    bundle->node = (unsigned)number;
-    while ((line = strsep(&rest, "\n")) != NULL && strncmp(line, "part ", 5) == 0) {
-        char *size = strrchr(line, ' ');
-        *size = 0;
-        while (expected < BUNDLE_PARTS &&
-               (size <= line + 5 || strcmp(line + 5, kinds[expected].name) != 0)) {
-            expected++;
-        }
-        if (expected == BUNDLE_PARTS ||
-            !parse_number(size + 1, 1, kinds[expected].bytes_max, &number)) {
-            return false;
-        }
-        sizes[expected++] = (size_t)number;
-    }
-    if (line == NULL || rest != NULL || strncmp(line, "checksum ", 9) != 0 ||
-        !parse_hex(line + 9, bundle->checksum, sizeof bundle->checksum)) {
-        return false;
-    }
-    *checked = (size_t)(line - head);
-    return sizes[BUNDLE_CLUSTER] > 0 && sizes[BUNDLE_BOOT_CONFIGURATION] > 0 &&
-           sizes[BUNDLE_KERNEL] > 0 &&
-           (sizes[BUNDLE_FIRST_WORLD] == 0 || sizes[BUNDLE_FIRST_DISK] > 0);
-}
-
 /* NULL, or what is wrong with what stands in `memory`. */
 static const char *parse(struct bundle *bundle)
 {
-    size_t sizes[BUNDLE_PARTS] = {0}, checked = 0;
-    char head[HEAD_BYTES_MAX];
-    const char *end = memmem(bundle->memory, bundle->memory_bytes, "\n\n", 2);
-    if (strncmp(bundle->memory, HEADING " ", sizeof HEADING) != 0 || end == NULL ||
-        end - bundle->memory >= HEAD_BYTES_MAX) {
+    struct bundle_header header;
+    const uint64_t *sizes = header.part_bytes;
+    if (strncmp(bundle->memory, BUNDLE_HEADING, strlen(BUNDLE_HEADING)) != 0 ||
+        memmem(bundle->memory, bundle->memory_bytes, "\n\n", 2) == NULL) {
         return "it is not a bundle that `eidolon create` made";
     }
-    text_copy(head, (size_t)(end - bundle->memory) + 1, bundle->memory);
-    if (!parse_head(bundle, head, &checked, sizes)) {
+    bool is_valid = bundle_header_parse(bundle->memory, bundle->memory_bytes, &header);
+    for (unsigned at = 0; at < BUNDLE_PARTS; at++) {
+        is_valid = is_valid && sizes[at] <= part_bytes_max[at];
+    }
+    if (!is_valid) {
         return "it is damaged, or of a later release";
     }
-    const char *parts = end + 2;
+    bundle->node = header.node;
+    memcpy(bundle->checksum, header.checksum, sizeof bundle->checksum);
+    const char *parts = bundle->memory + header.bytes;
     size_t left = bundle->memory_bytes - (size_t)(parts - bundle->memory);
     size_t total = 0;
     for (unsigned at = 0; at < BUNDLE_PARTS; at++) {
@@ -215,7 +176,7 @@ static const char *parse(struct bundle *bundle)
         total += sizes[at];
     }
     uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
-    const struct file_part all[] = {{bundle->memory, checked}, {parts, left}};
+    const struct file_part all[] = {{bundle->memory, header.checked_bytes}, {parts, left}};
     checksum_of(all, 2, checksum);
     if (total != left || memcmp(checksum, bundle->checksum, sizeof checksum) != 0) {
         return "it is damaged or cut short; copy it again";

@@ -21,17 +21,8 @@
 
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "replicate/agent/bundle_format.h"
 
-enum bundle_part {
-    BUNDLE_CLUSTER,
-    BUNDLE_BOOT_CONFIGURATION,
-    BUNDLE_FIRST_DISK,  /* may be missing: 0 bytes */
-    BUNDLE_FIRST_WORLD, /* optional too; requires the first disk */
-    BUNDLE_KERNEL,
-    BUNDLE_PARTS,
-};
-
-enum { BUNDLE_CHECKSUM_BYTES = 16 };
 #define BUNDLE_BYTES_MAX                                           \
     (COMMAND_KERNEL_BYTES_MAX + 3 * COMMAND_SMALL_FILE_BYTES_MAX + \
      ((size_t)COMMAND_FIRST_WORLD_MIB_MAX << 20))

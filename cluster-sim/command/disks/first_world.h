@@ -18,19 +18,13 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/disk_format.h"
+#include "replicate/agent/bundle_format.h"
 
 #define FIRST_WORLD_FILE "first-world"
 
 /* A cluster that replaces another starts this many Raft terms above the last known one. No node
  * with an old disk can have got that far, as each term takes an election. */
 enum { FIRST_WORLD_TERMS_BETWEEN = 1000 };
-
-struct first_world_block {
-    uint64_t number; /* of the disk */
-    uint8_t content[DISK_BLOCK_BYTES];
-};
-
-static_assert(sizeof(struct first_world_block) == 4104, "layout of the file");
 
 struct first_world {
     const struct world_record *record; /* both are read after the last page */

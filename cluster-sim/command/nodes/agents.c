@@ -227,6 +227,14 @@ enum outcome agents_resize_node(const struct cluster *cluster, unsigned node)
     return judge(node, status, "resize");
 }
 
+enum outcome agents_require_capacity(const struct cluster *sizes, unsigned node)
+{
+    return request_sizes(sizes, node, "check-sizes") == STATUS_OK
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "resize refused: node %u: %s; nothing was changed",
+                              node, calls[node - 1].sentence);
+}
+
 enum status agents_check_sizes(const struct cluster *cluster, unsigned node)
 {
     const enum status status = request_sizes(cluster, node, "has-sizes");

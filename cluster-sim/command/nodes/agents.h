@@ -45,6 +45,8 @@ MUST_CHECK enum outcome agents_send_to_node(const struct cluster *cluster, unsig
 
 /* Resize a stopped node to the sizes of `cluster`. FAILED, TIMED_OUT: reported. */
 MUST_CHECK enum outcome agents_resize_node(const struct cluster *cluster, unsigned node);
+/* Can a bare-metal node's disk and RAM hold these sizes? FAILED: no, or unknown; reported. */
+MUST_CHECK enum outcome agents_require_capacity(const struct cluster *sizes, unsigned node);
 /* As check_sizes of struct node_ops. */
 MUST_CHECK enum status agents_check_sizes(const struct cluster *cluster, unsigned node);
 

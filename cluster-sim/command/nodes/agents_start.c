@@ -169,6 +169,10 @@ enum outcome agents_start_all(const struct cluster *cluster, const volatile sig_
     enum status replies[COMMAND_NODES_MAX + 1];
     interrupted = flag != NULL ? flag : &never;
     agents_collect(cluster, &status);
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        /* A start would queue behind that copy, and run before the node is recorded as seen. */
+        TRY(status.nodes[node].bundle_left_mib > 0 ? await_copy(cluster, node) : OUTCOME_OK);
+    }
     const bool has_blank_disks = awaits_first_disks(cluster);
     *failures = agents_send_to_all(cluster, "start", replies);
     for (unsigned node = 1; node <= cluster->nodes && !*interrupted; node++) {

@@ -65,7 +65,8 @@ static bool erase_machine(const struct cluster *cluster, unsigned node,
     if (about->machine == MACHINE_ERASED) {
         return true;
     }
-    if (agents_send_to_node(cluster, node, "erase") != OUTCOME_OK) {
+    if (agents_send_to_node(cluster, node, "stop") != OUTCOME_OK ||
+        agents_send_to_node(cluster, node, "erase") != OUTCOME_OK) {
         progress("%s may still have node %u, with its data and its keys; switch it on, or erase "
                  "its disk by other means",
                  address, node);

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/world_tree.h"
@@ -175,6 +176,34 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
     return check_releases(cluster, larger);
 }
 
+/* Sizes cannot shrink again, so all bare-metal machines must agree before DIR changes. */
+static enum outcome check_machines(const struct cluster *larger, bool sets_memory)
+{
+    static struct cluster sizes;
+    sizes = *larger;
+    sizes.memory_mib = sets_memory ? sizes.memory_mib : 0;
+    for (unsigned node = 1; node <= sizes.nodes; node++) {
+        if (node_is_bare_metal(&status.nodes[node])) {
+            TRY(agents_require_capacity(&sizes, node));
+            if (sets_memory) {
+                progress("node %u uses all of its machine's RAM, whatever --memory says", node);
+            }
+        }
+    }
+    return OUTCOME_OK;
+}
+
+static void advise_media(const struct cluster *cluster)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (status.nodes[node].machine == MACHINE_MEDIUM) {
+            progress("the ISO of node %u has the old sizes, so it works only with the present "
+                     "disk; replace it: %s image %s %u --iso FILE",
+                     node, command_name(), cluster->shown, node);
+        }
+    }
+}
+
 static void report(const struct cluster *cluster)
 {
     char text[SIZES_TEXT_BYTES];
@@ -230,6 +259,9 @@ static enum outcome resize(struct cluster *cluster, const char *options)
                             "the world is unchanged; when that is fixed: %s resize %s%s",
                             rolling.blamed, rolling.reason, command_name(), cluster->shown,
                             options);
+    }
+    if (outcome == OUTCOME_OK) {
+        advise_media(cluster);
     }
     if (outcome == OUTCOME_OK && is_unresponsive) {
         printf("the nodes have these sizes; the world does not answer, and gets them by: %s world "
@@ -294,6 +326,7 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     TRY(plan(&larger, request));
     TRY(rolling_begin(cluster, &status, "resize", "it grows while it runs"));
     TRY(check(cluster, &larger));
+    TRY(check_machines(&larger, request->memory_mib != RESIZE_KEEP));
     int error = cluster_write(&larger, "cluster");
     return error == 0 ? resize(&larger, options)
                       : outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
