@@ -16,6 +16,10 @@ def boot_config(node, count, mib, heartbeat, election):
     return struct.pack("<QII16sIIQII", 0, 1, 368, b"cluster", node, count, mib << 20, heartbeat, election) + bytes(312)
 
 
+seed("bundle", "with_world", [20],
+     b"eidolon-node 1\nnode 2\npart cluster 1\npart boot.conf 520\npart first-disk 8\n"
+     b"part first-world 4104\npart kernel.elf 1\nchecksum " + b"0" * 32 + b"\n\nc",
+     boot_config(2, 3, 256, 50, 500).ljust(528, b"\0"), struct.pack("<Q4096x", 300), b"k")
 seed("boot_config", "good", [3], boot_config(2, 3, 256, 50, 500))
 seed("boot_config", "with_keys", [7], boot_config(2, 3, 256, 50, 500), struct.pack("<QII", 0, 1, 88), b"k" * 64, bytes(8))
 seed("boot_config", "unsealed", [0], boot_config(2, 3, 256, 50, 500))
