@@ -248,6 +248,8 @@ fuzz_wraps := crypto_scalarmult crypto_scalarmult_base crypto_sign_ed25519_detac
 fuzz_node_wraps := $(foreach bytes,1 2 4 8,__sanitizer_cov_trace_cmp$(bytes) __sanitizer_cov_trace_const_cmp$(bytes))
 $(patsubst %,$(build)/fuzz/tests/fuzz/fuzz_%,catchup group log management node peers store table vote world world_elf): fuzz_wraps += $(fuzz_node_wraps)
 
+$(build)/fuzz/tests/fuzz/fuzz_agent: $(call objects_of,fuzz,tests/unit/support/fake_agent.c)
+
 include tests/fuzz/hosted/hosted.mk
 
 $(filter-out $(hosted_programs),$(fuzz_programs)): $(build)/fuzz/%: $(build)/fuzz/%.c.o $(fuzz_libraries)

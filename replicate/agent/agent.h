@@ -29,8 +29,8 @@ void builtin_agent_node_started(struct builtin_agent *agent);
 void builtin_agent_node_failed(struct builtin_agent *agent, const char *reason);
 
 /* Handle a request with `bytes` bytes of binary data. All is borrowed. It gets exactly one `reply`,
- * now or later. The caller checks a monitor's requests with agent_monitor_may_ask
- * (include/agent_rules.h). */
+ * now or later. The server (crypto/owner_server.h) has already refused what a monitor
+ * may not ask. */
 void builtin_agent_request(struct builtin_agent *agent, uint64_t ticket, const char *line,
                            const void *data, size_t bytes);
 

@@ -25,4 +25,8 @@ builtin_step builtin_serve_set_vlan, builtin_serve_check_vlan, builtin_serve_has
 /* Call after a change to `config`. */
 void builtin_update_checksum(struct boot_config *config);
 
+/* sizes.c */
+builtin_step builtin_serve_resize, builtin_serve_set_sizes, builtin_serve_check_sizes,
+    builtin_serve_has_sizes;
+
 #endif

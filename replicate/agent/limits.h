@@ -11,6 +11,11 @@ enum {
     BUILTIN_DATA_BYTES_MAX = MACHINE_REQUEST_BYTES_MAX,
     /* How often a request polls for the node, or for room in the disk's queue. */
     BUILTIN_POLL_MS = 20,
+    /* A node needs RAM for its kernel, agent and caches, and a share of its store for bitmaps. */
+    BUILTIN_MEMORY_MIB_MIN = 200,
+    BUILTIN_BITMAP_SHARE = 16384,
+    /* Firmware may keep this share of the nominal RAM. */
+    BUILTIN_FIRMWARE_SHARE = 8,
     /* A switchover takes a fraction of a second. */
     BUILTIN_LEAVE_MS = 10000,
     /* For a new kernel to catch up and be confirmed. Then the previous one boots. */

@@ -7,6 +7,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "include/boot_owner.h"
 #include "include/event.h"
 #include "replicate/agent/record.h"
 #include "replicate/node/node.h"
@@ -18,12 +19,24 @@ static uint64_t offset_of(unsigned copy)
 
 /* --- Loading --- */
 
-static bool is_valid(const struct builtin_settings *settings)
+static bool is_bootable(const struct builtin_module *module)
 {
     char reason[REASON_BYTES_MAX];
+    struct boot_owner_module parts;
+    const bool is_whole =
+        module->bytes <= sizeof module->data &&
+        boot_config_check(module->data, module->bytes, reason) == STATUS_OK &&
+        boot_ssh_find(module->data, module->bytes, &parts.ssh) == STATUS_OK &&
+        boot_network_find(module->data, module->bytes, &parts.network) == STATUS_OK &&
+        boot_owner_find(module->data, module->bytes, &parts.owner) == STATUS_OK;
+    sodium_memzero(&parts, sizeof parts);
+    return is_whole;
+}
+
+static bool is_valid(const struct builtin_settings *settings)
+{
     return settings->sequence > 0 && settings->sequence < INT64_MAX &&
-           settings->module.bytes <= sizeof settings->module.data &&
-           boot_config_check(settings->module.data, settings->module.bytes, reason) == STATUS_OK &&
+           is_bootable(&settings->module) &&
            settings->stopped[sizeof settings->stopped - 1] == '\0' &&
            settings->monitor.revoked_count <= AGENT_REVOKED_KEYS_MAX;
 }
@@ -177,7 +190,10 @@ void builtin_settings_save(struct builtin_agent *agent, struct builtin_request *
                            builtin_step *next)
 {
     struct builtin_settings_writer *writer = &agent->writer;
-    if (builtin_require_state(agent, request)) {
+    if (!is_bootable(&writer->draft.module)) {
+        builtin_reply_error(agent, request, STATUS_INVALID,
+                            "the node could not boot with that configuration, and keeps its own");
+    } else if (builtin_require_state(agent, request)) {
         writer->next = next;
         writer->on_error = request->on_error;
         writer->draft.sequence = ++writer->sequence;

@@ -305,3 +305,24 @@ seed("frames", "router", packet(1, 58, struct.pack(">4BBBHII", 134, 0, 0, 0, 64,
      + struct.pack(">4BIII16s", 3, 4, 64, 0xc0, 90, 30, 0, b"\x20\x01") + struct.pack(">BBHI", 5, 1, 0, 1400)), call(9, 2, 50),
      call(15, 0, 0), [7, 17])
 seed("frames", "arp", [0, 42], b"\xff" * 6, [2, 0, 0, 0, 0, 7, 8, 6, 0, 1, 8, 0, 6, 4, 0, 2, 2, 0, 0, 0, 0, 7, 10, 0, 2, 7], bytes(6), [10, 0, 2, 15])
+
+
+# Steps of fuzz_agent.c. An input's first byte selects the machine.
+def ask(*lines):
+    return b"".join(bytes([0, len(line) + 6]) + f"agent {line}\0".encode() for line in lines)
+
+
+EVENT = b"\x201.000 info event 5 disk damaged\n"
+seed("agent", "reading", [0, 1], EVENT, [200, 2, 0, 2, 3, 2], b"\0\6status\0",
+     ask("status", "log 0", "events 5", "disk 1", "disk 0 4096", "uncache 0", "raw YQpi"))
+seed("agent", "settings", [13], ask("set-vlan 2:172.16.0.5/24", "monitor " + "1" * 64, "backup"),
+     [4, 2, 0, 1, 0, 0, 0], ask("set-time-server 10.0.0.1:123"), [3, 7], ask("has-keys 0"))
+seed("agent", "records", [0, 6, 1, 48, 4, 65, 7, 1, 32], EVENT, [5, 0, 1, 1, 99, 0, 1],
+     ask("status", "events 0", "log 0", "start"))
+seed("agent", "sizes", [0], ask("check-sizes 32 0 0 97", "leave", "resize 32",
+                                "set-sizes 32 32 256 97", "has-sizes 32 32 256 97"))
+seed("agent", "bundle", [1], ask("stop"), [9, 0, 0],
+     ask("bundle done", "status", "bundle take", "bundle drop", "start"))
+seed("agent", "staged", [0], ask("stop"), [9, 0, 0], ask("bundle done"), [6, 0], ask("start"))
+seed("agent", "kernel", [1, 8, 0], ask("status", "kill", "start"))
+seed("agent", "erase", [16], ask("kill", "lose-disk keep", "erase"))

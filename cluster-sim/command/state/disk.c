@@ -17,6 +17,7 @@
 #include "include/boot_config.h"
 #include "include/disk_format.h"
 #include "include/hash64.h"
+#include "replicate/agent/arguments.h"
 
 int secrets_draw_bytes(void *buffer, size_t bytes)
 {
@@ -271,15 +272,12 @@ int disk_read_boot_configuration(const char *path, struct boot_config *config)
 
 int disk_read_key_digest(unsigned node, char digest[DISK_KEY_DIGEST_DIGITS + 1])
 {
-    static const uint8_t purpose[] = "key digest";
+    static_assert((int)DISK_KEY_DIGEST_DIGITS == (int)BUILTIN_KEY_DIGEST_DIGITS, "one digest");
     char path[NODE_PATH_BYTES];
     struct boot_config config;
-    uint8_t hash[DISK_KEY_DIGEST_DIGITS / 2];
     int error = disk_read_boot_configuration(node_path(path, node, "boot.conf"), &config);
     if (error == 0) {
-        (void)crypto_generichash(hash, sizeof hash, purpose, sizeof purpose, config.sealing_key,
-                                 sizeof config.sealing_key);
-        format_hex(hash, sizeof hash, digest);
+        builtin_key_digest(config.sealing_key, digest);
     }
     explicit_bzero(&config, sizeof config);
     return error;

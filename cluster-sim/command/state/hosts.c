@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "replicate/agent/arguments.h"
 
 enum { ADDRESS_TEXT_BYTES = 16, PREFIX_MIN = 8, PREFIX_MAX = 30 };
 
@@ -119,46 +120,10 @@ const char *hosts_address_of(const char *name)
 
 /* --- The VLAN --- */
 
-static bool overlaps(const struct vlan *vlan, const uint8_t address[4], unsigned prefix)
-{
-    const unsigned shorter = prefix < vlan->prefix_bits ? prefix : vlan->prefix_bits;
-    return ((number_of(address) ^ number_of(vlan->address)) & ~(UINT32_MAX >> shorter)) == 0;
-}
-
 const char *hosts_set_vlan(struct hosts *hosts, const char *text)
 {
-    static const uint8_t internal[4] = {10, 77, 0, 0};
-    struct vlan vlan = {0};
-    char digits[VLAN_TEXT_BYTES];
-    unsigned prefix;
-    uint64_t id;
-    if (strcmp(text, "none") == 0) {
-        hosts->vlan = vlan;
-        return NULL;
-    }
-    const size_t colon = strcspn(text, ":");
-    if (text[colon] == 0 || colon >= sizeof digits ||
-        !hosts_parse_world_address(text + colon + 1, vlan.address, &prefix)) {
-        return "give its id, a free IPv4 address on it and a prefix length of 8 to 30, as in "
-               "20:192.168.20.5/24, or none";
-    }
-    text_copy(digits, colon + 1, text);
-    if (!parse_number(digits, 1, VLAN_ID_MAX, &id)) {
-        return "give an id from 1 to 4094";
-    }
-    vlan.id = (uint16_t)id;
-    vlan.prefix_bits = (uint8_t)prefix;
-    if (overlaps(&vlan, hosts->world_address, hosts->world_prefix)) {
-        return "its subnet overlaps that of --world-address; choose another";
-    }
-    if (overlaps(&vlan, internal, 16)) {
-        return "its subnet overlaps 10.77.0.0/16, which nodes and containers use; choose another";
-    }
-    if (vlan_subnet_has(&vlan, hosts->resolver)) {
-        return "its subnet contains the world's --resolver; choose another";
-    }
-    hosts->vlan = vlan;
-    return NULL;
+    return builtin_parse_vlan(text, hosts->world_address, ~(UINT32_MAX >> hosts->world_prefix),
+                              hosts->resolver, &hosts->vlan);
 }
 
 enum outcome hosts_parse_vlan(struct hosts *hosts, const char *text)
