@@ -55,6 +55,20 @@ enum outcome time_server_parse(const char *text, struct time_server *out)
     return OUTCOME_OK;
 }
 
+bool time_server_is_loopback(const struct time_server *server)
+{
+    return memcmp(server->address, private_gateway_address, sizeof server->address) == 0;
+}
+
+enum outcome time_server_check_for_hosts(const struct time_server *server)
+{
+    if (time_server_is_loopback(server)) {
+        return outcome_fail(OUTCOME_USAGE, "other machines cannot reach a time server at a "
+                                           "loopback address; give its address on the network");
+    }
+    return OUTCOME_OK;
+}
+
 void time_server_put(struct boot_config *config, const struct time_server *server)
 {
     memcpy(config->time_server, server->address, sizeof config->time_server);

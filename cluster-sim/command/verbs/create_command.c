@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/rootfs/boot/first_boot.h"
@@ -117,11 +118,9 @@ static enum outcome check_hosts(const struct arguments *arguments, struct create
                             "--nodes out",
                             options->nodes, options->hosts.count);
     }
+    TRY(time_server_check_for_hosts(&options->time_server));
     if (options->time_server.port != 0) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "--ntp does not go with --hosts: the nodes take the time from their "
-                            "hosts' clocks; let the hosts ask %s",
-                            arguments_option(arguments, &ntp_option));
+        progress("only bare-metal nodes ask the time server; others use their hosts' clocks");
     }
     options->nodes = options->hosts.count;
     return OUTCOME_OK;

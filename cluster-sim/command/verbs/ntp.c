@@ -4,13 +4,17 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/restore_point_request.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/machine_kind.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/time_server.h"
 
@@ -76,16 +80,74 @@ static bool report(unsigned node, const struct time_server *server)
                               reported) == STATUS_OK;
 }
 
+static bool is_bare_metal(unsigned node)
+{
+    return machine_kind_recall(node) != MACHINE_HOSTED;
+}
+
+static enum outcome require_bare_metal(const struct cluster *cluster)
+{
+    static struct cluster_status status;
+    status_collect(cluster, &status); /* learns what the nodes run on */
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (is_bare_metal(node)) {
+            return agents_require_current(cluster, &status, "ntp", false);
+        }
+    }
+    return outcome_fail(OUTCOME_USAGE,
+                        "%s has no bare-metal node yet, and other nodes take the time from their "
+                        "hosts' clocks; let the hosts ask a time server",
+                        cluster->shown);
+}
+
+/* The agent stores it, whether the node runs or not. */
+static enum outcome tell_agent(const struct cluster *cluster, unsigned node, const char *shown)
+{
+    static struct background_call call;
+    if (!is_bare_metal(node)) {
+        progress("node %u is not known as bare metal, so it keeps using its host's clock", node);
+    } else if (background_request(&call, COMMAND_AGENT_END_MS + COMMAND_AGENT_MARGIN_MS,
+                                  "manage %u %d agent set-time-server %s", node,
+                                  COMMAND_AGENT_END_MS, shown) != STATUS_OK) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "ntp failed at node %u: %s; when that is fixed: %s ntp %s %s", node,
+                            call.sentence, command_name(), cluster->shown, shown);
+    }
+    return OUTCOME_OK;
+}
+
+static enum outcome set_by_agents(struct cluster *cluster, const char *text)
+{
+    struct time_server server;
+    char shown[TEXT_BYTES] = "none", path[NODE_PATH_BYTES];
+    TRY(time_server_parse(text, &server));
+    TRY(time_server_check_for_hosts(&server));
+    TRY(require_bare_metal(cluster));
+    TRY(cluster_lock(cluster));
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        TRY(visit(node, &server, shown));
+        const int error = bundle_write(cluster, node, node_path(path, node, "kernel.elf"));
+        if (error != 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "cannot write the bundle of node %u: %s; no node was told", node,
+                                strerror(error));
+        }
+    }
+    enum outcome outcome = OUTCOME_OK;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        outcome = tell_agent(cluster, node, shown) == OUTCOME_OK ? outcome : OUTCOME_DEGRADED;
+    }
+    puts(shown);
+    return outcome;
+}
+
 /* `text` NULL: print it. */
-static enum outcome command_ntp(const struct cluster *cluster, const char *text)
+static enum outcome command_ntp(struct cluster *cluster, const char *text)
 {
     struct time_server server = {0};
     char shown[TEXT_BYTES] = "none";
     if (text != NULL && placement_of(cluster)->has_agents) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "the nodes of %s take the time from their hosts' clocks; let the hosts "
-                            "ask a time server",
-                            cluster->shown);
+        return set_by_agents(cluster, text);
     }
     enum outcome outcome = text == NULL ? OUTCOME_OK : time_server_parse(text, &server);
     for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
@@ -108,10 +170,10 @@ static enum outcome ask_server_again(const struct cluster *cluster)
 {
     struct time_server server = {0};
     char text[TEXT_BYTES] = "none";
-    enum outcome outcome = placement_of(cluster)->has_agents ? OUTCOME_OK : visit(1, NULL, text);
+    enum outcome outcome = visit(1, NULL, text);
     outcome = outcome == OUTCOME_OK ? time_server_parse(text, &server) : outcome;
     for (unsigned node = 1; node <= cluster->nodes && server.port != 0; node++) {
-        if (qemu_running(node, NULL)) {
+        if (is_bare_metal(node) || qemu_running(node, NULL)) {
             (void)report(node, &server); /* a majority is enough */
         }
     }
@@ -158,7 +220,7 @@ const struct command cmd_ntp = {
     .name = "ntp",
     .form = "DIR [ADDRESS|none] [OPTIONS]",
     .summary = "show or set the nodes' time server",
-    .details = "ADDRESS is IPV4[:PORT]. Nodes on hosts use their hosts' clocks instead.",
+    .details = "ADDRESS is IPV4[:PORT]. Nodes on Linux hosts use their hosts' clocks instead.",
     .options = {&step_option},
     .example = "ntp demo 192.168.1.1",
     .with = run_ntp,

@@ -54,7 +54,7 @@ ARGUMENTS = {
                "--world-memory": "NEW --world-memory 1 => --world-memory",
                "--disk": "NEW --disk 1 => --disk", "--heartbeat": "NEW --heartbeat 1 => of 1 ms",
                "--election-timeout": "NEW --election-timeout 1 => of 1 ms",
-               "--ntp": f"NEW --ntp 127.0.0.1 {HOSTS} => --ntp does not go",
+               "--ntp": f"NEW --ntp 127.0.0.1 {HOSTS} => loopback address",
                "--system": "NEW --system missing => missing", "--env": "NEW --env A => --env takes",
                "--package": "NEW --package less => --package", "--cpu": "NEW --cpu v9 => v9",
                "--protection-keys": "system with_protection_keys_a_program",

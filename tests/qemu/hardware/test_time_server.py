@@ -16,11 +16,11 @@ SECONDS_TO_1970 = 2208988800
 class TimeServer:
     """Answers as a server of stratum 2 whose clock is AHEAD_S ahead; or by `refusal`, a word."""
 
-    def __init__(self):
+    def __init__(self, host="127.0.0.1"):
         self.refusal = None
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        self.socket.bind(("127.0.0.1", 0))
-        self.address = f"127.0.0.1:{self.socket.getsockname()[1]}"
+        self.socket.bind((host, 0))
+        self.address = f"{host}:{self.socket.getsockname()[1]}"
         self.thread = threading.Thread(target=self.serve, daemon=True)
         self.thread.start()
 

@@ -35,7 +35,7 @@ class Options(lab.TestCase):
         self.refuse(f"--hosts a,b,c;d {good}", "not a valid host")
         self.refuse(f"--hosts a,b,c --nodes 1 {good}", "--nodes 1")
         self.refuse(f"--hosts a,b,192.168.70.100 {good}", "192.168.70.100 is a host")
-        self.refuse(f"--hosts a,b,c --ntp 192.168.70.1 {good}", "hosts' clocks")
+        self.refuse(f"--hosts a,b,c --ntp 127.0.0.1 {good}", "loopback address")
 
     def test_impossible_networks_are_refused_with_what_to_write(self):
         self.refuse("--hosts a,b,c", "--world-address ADDRESS/PREFIX")

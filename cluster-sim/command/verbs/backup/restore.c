@@ -195,9 +195,10 @@ static enum outcome create_heir(struct heir *heir)
         .hosts = *hosts,
         .heritage = &heritage,
     };
-    if (hosts->count == 0) { /* others take the time from their hosts */
-        options.time_server.port = (uint16_t)facts->time_server_port;
-        memcpy(options.time_server.address, facts->time_server, sizeof options.time_server.address);
+    struct time_server server = {.port = (uint16_t)facts->time_server_port};
+    memcpy(server.address, facts->time_server, sizeof server.address);
+    if (hosts->count == 0 || !time_server_is_loopback(&server)) {
+        options.time_server = server;
     }
     return create_cluster(&options);
 }
