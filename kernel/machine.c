@@ -150,6 +150,18 @@ static void choose_world(struct machine *machine, unsigned program)
     }
 }
 
+const struct machine *machine_services(void)
+{
+    static const struct machine services = {
+        .now_ns = now_ns,
+        .wall_clock_ns = wall_clock_ns,
+        .entropy = entropy,
+        .log = write_log,
+        .reserve = reserve,
+    };
+    return &services;
+}
+
 struct machine *machine_init(const struct boot_config *boot)
 {
     static struct machine machine = {

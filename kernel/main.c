@@ -14,12 +14,14 @@
 #include "drivers/processor.h"
 #include "drivers/serial.h"
 #include "drivers/timer.h"
+#include "drivers/watchdog/watchdog.h"
 #include "include/boot_config.h"
 #include "include/boot_first.h"
-#include "include/boot_network.h"
-#include "include/boot_ssh.h"
+#include "include/boot_owner.h"
+#include "include/check.h"
 #include "include/cpu_features.h"
 #include "include/release.h"
+#include "kernel/agent/agent.h"
 #include "kernel/boot_info.h"
 #include "kernel/cpu_faults.h"
 #include "kernel/epitaph.h"
@@ -33,6 +35,7 @@
 #include "kernel/random.h"
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
+#include "replicate/agent/kernel_slot.h"
 #include "replicate/node/node.h"
 #include "replicate/node/node_conditions.h"
 #include "replicate/node/node_features.h"
@@ -40,13 +43,27 @@
 /* From boot.S: long mode, interrupts off, on the kernel's stack. `start_info` is the physical address of what the loader tells. */
 _Noreturn void kernel_main(uint64_t start_info);
 
-/* Boot cannot go on without this one: say what, why and what to do, and restart. */
+static const char nic_remedy[] = "give the node a network card: virtio (QEMU: a virtio-net-pci "
+                                 "device) or Intel (see docs/devices.md)";
+
+static bool agent_listens;
+
+/* The node cannot run. A built-in agent stays to tell its owner why. */
+static _Noreturn void fail(const char *sentence)
+{
+    if (agent_listens) {
+        kernel_agent_node_failed(sentence);
+    }
+    platform_restart(sentence);
+}
+
+/* Boot cannot go on without this one: say what, why and what to do. */
 static void require(enum status status, const char *what, const char *remedy)
 {
     if (status != STATUS_OK) {
         char sentence[EPITAPH_TEXT_BYTES_MAX];
         snprintf(sentence, sizeof sentence, "boot: %s: %s; %s", what, status_sentence(status), remedy);
-        platform_restart(sentence);
+        fail(sentence);
     }
 }
 
@@ -59,7 +76,7 @@ static void require_device(enum pci_class base_class, enum status status, const 
         char sentence[EPITAPH_TEXT_BYTES_MAX];
         snprintf(sentence, sizeof sentence, "boot: %s: no driver for PCI device%s; %s", what, ids,
                  remedy);
-        platform_restart(sentence);
+        fail(sentence);
     }
     require(status, what, remedy);
 }
@@ -99,6 +116,7 @@ struct boot {
     const struct boot_config *config;
     const struct boot_ssh *ssh;         /* NULL: nothing */
     const struct boot_network *network; /* NULL: nothing */
+    const struct boot_owner_module *with_agent; /* all of it; NULL: there is no built-in agent */
 };
 
 /* Something stands there, and this kernel cannot use it. */
@@ -111,26 +129,33 @@ static bool is_usable(enum status status, const char *what)
     return status == STATUS_OK;
 }
 
-static struct boot read_boot_module(void)
+/* The result is valid until the next call. */
+static struct boot parse_boot_module(const void *bytes, size_t count)
 {
-    static struct boot_config config;
-    static struct boot_ssh ssh;
-    static struct boot_network network;
-    const void *bytes;
-    size_t count;
+    static struct boot_owner_module module;
     char reason[REASON_BYTES_MAX];
-    require(boot_info_module(BOOT_MODULE_CONFIGURATION, &bytes, &count), "the boot configuration (the loader's first module)",
-            "give the node its boot.conf (QEMU: -initrd), as `eidolon start` does");
     if (boot_config_check(bytes, count, reason) != STATUS_OK) {
-        platform_restart(reason);
+        fail(reason);
     }
-    memcpy(&config, bytes, sizeof config);
-    bool has_ssh = is_usable(boot_ssh_find(bytes, count, &ssh), "keys for ssh");
-    bool has_network = is_usable(boot_network_find(bytes, count, &network), "network of its own");
+    memcpy(&module.config, bytes, sizeof module.config);
+    bool has_ssh = is_usable(boot_ssh_find(bytes, count, &module.ssh), "keys for ssh");
+    bool has_network =
+        is_usable(boot_network_find(bytes, count, &module.network), "network of its own");
+    const enum status owner = boot_owner_find(bytes, count, &module.owner);
+    const bool has_agent = owner == STATUS_OK && has_ssh && has_network;
+    if (!has_agent && owner != STATUS_NOT_FOUND) {
+        log_line(LOG_WARNING, "boot: the end of the boot configuration is unusable, so this node "
+                              "has no built-in agent");
+    }
+    /* On the user's LAN only the owner address has a route to a time server. */
+    if (!has_agent && has_network && module.network.ssh_only != 0) {
+        memset(module.config.time_server_port, 0, sizeof module.config.time_server_port);
+    }
     return (struct boot){
-        .config = &config,
-        .ssh = has_ssh ? &ssh : NULL,
-        .network = has_network ? &network : NULL,
+        .config = &module.config,
+        .ssh = has_ssh ? &module.ssh : NULL,
+        .network = has_network ? &module.network : NULL,
+        .with_agent = has_agent ? &module : NULL,
     };
 }
 
@@ -147,14 +172,62 @@ static const struct boot_first *read_boot_first(const struct boot_config *boot)
     return &first;
 }
 
-static void start_devices(const struct boot_config *boot)
+static void refuse_after_crashes(void)
 {
+    if (epitaph_early_crashes() >= AGENT_EARLY_CRASHES_MAX) {
+        char sentence[LOG_LINE_BYTES_MAX];
+        snprintf(sentence, sizeof sentence, "boot: the node has crashed %u times in a row: %s",
+                 epitaph_early_crashes(), epitaph_last_words());
+        fail(sentence);
+    }
+}
+
+/* Disk, settings, network and agent. Returns the effective module, unless the node is not to run. */
+static struct boot start_with_agent(const struct boot_config *loaded, const void *module,
+                                    size_t bytes)
+{
+    struct disk_layout layout;
+    struct kernel_slot_boot slot;
+    char reason[REASON_BYTES_MAX];
+    watchdog_start();
+    const bool is_installed = kernel_slot_parse_boot(boot_info_command_line(), &slot);
+    const bool has_disk = disk_select(loaded, is_installed, &layout, reason) == STATUS_OK;
+    kernel_agent_create(&layout, &module, &bytes);
+    const struct boot given = parse_boot_module(module, bytes);
+    CHECK(given.with_agent != NULL); /* the agent has checked it */
+    require_device(PCI_CLASS_NETWORK, net_open(given.config, given.network), "the network",
+                   nic_remedy);
+    kernel_agent_listen(given.with_agent);
+    agent_listens = true;
+    if (!has_disk) {
+        fail(reason);
+    }
+    disk_place_store(given.config, (uint64_t)given.with_agent->owner.disk_mib << 20);
+    kernel_agent_hold_if_stopped();
+    refuse_after_crashes();
+    return given;
+}
+
+static struct boot start_devices(void)
+{
+    const void *module;
+    size_t bytes;
+    require(boot_info_module(BOOT_MODULE_CONFIGURATION, &module, &bytes),
+            "the boot configuration (the loader's first module)",
+            "give the node its boot.conf (QEMU: -initrd), as `eidolon start` does");
+    struct boot given = parse_boot_module(module, bytes);
+    check_emulator();
     entropy_start();
     random_init();
-    require_device(PCI_CLASS_STORAGE, disk_start(boot), "the disk",
-                   "give the node a disk that it may write: virtio (QEMU: a virtio-blk-pci "
-                   "device), virtio-scsi, NVMe or SATA");
+    if (given.with_agent != NULL) {
+        given = start_with_agent(given.config, module, bytes);
+    } else {
+        require_device(PCI_CLASS_STORAGE, disk_start(given.config), "the disk",
+                       "give the node a disk that it may write: virtio (QEMU: a virtio-blk-pci "
+                       "device), virtio-scsi, NVMe or SATA");
+    }
     serial_management_start();
+    return given;
 }
 
 static void create_pool(struct machine *machine)
@@ -166,7 +239,7 @@ static void create_pool(struct machine *machine)
                  "boot: the world's memory: too little RAM is left for %d MiB of it, or for all of "
                  "a smaller world; give the node at least %u MiB more",
                  FRAME_POOL_BYTES_MIN >> 20, (unsigned)((missing + missing / 16) >> 20) + 1);
-        platform_restart(sentence);
+        fail(sentence);
     }
     machine->frames_max = world_memory_frames_max();
     log_format(LOG_INFO, "boot: RAM holds %u MiB of the world's %u MiB", machine->frames_max >> 8,
@@ -184,7 +257,7 @@ static struct node *create_node(const struct boot *given)
             "give the node more memory");
     struct machine *machine = machine_init(boot);
     if (node_create(&node, machine, boot, reason) != STATUS_OK) {
-        platform_restart(reason);
+        fail(reason);
     }
     create_pool(machine);
     isolation_choose();
@@ -201,9 +274,7 @@ static struct node *create_node(const struct boot *given)
 _Noreturn void kernel_main(uint64_t start_info)
 {
     start_processor(start_info);
-    const struct boot given = read_boot_module();
-    check_emulator();
-    start_devices(given.config);
+    const struct boot given = start_devices();
     struct node *node = create_node(&given);
     node_start(node);
     if (cpu_faults_has_meltdown()) {
@@ -213,7 +284,9 @@ _Noreturn void kernel_main(uint64_t start_info)
                              given.config->node_number);
     }
     require_device(PCI_CLASS_NETWORK, loop_start(node, given.config, given.network), "the network",
-                   "give the node a network card: virtio (QEMU: a virtio-net-pci device) or Intel "
-                   "(see docs/devices.md)");
+                   nic_remedy);
+    if (agent_listens) {
+        kernel_agent_node_started(node);
+    }
     loop_run(node, processor_is_emulated());
 }

@@ -67,12 +67,18 @@ static void take_ranges(const struct boot_info *info)
     free_regions_cut(image_physical(kernel_image_start), image_physical(kernel_image_end));
 }
 
-void memory_too_small(void)
+uint64_t memory_total(void)
 {
     uint64_t bytes = 0;
     for (unsigned i = 0; i < ram_count; i++) {
         bytes += ram[i].end - ram[i].start;
     }
+    return bytes;
+}
+
+void memory_too_small(void)
+{
+    const uint64_t bytes = memory_total();
     char sentence[EPITAPH_TEXT_BYTES_MAX];
     snprintf(sentence, sizeof sentence,
              "boot: this machine has too little memory (%lu MiB) for the kernel itself; give the node more: `eidolon create` says how much it needs with its world",

@@ -19,6 +19,9 @@ void *memory_reserve(size_t bytes, size_t alignment);
 /* The same, not zeroed: what stood there in a former life may be read from it. */
 void *memory_reserve_raw(size_t bytes, size_t alignment);
 
+/* The machine's usable RAM. */
+uint64_t memory_total(void);
+
 /* Bytes that memory_reserve could still give in all. */
 size_t memory_left(void);
 /* The same, in one piece. */

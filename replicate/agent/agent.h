@@ -28,6 +28,9 @@ bool builtin_agent_wants_node(const struct builtin_agent *agent);
 void builtin_agent_node_started(struct builtin_agent *agent);
 void builtin_agent_node_failed(struct builtin_agent *agent, const char *reason);
 
+/* Reboot if the node has failed, unless the owner has stopped it or a request is under way. */
+void builtin_agent_retry(struct builtin_agent *agent);
+
 /* Handle a request with `bytes` bytes of binary data. All is borrowed. It gets exactly one `reply`,
  * now or later. The server (crypto/owner_server.h) has already refused what a monitor
  * may not ask. */

@@ -32,6 +32,13 @@ void builtin_agent_node_failed(struct builtin_agent *agent, const char *reason)
                   reason);
 }
 
+void builtin_agent_retry(struct builtin_agent *agent)
+{
+    if (agent->node == BUILTIN_NODE_FAILED && agent->queue.count == 0) {
+        builtin_reboot(agent, "the fault may have passed");
+    }
+}
+
 bool builtin_require_down(struct builtin_agent *agent, struct builtin_request *request)
 {
     if (agent->node == BUILTIN_NODE_RUNNING) {

@@ -9,6 +9,7 @@
 #include "include/event.h"
 #include "include/release.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/node/node_time.h"
 
 enum { SECOND = 1000000000, MS = 1000000 };
 
@@ -31,6 +32,11 @@ static uint64_t time_of_day(const struct node *node, int64_t *wrong_ns)
                              !wall_clock_is_near(world.wall_ns, time_ns) &&
                              wall_clock_is_near(world.wall_ns, node_clock_hardware_ns(node));
     return is_outvoted ? world.wall_ns : time_ns;
+}
+
+uint64_t node_time_of_day_ns(const struct node *node)
+{
+    return time_of_day(node, NULL);
 }
 
 uint64_t node_event(const struct node *node, enum log_level level, const char *kind,

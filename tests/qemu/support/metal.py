@@ -138,11 +138,13 @@ class TestCase(lab.TestCase):
                     shutil.copy(machine.log_path, kept)
             print(f"kept: {kept}")
 
-    def create(self, *options, addresses=ADDRESSES[:1], name="plant", environment=None):
+    def create(self, *options, addresses=ADDRESSES[:1], name="plant", environment=None,
+               gateway="none"):
         """A lab.Cluster for those addresses. Its processes end with the workstation."""
         directory = os.path.join(self.place, name)
         self.assertExit(lab.eidolon("create", directory, "--hosts", ",".join(addresses),
-                                    *NETWORK_OPTIONS, *options, environment=environment), lab.OK)
+                                    *NETWORK_OPTIONS[:-1], gateway, *options,
+                                    environment=environment), lab.OK)
         return lab.Cluster(directory, environment)
 
     def boot_own_iso(self, cluster, node, machine, first_start=True):
