@@ -41,6 +41,15 @@
 #include "replicate/node/node_features.h"
 
 /* From boot.S: long mode, interrupts off, on the kernel's stack. `start_info` is the physical address of what the loader tells. */
+static void check_disk_health(struct node *node, unsigned number)
+{
+    const struct disk_info *disk = disk_selected();
+    if (disk != NULL && disk->health == DISK_HEALTH_FAILING) {
+        node_condition_raise(node, CONDITION_DISK_FAILING, "the disk %s of node %u is failing: %s",
+                             disk->serial, number, disk->health_reason);
+    }
+}
+
 _Noreturn void kernel_main(uint64_t start_info);
 
 static const char nic_remedy[] = "give the node a network card: virtio (QEMU: a virtio-net-pci "
@@ -277,6 +286,7 @@ _Noreturn void kernel_main(uint64_t start_info)
     const struct boot given = start_devices();
     struct node *node = create_node(&given);
     node_start(node);
+    check_disk_health(node, given.config->node_number);
     if (cpu_faults_has_meltdown()) {
         node_condition_raise(node, CONDITION_MELTDOWN,
                              "the processor of node %u is vulnerable to Meltdown: any program in "

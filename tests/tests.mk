@@ -87,6 +87,8 @@ $(build)/asan/tests/unit/test_card_link: $(build)/asan/tests/unit/support/fake_b
 # Two boards stand in for the same functions: each test names its own.
 $(addprefix $(build)/asan/tests/unit/test_virtio_,blk net scsi): $(build)/asan/tests/unit/support/fake_virtio.c.o
 $(addprefix $(build)/asan/tests/unit/test_,ahci disk intel nvme): $(build)/asan/tests/unit/support/fake_board.c.o
+$(build)/asan/tests/unit/test_disk_select: $(call objects_of,asan, \
+	tests/unit/support/fake_board.c cluster-sim/command/media/partition_table.c)
 $(build)/asan/tests/unit/test_intel: $(build)/asan/libdpdk.a \
 	$(call objects_of,asan,drivers/dpdk.c $(dpdk_users))
 
@@ -221,6 +223,7 @@ $(build)/tests/image_tool: $(call objects_of,asan,tests/qemu/support/image_tool.
 # An installed disk without the installer, for tests/qemu/support/metal.py.
 built-first test-qemu: $(build)/tests/install_tool
 $(build)/tests/install_tool: $(call objects_of,host,tests/qemu/support/install_tool.c) \
+	$(call objects_of,host,drivers/net/tcp_reset.c) \
 	$(filter-out %/command/main.c.o,$(command_objects)) \
 	$(addprefix $(build)/host/,libportable.a libraft.a libsodium.a liblwip.a)
 	$(call say,LD,'$@')

@@ -13,6 +13,12 @@ static struct image {
     struct mbr mbr;
 } image;
 
+void platform_log(enum log_level level, const char *format, ...)
+{
+    (void)level;
+    (void)format;
+}
+
 static void overlay(uint64_t lba, const void *data, size_t bytes, uint64_t offset, uint8_t *block)
 {
     if (lba * disk_now.sector_bytes - offset < BLOCK) {
@@ -39,22 +45,31 @@ static void make_valid(uint8_t flags)
     entries_lba = flags & USE_BACKUP ? last - 32 : 2;
     image = (struct image){
         .mbr = {.partitions = {{.type = MBR_TYPE_PROTECTIVE}}, .signature = MBR_SIGNATURE},
-        .header = {.signature = GPT_SIGNATURE, .bytes = sizeof image.header, .own_lba = header_lba,
-                   .first_usable_lba = 34, .last_usable_lba = last - 33, .entries_lba = entries_lba,
-                   .entry_count = GPT_PARTITIONS + 1, .entry_bytes = sizeof image.entries[0]}};
+        .header = {.signature = GPT_SIGNATURE,
+                   .bytes = sizeof image.header,
+                   .own_lba = header_lba,
+                   .first_usable_lba = 34,
+                   .last_usable_lba = last - 33,
+                   .entries_lba = entries_lba,
+                   .entry_count = GPT_PARTITIONS + 1,
+                   .entry_bytes = sizeof image.entries[0]}};
     for (unsigned at = 0; at < GPT_PARTITIONS; at++) {
         const uint64_t first = (at + 1ull) * SPACING / sector;
-        const uint64_t bytes = at == GPT_STATE ? DISK_STATE_BYTES
-                               : at == GPT_CONFIGURATION ? DISK_CONFIGURATION_BYTES : SPACING;
-        image.entries[at] = (struct gpt_entry){.type = gpt_type(at), .first_lba = first,
-            .last_lba = first + bytes / sector - 1, .attributes = 1ull << GPT_ENVIRONMENT_SHIFT};
+        const uint64_t bytes = at == GPT_STATE           ? DISK_STATE_BYTES
+                               : at == GPT_CONFIGURATION ? DISK_CONFIGURATION_BYTES
+                                                         : SPACING;
+        image.entries[at] = (struct gpt_entry){.type = gpt_type(at),
+                                               .first_lba = first,
+                                               .last_lba = first + bytes / sector - 1,
+                                               .attributes = 1ull << GPT_ENVIRONMENT_SHIFT};
     }
 }
 
 static void check_accepted(const struct disk_layout *layout)
 {
-    const struct disk_extent order[] = {layout->environment, layout->kernels[0], layout->kernels[1],
-                                        layout->configuration, layout->state, layout->data, layout->end};
+    const struct disk_extent order[] = {
+        layout->environment, layout->kernels[0], layout->kernels[1], layout->configuration,
+        layout->state,       layout->data,       layout->end};
     uint64_t next = BLOCK;
     for (unsigned at = 0; at < sizeof order / sizeof order[0]; at++) {
         CHECK(order[at].offset >= next && order[at].offset <= disk_now.bytes);

@@ -74,6 +74,10 @@ seed("acpi", "whole", [1])
 seed("acpi", "short", [1], struct.pack("<HB", 256 + 4, 60), struct.pack("<HB", 256 + 5, 0))
 seed("acpi", "other_constant", [1], struct.pack("<HB", 576 + 36 + 3 + 8, 0x0b), struct.pack("<HB", 576 + 36 + 3 + 6, 0xff))
 
+seed("gpt", "primary", [0])
+seed("gpt", "backup", [2])
+seed("gpt", "overlap", [1], struct.pack("<HB", 6 * 128 + 33, 1))
+
 seed("vote", "two_slots", [2, 0, 4, 7, 2, 3, 2, 0, 5, 8, 2, 3], [9, 1, 2])
 seed("vote", "foreign_and_good", [2, 1, 9, 7, 2, 3, 3, 0x20, 5, 8, 2, 3, 9, 1, 1, 7, 2, 2], [9, 1, 2])
 

@@ -1,8 +1,9 @@
 #include "cluster-sim/command/media/partition_table.h"
 
-#include <sodium.h>
 #include <string.h>
+#include <sys/random.h>
 
+#include "include/check.h"
 #include "include/disk_format.h"
 
 static const struct {
@@ -36,7 +37,8 @@ struct disk_extent partition_extent(enum gpt_partition partition, uint64_t disk_
 static struct gpt_guid random_guid(void)
 {
     struct gpt_guid guid;
-    randombytes_buf(&guid, sizeof guid);
+    const ssize_t got = getrandom(&guid, sizeof guid, 0);
+    CHECK(got == (ssize_t)sizeof guid);
     guid.third = (guid.third & 0x0fff) | 0x4000;
     guid.rest[0] = (guid.rest[0] & 0x3f) | 0x80;
     return guid;

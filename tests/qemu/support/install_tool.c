@@ -1,7 +1,6 @@
 /* install_tool DIR BUNDLE IMAGE SECTOR_BYTES [--interrupt]: writes a node's installed disk to an
  * existing file, as `deploy` does through the installer. --interrupt omits the last write. */
 #include <fcntl.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -36,7 +35,7 @@ static enum outcome install(char **words, int image)
 int main(int count, char **words)
 {
     const int image = count < 5 ? -1 : open(words[3], O_WRONLY | O_CLOEXEC);
-    if (image < 0 || sodium_init() < 0) {
+    if (image < 0) {
         return (int)outcome_fail(OUTCOME_USAGE, "usage: DIR BUNDLE IMAGE SECTOR_BYTES");
     }
     return (int)install(words, image);

@@ -162,7 +162,7 @@ class TestCase(lab.TestCase):
                              code=lab.OK):
         """Install the node of `host` straight into the disk file of a machine that is off."""
         result = subprocess.run(
-            [f"{lab.BUILD}/tests/install_tool", cluster.directory,
+            [f"{lab.ROOT}/build/tests/install_tool", cluster.directory,
              f"{cluster.directory}/{host}.node", machine.disk_path, str(sector_bytes), *options],
             capture_output=True, text=True)
         self.assertEqual(result.returncode, code, result.stderr)

@@ -12,7 +12,7 @@
 
 #include "drivers/disk/disk.h"
 
-#include "drivers/disk/ahci.c" /* NOLINT(bugprone-suspicious-include): in no host library */
+#include "drivers/disk/ahci.c"         /* NOLINT(bugprone-suspicious-include): in no host library */
 #include "drivers/disk/ahci_handoff.c" /* NOLINT(bugprone-suspicious-include): likewise */
 #include "tests/unit/support/fake_board.h"
 
@@ -38,8 +38,9 @@ const struct disk_kind nvme_kind = {.start = no_disk};
 
 static struct controller {
     uint8_t disk[DISK_BYTES];
-    unsigned sector;   /* its bytes */
-    uint16_t commands; /* what Identify tells of them */
+    unsigned sector;        /* its bytes */
+    uint16_t commands;      /* what Identify tells of them */
+    uint16_t smart_verdict; /* 0: the command fails */
     unsigned flushes;
     uint8_t last_command;
     bool silent, fails; /* it does not answer; its next command fails */
@@ -55,6 +56,8 @@ static void tell_identity(uint16_t *words)
     uint64_t sectors = DISK_BYTES / controller.sector;
     uint32_t sector_words = controller.sector / 2;
     memset(words, 0, 512);
+    words[10] = 'S' << 8 | 'N';
+    words[85] = 1;
     words[83] = controller.commands;
     memcpy(words + 100, &sectors, sizeof sectors);
     words[106] = controller.sector != 512 ? 1 << 14 | 1 << 12 : 0;
@@ -71,6 +74,12 @@ static void do_command(void)
     uint64_t sector = frame[4] | (uint64_t)frame[5] << 8 | (uint64_t)frame[6] << 16;
     size_t bytes = asked->piece.last_byte + 1ull;
     controller.last_command = frame[2];
+    if (frame[2] == 0xb0) {
+        assert_memory_equal(frame + 3, "\xda\x00\x4f\xc2", 4);
+        memcpy(received + 0x45, &controller.smart_verdict, 2);
+        *port_register(PORT_INTERRUPTS) |= controller.smart_verdict == 0 ? INTERRUPT_TASK_ERROR : 0;
+        return;
+    }
     assert_true(frame[2] == ATA_FLUSH || frame[2] == ATA_STANDBY_IMMEDIATE || header->pieces == 1);
     uint8_t *memory = fake_board_memory(asked->piece.address);
     switch (frame[2]) {
@@ -347,9 +356,40 @@ static void test_ahci_lost_command_restarts_the_node_but_a_pause_does_not(void *
     assert_int_equal(done_count, 0);
 }
 
+static void test_ahci_reports_smart_and_works_without_it(void **state)
+{
+    (void)state;
+    static const uint16_t verdicts[] = {
+        [DISK_HEALTH_GOOD] = 0xc24f, [DISK_HEALTH_FAILING] = 0x2cf4};
+    for (unsigned health = DISK_HEALTH_UNKNOWN; health <= DISK_HEALTH_FAILING; health++) {
+        struct disk_info disk;
+        controller.smart_verdict = verdicts[health];
+        assert_int_equal(disk_list(&disk, 1), 1);
+        assert_int_equal(disk.health, health);
+        assert_int_equal(disk.holds, DISK_HOLDS_NOTHING);
+        assert_string_equal(disk.serial, "SN");
+        assert_null(strstr(fake_board.log, "failed"));
+    }
+}
+
+static void test_ahci_handoff_waits_once_for_busy_firmware(void **state)
+{
+    (void)state;
+    fake_board.registers[0x24 / 4] = 1;
+    fake_board.registers[0x28 / 4] = 0x10;
+    const uint64_t before_ns = fake_board.now_ns;
+    ahci_handoff(function);
+    ahci_handoff(function);
+    assert_in_range(fake_board.now_ns - before_ns, 2000000000, 4000000000);
+    assert_int_equal(fake_board.registers[0x28 / 4], 0x12);
+    assert_non_null(strstr(fake_board.log, "does not release"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_ahci_reports_smart_and_works_without_it, begin),
+        cmocka_unit_test_setup(test_ahci_handoff_waits_once_for_busy_firmware, begin),
         cmocka_unit_test_setup(test_ahci_unused_port_is_stopped, begin),
         cmocka_unit_test_setup(test_ahci_shutdown_follows_pending_writes_and_a_flush, begin),
         cmocka_unit_test_setup(test_ahci_lost_command_restarts_the_node_but_a_pause_does_not,

@@ -80,12 +80,15 @@ static enum status take(unsigned *slot, enum status *outcome)
     is_pending = false;
     *slot = pending_slot;
     *outcome = STATUS_OK;
-    if (current->fails || (pending.command == DISK_WRITE && current->writes++ >= current->writes_max)) {
+    if (current->fails ||
+        (pending.command == DISK_WRITE && current->writes++ >= current->writes_max)) {
         *outcome = STATUS_IO_ERROR;
     } else if (pending.command == DISK_WRITE) {
-        memcpy(current->content + pending.offset, fake_board_memory(pending.address), pending.bytes);
+        memcpy(current->content + pending.offset, fake_board_memory(pending.address),
+               pending.bytes);
     } else if (pending.command == DISK_READ) {
-        memcpy(fake_board_memory(pending.address), current->content + pending.offset, pending.bytes);
+        memcpy(fake_board_memory(pending.address), current->content + pending.offset,
+               pending.bytes);
     }
     return STATUS_OK;
 }
@@ -284,8 +287,11 @@ static void count_done(struct block_request *request, enum status status)
 
 static struct block_request make_write(uint64_t offset)
 {
-    return (struct block_request){.operation = BLOCK_WRITE, .offset = offset, .buffer = block,
-                                  .bytes = BLOCK, .done = count_done};
+    return (struct block_request){.operation = BLOCK_WRITE,
+                                  .offset = offset,
+                                  .buffer = block,
+                                  .bytes = BLOCK,
+                                  .done = count_done};
 }
 
 static void test_store_confines_the_node(void **state)
@@ -314,7 +320,8 @@ static void test_raw_requests_are_bounded_and_outlive_the_node(void **state)
     assert_selected(0);
     struct block_request raw = make_write(place(512 * MIB)), own = make_write(0);
     for (unsigned at = 0; at <= DISK_RAW_REQUESTS_MAX; at++) {
-        assert_int_equal(disk_raw_submit(&raw), at < DISK_RAW_REQUESTS_MAX ? STATUS_OK : STATUS_FULL);
+        assert_int_equal(disk_raw_submit(&raw),
+                         at < DISK_RAW_REQUESTS_MAX ? STATUS_OK : STATUS_FULL);
     }
     assert_int_equal(disk_submit(&own), STATUS_OK);
     assert_false(disk_abandon_store());
@@ -380,18 +387,18 @@ static void test_list_gives_each_disk_a_safe_name_of_its_own(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-cmocka_unit_test_setup(test_select_prefers_its_installed_disk, begin),
-cmocka_unit_test_setup(test_select_survives_damage_to_one_table_only, begin),
-cmocka_unit_test_setup(test_select_explains_each_refusal, begin),
-cmocka_unit_test_setup(test_label_finds_an_erased_store_but_not_a_reformatted_disk, begin),
-cmocka_unit_test_setup(test_label_is_not_written_into_an_older_store, begin),
-cmocka_unit_test_setup(test_state_follows_an_enlarged_disk_through_power_cuts, begin),
-cmocka_unit_test_setup(test_store_leaves_room_and_only_grows, begin),
-cmocka_unit_test_setup(test_store_confines_the_node, begin),
-cmocka_unit_test_setup(test_raw_requests_are_bounded_and_outlive_the_node, begin),
-cmocka_unit_test_setup(test_raw_flush_does_not_hide_an_error_from_the_node, begin),
-cmocka_unit_test_setup(test_list_says_what_disks_hold, begin),
-cmocka_unit_test_setup(test_list_gives_each_disk_a_safe_name_of_its_own, begin),
-};
-return cmocka_run_group_tests(tests, NULL, NULL);
+        cmocka_unit_test_setup(test_select_prefers_its_installed_disk, begin),
+        cmocka_unit_test_setup(test_select_survives_damage_to_one_table_only, begin),
+        cmocka_unit_test_setup(test_select_explains_each_refusal, begin),
+        cmocka_unit_test_setup(test_label_finds_an_erased_store_but_not_a_reformatted_disk, begin),
+        cmocka_unit_test_setup(test_label_is_not_written_into_an_older_store, begin),
+        cmocka_unit_test_setup(test_state_follows_an_enlarged_disk_through_power_cuts, begin),
+        cmocka_unit_test_setup(test_store_leaves_room_and_only_grows, begin),
+        cmocka_unit_test_setup(test_store_confines_the_node, begin),
+        cmocka_unit_test_setup(test_raw_requests_are_bounded_and_outlive_the_node, begin),
+        cmocka_unit_test_setup(test_raw_flush_does_not_hide_an_error_from_the_node, begin),
+        cmocka_unit_test_setup(test_list_says_what_disks_hold, begin),
+        cmocka_unit_test_setup(test_list_gives_each_disk_a_safe_name_of_its_own, begin),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
-#include "drivers/virtio.c"
 #include "drivers/disk/virtio_scsi.c"
+#include "drivers/virtio.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 #include "tests/unit/support/fake_virtio.h"
 
@@ -120,8 +120,7 @@ static void test_scsi_transient_errors_are_retried_within_a_bound(void **state)
 {
     (void)state;
     static const struct response errors[] = {
-        SENSE(6, 0x2a),   SENSE(0xb, 0),   {.status = 8},
-        {.status = 0x28}, {.response = 5}, {.status = 2, .sense = {0x72, 6, 0x3f}}};
+        SENSE(6, 0x2a), SENSE(0xb, 0), {.status = 2, .sense = {0x72, 6, 0x3f}}};
     for (unsigned i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         assert_int_equal(transfer(DISK_WRITE, errors[i], SCSI_RETRIES_MAX), STATUS_OK);
         assert_int_equal(transfer(DISK_WRITE, errors[i], SCSI_RETRIES_MAX + 1), STATUS_IO_ERROR);
@@ -182,9 +181,33 @@ static void test_scsi_events_restart_the_node_if_they_may_concern_its_disk(void 
     }
 }
 
+static void test_scsi_busy_disk_is_retried_after_growing_delays(void **state)
+{
+    (void)state;
+    static const struct response busy[] = {{.status = 8}, {.status = 0x28}, {.response = 5}};
+    struct virtio_descriptor table;
+    enum status outcome = STATUS_OK;
+    uint16_t entry;
+    unsigned slot;
+    virtio_scsi_kind.put(SLOT, &(struct disk_transfer){.command = DISK_FLUSH});
+    for (unsigned retry = 0; retry <= SCSI_BUSY_RETRIES_MAX; retry++) {
+        assert_true(fake_virtio_take(&entry, &table));
+        commands[entry].response = busy[retry % 3];
+        fake_virtio_finish(entry, 0);
+        for (unsigned half = 0; half <= 2 && retry < SCSI_BUSY_RETRIES_MAX; half++) {
+            assert_false(fake_virtio_take(&entry, &table));
+            assert_int_equal(virtio_scsi_kind.take(&slot, &outcome), STATUS_EMPTY);
+            fake_virtio.now_ns += SCSI_BUSY_DELAY_MS * 500000ull << retry;
+        }
+    }
+    assert_int_equal(virtio_scsi_kind.take(&slot, &outcome), STATUS_OK);
+    assert_int_equal(outcome, STATUS_IO_ERROR);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_scsi_busy_disk_is_retried_after_growing_delays, begin),
         cmocka_unit_test_setup(test_scsi_sector_numbers_have_64_bits, begin),
         cmocka_unit_test_setup(test_scsi_limits_of_controller_and_disk_are_honoured, begin),
         cmocka_unit_test_setup(test_scsi_unusable_disks_are_refused, begin),
