@@ -56,12 +56,22 @@ struct channel {
     bool delivered;                  /* the message in `input` was given out: start anew */
     uint8_t front[BODY_LENGTH_BYTES + CHANNEL_HEADER_BYTES_MAX];    /* of the message under way, decrypted */
     uint8_t to_seal[BODY_LENGTH_BYTES + CHANNEL_HEADER_BYTES_MAX];  /* room for channel_seal_front, to spare the stack */
-    uint8_t input[CHANNEL_RECORD_BYTES_MAX];
+    uint8_t input[];                 /* a front and body_bytes_max */
 };
 
 size_t channel_memory_bytes(void)
 {
-    return sizeof(struct channel);
+    return sizeof(struct channel) + CHANNEL_RECORD_BYTES_MAX;
+}
+
+size_t channel_owner_memory_bytes(void)
+{
+    return sizeof(struct channel) + CHANNEL_FRONT_BYTES_MAX;
+}
+
+static size_t body_bytes_max(const struct channel *channel)
+{
+    return channel->config.lane < MACHINE_LANES ? CHANNEL_BODY_BYTES_MAX : 0;
 }
 
 struct channel *channel_init(void *memory, const struct channel_config *config)
@@ -222,7 +232,7 @@ static enum status open_front(struct channel *channel)
         channel->incoming.messages = 0;
     }
     size_t body_bytes = load_length(channel->front);
-    if (body_bytes > CHANNEL_BODY_BYTES_MAX) {
+    if (body_bytes > body_bytes_max(channel)) {
         return STATUS_INVALID;
     }
     channel->front_bytes = LENGTH_BYTES + sealed_bytes;
@@ -264,6 +274,14 @@ static enum status wanted_bytes(const struct channel *channel, size_t *out)
         return STATUS_OK;
     }
     return STATUS_CLOSED;
+}
+
+size_t channel_missing_bytes(const struct channel *channel)
+{
+    size_t wanted = 0;
+    enum status status = wanted_bytes(channel, &wanted);
+    CHECK(status == STATUS_OK);
+    return channel->delivered ? LENGTH_BYTES : wanted - channel->filled;
 }
 
 static void start_anew(struct channel *channel)
@@ -331,7 +349,7 @@ enum status channel_input(struct channel *channel, const uint8_t **data, size_t 
             return status;
         }
         CHECK(channel->filled < wanted);
-        CHECK(wanted <= sizeof channel->input);
+        CHECK(wanted <= CHANNEL_FRONT_BYTES_MAX + body_bytes_max(channel));
         size_t taken = wanted - channel->filled < *bytes ? wanted - channel->filled : *bytes;
         if (taken > 0) {
             memcpy(channel->input + channel->filled, *data, taken);

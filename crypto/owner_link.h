@@ -8,6 +8,9 @@
  * `error NAME sentence`, as on the management port (include/management.h). Up to OWNER_REQUESTS_MAX
  * requests may be pending, and replies may come out of order.
  *
+ * If both sides support it, a request or a reply can also carry binary data, which is encrypted and
+ * authenticated like the text.
+ *
  * An optional monitor key has read-only access. The server uses a separate link for it, and decides
  * which requests to allow.
  *
@@ -42,13 +45,23 @@ enum owner_event_kind {
     OWNER_ANSWER,  /* OWNER_SIDE */
 };
 
-/* `text` is NUL-terminated, and valid until the next owner_link_input. */
+/* `text` is NUL-terminated, and it and `data` are valid until the next owner_link_input. */
 struct owner_event {
     enum owner_event_kind kind;
     uint32_t number;    /* of the request */
     uint32_t within_ms; /* the client's timeout for the reply */
     const char *text;
     size_t bytes;
+    const uint8_t *data;
+    size_t data_bytes;
+    bool wants_data; /* the reply to this request may carry data */
+};
+
+/* The binary part of a request. */
+struct owner_attachment {
+    const void *data;
+    size_t bytes; /* 0..OWNER_DATA_BYTES_MAX */
+    bool wants_data;
 };
 
 struct owner_link;
@@ -73,6 +86,13 @@ void owner_link_close(struct owner_link *link);
 /* Whether the peer is authenticated. */
 bool owner_link_is_up(const struct owner_link *link);
 
+/* Whether the link is up, and the peer supports binary data (since release 0.14). */
+bool owner_link_has_data(const struct owner_link *link);
+
+/* How many bytes owner_link_input is sure to consume: 1..CHANNEL_FRONT_BYTES_MAX. The link must not
+ * be closed. */
+size_t owner_link_missing_bytes(const struct owner_link *link);
+
 /* The deadline of the current handshake; UINT64_MAX: there is none. */
 uint64_t owner_link_deadline_ns(const struct owner_link *link);
 
@@ -95,10 +115,24 @@ void owner_link_sent(struct owner_link *link, size_t bytes);
 MUST_CHECK enum status owner_link_ask(struct owner_link *link, const char *line, uint32_t within_ms,
                                       uint32_t *number);
 
+/* The same with data. UNSUPPORTED: by the peer. INVALID: too much. FULL: send the output first. */
+MUST_CHECK enum status owner_link_ask_data(struct owner_link *link, const char *line,
+                                           const struct owner_attachment *attachment,
+                                           uint32_t within_ms, uint32_t *number);
+
+/* NODE_SIDE: whether the output has room for the largest replies to all pending requests. A server
+ * that waits for this before it starts on each request never gets FULL for a reply. */
+bool owner_link_can_answer_all(const struct owner_link *link);
+
 /* NODE_SIDE: queue a reply. Bytes other than printable ASCII become question marks. NOT_FOUND: the
  * request is not pending. INVALID: the last line is malformed, or the text exceeds
- * OWNER_ANSWER_BYTES_MAX; the request stays pending. */
+ * OWNER_ANSWER_BYTES_MAX. FULL: send the output first. In both cases it stays pending. */
 MUST_CHECK enum status owner_link_answer(struct owner_link *link, uint32_t number,
                                          const char *text);
+
+/* The same with data. INVALID: it exceeds OWNER_DATA_BYTES_MAX, or the request wants none. */
+MUST_CHECK enum status owner_link_answer_data(struct owner_link *link, uint32_t number,
+                                              const char *text, const void *data,
+                                              size_t data_bytes);
 
 #endif

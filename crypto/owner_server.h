@@ -48,7 +48,8 @@ struct owner_server_config {
     void *context;
     /* Return true to accept the request, which must then be answered, at once or later. Return
      * false for back-pressure: every poll offers it again, and its connection is not read until it
-     * is accepted. Of a monitor's requests, only those that include/agent.h allows arrive here. */
+     * is accepted; after `within_ms` without progress, the connection is closed.
+     * Of a monitor's requests, only those that include/agent.h allows arrive here. */
     bool (*asked)(void *context, const struct owner_request *request);
 };
 

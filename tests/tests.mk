@@ -205,8 +205,13 @@ $(build)/asan/tests/unit/test_event_file: $(call objects_of,asan, \
 # Both ends of the owner's connection to an agent, on real sockets.
 $(build)/asan/tests/unit/test_agent_link: $(call objects_of,asan, \
 	cluster-sim/command/network/agent_link.c \
-	cluster-sim/command/agent/owner_server.c \
+	cluster-sim/command/agent/owner_listener.c \
 	cluster-sim/command/base/file.c)
+$(build)/asan/tests/unit/test_owner_client: $(call objects_of,asan, \
+	$(patsubst %,cluster-sim/command/%.c,network/owner_client nodes/host_disk \
+	agent/owner_listener base/file))
+$(build)/asan/tests/unit/test_owner_client: test_uses := -Wl,--wrap=poll,--wrap=channel_open
+$(build)/fuzz/tests/fuzz/fuzz_owner: $(call objects_of,fuzz,tests/unit/support/owner_rig.c)
 
 # Container images without a world, for tests/qemu/system/test_container_images.py.
 built-first: $(build)/tests/image_tool

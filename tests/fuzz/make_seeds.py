@@ -31,6 +31,11 @@ seed("world_record", "two_segments", [3], record)
 seed("world_record", "overlap", [3], record.replace(struct.pack("<2I", 512, 100), struct.pack("<2I", 15, 100)))
 seed("backup", "one_page", [7], struct.pack("<II", 1, 368), bytes(188), struct.pack("<I", 1), bytes(168 + 1536), struct.pack("<QII", 5, 0, 0))
 
+# Steps of fuzz_owner.c: kind, client, value.
+seed("owner", "transfer", [0, 0, 0, 0, 1, 0, 253, 255, 7, 0, 1, 0, 4, 0, 0, 0], [1, 0, 1, 0] * 3, [6, 0, 255, 255, 4, 0, 9, 0])
+seed("owner", "messages", [0, 0, 1, 0, 1, 0, 2, 0], ([2, 0, 0, 32] + [0] * 16) * 8, [2, 0, 14, 0], bytes(8), b"status..")
+seed("owner", "crowd", *[[0, 128 + n, n, 0] for n in range(9)], [3, 1, 9, 0], bytes(9), [9, 0, 0, 0, 8, 0, 0, 99])
+
 # A root, a way down through two tables, a page: [table, number, entry]; then touched, frozen, touched again.
 way = [0, 0, 1, 1, 0, 2, 2, 0, 3 | 128, 3, 0, 40 | 128]
 seed("programs", "one_page", [4], way, [7 | 8, 0, 0, 1, 7 | 8, 0, 0, 2, 6, 0, 0])

@@ -140,7 +140,7 @@ static void serve_round(struct agent *agent, struct poll_set *set)
     agent_leave_tend(agent, set, now_ms);
     agent->process_poll_index = poll_set_add(set, agent->process, POLLIN);
     management_fill(&agent->link, set, now_ms);
-    owner_server_fill(&agent->server, set, now_ms);
+    owner_listener_fill(&agent->listener, set, now_ms);
     if (poll(set->entries, (nfds_t)set->count, (int)set->timeout_ms) < 0) {
         return; /* a signal */
     }
@@ -149,7 +149,7 @@ static void serve_round(struct agent *agent, struct poll_set *set)
         see_end(agent);
     }
     management_serve(&agent->link, set, now_ms);
-    owner_server_serve(&agent->server, set, now_ms);
+    owner_listener_serve(&agent->listener, set, now_ms);
 }
 
 void agent_handle_signals(void)
@@ -196,7 +196,7 @@ enum outcome agent_run(struct agent *agent)
     bool wanted = agent->wanted;
     enum outcome outcome = wanted ? agent_end(agent, SIGTERM, NULL) : OUTCOME_OK;
     agent_report_events(agent);
-    owner_server_close(&agent->server);
+    owner_listener_close(&agent->listener);
     host_wire_leave(&agent->wire);
     return outcome;
 }

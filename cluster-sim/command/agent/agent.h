@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/agent/host_wire.h"
-#include "cluster-sim/command/agent/owner_server.h"
+#include "cluster-sim/command/agent/owner_listener.h"
 #include "cluster-sim/command/network/management.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/event_file.h"
@@ -36,7 +36,7 @@ struct agent {
     unsigned node;
     struct host_wire wire;
     struct management_link link;
-    struct owner_server server;
+    struct owner_listener listener;
     int process; /* descriptor of the node's QEMU; -1: it is down */
     int process_poll_index;
     bool wanted;
@@ -58,8 +58,7 @@ MUST_CHECK enum outcome agent_run(struct agent *agent);
 /* agent_request.c: listen for the cluster's owner. FAILED: reported. */
 MUST_CHECK enum outcome agent_listen(struct agent *agent);
 
-/* Handle a request of the owner. The reply is sent at once, or when the node has answered. */
-void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t within_ms);
+/* Relay the node's reply to the request `ticket`. */
 void agent_node_answered(void *context, unsigned node, uint64_t ticket, enum status status,
                          const char *answer);
 
@@ -81,8 +80,10 @@ void agent_report_events(struct agent *agent);
 const char *agent_list_events(const struct agent *agent, const char *since);
 
 /* agent_upload.c: handle the arguments of `agent kernel` and `agent bundle`. Return the reply. */
-const char *agent_take_kernel(const struct agent *agent, const char *text);
-const char *agent_take_bundle(struct agent *agent, const char *text);
+const char *agent_take_kernel(const struct agent *agent, const char *text,
+                              const struct owner_request *request);
+const char *agent_take_bundle(struct agent *agent, const char *text,
+                              const struct owner_request *request);
 
 /* Schedule the node's start; or stop it with a signal, and keep it down. */
 void agent_want(struct agent *agent);

@@ -28,7 +28,49 @@ enum { ANSWER_BYTES = OWNER_ANSWER_BYTES_MAX + 1, REASON_BYTES = 320, REVOKED_KE
 
 static void answer(struct agent *agent, uint64_t ticket, const char *text)
 {
-    owner_server_answer(&agent->server, ticket, text);
+    owner_server_answer(agent->listener.server, ticket, text);
+}
+
+/* As pread, on one of the node's files. A missing file is empty. */
+static ssize_t read_file(const struct agent *agent, const char *name, void *buffer, size_t bytes,
+                         uint64_t from, struct stat *about)
+{
+    char path[NODE_PATH_BYTES];
+    const int descriptor = open(node_path(path, agent->node, name), O_RDONLY | O_CLOEXEC);
+    about->st_size = 0;
+    if (descriptor < 0) {
+        return 0;
+    }
+    ssize_t got = pread(descriptor, buffer, bytes, (off_t)from);
+    got = fstat(descriptor, about) == 0 ? got : -1;
+    close(descriptor);
+    return got;
+}
+
+/* `agent disk FROM BYTES` */
+static void answer_disk_data(struct agent *agent, const struct owner_request *request,
+                             const char *arguments)
+{
+    static uint8_t data[OWNER_DATA_BYTES_MAX];
+    char first[24], second[24], more, text[REASON_BYTES];
+    uint64_t from, bytes;
+    struct stat about;
+    if (!request->wants_data || sscanf(arguments, "%23s %23s%c", first, second, &more) != 2 ||
+        !parse_number(first, 0, INT64_MAX, &from) ||
+        !parse_number(second, 1, sizeof data, &bytes)) {
+        answer(agent, request->ticket,
+               "error INVALID FROM BYTES needs a binary request, for at most 64 KiB\n");
+        return;
+    }
+    const ssize_t got = read_file(agent, "disk.img", data, bytes, from, &about);
+    if (got < 0) {
+        (void)snprintf(text, sizeof text, "error IO_ERROR %s\n", strerror(errno));
+        answer(agent, request->ticket, text);
+        return;
+    }
+    (void)snprintf(text, sizeof text, "disk bytes %zd of %llu\nok\n", got,
+                   (unsigned long long)about.st_size);
+    owner_server_answer_data(agent->listener.server, request->ticket, text, data, (size_t)got);
 }
 
 /* Bytes of the log or the disk from `from` on. */
@@ -36,20 +78,16 @@ static void answer_piece(struct agent *agent, uint64_t ticket, bool disk, const 
 {
     static uint8_t piece[AGENT_LOG_PIECE_BYTES];
     static char text[ANSWER_BYTES];
-    char path[NODE_PATH_BYTES];
-    struct stat about = {.st_size = 0};
+    struct stat about;
     uint64_t at;
     if (!parse_number(from, 0, INT64_MAX, &at)) {
         answer(agent, ticket, "error INVALID a place in a file is a whole number\n");
         return;
     }
-    int descriptor =
-        open(node_path(path, agent->node, disk ? "disk.img" : "node.log"), O_RDONLY | O_CLOEXEC);
-    ssize_t got = descriptor < 0
-                      ? 0
-                      : pread(descriptor, piece,
-                              disk ? AGENT_DISK_PIECE_BYTES : AGENT_LOG_PIECE_BYTES, (off_t)at);
-    if (got < 0 || (descriptor >= 0 && fstat(descriptor, &about) != 0)) {
+    const ssize_t got =
+        read_file(agent, disk ? "disk.img" : "node.log", piece,
+                  disk ? AGENT_DISK_PIECE_BYTES : AGENT_LOG_PIECE_BYTES, at, &about);
+    if (got < 0) {
         (void)snprintf(text, sizeof text, "error IO_ERROR %s\n", strerror(errno));
     } else {
         uint64_t next = at + (uint64_t)got;
@@ -64,9 +102,6 @@ static void answer_piece(struct agent *agent, uint64_t ticket, bool disk, const 
             strcat(text, "\n");
         }
         strcat(text, "ok\n");
-    }
-    if (descriptor >= 0) {
-        close(descriptor);
     }
     answer(agent, ticket, text);
 }
@@ -239,13 +274,6 @@ static void pass_line(struct agent *agent, uint64_t ticket, const char *line, ui
     }
 }
 
-/* Who may only look asks no more than this. */
-static bool may_look(const char *line)
-{
-    return strcmp(line, "status") == 0 || strcmp(line, "agent status") == 0 ||
-           strncmp(line, "agent events ", 13) == 0 || strncmp(line, "agent log ", 10) == 0;
-}
-
 /* Note that `next` replaces the present key, so that an older copy of the cluster's directory
  * cannot bring that one back. The newest is first. Returns NULL, or the refusal. */
 static const char *revoke_monitor(const uint8_t *next)
@@ -289,7 +317,7 @@ static const char *take_monitor(struct agent *agent, const char *text)
     if (file_write(NODE_DIRECTORY_MONITOR, text, strlen(text)) != 0) {
         return "error IO_ERROR the host cannot keep it; has its disk room?\n";
     }
-    owner_server_set_monitor(&agent->server, none ? NULL : key);
+    owner_server_set_monitor(agent->listener.server, none ? NULL : key);
     return "ok\n";
 }
 
@@ -299,17 +327,18 @@ static void read_monitor(struct agent *agent)
     uint8_t key[IDENTITY_PUBLIC_BYTES];
     bool known = file_read(NODE_DIRECTORY_MONITOR, text, sizeof text, NULL) == 0 &&
                  parse_hex(text, key, sizeof key);
-    owner_server_set_monitor(&agent->server, known ? key : NULL);
-    agent->server.may_look = may_look;
+    owner_server_set_monitor(agent->listener.server, known ? key : NULL);
 }
 
-void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t within_ms)
+/* The reply is sent at once, or when the node has answered. */
+static bool asked(void *context, const struct owner_request *request)
 {
     struct agent *agent = context;
-    uint64_t deadline_ms = clock_ms() + within_ms;
+    const char *line = request->line;
+    const uint64_t ticket = request->ticket, deadline_ms = clock_ms() + request->within_ms;
     if (strncmp(line, "agent ", 6) != 0) {
         pass_line(agent, ticket, line, deadline_ms);
-        return;
+        return true;
     }
     const char *what = line + 6;
     if (strcmp(what, "status") == 0) {
@@ -341,19 +370,22 @@ void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t with
         answer(agent, ticket, "ok\n");
     } else if (strncmp(what, "log ", 4) == 0) {
         answer_piece(agent, ticket, false, what + 4);
+    } else if (strncmp(what, "disk ", 5) == 0 && strchr(what + 5, ' ') != NULL) {
+        answer_disk_data(agent, request, what + 5);
     } else if (strncmp(what, "disk ", 5) == 0) {
         answer_piece(agent, ticket, true, what + 5);
     } else if (strncmp(what, "uncache ", 8) == 0) {
         answer(agent, ticket, uncache(agent, what + 8));
     } else if (strncmp(what, "kernel ", 7) == 0) {
-        answer(agent, ticket, agent_take_kernel(agent, what + 7));
+        answer(agent, ticket, agent_take_kernel(agent, what + 7, request));
     } else if (strncmp(what, "bundle ", 7) == 0) {
-        answer(agent, ticket, agent_take_bundle(agent, what + 7));
+        answer(agent, ticket, agent_take_bundle(agent, what + 7, request));
     } else if (strncmp(what, "raw ", 4) == 0) {
         pass_raw(agent, ticket, what + 4, deadline_ms);
     } else {
         answer(agent, ticket, "error INVALID this release's agent does not know that request\n");
     }
+    return true;
 }
 
 void agent_node_answered(void *context, unsigned node, uint64_t ticket, enum status status,
@@ -409,10 +441,10 @@ enum outcome agent_listen(struct agent *agent)
         memcpy(config.cluster_id, agent->cluster.id, sizeof config.cluster_id);
         explicit_bzero(&boot, sizeof boot);
         explicit_bzero(&ssh, sizeof ssh);
-        error = owner_server_open(&agent->server, &config, NULL,
-                                  (uint16_t)agent->cluster.hosts.agent_port, NULL);
-        agent->server.asked = agent_asked;
-        agent->server.context = agent;
+        const struct owner_server_config server = {
+            .link = config, .context = agent, .asked = asked};
+        error = owner_listener_open(&agent->listener, &server, NULL,
+                                    (uint16_t)agent->cluster.hosts.agent_port, NULL);
         if (error == 0) {
             read_monitor(agent);
         }

@@ -14,21 +14,24 @@
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/qemu.h"
 
-/* Write the chunk `FROM BASE64` to `path`. Offset 0 truncates the file. */
-static const char *take_piece(const char *path, size_t bytes_max, const char *text)
+/* Write the chunk `FROM BASE64`, or `FROM` with data, to `path`. Offset 0 truncates the file. */
+static const char *take_piece(const char *path, size_t bytes_max, const char *text,
+                              const struct owner_request *request)
 {
-    static uint8_t piece[OWNER_LINE_BYTES_MAX];
+    static uint8_t decoded[OWNER_LINE_BYTES_MAX];
     char number[24] = "";
-    const char *rest = strchr(text, ' ');
+    const char *rest = strchrnul(text, ' ');
+    const bool binary = request->data_bytes > 0;
+    const uint8_t *piece = binary ? request->data : decoded;
+    size_t bytes = request->data_bytes;
     uint64_t from;
-    size_t bytes;
-    if (rest == NULL || (size_t)(rest - text) >= sizeof number) {
-        return "error INVALID a piece has the form FROM BASE64\n";
+    if (binary != (*rest == 0) || (size_t)(rest - text) >= sizeof number) {
+        return "error INVALID a piece has the form FROM BASE64, or FROM with binary data\n";
     }
     text_copy(number, (size_t)(rest - text) + 1, text);
     if (!parse_number(number, 0, bytes_max, &from) ||
-        sodium_base642bin(piece, sizeof piece, rest + 1, strlen(rest + 1), NULL, &bytes, NULL,
-                          sodium_base64_VARIANT_ORIGINAL) != 0) {
+        (!binary && sodium_base642bin(decoded, sizeof decoded, rest + 1, strlen(rest + 1), NULL,
+                                      &bytes, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)) {
         return "error INVALID no place in such a file, or no base64\n";
     }
     int descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | (from == 0 ? O_TRUNC : 0), 0600);
@@ -58,13 +61,14 @@ static bool keep_kernel(const char *fresh, const char *path, const char *checksu
     return good;
 }
 
-const char *agent_take_kernel(const struct agent *agent, const char *text)
+const char *agent_take_kernel(const struct agent *agent, const char *text,
+                              const struct owner_request *request)
 {
     char path[NODE_PATH_BYTES], fresh[NODE_PATH_BYTES];
     node_path(path, agent->node, "kernel.elf");
     node_path(fresh, agent->node, "kernel.elf.part");
     if (strncmp(text, "done ", 5) != 0) {
-        return take_piece(fresh, COMMAND_KERNEL_BYTES_MAX, text);
+        return take_piece(fresh, COMMAND_KERNEL_BYTES_MAX, text, request);
     }
     if (!keep_kernel(fresh, path, text + 5)) {
         return "error CORRUPT the kernel did not arrive whole\n";
@@ -76,7 +80,8 @@ const char *agent_take_kernel(const struct agent *agent, const char *text)
 
 /* --- A bundle --- */
 
-const char *agent_take_bundle(struct agent *agent, const char *text)
+const char *agent_take_bundle(struct agent *agent, const char *text,
+                              const struct owner_request *request)
 {
     if (strcmp(text, "drop") == 0) {
         node_directory_drop(agent->node);
@@ -96,5 +101,5 @@ const char *agent_take_bundle(struct agent *agent, const char *text)
                    ? "ok\n"
                    : "error IO_ERROR the host cannot keep it; its log says why\n";
     }
-    return take_piece(NODE_DIRECTORY_PART, BUNDLE_BYTES_MAX, text);
+    return take_piece(NODE_DIRECTORY_PART, BUNDLE_BYTES_MAX, text, request);
 }

@@ -9,6 +9,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/network/error_line.h"
 
 static void call_end(struct background_call *call, enum status status, const char *sentence)
 {
@@ -38,17 +39,6 @@ void background_call_start(struct background_call *call, const char *request)
     }
 }
 
-static enum status status_of_name(const char *name, size_t bytes)
-{
-#define STATUS_COMPARE(code, sentence) \
-    if (strlen(#code) == bytes && memcmp(#code, name, bytes) == 0) { \
-        return STATUS_##code; \
-    }
-    STATUS_LIST(STATUS_COMPARE)
-#undef STATUS_COMPARE
-    return STATUS_IO_ERROR;
-}
-
 /* Is the last line of the answer there? Then the call is over. */
 static void look_for_end(struct background_call *call)
 {
@@ -63,12 +53,8 @@ static void look_for_end(struct background_call *call)
         call->bytes = (size_t)(last - call->text);
         call_end(call, STATUS_OK, "");
     } else if (strncmp(last, "error ", 6) == 0) {
-        const char *name = last + 6;
-        size_t name_bytes = strcspn(name, " ");
-        enum status status = status_of_name(name, name_bytes);
-        const char *reason = strstr(name, " reason ");
-        const char *sentence = name[name_bytes] == ' ' ? name + name_bytes + 1 : name;
-        sentence = reason != NULL ? reason + strlen(" reason ") : sentence;
+        const char *sentence;
+        enum status status = error_line_parse(last, &sentence);
         call_end(call, status, sentence);
         *last = 0;
         call->bytes = (size_t)(last - call->text);

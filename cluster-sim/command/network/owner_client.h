@@ -40,6 +40,9 @@ MUST_CHECK enum status owner_client_connect(struct owner_client *client);
 
 bool owner_client_is_connected(const struct owner_client *client);
 
+/* The status that ended the connection; OK while it lasts. */
+enum status owner_client_failure(const struct owner_client *client);
+
 /* Whether the server supports binary data (since release 0.14). */
 bool owner_client_has_data(const struct owner_client *client);
 

@@ -11,19 +11,22 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/agent_client.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/state/files.h"
 
 enum {
-    PIECE_BYTES = 5760,
+    PIECE_BYTES = 5760, /* for an agent without binary data: in base64 it fits a request */
     TEXT_BYTES = PIECE_BYTES / 3 * 4 + 1,
-    UNPACK_MS = 20, /* for each MiB of a bundle, which the host writes twice */
+    CHUNK_MS = 15000, /* without progress; a stream can outrun the host's disk */
+    UNPACK_MS = 20,   /* for each MiB of a bundle, which the host writes twice */
 };
 
 /* A file on its way to the host of `node`; what is asked of that host is the call of its place. */
 struct sending {
     unsigned node;
     int file;
+    struct owner_client *client; /* NULL unless chunks remain to be sent */
     uint64_t bytes;
     crypto_generichash_state checksum;
 };
@@ -39,17 +42,22 @@ static void ask(const struct sending *sendings, unsigned at, unsigned within_ms,
     background_call_start(&calls[at], request);
 }
 
+static enum outcome report(const struct sending *sending, const char *what, enum status status,
+                           const char *reason)
+{
+    return status == STATUS_OK
+               ? OUTCOME_OK
+               : outcome_fail(status == STATUS_TIMED_OUT ? OUTCOME_TIMED_OUT : OUTCOME_FAILED,
+                              "the host of node %u does not take the %s: %s", sending->node, what,
+                              reason);
+}
+
 static enum outcome await(const struct sending *sendings, unsigned count, unsigned within_ms,
                           const char *what)
 {
     background_calls_wait(calls, count, clock_ms() + within_ms + COMMAND_AGENT_MARGIN_MS);
     for (unsigned at = 0; at < count; at++) {
-        enum status status = calls[at].status;
-        if (status != STATUS_OK) {
-            return outcome_fail(status == STATUS_TIMED_OUT ? OUTCOME_TIMED_OUT : OUTCOME_FAILED,
-                                "the host of node %u does not take the %s: %s", sendings[at].node,
-                                what, calls[at].sentence);
-        }
+        TRY(report(&sendings[at], what, calls[at].status, calls[at].sentence));
     }
     return OUTCOME_OK;
 }
@@ -68,49 +76,73 @@ static enum outcome open_file(struct sending *sending, struct background_call *c
                : outcome_fail(OUTCOME_FAILED, "cannot read %s: %s", path, strerror(errno));
 }
 
-/* The next piece of each file, to all hosts at once. *over: there was none. */
-static enum outcome send_pieces(struct sending *sendings, unsigned count, const char *what,
-                                bool *over)
+static enum outcome connect_agent(const struct cluster *cluster, struct sending *sending,
+                                  const char *what)
 {
-    static uint8_t piece[PIECE_BYTES];
-    char line[TEXT_BYTES + 64];
-    *over = true;
-    for (unsigned at = 0; at < count; at++) {
-        struct sending *sending = &sendings[at];
-        ssize_t got = pread(sending->file, piece, sizeof piece, (off_t)sending->bytes);
-        if (got < 0) {
-            return outcome_fail(OUTCOME_FAILED, "cannot read the %s of node %u: %s", what,
-                                sending->node, strerror(errno));
-        }
-        if (got > 0) {
-            int used =
-                snprintf(line, sizeof line, "%s %llu ", what, (unsigned long long)sending->bytes);
-            sodium_bin2base64(line + used, sizeof line - (size_t)used, piece, (size_t)got,
-                              sodium_base64_VARIANT_ORIGINAL);
-            ask(sendings, at, COMMAND_MANAGEMENT_DEADLINE_MS, line);
-            (void)crypto_generichash_update(&sending->checksum, piece, (size_t)got);
-            sending->bytes += (uint64_t)got;
-            *over = false;
-        }
+    char reason[REASON_BYTES_MAX];
+    sending->client = agent_client_new(cluster, sending->node, reason);
+    if (sending->client == NULL) {
+        return report(sending, what, STATUS_IO_ERROR, reason);
     }
-    return await(sendings, count, COMMAND_MANAGEMENT_DEADLINE_MS, what);
+    const enum status status = owner_client_connect(sending->client);
+    return report(sending, what, status, owner_client_error(sending->client));
 }
 
-static enum outcome send_all(struct sending *sendings, unsigned count, const char *what)
+/* Send the file's next chunk. At its end, wait for all replies and disconnect. */
+static enum outcome send_chunk(struct sending *sending, const char *what,
+                               struct progress_meter *meter)
+{
+    static uint8_t chunk[OWNER_DATA_BYTES_MAX];
+    char line[TEXT_BYTES + 64];
+    struct owner_client *client = sending->client;
+    const bool binary = owner_client_has_data(client);
+    const ssize_t got =
+        pread(sending->file, chunk, binary ? sizeof chunk : PIECE_BYTES, (off_t)sending->bytes);
+    if (got < 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot read the %s of node %u: %s", what,
+                            sending->node, strerror(errno));
+    }
+    if (got == 0) {
+        const enum status status = owner_client_flush(client);
+        TRY(report(sending, what, status, owner_client_error(client)));
+        owner_client_free(client);
+        sending->client = NULL;
+        return OUTCOME_OK;
+    }
+    const int used = snprintf(line, sizeof line, "agent %s %llu%s", what,
+                              (unsigned long long)sending->bytes, binary ? "" : " ");
+    if (!binary) {
+        sodium_bin2base64(line + used, sizeof line - (size_t)used, chunk, (size_t)got,
+                          sodium_base64_VARIANT_ORIGINAL);
+    }
+    (void)crypto_generichash_update(&sending->checksum, chunk, (size_t)got);
+    sending->bytes += (uint64_t)got;
+    progress_add(meter, (uint64_t)got);
+    const enum status status =
+        owner_client_send(client, line, chunk, binary ? (size_t)got : 0, CHUNK_MS);
+    return report(sending, what, status, owner_client_error(client));
+}
+
+/* Stream each file over its own connection, to all hosts at once. Closes the files. */
+static enum outcome send_all(const struct cluster *cluster, struct sending *sendings,
+                             unsigned count, const char *what)
 {
     enum outcome outcome = OUTCOME_OK;
-    bool over = false;
-    off_t longest = 0;
-    for (unsigned at = 0; at < count; at++) {
+    uint64_t total_bytes = 0;
+    for (unsigned at = 0; at < count && outcome == OUTCOME_OK; at++) {
         const off_t bytes = lseek(sendings[at].file, 0, SEEK_END);
-        longest = bytes > longest ? bytes : longest;
+        total_bytes += bytes > 0 ? (uint64_t)bytes : 0;
+        outcome = connect_agent(cluster, &sendings[at], what);
     }
-    struct progress_meter meter = progress_begin("sending to the hosts", (uint64_t)longest);
-    while (outcome == OUTCOME_OK && !over) {
-        progress_add(&meter, PIECE_BYTES);
-        outcome = send_pieces(sendings, count, what, &over);
+    struct progress_meter meter = progress_begin("sending to the hosts", total_bytes);
+    for (unsigned at = 0, left = count; left > 0 && outcome == OUTCOME_OK; at = (at + 1) % count) {
+        if (sendings[at].client != NULL) {
+            outcome = send_chunk(&sendings[at], what, &meter);
+            left -= sendings[at].client == NULL;
+        }
     }
     for (unsigned at = 0; at < count; at++) {
+        owner_client_free(sendings[at].client);
         close(sendings[at].file);
     }
     return outcome;
@@ -121,9 +153,8 @@ enum outcome agents_give_kernel(const struct cluster *cluster, unsigned node, co
     struct sending sending;
     uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
     char line[64] = "kernel done ";
-    (void)cluster;
     TRY(open_file(&sending, &calls[0], node, path));
-    TRY(send_all(&sending, 1, "kernel"));
+    TRY(send_all(cluster, &sending, 1, "kernel"));
     (void)crypto_generichash_final(&sending.checksum, checksum, sizeof checksum);
     format_hex(checksum, sizeof checksum, line + strlen(line));
     ask(&sending, 0, COMMAND_AGENT_END_MS, line); /* a built-in agent reads it all back */
@@ -151,7 +182,7 @@ enum outcome agents_give_bundles(const struct cluster *cluster, const char *dire
         }
         return outcome;
     }
-    outcome = send_all(sendings, count, "bundle");
+    outcome = send_all(cluster, sendings, count, "bundle");
     for (unsigned at = 0; at < count; at++) {
         longest = sendings[at].bytes > longest ? sendings[at].bytes : longest;
     }

@@ -1,105 +1,179 @@
+/* The disk is read in aligned chunks, which a ring caches. Read-ahead grows with the length of a
+ * sequential run, until the connection's pipeline is full. */
 #include "cluster-sim/command/nodes/host_disk.h"
 
-#include <assert.h>
-#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/network/owner_client.h"
 #include "include/agent.h"
 
-/* So many pieces are asked for at once: an agent takes no more, and a long way costs its time once for
- * all of them. What is read next mostly stands right behind. */
-enum { PIECES = 8, WINDOW_BYTES = PIECES * AGENT_DISK_PIECE_BYTES };
-static_assert(PIECES <= (int)CONTROL_CALLS_MAX, "they are waited for together");
+enum { CHUNKS = 4 * OWNER_REQUESTS_MAX, BLOCK_BYTES = 4096 };
 
-struct host_disk {
-    unsigned node;
-    int directory; /* the cluster's: its user may work in another one by now */
-    uint64_t disk_bytes;
-    uint64_t from;              /* of the window; UINT64_MAX: nothing was read */
-    size_t piece_bytes[PIECES]; /* that could be read */
-    uint8_t window[WINDOW_BYTES];
-    struct background_call calls[PIECES];
+struct chunk {
+    uint64_t from;
+    size_t wanted_bytes;
+    size_t bytes; /* fewer than wanted at a bad sector or the disk's end */
+    bool arrived;
+    uint8_t data[OWNER_DATA_BYTES_MAX];
 };
 
-/* `disk bytes N of N`, then `data BASE64`. False: it is not that. A piece ends early at a bad
- * sector. */
-static bool take_piece(struct host_disk *disk, unsigned at)
+struct host_disk {
+    struct owner_client *client;
+    bool binary;    /* false: the agent sends base64 */
+    bool malformed; /* a reply could not be parsed */
+    size_t chunk_bytes;
+    uint64_t disk_bytes;          /* 0: not known yet */
+    uint64_t requested, received; /* counts of chunks, which index the ring */
+    struct chunk chunks[CHUNKS];
+};
+
+/* --- Requests. False or NULL: the agent gave no usable reply. --- */
+
+static bool reconnect(struct host_disk *disk)
 {
-    const char *text = disk->calls[at].text, *data = strstr(text, "\ndata ");
-    uint8_t *place = disk->window + (size_t)at * AGENT_DISK_PIECE_BYTES;
-    unsigned long long bytes, all;
-    size_t got = 0;
-    if (sscanf(text, "disk bytes %llu of %llu", &bytes, &all) != 2 ||
-        (data != NULL &&
-         sodium_base642bin(place, AGENT_DISK_PIECE_BYTES, data + 6, strcspn(data + 6, "\n"), NULL,
-                           &got, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)) {
+    disk->requested = disk->received = 0;
+    const enum status status = owner_client_connect(disk->client);
+    disk->binary = owner_client_has_data(disk->client);
+    disk->chunk_bytes = disk->binary ? OWNER_DATA_BYTES_MAX : AGENT_DISK_PIECE_BYTES;
+    return status == STATUS_OK;
+}
+
+static bool parse_chunk(struct host_disk *disk, struct chunk *chunk,
+                        const struct owner_reply *reply)
+{
+    const char *text = strstr(reply->text, "\ndata ");
+    unsigned long long bytes, disk_bytes;
+    size_t got = reply->data_bytes;
+    memcpy(chunk->data, reply->data, got);
+    if (sscanf(reply->text, "disk bytes %llu of %llu", &bytes, &disk_bytes) != 2 ||
+        (text != NULL &&
+         sodium_base642bin(chunk->data, sizeof chunk->data, text + 6, strcspn(text + 6, "\n"), NULL,
+                           &got, NULL, sodium_base64_VARIANT_ORIGINAL) != 0) ||
+        got != bytes) {
+        disk->malformed = true;
         return false;
     }
-    disk->disk_bytes = all;
-    disk->piece_bytes[at] = got;
-    return got == bytes;
+    chunk->bytes = got;
+    disk->disk_bytes = disk_bytes;
+    return true;
 }
 
-/* CLOSED: the agent does not answer. */
-static enum status read_window(struct host_disk *disk, uint64_t from)
+static bool receive(struct host_disk *disk)
 {
-    const int before = folder_visit(disk->directory);
-    if (before < 0) {
-        return STATUS_CLOSED;
+    struct chunk *chunk = &disk->chunks[disk->received++ % CHUNKS];
+    struct owner_reply reply;
+    const enum status status = owner_client_receive(disk->client, &reply);
+    chunk->arrived = true;
+    return status == STATUS_OK ? parse_chunk(disk, chunk, &reply) : status == STATUS_IO_ERROR;
+}
+
+static const struct chunk *request(struct host_disk *disk, uint64_t from, size_t bytes)
+{
+    char line[64];
+    const int used = snprintf(line, sizeof line, "agent disk %llu", (unsigned long long)from);
+    if (disk->binary) {
+        (void)snprintf(line + used, sizeof line - (size_t)used, " %zu", bytes);
     }
-    disk->from = from;
-    for (unsigned at = 0; at < PIECES; at++) {
-        char request[96];
-        snprintf(request, sizeof request, "manage %u %d agent disk %llu", disk->node,
-                 COMMAND_MANAGEMENT_DEADLINE_MS,
-                 (unsigned long long)from + at * AGENT_DISK_PIECE_BYTES);
-        background_call_start(&disk->calls[at], request);
+    if ((disk->requested - disk->received == OWNER_REQUESTS_MAX && !receive(disk)) ||
+        owner_client_request(disk->client, line, COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK) {
+        return NULL;
     }
-    background_calls_wait(disk->calls, PIECES,
-                          clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
-    const bool is_back = folder_return(before);
-    for (unsigned at = 0; at < PIECES; at++) {
-        const enum status status = disk->calls[at].status;
-        disk->piece_bytes[at] = 0;
-        if (!is_back || (status == STATUS_OK ? !take_piece(disk, at) : status != STATUS_IO_ERROR)) {
-            disk->from = UINT64_MAX;
-            return STATUS_CLOSED;
+    struct chunk *chunk = &disk->chunks[disk->requested++ % CHUNKS];
+    chunk->from = from;
+    chunk->wanted_bytes = bytes;
+    chunk->bytes = 0;
+    chunk->arrived = false;
+    return chunk;
+}
+
+static const struct chunk *await(struct host_disk *disk, const struct chunk *chunk)
+{
+    while (chunk != NULL && !chunk->arrived) {
+        if (!receive(disk)) {
+            return NULL;
         }
     }
-    return STATUS_OK;
+    return chunk;
 }
 
-/* How many bytes from `offset` on one piece of the window has. */
-static size_t bytes_at(const struct host_disk *disk, uint64_t offset)
+/* --- The cache --- */
+
+static const struct chunk *find(const struct host_disk *disk, uint64_t index)
 {
-    if (offset < disk->from || offset - disk->from >= WINDOW_BYTES) {
-        return 0;
+    for (unsigned at = 0; at < CHUNKS && at < disk->requested; at++) {
+        const struct chunk *chunk = &disk->chunks[at];
+        if (chunk->from == index * disk->chunk_bytes && chunk->wanted_bytes == disk->chunk_bytes) {
+            return chunk;
+        }
     }
-    const size_t at = (size_t)(offset - disk->from), skipped = at % AGENT_DISK_PIECE_BYTES;
-    const size_t bytes = disk->piece_bytes[at / AGENT_DISK_PIECE_BYTES];
-    return bytes > skipped ? bytes - skipped : 0;
+    return NULL;
+}
+
+static const struct chunk *find_or_request(struct host_disk *disk, uint64_t index)
+{
+    const struct chunk *chunk = find(disk, index);
+    return chunk != NULL ? chunk : request(disk, index * disk->chunk_bytes, disk->chunk_bytes);
+}
+
+static bool read_ahead(struct host_disk *disk, uint64_t index)
+{
+    unsigned depth = disk->binary ? 1 : OWNER_REQUESTS_MAX;
+    while (depth < OWNER_REQUESTS_MAX && depth <= index && find(disk, index - depth) != NULL) {
+        depth++;
+    }
+    for (uint64_t at = index; at < index + depth && at * disk->chunk_bytes < disk->disk_bytes;
+         at++) {
+        if (find_or_request(disk, at) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static const struct chunk *fetch(struct host_disk *disk, uint64_t offset)
+{
+    const uint64_t index = offset / disk->chunk_bytes;
+    const struct chunk *chunk =
+        read_ahead(disk, index) ? await(disk, find_or_request(disk, index)) : NULL;
+    if (chunk != NULL && offset - chunk->from >= chunk->bytes) {
+        /* The bad sector may be in another block of the chunk. */
+        chunk = await(disk, request(disk, offset - offset % BLOCK_BYTES, BLOCK_BYTES));
+    }
+    return chunk;
+}
+
+/* The agent closes an idle connection, and may have restarted since the last read. */
+static const struct chunk *fetch_or_reconnect(struct host_disk *disk, uint64_t offset)
+{
+    const struct chunk *chunk = NULL;
+    if (owner_client_is_connected(disk->client)) {
+        chunk = fetch(disk, offset);
+        if (chunk != NULL || owner_client_failure(disk->client) != STATUS_CLOSED) {
+            return chunk;
+        }
+    }
+    return reconnect(disk) ? fetch(disk, offset) : NULL;
 }
 
 enum status host_disk_read(void *context, uint64_t offset, void *buffer, size_t bytes)
 {
-    struct host_disk *disk = context;
     uint8_t *out = buffer;
     while (bytes > 0) {
-        if (bytes_at(disk, offset) == 0 && read_window(disk, offset) != STATUS_OK) {
+        const struct chunk *chunk = fetch_or_reconnect(context, offset);
+        if (chunk == NULL) {
             return STATUS_CLOSED;
         }
-        size_t part = bytes_at(disk, offset);
-        if (part == 0) {
+        const size_t skipped = (size_t)(offset - chunk->from);
+        if (skipped >= chunk->bytes) {
             return STATUS_IO_ERROR;
         }
-        part = part < bytes ? part : bytes;
-        memcpy(out, disk->window + (offset - disk->from), part);
+        const size_t part = chunk->bytes - skipped < bytes ? chunk->bytes - skipped : bytes;
+        memcpy(out, chunk->data + skipped, part);
         out += part;
         offset += part;
         bytes -= part;
@@ -107,23 +181,25 @@ enum status host_disk_read(void *context, uint64_t offset, void *buffer, size_t 
     return STATUS_OK;
 }
 
-enum status host_disk_open(struct host_disk **out, unsigned node, uint64_t *disk_bytes,
-                           char reason[REASON_BYTES_MAX])
+enum status host_disk_open(struct host_disk **out, struct owner_client *client,
+                           uint64_t *disk_bytes, char reason[REASON_BYTES_MAX])
 {
     struct host_disk *disk = calloc(1, sizeof *disk);
     if (disk == NULL) {
+        owner_client_free(client);
         snprintf(reason, REASON_BYTES_MAX, "%s", status_sentence(STATUS_NO_MEMORY));
         return STATUS_NO_MEMORY;
     }
-    disk->node = node;
-    disk->directory = open(".", O_PATH | O_CLOEXEC);
-    if (read_window(disk, 0) != STATUS_OK) {
-        text_copy(reason, REASON_BYTES_MAX,
-                  disk->calls[0].status == STATUS_OK
-                      ? "its agent gave an answer that this release cannot read"
-                      : disk->calls[0].sentence);
-        host_disk_free(disk);
-        return STATUS_IO_ERROR;
+    disk->client = client;
+    /* Only a successful read reports the size, and the first blocks may be bad. */
+    for (uint64_t at = 0; at <= OWNER_DATA_BYTES_MAX && disk->disk_bytes == 0; at += BLOCK_BYTES) {
+        if (fetch_or_reconnect(disk, at) == NULL) {
+            text_copy(reason, REASON_BYTES_MAX,
+                      disk->malformed ? "its agent gave an answer that this release cannot read"
+                                      : owner_client_error(client));
+            host_disk_free(disk);
+            return STATUS_IO_ERROR;
+        }
     }
     *disk_bytes = disk->disk_bytes;
     *out = disk;
@@ -133,8 +209,8 @@ enum status host_disk_open(struct host_disk **out, unsigned node, uint64_t *disk
 void host_disk_free(struct host_disk *disk)
 {
     if (disk != NULL) {
-        sodium_memzero(disk->window, sizeof disk->window);
-        close(disk->directory);
+        owner_client_free(disk->client);
+        sodium_memzero(disk, sizeof *disk);
         free(disk);
     }
 }

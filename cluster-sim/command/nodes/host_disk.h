@@ -8,10 +8,12 @@
 #include "include/status.h"
 
 struct host_disk;
+struct owner_client;
 
-/* `*disk_bytes` gets the disk's size. IO_ERROR, NO_MEMORY: `reason` says why. */
-MUST_CHECK enum status host_disk_open(struct host_disk **out, unsigned node, uint64_t *disk_bytes,
-                                      char reason[REASON_BYTES_MAX]);
+/* Takes `client`, which is unconnected, even on failure.
+ * `*disk_bytes` gets the disk's size. IO_ERROR, NO_MEMORY: `reason` says why. */
+MUST_CHECK enum status host_disk_open(struct host_disk **out, struct owner_client *client,
+                                      uint64_t *disk_bytes, char reason[REASON_BYTES_MAX]);
 /* The read callback of struct store_source. Recent reads may be served from a cache. */
 MUST_CHECK enum status host_disk_read(void *disk, uint64_t offset, void *buffer, size_t bytes);
 void host_disk_free(struct host_disk *disk);

@@ -59,7 +59,8 @@ struct node_ops {
     int (*write_first_disk)(const struct cluster *cluster, const struct cluster_secrets *secrets,
                             unsigned node);
     /* Open the node's disk for reading; `source` owns it. Not reported: `reason` says why not. */
-    enum status (*open_disk)(struct world_source *source, unsigned node, struct store_source *disk,
+    enum status (*open_disk)(const struct cluster *cluster, struct world_source *source,
+                             unsigned node, struct store_source *disk,
                              char reason[REASON_BYTES_MAX]);
     /* Give the node, which is down, the sizes of `cluster`. */
     enum outcome (*resize)(const struct cluster *cluster, unsigned node);

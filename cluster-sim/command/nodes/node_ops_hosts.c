@@ -9,6 +9,7 @@
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/nodes/agent_client.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/nodes/kernel.h"
@@ -151,11 +152,16 @@ static int write_first_disk(const struct cluster *cluster, const struct cluster_
     return disk_write_first_block(cluster, secrets, node, node_path(path, node, "first-disk"));
 }
 
-static enum status open_disk(struct world_source *source, unsigned node, struct store_source *disk,
+static enum status open_disk(const struct cluster *cluster, struct world_source *source,
+                             unsigned node, struct store_source *disk,
                              char reason[REASON_BYTES_MAX])
 {
     uint64_t bytes = 0;
-    enum status status = host_disk_open(&source->host_disk, node, &bytes, reason);
+    struct owner_client *client = agent_client_new(cluster, node, reason);
+    if (client == NULL) {
+        return STATUS_IO_ERROR;
+    }
+    enum status status = host_disk_open(&source->host_disk, client, &bytes, reason);
     *disk = (struct store_source){
         .read = host_disk_read, .context = source->host_disk, .disk_bytes = bytes};
     return status;

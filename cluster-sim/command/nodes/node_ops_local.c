@@ -278,9 +278,11 @@ static enum status read_disk(void *context, uint64_t offset, void *buffer, size_
     return got == (ssize_t)bytes ? STATUS_OK : STATUS_IO_ERROR;
 }
 
-static enum status open_disk(struct world_source *source, unsigned node, struct store_source *disk,
+static enum status open_disk(const struct cluster *cluster, struct world_source *source,
+                             unsigned node, struct store_source *disk,
                              char reason[REASON_BYTES_MAX])
 {
+    (void)cluster;
     char path[NODE_PATH_BYTES];
     struct stat about;
     source->disk = open(node_path(path, node, "disk.img"), O_RDONLY | O_CLOEXEC);

@@ -34,7 +34,7 @@ static enum status open_disk(struct world_source *source, const struct cluster *
         snprintf(reason, REASON_BYTES_MAX, "%s cannot be read: %s", path, strerror(error));
         return STATUS_IO_ERROR;
     }
-    enum status status = node_ops(cluster)->open_disk(source, node, &disk, reason);
+    enum status status = node_ops(cluster)->open_disk(cluster, source, node, &disk, reason);
     if (status == STATUS_OK) {
         status = store_file_read(&source->file, &disk, &source->boot, reason);
     }

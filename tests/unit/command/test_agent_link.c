@@ -1,5 +1,5 @@
 /* The owner's machine and a node's agent, over TCP on 127.0.0.1: cluster-sim/command/network/agent_link.h asks,
- * owner_server.h is asked. */
+ * owner_listener.h is asked. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/agent/owner_server.h"
+#include "cluster-sim/command/agent/owner_listener.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/agent_link.h"
 #include "tests/unit/support/crypto_set_up.h"
@@ -30,29 +30,33 @@ static const struct machine machine = {.entropy = entropy};
 
 struct lab {
     struct identity owner, node, monitor;
-    struct owner_server server;
+    struct owner_listener listener;
     struct agent_link link;
     uint16_t port;
     bool keeps; /* the agent does not answer yet */
     uint64_t kept[TICKETS_MAX];
     unsigned asked, kept_count;
     char line[OWNER_LINE_BYTES_MAX + 1]; /* asked last */
+    uint64_t connection;                 /* of that request */
     unsigned done;
     enum status status[TICKETS_MAX];       /* by ticket */
     char text[OWNER_ANSWER_BYTES_MAX + 1]; /* of the last one that is done */
 };
 
-static void asked(void *context, uint64_t ticket, const char *line, uint32_t within_ms)
+static bool asked(void *context, const struct owner_request *request)
 {
     struct lab *lab = context;
-    assert_true(within_ms > 0);
-    text_copy(lab->line, sizeof lab->line, line);
+    const uint64_t ticket = request->ticket;
+    assert_true(request->within_ms > 0);
+    text_copy(lab->line, sizeof lab->line, request->line);
+    lab->connection = ticket >> 32;
     lab->asked++;
     if (lab->keeps) {
         lab->kept[lab->kept_count++] = ticket;
     } else {
-        owner_server_answer(&lab->server, ticket, "version 1\nok\n");
+        owner_server_answer(lab->listener.server, ticket, "version 1\nok\n");
     }
+    return true;
 }
 
 static void done(void *context, unsigned node, uint64_t ticket, enum status status,
@@ -82,9 +86,8 @@ static struct lab *lab_make(void)
     struct owner_link_config config = {
         .side = NODE_SIDE, .machine = &machine, .identity = &lab->node, .node = NODE};
     memcpy(config.peer_public_key, lab->owner.public_key, sizeof config.peer_public_key);
-    assert_int_equal(owner_server_open(&lab->server, &config, "127.0.0.1", 0, &lab->port), 0);
-    lab->server.asked = asked;
-    lab->server.context = lab;
+    const struct owner_server_config server = {.link = config, .context = lab, .asked = asked};
+    assert_int_equal(owner_listener_open(&lab->listener, &server, "127.0.0.1", 0, &lab->port), 0);
     link_make(lab, "127.0.0.1", lab->port);
     return lab;
 }
@@ -92,8 +95,8 @@ static struct lab *lab_make(void)
 static void lab_free(struct lab *lab)
 {
     agent_link_end(&lab->link);
-    if (lab->server.listener >= 0) {
-        owner_server_close(&lab->server);
+    if (lab->listener.descriptor >= 0) {
+        owner_listener_close(&lab->listener);
     }
     free(lab);
 }
@@ -105,14 +108,14 @@ static void serve_round(struct lab *lab)
     set.count = 0;
     set.timeout_ms = LONG_MS; /* whoever has something to do says so */
     agent_link_fill(&lab->link, &set, now_ms);
-    if (lab->server.listener >= 0) {
-        owner_server_fill(&lab->server, &set, now_ms);
+    if (lab->listener.descriptor >= 0) {
+        owner_listener_fill(&lab->listener, &set, now_ms);
     }
     assert_true(poll(set.entries, (nfds_t)set.count, (int)set.timeout_ms) >= 0);
     now_ms = clock_ms();
     agent_link_serve(&lab->link, &set, now_ms);
-    if (lab->server.listener >= 0) {
-        owner_server_serve(&lab->server, &set, now_ms);
+    if (lab->listener.descriptor >= 0) {
+        owner_listener_serve(&lab->listener, &set, now_ms);
     }
 }
 
@@ -149,7 +152,7 @@ static void test_agent_link_request_is_answered(void **state)
     check_answered(lab, 1);
     assert_string_equal(lab->line, "status");
     check_answered(lab, 2);
-    assert_int_equal(lab->server.last_serial, 1); /* by the same connection */
+    assert_int_equal(lab->connection, 1); /* by the same connection */
     lab_free(lab);
 }
 
@@ -176,7 +179,7 @@ static void test_agent_link_many_requests_are_answered_in_any_order(void **state
     assert_int_equal(agent_link_submit(&lab->link, "more", clock_ms() + 1, COUNT), STATUS_FULL);
     while (lab->done < COUNT) {
         serve_until(lab, &lab->kept_count, 1);
-        owner_server_answer(&lab->server, lab->kept[--lab->kept_count], "ok\n");
+        owner_server_answer(lab->listener.server, lab->kept[--lab->kept_count], "ok\n");
         serve_round(lab);
     }
     for (unsigned at = 0; at < COUNT; at++) {
@@ -192,7 +195,7 @@ static void test_owner_server_unfit_answer_arrives_as_an_error(void **state)
     lab->keeps = true;
     submit(lab, "status", LONG_MS, 1);
     serve_until(lab, &lab->kept_count, 1);
-    owner_server_answer(&lab->server, lab->kept[0], "no end");
+    owner_server_answer(lab->listener.server, lab->kept[0], "no end");
     serve_until(lab, &lab->done, 1);
     assert_memory_equal(lab->text, "error INVALID ", 14);
     lab_free(lab);
@@ -204,7 +207,7 @@ static void test_agent_link_without_an_agent_says_so_at_once(void **state)
 {
     (void)state;
     struct lab *lab = lab_make();
-    owner_server_close(&lab->server);
+    owner_listener_close(&lab->listener);
     submit(lab, "status", LONG_MS, 1);
     serve_until(lab, &lab->done, 1);
     assert_int_equal(lab->status[1], STATUS_CLOSED);
@@ -231,15 +234,15 @@ static void test_agent_link_silent_host_times_out_and_comes_back(void **state)
 {
     (void)state;
     struct lab *lab = lab_make();
-    int listener = lab->server.listener;
-    lab->server.listener = -1; /* serve_round leaves it alone */
+    int listener = lab->listener.descriptor;
+    lab->listener.descriptor = -1; /* serve_round leaves it alone */
     submit(lab, "status", SHORT_MS, 1);
     submit(lab, "agent stop", 100 * LONG_MS, 2); /* it is told long before that */
     serve_until(lab, &lab->done, 2);
     assert_int_equal(lab->status[1], STATUS_TIMED_OUT);
     assert_int_equal(lab->status[2], STATUS_TIMED_OUT);
     assert_non_null(strstr(lab->text, "127.0.0.1 does not answer"));
-    lab->server.listener = listener;
+    lab->listener.descriptor = listener;
     check_answered(lab, 3);
     lab_free(lab);
 }
@@ -254,11 +257,12 @@ static void test_agent_link_agent_that_takes_too_long_is_told_apart(void **state
     submit(lab, "quick", LONG_MS, 3);
     serve_until(lab, &lab->kept_count, 2);
     lab->link.requests[0].deadline_ms = clock_ms() + SHORT_MS;
-    owner_server_answer(&lab->server, lab->kept[1], "ok\n");
+    owner_server_answer(lab->listener.server, lab->kept[1], "ok\n");
     serve_until(lab, &lab->done, 3);
     assert_int_equal(lab->status[2], STATUS_TIMED_OUT);
     assert_non_null(strstr(lab->text, "has not answered in time"));
-    owner_server_answer(&lab->server, lab->kept[0], "ok\n"); /* nobody waits for that any more */
+    owner_server_answer(lab->listener.server, lab->kept[0],
+                        "ok\n"); /* nobody waits for that any more */
     lab->keeps = false;
     check_answered(lab, 4);
     lab_free(lab);
@@ -271,7 +275,7 @@ static void test_agent_link_agent_that_ends_fails_what_it_was_asked(void **state
     lab->keeps = true;
     submit(lab, "status", LONG_MS, 1);
     serve_until(lab, &lab->kept_count, 1);
-    owner_server_close(&lab->server);
+    owner_listener_close(&lab->listener);
     serve_until(lab, &lab->done, 1);
     assert_int_equal(lab->status[1], STATUS_CLOSED);
     lab_free(lab);
@@ -309,7 +313,7 @@ static void test_owner_server_strange_owner_is_refused(void **state)
 static void test_owner_server_crowd_of_strangers_keeps_nobody_out(void **state)
 {
     (void)state;
-    enum { CROWD = 5 * OWNER_SERVER_PLACES };
+    enum { CROWD = 5 * OWNER_LISTENER_SLOTS };
     struct lab *lab = lab_make();
     int strangers[CROWD];
     check_answered(lab, 1);
@@ -322,7 +326,7 @@ static void test_owner_server_crowd_of_strangers_keeps_nobody_out(void **state)
         serve_round(lab);
     }
     check_answered(lab, 2);
-    assert_int_equal(lab->server.last_serial, 1 + CROWD); /* by its first connection */
+    assert_int_equal(lab->connection, 1); /* by its first connection */
     agent_link_end(&lab->link);
     link_make(lab, "127.0.0.1", lab->port);
     check_answered(lab, 3);
@@ -333,11 +337,6 @@ static void test_owner_server_crowd_of_strangers_keeps_nobody_out(void **state)
 }
 
 /* --- Who may only look ------------------------------------------------------------------------ */
-
-static bool may_look(const char *line)
-{
-    return strcmp(line, "status") == 0;
-}
 
 /* The server knows the key of `seed`; the link is one that holds it, or a stranger. */
 static void link_make_monitor(struct lab *lab, const char *seed, bool known)
@@ -351,9 +350,8 @@ static void link_make_monitor(struct lab *lab, const char *seed, bool known)
     (void)snprintf((char *)bytes, sizeof bytes, "%s", seed);
     identity_from_seed(&lab->monitor, bytes);
     if (known) {
-        owner_server_set_monitor(&lab->server, lab->monitor.public_key);
+        owner_server_set_monitor(lab->listener.server, lab->monitor.public_key);
     }
-    lab->server.may_look = may_look;
     agent_link_end(&lab->link);
     memcpy(config.peer_public_key, lab->node.public_key, sizeof config.peer_public_key);
     assert_true(agent_link_init(&lab->link, &config, "127.0.0.1", lab->port, done, lab));
@@ -379,7 +377,7 @@ static void test_owner_server_monitor_whose_key_was_replaced_is_out_at_once(void
     struct lab *lab = lab_make();
     link_make_monitor(lab, "monitor", true);
     check_answered(lab, 1);
-    owner_server_set_monitor(&lab->server, lab->owner.public_key); /* any other */
+    owner_server_set_monitor(lab->listener.server, lab->owner.public_key); /* any other */
     submit(lab, "status", LONG_MS, 2);
     serve_until(lab, &lab->done, 2);
     assert_int_not_equal(lab->status[2], STATUS_OK);
@@ -398,7 +396,7 @@ static void test_owner_server_strange_monitor_is_refused(void **state)
     link_make_monitor(lab, "stranger", false);
     submit(lab, "status", LONG_MS, 1);
     serve_until(lab, &lab->done, 1);
-    owner_server_set_monitor(&lab->server, lab->owner.public_key);
+    owner_server_set_monitor(lab->listener.server, lab->owner.public_key);
     submit(lab, "status", LONG_MS, 2);
     serve_until(lab, &lab->done, 2);
     assert_int_equal(lab->status[1], STATUS_REFUSED);

@@ -460,6 +460,7 @@ static void test_owner_link_broken_rules_of_an_owner_end_it(void **state)
     check_lie_to_node("status", 6, 1, 1, false, STATUS_INVALID);
     check_lie_to_node("", 0, 1, 0, false, STATUS_INVALID);
     check_lie_to_node("a\nb", 3, 1, 0, false, STATUS_INVALID);
+    check_lie_to_node("\0b", 2, 1, 0, false, STATUS_INVALID);
     check_lie_to_node("a\0b", 3, 1, 0, false, STATUS_INVALID);
 }
 
@@ -477,7 +478,7 @@ static void check_lie_to_owner(const char *text, size_t bytes, uint32_t number, 
     assert_int_equal(owner_link_ask(ends->owner.link, "status", 1, &asked), STATUS_OK);
     settle(ends, SIZE_MAX);
     /* The node's own channel, of which its link knows nothing more. */
-    size_t link_bytes = owner_link_memory_bytes() - channel_memory_bytes();
+    size_t link_bytes = owner_link_memory_bytes() - channel_owner_memory_bytes();
     liar->channel = (struct channel *)((uint8_t *)ends->node.link + link_bytes);
     for (unsigned at = 0; at < times; at++) {
         assert_int_equal(ends->owner.status, STATUS_OK);
@@ -498,6 +499,7 @@ static void test_owner_link_broken_rules_of_a_node_end_it(void **state)
     check_lie_to_owner("ok\n", 3, 1, 0, 1);          /* nobody asked */
     check_lie_to_owner("fine\n", 5, 0, 0, 1);        /* no last line */
     check_lie_to_owner("\x1b[2J\nok\n", 8, 0, 0, 1); /* what a terminal acts on */
+    check_lie_to_owner("\0a", 2, 0, 0, 1);           /* data that the request did not want */
     check_lie_to_owner("a", 1, 0, 2, 1);             /* no such detail */
     check_lie_to_owner(long_text, 8000, 0, 1, 3);    /* more than an answer may have */
     free(long_text);
