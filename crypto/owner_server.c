@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "crypto/handshake.h"
+#include "include/agent_rules.h"
 #include "include/check.h"
 
 #define MS_NS UINT64_C(1000000)
@@ -353,23 +354,6 @@ static void serve_strangers(struct owner_server *server, uint64_t now_ns)
 
 /* --- Requests --- */
 
-static bool begins_with(const struct owner_event *request, const char *prefix)
-{
-    return request->bytes >= strlen(prefix) && memcmp(request->text, prefix, strlen(prefix)) == 0;
-}
-
-static bool equals(const struct owner_event *request, const char *line)
-{
-    return request->bytes == strlen(line) && begins_with(request, line);
-}
-
-static bool is_read_only(const struct owner_event *request)
-{
-    return request->data_bytes == 0 &&
-           (equals(request, "status") || equals(request, "agent status") ||
-            begins_with(request, "agent events ") || begins_with(request, "agent log "));
-}
-
 /* False: the slot still holds the request. */
 static bool offer_request(struct owner_server *server, struct slot *slot)
 {
@@ -384,7 +368,8 @@ static bool offer_request(struct owner_server *server, struct slot *slot)
     if (!owner_link_can_answer_all(slot->link)) {
         return false;
     }
-    if (slot->state == MONITOR && !is_read_only(&slot->request)) {
+    if (slot->state == MONITOR &&
+        (request.data_bytes > 0 || !agent_monitor_may_ask(request.line))) {
         owner_server_answer(server, request.ticket,
                             "error REFUSED this key may only look: status, events and log\n");
     } else if (!server->config.asked(server->config.context, &request)) {

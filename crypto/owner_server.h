@@ -49,7 +49,7 @@ struct owner_server_config {
     /* Return true to accept the request, which must then be answered, at once or later. Return
      * false for back-pressure: every poll offers it again, and its connection is not read until it
      * is accepted; after `within_ms` without progress, the connection is closed.
-     * Of a monitor's requests, only those that include/agent.h allows arrive here. */
+     * Of a monitor's requests, only those that agent_monitor_may_ask allows arrive here. */
     bool (*asked)(void *context, const struct owner_request *request);
 };
 
