@@ -3,6 +3,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/disks/store_file.h"
+#include "cluster-sim/command/nodes/agent_client.h"
 #include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/state/disk.h"
 #include "crypto/seal.h"
@@ -15,12 +16,15 @@ static bool is_meant_blank(unsigned node)
            head[0] == 0;
 }
 
-static bool read_superblocks(unsigned node, uint8_t head[STORE_FILE_HEAD_BYTES])
+static bool read_superblocks(const struct cluster *cluster, unsigned node,
+                             uint8_t head[STORE_FILE_HEAD_BYTES])
 {
     struct host_disk *disk = NULL;
     char reason[REASON_BYTES_MAX];
     uint64_t bytes;
-    const bool is_read = host_disk_open(&disk, node, &bytes, reason) == STATUS_OK &&
+    struct owner_client *client = agent_client_new(cluster, node, reason);
+    const bool is_read = client != NULL &&
+                         host_disk_open(&disk, client, &bytes, reason) == STATUS_OK &&
                          host_disk_read(disk, 0, head, STORE_FILE_HEAD_BYTES) == STATUS_OK;
     host_disk_free(disk);
     return is_read;
@@ -56,7 +60,8 @@ bool first_disk_is_awaited(const struct cluster *cluster, unsigned node)
         bundle_node_was_seen(cluster, node);
         return false;
     }
-    if (bundle_node_is_known(node) || !read_superblocks(node, head) || !read_keys(node, &keys)) {
+    if (bundle_node_is_known(node) || !read_superblocks(cluster, node, head) ||
+        !read_keys(node, &keys)) {
         return false;
     }
     const bool is_member =
