@@ -113,12 +113,12 @@ class Machine:
 
     # A host's node
 
-    def run_node(self, bundle, folder, log, environment=None):
+    def run_node(self, bundle, folder, log, environment=None, command=EIDOLON):
         """The agent, as a service would run it. Its node's files are below `folder`."""
         self.agent_log = log
         with open(log, "ab") as output:
             self.agent = subprocess.Popen(
-                self.command(EIDOLON, "node", "run", bundle, "--bridge", "br0", "--folder", folder),
+                self.command(command, "node", "run", bundle, "--bridge", "br0", "--folder", folder),
                 stdout=output,
                 stderr=output,
                 stdin=subprocess.DEVNULL,
