@@ -47,7 +47,9 @@ class Recovery(metal.TestCase):
         cluster.wait_state("stopped", metal.BOOT_S)
         self.run_command(cluster, "node", "lose-disk", 1, code=lab.FAILED, says=["only copy"])
         self.run_command(cluster, "start")
-        self.assertIn("MemTotal", cluster.execute("print(open('/proc/meminfo').read())"))
+        self.assertEqual(cluster.execute("print(root.kept)"), "75\n")
+        self.run_command(cluster, "world", "reboot")
+        self.run_command(cluster, "scrub")
 
         backup, passphrase = f"{self.place}/save", f"{self.place}/passphrase"
         with open(passphrase, "w") as file:
@@ -75,6 +77,7 @@ class Recovery(metal.TestCase):
     def test_a_mixed_cluster_moves_its_world_and_recovers_from_bare_metal(self):
         host = self.network.host("host")
         cluster = self.create(*SIZES, *TIMERS, addresses=[*metal.ADDRESSES[:2], host.address])
+        old_copy = lab.Cluster(shutil.copytree(cluster.directory, f"{self.place}/copy"))
         survivor, other = self.machine(), self.machine(disk="sata")
         iso = self.boot_own_iso(cluster, 1, survivor, first_start=False)
         host.run_node(f"{cluster.directory}/{host.address}.node", f"{self.place}/host",
@@ -95,6 +98,9 @@ class Recovery(metal.TestCase):
         host.die()
         shutil.rmtree(f"{self.place}/host")
         cluster.wait_state("no-quorum")
+        result = old_copy.try_command("start", "--timeout", 1, timeout_s=metal.BOOT_S)
+        self.assertExit(result, lab.TIMED_OUT)
+        self.assertNotIn("sending it the world", result.stderr)
         self.run_command(cluster, "recover", "--yes", says=["ISO of node 1 has the old keys"])
         wait_until(lambda: cluster.node(2)["state"] == "up", "node 2 votes", metal.BOOT_S)
         survivor.pull_plug()

@@ -54,10 +54,26 @@ static enum status block_read(void *context, uint64_t offset, void *buffer, size
     return STATUS_OK;
 }
 
+/* No power cut can tell whether such a write happened. Most of an erasure is like that. */
+static bool changes_nothing(const struct fake_agent *fake, const struct block_request *io)
+{
+    for (size_t at = 0; at < fake->unflushed_count; at++) {
+        const struct fake_agent_write *write = &fake->unflushed[at];
+        if (write->offset < io->offset + io->bytes && io->offset < write->offset + write->bytes) {
+            return false;
+        }
+    }
+    return memcmp(fake->disk + io->offset, io->buffer, io->bytes) == 0;
+}
+
 static enum status write_to_cache(struct fake_agent *fake, const struct block_request *io)
 {
     if (is_bad(fake, io->offset, io->bytes)) {
         return STATUS_IO_ERROR;
+    }
+    if (changes_nothing(fake, io)) {
+        fake->writes++;
+        return STATUS_OK;
     }
     uint8_t *copies = malloc(2 * io->bytes);
     struct fake_agent_write *writes =
