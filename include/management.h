@@ -106,8 +106,9 @@
  *   version 1
  *   release A.B.C                                                                     (not said by nodes of release 0.1)
  *   node N raft_id HEX incarnation HEX boot N uptime_ms N
- *   processor lacks WORD,WORD...|-
+ *   processor lacks WORD,WORD...|- has HEX
  *                 what its processor lacks of fsgsbase, smep and smap, to run worlds of Linux programs (not said by release 0.2)
+ *                 HEX: its features (include/cpu_features.h; since release 0.14)
  *   features missing WORD,WORD...
  *                 only if its processor lacks features that the world has seen: it does not run it
  *   raft role leader|follower|candidate|joining term N commit_index N applied_index N last_index N leader N voter 0|1 majority 0|1

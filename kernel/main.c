@@ -25,6 +25,7 @@
 #include "kernel/boot_info.h"
 #include "kernel/cpu_faults.h"
 #include "kernel/epitaph.h"
+#include "kernel/installer/installer.h"
 #include "kernel/isolation.h"
 #include "kernel/libc.h"
 #include "kernel/limits.h"
@@ -283,6 +284,9 @@ static struct node *create_node(const struct boot *given)
 _Noreturn void kernel_main(uint64_t start_info)
 {
     start_processor(start_info);
+    if (installer_is_requested()) {
+        installer_run();
+    }
     const struct boot given = start_devices();
     struct node *node = create_node(&given);
     node_start(node);

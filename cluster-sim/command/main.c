@@ -36,7 +36,7 @@ static enum outcome do_command(const struct command *command, int count, char **
     if (arguments.help) {
         return help_print_command(command->name);
     }
-    if (command->alone != NULL) {
+    if (command->alone != NULL && (command->with == NULL || arguments.word_count == 0)) {
         return command->alone(&arguments);
     }
     if (command->deadline != NULL) {

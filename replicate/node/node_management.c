@@ -308,7 +308,8 @@ static void command_status(struct node *node, const struct node_answer *answer)
     node_say(answer, "node %u raft_id %llx incarnation %llx boot %llu uptime_ms %llu", (unsigned)node->boot->node_number, (ull)group.raft_id,
         (ull)group.incarnation, (ull)group.boot_number, (ull)((node_now_ns(node) - node->started_ns) / 1000000u));
     const char *lacks = world_processor_lacks(node->machine, boot_config_abi(node->boot));
-    node_say(answer, "processor lacks %s", lacks != NULL ? lacks : "-");
+    node_say(answer, "processor lacks %s has %llx", lacks != NULL ? lacks : "-",
+             (ull)node->features.own);
     node_features_say_status(node, answer);
     node_say(answer, "raft role %s term %llu commit_index %llu applied_index %llu last_index %llu leader %u voter %d majority %d", role_word(group.role),
         (ull)group.term, (ull)group.commit_index, (ull)group.applied_index, (ull)group.last_index, raft_id_node(group.leader_id), group.voter ? 1 : 0,

@@ -26,7 +26,7 @@ struct command {
     bool looks; /* read-only, so allowed with the monitor's key (monitor.h) */
 
     /* The handler: one of these is set. All but the first get the cluster that DIR names; `node` is
-     * the argument NODE. */
+     * the argument NODE. A command whose DIR is optional sets the first two. */
     enum outcome (*alone)(const struct arguments *arguments);
     enum outcome (*with)(struct cluster *cluster, const struct arguments *arguments);
     enum outcome (*on_cluster)(struct cluster *cluster);

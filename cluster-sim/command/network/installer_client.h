@@ -17,6 +17,9 @@ struct installer_machine {
     struct disk_info disks[INSTALLER_DISKS_MAX]; /* without `id` and `health_reason` */
 };
 
+/* USAGE: it is no code; reported. */
+MUST_CHECK enum outcome installer_check_code(const char *code);
+
 /* `code` is as the user typed it. The caller frees *client with owner_client_free. USAGE: it is no
  * code. FAILED: nothing answers, or the code is wrong. Both are reported. */
 MUST_CHECK enum outcome installer_connect(const char *address, const char *code,

@@ -148,6 +148,7 @@ static void parse_line(struct node_status *node, const char *line)
         node->health.throttled_pid = get_number(line, "pid");
         get_word(line, "name", node->health.throttled);
     } else if (strncmp(line, "processor ", 10) == 0) {
+        (void)sscanf(line, "processor lacks %*s has %lx", &node->cpu_features);
         get_word(line, "lacks", node->lacks);
         node->lacks[0] = node->lacks[0] == '-' ? 0 : node->lacks[0];
     } else if (strncmp(line, "features missing ", 17) == 0) {

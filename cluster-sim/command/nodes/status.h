@@ -100,6 +100,7 @@ struct node_status {
     bool can_finalize, is_finalized;         /* include/management.h, `formats` */
     char reason[STATUS_REASON_BYTES];        /* why it is not well; empty if it is */
     char lacks[STATUS_WORD_BYTES];           /* include/management.h, `processor`; empty: nothing, or an older release */
+    uint64_t cpu_features;                   /* of that line; 0: an older release */
     char missing_features[STATUS_REASON_BYTES]; /* the same, `features` */
     char role[STATUS_WORD_BYTES];
     uint64_t term;

@@ -131,6 +131,7 @@ static const char *const node_files[] = {
     "events",       "events.1",       "backup",         "note",         "note.new",
     "net.sock",     "mgmt.sock",      "disk.sock",      "kernel.elf",   "kernel.elf.new",
     "first-disk",   "first-disk.new", ERASED_DISK_FILE, "machine",      "machine.new",
+    INSTALLING_FILE, (INSTALLING_FILE ".new"),
 };
 enum {
     CLUSTER_FILES = sizeof cluster_files / sizeof cluster_files[0],

@@ -12,6 +12,7 @@
 /* Lists the persistent port forwards that `eidolon up` made for Compose services. */
 #define COMPOSE_FORWARDS_FILE "compose.forwards"
 #define REVOKED_GRANTS_FILE "revoked-grants"
+#define INSTALLING_FILE "installing"       /* in nodeN: verbs/install/machine.h */
 #define ERASED_DISK_FILE "disk.img.erased" /* in nodeN: the last disk that `lose-disk` replaced */
 
 /* The name of a node's bundle, the file that installs it on its host (disks/bundle.h): HOST.node,

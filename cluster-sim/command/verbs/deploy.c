@@ -1,9 +1,9 @@
-/* `eidolon deploy`: copies each host's bundle and installs its node, over the user's own ssh. */
+/* `eidolon deploy`: copies each host's bundle and installs its node, over the user's own ssh.
+ * With --code, it installs one node on a bare machine (install/machine.h). */
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/agent/node_command.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
@@ -12,10 +12,22 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/verbs/install/machine.h"
 
 static const struct command_option bridge_option = {
     "--bridge", "BRIDGE", .help = "the bridge on the hosts that the nodes connect to",
     .fallback = "br0"};
+static const struct command_option force_option = {
+    "--force", .help = "install even from an outdated DIR; with --code, also on a disk that is "
+                       "failing or may hold the world's only copy"};
+static const struct command_option code_option = {
+    "--code", "CODE", .help = "install on the bare machine whose screen shows this code"};
+static const struct command_option address_option = {
+    "--address", "ADDRESS", .help = "the address on that screen", .fallback = "HOST"};
+static const struct command_option disk_option = {
+    "--disk", "SERIAL", .help = "the blank disk to install on", .fallback = "the only one"};
+static const struct command_option erase_option = {
+    "--erase", "SERIAL", .help = "install on this disk, and destroy the data on it"};
 
 /* The bundle goes through standard input, so it appears in no command line. The only user input in
  * the script is the bridge's name, which has no shell metacharacters. */
@@ -141,14 +153,50 @@ static enum outcome check_current(const struct cluster *cluster)
     return OUTCOME_OK;
 }
 
+static enum outcome check_options(const struct arguments *arguments)
+{
+    if (!arguments_has(arguments, &code_option)) {
+        return arguments_has(arguments, &address_option) ||
+                       arguments_has(arguments, &disk_option) ||
+                       arguments_has(arguments, &erase_option)
+                   ? outcome_fail(OUTCOME_USAGE, "--address, --disk and --erase are for a bare "
+                                                 "machine; add the --code on its screen")
+                   : OUTCOME_OK;
+    }
+    if (arguments_has(arguments, &bridge_option)) {
+        return outcome_fail(OUTCOME_USAGE, "a bare machine has no bridge; leave --bridge out");
+    }
+    return arguments->word_count == 2
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_USAGE, "--code installs one machine; name exactly one HOST");
+}
+
+/* HOST has passed check_hosts. */
+static enum outcome deploy_machine(const struct cluster *cluster, const struct arguments *arguments)
+{
+    const struct machine_options options = {
+        .code = arguments_option(arguments, &code_option),
+        .address = arguments_option(arguments, &address_option),
+        .disk = arguments_option(arguments, &disk_option),
+        .erase = arguments_option(arguments, &erase_option),
+        .force = arguments_has(arguments, &force_option),
+    };
+    unsigned node = 1;
+    while (!is_wanted(arguments, cluster->hosts.names[node - 1])) {
+        node++;
+    }
+    return machine_install(cluster, node, &options);
+}
+
 /* Hosts that fail do not keep the others from it; each is said, with what to do. */
 static enum outcome deploy_command(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *bridge = arguments_option(arguments, &bridge_option);
-    const bool force = arguments_has(arguments, &install_force_option);
+    const bool force = arguments_has(arguments, &force_option);
     enum outcome worst = OUTCOME_OK;
     bridge = bridge == NULL ? "br0" : bridge;
     TRY(check_bridge(bridge));
+    TRY(check_options(arguments));
     if (!placement_of(cluster)->has_agents) {
         return outcome_fail(OUTCOME_USAGE,
                             "the nodes of %s run on this machine; hosts are named when a cluster "
@@ -156,11 +204,16 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
                             cluster->shown, command_name());
     }
     TRY(check_hosts(cluster, arguments));
+    if (arguments_has(arguments, &code_option)) {
+        return deploy_machine(cluster, arguments);
+    }
     if (!force) {
         TRY(check_current(cluster));
     }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        if (is_wanted(arguments, cluster->hosts.names[node - 1])) {
+        if (arguments->word_count == 1 && machine_kind_recall(node) != MACHINE_HOSTED) {
+            progress("node %u is skipped: it runs on bare metal", node);
+        } else if (is_wanted(arguments, cluster->hosts.names[node - 1])) {
             enum outcome outcome = deploy_node(cluster, node, bridge, force);
             worst = worst == OUTCOME_FAILED || outcome == OUTCOME_OK ? worst : outcome;
         }
@@ -175,11 +228,15 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
 const struct command cmd_deploy = {
     .name = "deploy",
     .form = "DIR [HOST...] [OPTIONS]",
-    .summary = "install the nodes on their hosts, over ssh",
-    .details = "For a cluster that was created with --hosts. Runs `node install` on each HOST, or "
+    .summary = "install the nodes on their hosts, or on bare machines",
+    .details = "For a cluster that was created with --hosts. Runs `node install` over ssh on each "
+               "HOST, or "
                "on all hosts if none is named. Each host needs eidolon, and a login as root or "
-               "sudo without a password. It refuses if DIR is an outdated copy.",
-    .options = {&bridge_option, &install_force_option},
+               "sudo without a password. It refuses if DIR is an outdated copy. With --code, it "
+               "writes the node HOST and the cluster's keys to a disk of a machine that was booted "
+               "from `image --generic`, and waits until the node answers.",
+    .options = {&bridge_option, &force_option, &code_option, &address_option, &disk_option,
+                &erase_option},
     .example = "deploy demo --bridge br1",
     .with = deploy_command,
 };

@@ -1,22 +1,14 @@
-/* `eidolon image DIR NODE --iso FILE`: builds a node's BIOS and UEFI boot medium with GRUB.
- *
- * It holds the node's current kernel and its boot configuration, with the cluster's keys. So only
- * its owner can read the file, which is created atomically. */
-#include <errno.h>
-#include <fcntl.h>
-#include <ftw.h>
-#include <signal.h>
+/* `eidolon image`: writes a boot medium (media/boot_medium.h). It is either one node's, with its
+ * current kernel and the cluster's keys, or the installer's, without keys. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
-#include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/media/boot_medium.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -24,303 +16,123 @@
 #include "cluster-sim/command/verbs/first_start.h"
 #include "cluster-sim/command/verbs/output.h"
 
-static const struct command_option iso_option = {"--iso", "FILE",
-                                                 .help = "the file to write (required)"};
+static const struct command_option iso_option = {"--iso", "FILE", .help = "the ISO to write"};
+static const struct command_option generic_option = {
+    "--generic", .help = "write the installer, which has no keys; takes no DIR or NODE"};
+static const struct command_option netboot_option = {
+    "--netboot", "FOLDER", .help = "write the installer to this new directory, for PXE"};
 
-#define MAKER "grub-mkrescue"
-#define PACKAGES "grub-common grub-pc-bin grub-efi-amd64-bin mtools xorriso"
+enum { FIRST_START_WAIT_S = 5, SCRIPT_BYTES_MAX = 2048 };
 
-/* What GRUB needs to boot us from a disc or a stick. Its start by UEFI asks for
- * every kind of partition table. */
-static const char modules[] =
-    "--install-modules=normal multiboot2 iso9660 fat all_video serial terminal echo test search "
-    "part_acorn part_amiga part_apple part_bsd part_dfly part_dvh part_gpt part_msdos part_plan "
-    "part_sun part_sunpc";
-
-enum { FILES_OPEN_MAX = 16, EXIT_NOT_FOUND = 127, FIRST_START_WAIT_S = 5 };
-
-/* A private temporary directory beside the output file. */
-struct workshop {
-    char path[PATH_MAX];
-    const struct metal_module *module;
-};
-
-/* --- What has to be there --- */
-
-/* Each comes from a different package; without one, GRUB silently builds an incomplete image. */
-static enum outcome check_tools(void)
+static enum outcome refuse_form(void)
 {
-    static const char *const needed[] = {
-        "/usr/lib/grub/i386-pc/multiboot2.mod",
-        "/usr/lib/grub/x86_64-efi/multiboot2.mod",
-    };
-    static const char *const programs[] = {MAKER, "xorriso", "mformat"};
-    const char *missing = NULL;
-    for (unsigned at = 0; at < sizeof programs / sizeof programs[0]; at++) {
-        missing = missing == NULL && !file_in_path(programs[at]) ? programs[at] : missing;
-    }
-    for (unsigned at = 0; at < sizeof needed / sizeof needed[0]; at++) {
-        missing = missing == NULL && access(needed[at], R_OK) != 0 ? needed[at] : missing;
-    }
-    if (missing == NULL) {
-        return OUTCOME_OK;
-    }
-    return outcome_fail(OUTCOME_FAILED,
-                        "an ISO is made with GRUB's tools, and %s is missing here; install them "
-                        "with: apt install " PACKAGES,
-                        missing);
+    return outcome_fail(OUTCOME_USAGE, "image takes one of `--generic --iso FILE`, `--netboot "
+                                       "FOLDER` and `DIR NODE --iso FILE`");
 }
 
-/* Whoever names a stick's device would lose that name, and get no stick. */
-static enum outcome check_target(const char *target, const char *shown)
+/* Makes medium->shown absolute in `target`. Of `cluster`, only `caller` is used. */
+static enum outcome set_target(const struct cluster *cluster, struct boot_medium *medium,
+                               char target[PATH_MAX])
 {
     struct stat about;
-    if (stat(target, &about) == 0 && !S_ISREG(about.st_mode)) {
+    if (medium->shown[0] == '\0' || !cluster_resolve(cluster, medium->shown, target)) {
+        return outcome_fail(OUTCOME_USAGE, medium->is_netboot
+                                               ? "--netboot needs the name of a directory"
+                                               : "--iso needs the name of a file");
+    }
+    for (size_t end = strlen(target); medium->is_netboot && end > 1 && target[end - 1] == '/';) {
+        target[--end] = '\0';
+    }
+    medium->target = target;
+    /* Renaming onto a stick's device would remove the device, and write nothing to the stick. */
+    if (!medium->is_netboot && stat(target, &about) == 0 && !S_ISREG(about.st_mode)) {
         return outcome_fail(OUTCOME_USAGE,
                             "%s is not a regular file; name one, and write it to a stick "
                             "afterwards, as with: dd if=FILE of=DEVICE bs=4M",
-                            shown);
+                            medium->shown);
     }
     return output_check(target);
 }
 
-/* --- Its content --- */
-
-/* No menu is shown and no other key counts: some firmware types for us what arrives at any serial
- * port, as the words of the command to a node's management port. */
-static int write_menu(const char *path, const struct cluster *cluster, unsigned node, bool first)
+static enum outcome write_installer(const struct arguments *arguments)
 {
-    char text[2048];
-    int bytes =
-        snprintf(text, sizeof text,
-                 "set timeout_style=hidden\n"
-                 "set timeout=%d\n"
-                 "if [ \"$grub_platform\" = efi ]; then insmod efi_gop; else insmod vbe; fi\n"
-                 "if serial --unit=0 --speed=115200; then\n"
-                 "    terminal_input console serial\n"
-                 "    terminal_output console serial\n"
-                 "fi\n"
-                 "echo 'Eidolon: node %u of %u'\n"
-                 "menuentry 'node %u' {\n"
-                 "    multiboot2 /boot/kernel.elf\n"
-                 "    module2 /boot/node.conf\n"
-                 "}\n",
-                 first ? FIRST_START_WAIT_S : 0, node, cluster->nodes, node);
-    if (first) {
-        bytes += snprintf(text + bytes, sizeof text - (size_t)bytes,
-                          "echo 'It starts in %d seconds.'\n"
-                          "echo 'FIRST START of the cluster, with a blank disk: press Tab now'\n"
-                          "menuentry 'node %u, first start' --hotkey=tab {\n"
-                          "    multiboot2 /boot/kernel.elf\n"
-                          "    module2 /boot/node.conf\n"
-                          "    module2 /boot/first\n"
-                          "}\n",
-                          FIRST_START_WAIT_S, node);
+    static struct cluster place;
+    char target[PATH_MAX], kernel[PATH_MAX];
+    const char *iso = arguments_option(arguments, &iso_option);
+    const char *netboot = arguments_option(arguments, &netboot_option);
+    if (iso != NULL ? netboot != NULL || !arguments_has(arguments, &generic_option)
+                    : netboot == NULL) {
+        return refuse_form();
     }
-    return file_write(path, text, (size_t)bytes);
+    struct boot_medium medium = {
+        .shown = iso != NULL ? iso : netboot, .is_netboot = iso == NULL, .kernel = kernel};
+    if (medium.shown[0] != '/' && getcwd(place.caller, sizeof place.caller) == NULL) {
+        return outcome_fail(OUTCOME_FAILED, "the working directory is gone; give an absolute path");
+    }
+    TRY(set_target(&place, &medium, target));
+    TRY(own_file_find(OWN_FILE_KERNEL, kernel));
+    boot_medium_set_installer(&medium);
+    TRY(boot_medium_write(&medium));
+    progress("%s boots the installer by BIOS and by UEFI; it holds no keys", medium.shown);
+    if (medium.is_netboot) {
+        progress("serve it by TFTP; the boot files are bios.0 and uefi.efi (see docs/netboot.md)");
+    }
+    return OUTCOME_OK;
 }
 
-static int copy_file(const char *from, const char *to)
+static void write_node_script(const struct cluster *cluster, unsigned node, bool has_first,
+                              char text[SCRIPT_BYTES_MAX])
 {
-    int source = open(from, O_RDONLY | O_CLOEXEC);
-    int target = source < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    int error = source < 0 || target < 0 ? errno : 0;
-    static char part[1 << 16];
-    ssize_t got = 1;
-    while (error == 0 && got > 0) {
-        got = read(source, part, sizeof part);
-        error = got < 0 ? errno : file_write_all(target, part, (size_t)got);
+    const int bytes = snprintf(text, SCRIPT_BYTES_MAX,
+                               BOOT_MEDIUM_PREAMBLE "set timeout=%d\n"
+                                                    "echo 'Eidolon: node %u of %u'\n"
+                                                    "menuentry 'node %u' {\n"
+                                                    "    multiboot2 /boot/kernel.elf\n"
+                                                    "    module2 /boot/node.conf\n"
+                                                    "}\n",
+                               has_first ? FIRST_START_WAIT_S : 0, node, cluster->nodes, node);
+    if (has_first) {
+        (void)snprintf(text + bytes, SCRIPT_BYTES_MAX - (size_t)bytes,
+                       "echo 'It starts in %d seconds.'\n"
+                       "echo 'FIRST START of the cluster, with a blank disk: press Tab now'\n"
+                       "menuentry 'node %u, first start' --hotkey=tab {\n"
+                       "    multiboot2 /boot/kernel.elf\n"
+                       "    module2 /boot/node.conf\n"
+                       "    module2 /boot/first\n"
+                       "}\n",
+                       FIRST_START_WAIT_S, node);
     }
-    if (source >= 0) {
-        close(source);
-    }
-    if (target >= 0 && close(target) != 0 && error == 0) {
-        error = errno;
-    }
-    return error;
 }
 
-/* `path` of the workshop in `whole`; returns `whole`. */
-static const char *inside(char whole[PATH_MAX + 64], const struct workshop *workshop,
-                          const char *path)
+static enum outcome write_node(struct cluster *cluster, const struct arguments *arguments)
 {
-    snprintf(whole, PATH_MAX + 64, "%s/%s", workshop->path, path);
-    return whole;
-}
-
-/* The tree of files that the medium will hold. Returns 0 or an errno value. */
-static int fill(const struct workshop *workshop, const struct cluster *cluster, unsigned node,
-                const char *kernel)
-{
-    static const char *const directories[] = {"tree", "tree/boot", "tree/boot/grub"};
-    char to[PATH_MAX + 64];
-    struct boot_first first;
-    int error = 0;
-    for (unsigned at = 0; at < sizeof directories / sizeof directories[0] && error == 0; at++) {
-        error = mkdir(inside(to, workshop, directories[at]), 0700) == 0 ? 0 : errno;
-    }
-    if (error == 0) {
-        error = copy_file(kernel, inside(to, workshop, "tree/boot/kernel.elf"));
-    }
-    if (error == 0) {
-        error = file_write(inside(to, workshop, "tree/boot/node.conf"), &workshop->module->content,
-                           workshop->module->bytes);
-    }
-    bool has_first = first_start_read(cluster, node, &first);
-    if (error == 0 && has_first) {
-        error = file_write(inside(to, workshop, "tree/boot/first"), &first, sizeof first);
-    }
-    if (error == 0) {
-        error =
-            write_menu(inside(to, workshop, "tree/boot/grub/grub.cfg"), cluster, node, has_first);
-    }
-    return error;
-}
-
-/* --- Making it --- */
-
-/* Runs in the new process. Whatever the tools write for themselves stays in the workshop, too. */
-static _Noreturn void become_maker(const struct workshop *workshop)
-{
-    static const char *const arguments[] = {MAKER, "--locales=", "--themes=", "--fonts=",  modules,
-                                            "-o",  "made.iso",   "tree",      (char *)NULL};
-    umask(0077);
-    int log = chdir(workshop->path) == 0 ? open("log", O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
-    if (log < 0 || dup2(log, STDOUT_FILENO) < 0 || dup2(log, STDERR_FILENO) < 0 ||
-        setenv("TMPDIR", workshop->path, 1) != 0) {
-        _exit(EXIT_NOT_FOUND);
-    }
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-    signal(SIGPIPE, SIG_DFL);
-    execvp(arguments[0], (char *const *)arguments); /* which promises not to write to them */
-    _exit(EXIT_NOT_FOUND);
-}
-
-static enum outcome run_maker(const struct workshop *workshop)
-{
-    int status = 0;
-    pid_t child = fork();
-    if (child == 0) {
-        become_maker(workshop);
-    }
-    while (child > 0 && progress_await(child)) {
-        if (interrupt_waits()) {
-            (void)kill(child, SIGKILL);
-        }
-    }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    char path[PATH_MAX + 64];
-    struct stat about;
-    bool made = stat(inside(path, workshop, "made.iso"), &about) == 0 && about.st_size > 0;
-    if (child > 0 && status == 0 && made) {
-        return OUTCOME_OK;
-    }
-    if (child > 0 && WIFSIGNALED(status)) {
-        return outcome_fail(OUTCOME_FAILED,
-                            MAKER " was ended by signal %d; nothing was left behind",
-                            WTERMSIG(status));
-    }
-    char why[256];
-    file_last_line(inside(path, workshop, "log"), why, sizeof why);
-    return outcome_fail(OUTCOME_FAILED, MAKER " could not make the ISO: %s",
-                        why[0] != 0 ? why : "it printed nothing");
-}
-
-static int remove_one(const char *path, const struct stat *about, int kind, struct FTW *place)
-{
-    (void)about;
-    (void)kind;
-    (void)place;
-    return remove(path) == 0 ? 0 : errno;
-}
-
-/* It is durable before it replaces anything. Returns 0 or an errno value. */
-static int put_in_place(const char *made, const char *target)
-{
-    const int file = open(made, O_RDONLY | O_CLOEXEC);
-    if (file < 0) {
-        return errno;
-    }
-    const bool is_placed = fchmod(file, 0600) == 0 && fsync(file) == 0 && rename(made, target) == 0;
-    const int error = is_placed ? file_keep_name(target) : errno;
-    close(file);
-    return error;
-}
-
-static enum outcome make(const struct workshop *workshop, const struct cluster *cluster,
-                         unsigned node, const char *kernel, const char *target, const char *shown)
-{
-    char made[PATH_MAX + 64];
-    int error = fill(workshop, cluster, node, kernel);
-    if (error == 0) {
-        enum outcome outcome = run_maker(workshop);
-        if (outcome != OUTCOME_OK) {
-            return outcome;
-        }
-        error = put_in_place(inside(made, workshop, "made.iso"), target);
-    }
-    return error == 0 ? OUTCOME_OK
-                      : outcome_fail(OUTCOME_FAILED, "cannot write %s: %s; nothing was left behind",
-                                     shown, strerror(error));
-}
-
-/* Interrupts wait until nothing is left to tidy up; they reach the tools at once, which end. */
-static enum outcome make_in_workshop(const struct cluster *cluster, unsigned node,
-                                     const struct metal_module *module, const char *kernel,
-                                     const char *target, const char *shown)
-{
-    struct workshop workshop = {.module = module};
-    int directory = (int)(strrchr(target, '/') - target);
-    int bytes = snprintf(workshop.path, sizeof workshop.path, "%.*s/.eidolon-image-XXXXXX",
-                         directory, target);
-    if (bytes >= PATH_MAX) {
-        return outcome_fail(OUTCOME_USAGE, "the name of the file is too long: %s", shown);
-    }
-    sigset_t interrupts;
-    sigset_t before;
-    sigemptyset(&interrupts);
-    sigaddset(&interrupts, SIGINT);
-    sigaddset(&interrupts, SIGTERM);
-    sigaddset(&interrupts, SIGHUP);
-    sigprocmask(SIG_BLOCK, &interrupts, &before);
-    enum outcome outcome;
-    if (mkdtemp(workshop.path) == NULL) {
-        outcome = outcome_fail(OUTCOME_FAILED, "cannot write %s: %s", shown, strerror(errno));
-    } else {
-        outcome = make(&workshop, cluster, node, kernel, target, shown);
-        nftw(workshop.path, remove_one, FILES_OPEN_MAX, FTW_DEPTH | FTW_PHYS);
-    }
-    sigprocmask(SIG_SETMASK, &before, NULL);
-    return outcome;
-}
-
-/* An existing file is replaced. */
-static enum outcome image_write_iso(struct cluster *cluster, const struct arguments *arguments)
-{
-    unsigned node;
-    TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
-    const char *file = arguments_option(arguments, &iso_option);
-    char target[PATH_MAX];
-    char kernel[PATH_MAX];
-    if (file[0] == 0 || !cluster_resolve(cluster, file, target)) {
-        return outcome_fail(OUTCOME_USAGE, "--iso needs the name of a file");
-    }
-    TRY(check_target(target, file));
-    TRY(check_tools());
-    TRY(kernel_choose(cluster, node, kernel)); /* the node's own kernel.elf stays as it is */
-    if (access(kernel, R_OK) != 0) {
-        return outcome_fail(OUTCOME_FAILED, "cannot read the kernel %s: %s", kernel,
-                            strerror(errno));
-    }
+    char target[PATH_MAX], kernel[PATH_MAX], script[SCRIPT_BYTES_MAX];
     struct metal_module module;
+    struct boot_first first;
+    unsigned node;
+    if (arguments->word_count != 2 || !arguments_has(arguments, &iso_option) ||
+        arguments_has(arguments, &generic_option) || arguments_has(arguments, &netboot_option)) {
+        return refuse_form();
+    }
+    TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
+    const bool has_first = first_start_read(cluster, node, &first);
+    write_node_script(cluster, node, has_first, script);
+    struct boot_medium medium = {
+        .shown = arguments_option(arguments, &iso_option),
+        .script = script,
+        .kernel = kernel,
+        .modules = {{"node.conf", &module.content, 0},
+                    {has_first ? "first" : NULL, &first, sizeof first}},
+    };
+    TRY(set_target(cluster, &medium, target));
+    TRY(kernel_choose(cluster, node, kernel)); /* the node's own kernel.elf stays as it is */
     TRY(metal_module_make(cluster, node, &module));
-    const enum outcome outcome = make_in_workshop(cluster, node, &module, kernel, target, file);
+    medium.modules[0].bytes = module.bytes;
+    const enum outcome outcome = boot_medium_write(&medium);
     explicit_bzero(&module.content, sizeof module.content);
     TRY(outcome);
-    progress("%s boots node %u by BIOS and by UEFI; it holds the cluster's keys", file, node);
+    progress("%s boots node %u by BIOS and by UEFI; it holds the cluster's keys", medium.shown,
+             node);
     if (!module.has_agent) {
         progress("it has no built-in agent, so commands cannot reach the node over the network: %s",
                  module.why_no_agent);
@@ -332,11 +144,13 @@ static enum outcome image_write_iso(struct cluster *cluster, const struct argume
 
 const struct command cmd_image = {
     .name = "image",
-    .form = "DIR NODE OPTION",
-    .summary = "write a bootable ISO image of a node",
-    .details =
-        "It boots by BIOS or UEFI, from a disc or a USB stick, and contains the cluster's keys.",
-    .options = {&iso_option},
-    .example = "image demo 1 --iso node1.iso",
-    .with = image_write_iso,
+    .form = "[DIR] [NODE] [OPTIONS]",
+    .summary = "write a boot image of the installer, or of a node",
+    .details = "It boots by BIOS or UEFI, from a disc, a USB stick or the network. The installer "
+               "shows a code for `deploy --code`. With DIR and NODE, the ISO runs that node "
+               "instead, and contains the cluster's keys.",
+    .options = {&iso_option, &generic_option, &netboot_option},
+    .example = "image --generic --iso eidolon.iso",
+    .alone = write_installer,
+    .with = write_node,
 };

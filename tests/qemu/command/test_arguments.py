@@ -60,6 +60,9 @@ ARGUMENTS = {
                "--protection-keys": "system with_protection_keys_a_program",
                **place_options("NEW", "arguments accelerator")},
     "deploy": {"HOST": "data_loss wrong_host", "--bridge": "DIR --bridge a/b => a/b",
+               "--code": "DIR --code A => exactly one HOST",
+               **{option: f"DIR {option} a => add the --code"
+                  for option in ("--address", "--disk", "--erase")},
                "--force": "stale_hosts before_a_resize"},
     "start": {"--timeout": "lab world_that_does_not_come"},
     "status": {"-o": "every_command reports_describe"},
@@ -154,6 +157,8 @@ ARGUMENTS = {
     "fault heal": {},
     "log": {**NODE, "--service": "every_command log_shows"},
     "image": {"NODE": "DIR 9 --iso NEW => no node 9",
+              "--generic": "DIR 1 --iso NEW --generic => image takes one of",
+              "--netboot": "--netboot DIR => exists already",
               "--iso": "DIR 1 --iso DIR/cluster => own files"},
     "backup": {"FILE": "DIR DIR/kernel.next => own files", "--at": "past clone_and_backup",
                "--passphrase-file": "DIR NEW --passphrase-file missing => missing"},
@@ -249,7 +254,7 @@ class Parser(lab.TestCase):
             with open(os.path.join(place, name), "w") as file:
                 file.write("mine")
         for name, form in forms().items():
-            if form.startswith("DIR") and name not in ("create", "up"):
+            if form.startswith(("DIR", "[DIR] [NODE]")) and name not in ("create", "up"):
                 with self.subTest(name):
                     rest = [valid(word) for word in words_of(name)[1:] if f"-- {word}" not in form]
                     rest += ["--iso", "a"] if name == "image" else []

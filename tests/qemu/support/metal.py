@@ -20,6 +20,7 @@ ADDRESSES = [f"192.168.1.{last}" for last in range(101, 106)]
 LEASES = "192.168.1.200,192.168.1.250"
 NETWORK_OPTIONS = ("--world-address", f"{WORLD}/24", "--gateway", "none")
 BOOT_S = 240
+INSTALLER = r"installer: address (\S+) code (\S+)\s"
 
 CPU = "Westmere,+fsgsbase,+rdrand,+rdtscp,+smap,+smep,+umip"
 FIRMWARE = {"bios": "", "uefi": "-bios /usr/share/ovmf/OVMF.fd"}
@@ -167,6 +168,23 @@ class TestCase(lab.TestCase):
             capture_output=True, text=True)
         self.assertEqual(result.returncode, code, result.stderr)
         return result.stderr
+
+    def generic_iso(self):
+        iso = f"{self.place}/generic.iso"
+        if not os.path.exists(iso):
+            self.assertExit(lab.eidolon("image", "--generic", "--iso", iso), lab.OK)
+        return iso
+
+    def boot_installer(self, machine, options=""):
+        """Boot the generic image, after `serve_dhcp`. Returns the address and the code."""
+        machine.power_on(self.generic_iso(), options)
+        return machine.wait_log(INSTALLER).groups()
+
+    def install(self, cluster, node, machine, options=""):
+        """The same, and deploy the node ADDRESSES[node - 1]. Returns when it answers."""
+        address, code = self.boot_installer(machine, options)
+        cluster.command("deploy", ADDRESSES[node - 1], "--address", address, "--code", code,
+                        timeout_s=600)
 
     def serve_dhcp(self, *options):
         """dnsmasq on the workstation, with more `options`."""

@@ -1,0 +1,31 @@
+/* `eidolon deploy --code`: installs a node on a machine that runs the installer.
+ *
+ * A node's first disk must never become bootable twice (NO-AMNESIA), and an interruption must not
+ * lose it. So the steps have this order:
+ *
+ *   step                                              if interrupted, the next run
+ *   1. write and verify all but the first block       starts again
+ *   2. save that block as DIR/nodeN/installing        starts again
+ *   3. delete DIR/nodeN/first-disk, durably           finds the disk by its marker, and continues
+ *   4. write the first block                          the same, or finds the disk installed
+ *   5. reboot, wait, send the monitor's key           finds the node running, and continues
+ *   6. delete DIR/nodeN/installing
+ *
+ * After step 3, any other disk gets a blank store. */
+#ifndef EIDOLON_COMMAND_INSTALL_MACHINE_H
+#define EIDOLON_COMMAND_INSTALL_MACHINE_H
+
+#include "cluster-sim/command/state/cluster.h"
+
+/* The options of `deploy`. All but `code` may be NULL. */
+struct machine_options {
+    const char *code, *address, *disk, *erase;
+    bool force;
+};
+
+/* Returns when the node answers. DEGRADED, TIMED_OUT: it is installed, but does not run or answer.
+ * All failures are reported. */
+MUST_CHECK enum outcome machine_install(const struct cluster *cluster, unsigned node,
+                                        const struct machine_options *options);
+
+#endif
