@@ -38,10 +38,15 @@
  *                     the same with each size in MiB, as DIR/cluster has them (since release 0.7)
  *   agent has-sizes SIZE PROGRAMS MEMORY DISK
  *                     `error STALE` unless the node runs with these
+ *   agent check-sizes SIZE PROGRAMS MEMORY DISK
+ *                     built-in only: an error if the machine cannot hold them; changes nothing.
+ *                     MEMORY may be 0. A built-in agent ignores it in the two requests above
  *   agent set-vlan ID:ADDRESS/PREFIX|none
  *                     set the world's VLAN for the node's next start (since release 0.13)
  *   agent check-vlan ID:ADDRESS/PREFIX|none
  *                     `error REFUSED` if set-vlan would refuse it; changes nothing
+ *   agent set-time-server ADDRESS:PORT|none
+ *                     built-in only: store the time server, and tell the running node
  *   agent has-keys HEX
  *                     `error STALE` unless this is the digest of the node's encryption key
  *                     (cluster-sim/command/state/disk.h; since release 0.9)
@@ -74,6 +79,10 @@
  *
  * Lines of `agent status`:
  *   agent release A.B.C
+ *   machine kind installed|medium
+ *                     the agent is built into the kernel (replicate/agent/). It has no line
+ *                     `space`, and a running node's pid is 1. Its log begins at the oldest line
+ *                     that it still has, so N may jump
  *   space size N free N sparse N
  *                     bytes of the disk image's file system, and by which the image can still grow
  *   backup last_ms N  the time of the last backup (ms since 1970), if known

@@ -34,7 +34,8 @@ void builtin_agent_node_failed(struct builtin_agent *agent, const char *reason)
 
 void builtin_agent_retry(struct builtin_agent *agent)
 {
-    if (agent->node == BUILTIN_NODE_FAILED && agent->queue.count == 0) {
+    if (agent->node == BUILTIN_NODE_FAILED && agent->settings.stopped[0] == '\0' &&
+        agent->queue.count == 0) {
         builtin_reboot(agent, "the fault may have passed");
     }
 }

@@ -33,10 +33,16 @@ static bool is_bootable(const struct builtin_module *module)
     return is_whole;
 }
 
-static bool is_valid(const struct builtin_settings *settings)
+static bool lies_within(const struct builtin_staging *staging, const struct disk_extent *data)
+{
+    return staging->offset % MACHINE_BLOCK_BYTES == 0 && staging->offset <= data->bytes &&
+           staging->batches <= (data->bytes - staging->offset) / sizeof(struct builtin_batch);
+}
+
+static bool is_valid(const struct builtin_settings *settings, const struct disk_extent *data)
 {
     return settings->sequence > 0 && settings->sequence < INT64_MAX &&
-           is_bootable(&settings->module) &&
+           is_bootable(&settings->module) && lies_within(&settings->bundle.staging, data) &&
            settings->stopped[sizeof settings->stopped - 1] == '\0' &&
            settings->monitor.revoked_count <= AGENT_REVOKED_KEYS_MAX;
 }
@@ -52,7 +58,8 @@ static enum status read_copy(struct builtin_agent *agent, unsigned copy)
     }
     const enum status status = builtin_record_decrypt(agent, offset_of(copy), writer->record,
                                                       &writer->draft, sizeof writer->draft);
-    return status == STATUS_OK && !is_valid(&writer->draft) ? STATUS_CORRUPT : status;
+    return status == STATUS_OK && !is_valid(&writer->draft, &platform->layout.data) ? STATUS_CORRUPT
+                                                                                    : status;
 }
 
 static void repair(struct builtin_agent *agent, struct builtin_request *request)

@@ -125,7 +125,8 @@ static void set_sizes(struct builtin_agent *agent, struct builtin_request *reque
         return;
     }
     if (builtin_bundle_waits(agent)) {
-        builtin_reply_error(agent, request, STATUS_BUSY, "a bundle is staged; run `eidolon start` first");
+        builtin_reply_error(agent, request, STATUS_BUSY,
+                            "a bundle is staged; run `eidolon start` first");
         return;
     }
     struct builtin_module *module = &builtin_settings_edit(agent)->module;

@@ -335,3 +335,4 @@ seed("agent", "bundle", [1], ask("stop"), [9, 0, 0],
 seed("agent", "staged", [0], ask("stop"), [9, 0, 0], ask("bundle done"), [6, 0], ask("start"))
 seed("agent", "kernel", [1, 8, 0], ask("status", "kill", "start"))
 seed("agent", "erase", [16], ask("kill", "lose-disk keep", "erase"))
+seed("agent", "trial", [2], ask(f"kernel confirm {1:032}", "kernel drop"), [2, 255, 255])

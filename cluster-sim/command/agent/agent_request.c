@@ -21,10 +21,11 @@
 #include "cluster-sim/command/state/host_space.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "include/agent.h"
+#include "include/agent_rules.h"
 #include "include/boot_config.h"
 #include "include/release.h"
 
-enum { ANSWER_BYTES = OWNER_ANSWER_BYTES_MAX + 1, REASON_BYTES = 320, REVOKED_KEYS_MAX = 64 };
+enum { ANSWER_BYTES = OWNER_ANSWER_BYTES_MAX + 1, REASON_BYTES = 320 };
 
 static void answer(struct agent *agent, uint64_t ticket, const char *text)
 {
@@ -274,32 +275,17 @@ static void pass_line(struct agent *agent, uint64_t ticket, const char *line, ui
     }
 }
 
-/* Note that `next` replaces the present key, so that an older copy of the cluster's directory
- * cannot bring that one back. The newest is first. Returns NULL, or the refusal. */
-static const char *revoke_monitor(const uint8_t *next)
+static void load_monitor_keys(struct agent_monitor_keys *keys)
 {
-    uint8_t keys[1 + REVOKED_KEYS_MAX + 1][IDENTITY_PUBLIC_BYTES];
-    char text[2 * IDENTITY_PUBLIC_BYTES + 1];
+    char text[sizeof keys->revoked + 1];
     size_t bytes = 0;
-    const bool has_key = file_read(NODE_DIRECTORY_MONITOR, text, sizeof text, NULL) == 0 &&
-                         parse_hex(text, keys[0], sizeof keys[0]);
-    if (has_key && next != NULL && memcmp(keys[0], next, sizeof keys[0]) == 0) {
-        return NULL;
+    *keys = (struct agent_monitor_keys){0};
+    keys->has_key = file_read(NODE_DIRECTORY_MONITOR, text, sizeof text, NULL) == 0 &&
+                    parse_hex(text, keys->key, sizeof keys->key);
+    if (file_read(NODE_DIRECTORY_REVOKED, text, sizeof text, &bytes) == 0) {
+        keys->revoked_count = (uint32_t)(bytes / sizeof keys->key);
+        memcpy(keys->revoked, text, bytes);
     }
-    if (file_read(NODE_DIRECTORY_REVOKED, (char *)keys + sizeof keys[0],
-                  sizeof keys - sizeof keys[0], &bytes) != 0) {
-        bytes = 0;
-    }
-    size_t count = bytes / sizeof keys[0];
-    for (size_t at = 1; next != NULL && at <= count; at++) {
-        if (memcmp(keys[at], next, sizeof keys[at]) == 0) {
-            return "error STALE that key was revoked\n";
-        }
-    }
-    count = count < REVOKED_KEYS_MAX ? count + 1 : REVOKED_KEYS_MAX;
-    return !has_key || file_write(NODE_DIRECTORY_REVOKED, keys, count * sizeof keys[0]) == 0
-               ? NULL
-               : "error IO_ERROR the host cannot keep it; has its disk room?\n";
 }
 
 /* The key is stored in the directory, so it survives a restart of the agent. */
@@ -310,11 +296,13 @@ static const char *take_monitor(struct agent *agent, const char *text)
     if (!none && !parse_hex(text, key, sizeof key)) {
         return "error INVALID a key has 64 hexadecimal digits\n";
     }
-    const char *refusal = revoke_monitor(none ? NULL : key);
-    if (refusal != NULL) {
-        return refusal;
+    struct agent_monitor_keys keys;
+    load_monitor_keys(&keys);
+    if (!agent_monitor_replace(&keys, none ? NULL : key)) {
+        return "error STALE that key was revoked\n";
     }
-    if (file_write(NODE_DIRECTORY_MONITOR, text, strlen(text)) != 0) {
+    if (file_write(NODE_DIRECTORY_REVOKED, keys.revoked, keys.revoked_count * sizeof key) != 0 ||
+        file_write(NODE_DIRECTORY_MONITOR, text, strlen(text)) != 0) {
         return "error IO_ERROR the host cannot keep it; has its disk room?\n";
     }
     owner_server_set_monitor(agent->listener.server, none ? NULL : key);
@@ -323,11 +311,9 @@ static const char *take_monitor(struct agent *agent, const char *text)
 
 static void read_monitor(struct agent *agent)
 {
-    char text[2 * IDENTITY_PUBLIC_BYTES + 1];
-    uint8_t key[IDENTITY_PUBLIC_BYTES];
-    bool known = file_read(NODE_DIRECTORY_MONITOR, text, sizeof text, NULL) == 0 &&
-                 parse_hex(text, key, sizeof key);
-    owner_server_set_monitor(agent->listener.server, known ? key : NULL);
+    struct agent_monitor_keys keys;
+    load_monitor_keys(&keys);
+    owner_server_set_monitor(agent->listener.server, keys.has_key ? keys.key : NULL);
 }
 
 /* The reply is sent at once, or when the node has answered. */

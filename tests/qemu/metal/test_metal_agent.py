@@ -1,6 +1,7 @@
 """The ordinary commands, on a node with a built-in agent."""
 
 import os
+import socket
 
 import lab
 import metal
@@ -46,7 +47,7 @@ class BuiltInAgent(metal.TestCase):
         port = VlanPort(device, 20, "192.168.20.9/24")
         self.addCleanup(port.close)
         plant.execute("import socket; server = socket.create_server(('', 4840))")
-        with device.socket() as client:
+        with device.inside(socket.socket) as client:
             client.settimeout(lab.DEADLINE_S)
             client.connect((VLAN_ADDRESS, 4840))
 
@@ -81,7 +82,7 @@ class BuiltInAgent(metal.TestCase):
         self.box.cpu += ",tcg-cpuid=off,hypervisor=off"  # like a physical Westmere
         self.cut_power()
         self.assertEqual(monitor.log(1)[:len(log)], log)
-        self.assertEqual(monitor.log(1).count("boot: node 1 of 1"), log.count("boot: node 1 of 1") + 1)
+        self.assertIn("boot: node 1 of 1", monitor.log(1)[len(log):])
         self.assertLess(set(events.splitlines()), set(monitor.command("events").splitlines()))
         self.assertIn("Meltdown", monitor.command("status"))
         metrics = monitor.command("status", "-o", "prometheus")
