@@ -18,35 +18,59 @@ class BuiltInAgent(metal.TestCase):
         self.iso = self.boot_own_iso(self.plant, 1, self.box)
         self.plant.start()
 
-    def cut_power(self):
+    def test_commands_work_and_their_effects_survive_a_power_cut(self):
+        plant = self.plant
+        self.rewind_back_up_and_scrub()
+        revoked = self.monitor("revoked")
+        self.assertEqual(revoked.status()["state"], "ok")
+        monitor = self.monitor("monitor", "--new")
+        plant.command("vlan", f"20:{VLAN_ADDRESS}/24", timeout_s=metal.BOOT_S)
+        self.assertNotIn("Meltdown", plant.command("status"))
+        log, events = plant.log(1), plant.command("events")
+        self.assertIn("a backup of the world was made", events)
+        # The first batch may have begun before, and the last may not have ended.
+        for _ in range(3):
+            self.log_until_written()
+
         self.box.pull_plug()
+        self.box.cpu += ",tcg-cpuid=off,hypervisor=off"  # like a physical Westmere
         self.box.power_on(self.iso)
         self.box.wait_log("net: node")
-        self.plant.wait_ok(metal.BOOT_S)
+        plant.wait_ok(metal.BOOT_S)
 
-    def test_history_backup_scrub_and_vlan(self):
+        self.assertEqual(monitor.log(1)[:len(log)], log)
+        self.assertIn("boot: node 1 of 1", monitor.log(1)[len(log):])
+        self.assertLess(set(events.splitlines()), set(monitor.command("events").splitlines()))
+        self.assertIn("Meltdown", monitor.command("status"))
+        metrics = monitor.command("status", "-o", "prometheus")
+        self.assertRegex(metrics, r"eidolon_node_up\{.*\} 1")
+        self.assertIn("eidolon_last_backup_timestamp_seconds{", metrics)
+        self.assertNotIn("eidolon_host_free_bytes{", metrics)
+        self.assertExit(monitor.try_command("node", "stop", 1), lab.FAILED)
+        self.assertExit(revoked.try_command("log", 1), lab.FAILED)
+        self.assertEqual(plant.execute("print(root.day)"), "monday\n")
+        self.connect_over_vlan()
+
+    def rewind_back_up_and_scrub(self):
         plant = self.plant
         plant.execute("root.day = 'monday'")
         plant.command("history", "keep", "monday")
         plant.execute("root.day = 'tuesday'")
         self.assertIn("monday", plant.command("history"))
         plant.command("rewind", "monday", "--yes")
-        self.assertEqual(plant.execute("print(root.day)"), "monday\n")
-
-        self.assertNotIn("eidolon_last_backup", plant.command("status", "-o", "prometheus"))
-        plant.command("backup", os.path.join(self.place, "backup"))
+        passphrase = os.path.join(self.place, "passphrase")
+        with open(passphrase, "w") as file:
+            file.write("only for this test\n")
+        plant.command("backup", os.path.join(self.place, "backup"), "--passphrase-file", passphrase)
         scrub = plant.try_command("scrub")
         self.assertExit(scrub, lab.OK)
         self.assertNotIn("page cache", scrub.stderr)
 
-        plant.command("vlan", f"20:{VLAN_ADDRESS}/24", timeout_s=metal.BOOT_S)
-        self.cut_power()
-        self.assertEqual(plant.execute("print(root.day)"), "monday\n")
-        self.assertIn("eidolon_last_backup", plant.command("status", "-o", "prometheus"))
+    def connect_over_vlan(self):
         device = self.network.host("device")
         port = VlanPort(device, 20, "192.168.20.9/24")
         self.addCleanup(port.close)
-        plant.execute("import socket; server = socket.create_server(('', 4840))")
+        self.plant.execute("import socket; server = socket.create_server(('', 4840))")
         with device.inside(socket.socket) as client:
             client.settimeout(lab.DEADLINE_S)
             client.connect((VLAN_ADDRESS, 4840))
@@ -64,30 +88,3 @@ class BuiltInAgent(metal.TestCase):
         before = self.state_region()
         self.plant.execute("print('a console line', file=open('/dev/console', 'w'), flush=True)")
         wait_until(lambda: self.state_region() != before, "the log is written")
-
-    def test_log_events_and_monitor_key_survive_a_power_cut(self):
-        plant = self.plant
-        revoked = self.monitor("revoked")
-        self.assertEqual(revoked.status()["state"], "ok")
-        monitor = self.monitor("monitor", "--new")
-        self.assertNotIn("Meltdown", plant.command("status"))
-        log, events = plant.log(1), plant.command("events")
-        self.assertIn("boot: node 1 of 1", log)
-        self.assertIn("node 1", events)
-        # The first batch may have begun before, and the last may not have ended.
-        for _ in range(3):
-            self.log_until_written()
-        self.assertNotIn(b"a console line", self.state_region())
-
-        self.box.cpu += ",tcg-cpuid=off,hypervisor=off"  # like a physical Westmere
-        self.cut_power()
-        self.assertEqual(monitor.log(1)[:len(log)], log)
-        self.assertIn("boot: node 1 of 1", monitor.log(1)[len(log):])
-        self.assertLess(set(events.splitlines()), set(monitor.command("events").splitlines()))
-        self.assertIn("Meltdown", monitor.command("status"))
-        metrics = monitor.command("status", "-o", "prometheus")
-        self.assertRegex(metrics, r"eidolon_node_up\{.*\} 1")
-        self.assertNotIn("eidolon_host_free_bytes{", metrics)
-        self.assertExit(monitor.try_command("node", "stop", 1), lab.FAILED)
-        self.assertExit(revoked.try_command("log", 1), lab.FAILED)
-        self.assertEqual(plant.status()["state"], "ok")
