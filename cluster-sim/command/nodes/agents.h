@@ -32,6 +32,9 @@ MUST_CHECK enum outcome agents_require_current(const struct cluster *cluster,
 MUST_CHECK enum outcome agents_start_all(const struct cluster *cluster,
                                          const volatile sig_atomic_t *flag, unsigned *failures);
 
+/* Has a bare-metal machine booted too late for agents_start_all? If so, call that again. */
+bool agents_have_latecomer(const struct cluster *cluster, const struct cluster_status *now);
+
 /* Start a node, and return when it runs, after a reboot if need be. FAILED, TIMED_OUT: reported. */
 MUST_CHECK enum outcome agents_start_node(const struct cluster *cluster, unsigned node);
 

@@ -9,6 +9,7 @@
 enum { LOOK_MS = 50, METAL_LOOK_MS = 250 };
 
 static struct cluster_status status;
+static bool was_missed[COMMAND_NODES_MAX + 1]; /* by the last agents_start_all */
 static const volatile sig_atomic_t never, *interrupted = &never, *skips_boot = &never;
 
 void agents_skip_boot_on(const volatile sig_atomic_t *flag)
@@ -176,6 +177,9 @@ enum outcome agents_start_all(const struct cluster *cluster, const volatile sig_
     const bool has_blank_disks = awaits_first_disks(cluster);
     *failures = agents_send_to_all(cluster, "start", replies);
     for (unsigned node = 1; node <= cluster->nodes && !*interrupted; node++) {
+        was_missed[node] = replies[node] != STATUS_OK && status.nodes[node].host_silent;
+    }
+    for (unsigned node = 1; node <= cluster->nodes && !*interrupted; node++) {
         if (replies[node] == STATUS_BUSY && start_after_bundle(cluster, node) == OUTCOME_OK) {
             replies[node] = STATUS_OK;
             *failures -= 1;
@@ -188,4 +192,16 @@ enum outcome agents_start_all(const struct cluster *cluster, const volatile sig_
         }
     }
     return has_blank_disks && !*interrupted ? give_first_disks(cluster) : OUTCOME_OK;
+}
+
+bool agents_have_latecomer(const struct cluster *cluster, const struct cluster_status *now)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &now->nodes[node];
+        if (about->awaits_first_disk ||
+            (was_missed[node] && node_is_bare_metal(about) && !about->host_silent)) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -22,6 +22,7 @@
 #include "cluster-sim/command/verbs/start_progress.h"
 
 static volatile sig_atomic_t interrupted;
+static enum outcome started; /* DEGRADED: not all nodes were */
 
 /* --- Waiting for the world --- */
 
@@ -136,21 +137,19 @@ static bool awaits_boot(const struct cluster *cluster, const struct cluster_stat
     return may_boot && status->leader == 0;
 }
 
-/* Machines with blank disks may finish booting only after `start` has begun. */
 static enum outcome collect_with_latecomers(struct cluster *cluster, struct cluster_status *status)
 {
+    unsigned failures = 0;
     status_collect(cluster, status);
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        if (status->nodes[node].awaits_first_disk) {
-            unsigned failures;
-            TRY(cluster_lock(cluster));
-            const enum outcome outcome = agents_start_all(cluster, &interrupted, &failures);
-            cluster_unlock(cluster);
-            status_collect(cluster, status);
-            return outcome;
-        }
+    if (!agents_have_latecomer(cluster, status)) {
+        return OUTCOME_OK;
     }
-    return OUTCOME_OK;
+    TRY(cluster_lock(cluster));
+    const enum outcome outcome = agents_start_all(cluster, &interrupted, &failures);
+    cluster_unlock(cluster);
+    started = failures == 0 ? OUTCOME_OK : OUTCOME_DEGRADED;
+    status_collect(cluster, status);
+    return outcome;
 }
 
 static enum outcome wait_for_world(struct cluster *cluster, unsigned host_port, unsigned timeout_s)
@@ -194,7 +193,9 @@ static enum outcome wait_for_world(struct cluster *cluster, unsigned host_port, 
     if (descriptor >= 0) {
         close(descriptor);
     }
-    return outcome;
+    const bool may_have_latecomer = started != OUTCOME_OK && placement_of(cluster)->has_agents;
+    return outcome == OUTCOME_OK && may_have_latecomer ? collect_with_latecomers(cluster, &status)
+                                                       : outcome;
 }
 
 /* Nodes that started together finish loading their images at nearly the same time. Wait for them,
@@ -234,7 +235,7 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
     TRY(cluster_lock(cluster));
     deadline_catch_signals(&interrupted); /* until here a signal simply ends the command */
     unsigned host_port = 0;
-    enum outcome started = lifecycle_start(cluster, &interrupted, &host_port);
+    started = lifecycle_start(cluster, &interrupted, &host_port);
     if (started == OUTCOME_OK || started == OUTCOME_DEGRADED) {
         forward_reopen_all(cluster);
     }

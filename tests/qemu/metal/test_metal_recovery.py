@@ -7,7 +7,7 @@ import lab
 import metal
 from lab import wait_until
 
-SIZES = ("--world-memory", "48", "--disk", "512")
+SIZES = ("--world-memory", "128", "--disk", "512")
 # Machines that boot beside each other must not cause elections.
 TIMERS = ("--heartbeat", "200", "--election-timeout", "2000")
 MIB = 1 << 20
@@ -38,7 +38,7 @@ class Recovery(metal.TestCase):
 
         self.run_command(cluster, "resize", "--disk", 4096, code=lab.FAILED,
                          says=["nothing was changed"])
-        self.run_command(cluster, "resize", "--world-memory", 64, "--disk", 600, says=["old sizes"])
+        self.run_command(cluster, "resize", "--world-memory", 144, "--disk", 600, says=["old sizes"])
         self.run_command(cluster, "stop")
         machine.pull_plug()
         self.wait_advice(cluster, "look at its screen")
@@ -79,15 +79,14 @@ class Recovery(metal.TestCase):
         cluster = self.create(*SIZES, *TIMERS, addresses=[*metal.ADDRESSES[:2], host.address])
         old_copy = lab.Cluster(shutil.copytree(cluster.directory, f"{self.place}/copy"))
         survivor, other = self.machine(), self.machine(disk="sata")
-        iso = self.boot_own_iso(cluster, 1, survivor, first_start=False)
+        iso = self.boot_own_iso(cluster, 2, other, first_start=False)
         host.run_node(f"{cluster.directory}/{host.address}.node", f"{self.place}/host",
                       f"{self.place}/host.log")
         self.wait_advice(cluster, "send it the world")
         self.run_command(cluster, "start", code=lab.DEGRADED)
-        # A latecomer joins as a new member.
-        self.boot_own_iso(cluster, 2, other, first_start=False)
+        self.serve_dhcp()
+        self.install(cluster, 1, survivor)
         cluster.wait_ok(metal.BOOT_S)
-        self.assertFalse(os.path.exists(f"{cluster.directory}/node2/first-disk"))
         for node in 3, 1:
             self.run_command(cluster, "move", node)
             self.assertEqual(cluster.host(), node)
@@ -101,9 +100,17 @@ class Recovery(metal.TestCase):
         result = old_copy.try_command("start", "--timeout", 1, timeout_s=metal.BOOT_S)
         self.assertExit(result, lab.TIMED_OUT)
         self.assertNotIn("sending it the world", result.stderr)
-        self.run_command(cluster, "recover", "--yes", says=["ISO of node 1 has the old keys"])
+        self.run_command(cluster, "recover", "--yes", says=["ISO of node 2 has the old keys"])
         wait_until(lambda: cluster.node(2)["state"] == "up", "node 2 votes", metal.BOOT_S)
-        survivor.pull_plug()
-        survivor.power_on(iso)
+
+        # The old ISO finds the new keys. `start` waits for a stopped machine that is still booting.
+        self.run_command(cluster, "node", "stop", 2)
+        other.pull_plug()
+        other.power_on(iso)
         self.run_command(cluster, "start", code=lab.DEGRADED)
         self.assertEqual(cluster.execute("print(root.on1, root.on3)"), "1 3\n")
+
+        survivor.forget_log()
+        self.run_command(cluster, "destroy", says=["can be installed again"])
+        survivor.wait_log(metal.INSTALLER)
+        self.assert_blank(survivor)
