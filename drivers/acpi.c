@@ -243,9 +243,12 @@ bool acpi_find_table(const char name[4], struct acpi_table *table)
 
 unsigned acpi_count_other_segments(void)
 {
-    struct acpi_table mcfg;
-    unsigned count = 0;
-    if (acpi_find_table("MCFG", &mcfg)) {
+    struct acpi_table list, mcfg;
+    unsigned width, next = 0, count = 0;
+    if (!open_list(known_root, &list, &width)) {
+        return 0;
+    }
+    while (next_table(&list, width, "MCFG", &next, &mcfg)) {
         for (uint32_t at = MCFG_ENTRIES; at + MCFG_ENTRY_BYTES <= mcfg.bytes;
              at += MCFG_ENTRY_BYTES) {
             count += acpi_get(&mcfg, at + MCFG_SEGMENT, 2) != 0;

@@ -41,6 +41,7 @@ struct start_memory {
 };
 
 static uint8_t module_copies[BOOT_MODULES][BOOT_MODULE_BYTES_MAX];
+static uint64_t efi_system_table;
 static size_t module_bytes[BOOT_MODULES];
 static char command_line[BOOT_COMMAND_LINE_BYTES];
 
@@ -151,6 +152,7 @@ enum status boot_info_read(uint64_t reported, struct boot_info *info)
     }
     if (status == STATUS_OK) {
         copy_modules(info);
+        efi_system_table = info->efi_system_table;
         memcpy(command_line, info->command_line, sizeof command_line);
     }
     return status;
@@ -169,4 +171,9 @@ enum status boot_info_module(enum boot_module which, const void **bytes, size_t 
 const char *boot_info_command_line(void)
 {
     return command_line;
+}
+
+uint64_t boot_info_efi_system_table(void)
+{
+    return efi_system_table;
 }

@@ -56,4 +56,7 @@ MUST_CHECK enum status boot_info_module(enum boot_module which, const void **byt
 /* The kernel's command line, borrowed for ever. It may be empty. */
 const char *boot_info_command_line(void);
 
+/* That field of what boot_info_read has parsed. */
+uint64_t boot_info_efi_system_table(void);
+
 #endif

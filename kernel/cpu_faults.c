@@ -56,15 +56,25 @@ void cpu_faults_log(void)
     }
 }
 
-bool cpu_faults_has_meltdown(void)
+static bool is_real_intel(void)
 {
     const struct cpuid_result first = cpuid(0, 0);
     const uint32_t vendor[] = {first.ebx, first.edx, first.ecx};
-    if (memcmp(vendor, "GenuineIntel", sizeof vendor) != 0 || processor_is_emulated()) {
-        return false;
-    }
-    if (first.eax >= 7 && (cpuid(7, 0).edx & CPUID_ARCH_CAPABILITIES) != 0) {
-        return (read_msr(MSR_ARCH_CAPABILITIES) & RDCL_NO) == 0;
-    }
-    return !processor_is_virtual();
+    return memcmp(vendor, "GenuineIntel", sizeof vendor) == 0 && !processor_is_emulated();
+}
+
+static bool has_capabilities(void)
+{
+    return cpuid(0, 0).eax >= 7 && (cpuid(7, 0).edx & CPUID_ARCH_CAPABILITIES) != 0;
+}
+
+bool cpu_faults_has_meltdown(void)
+{
+    return is_real_intel() && (has_capabilities() ? (read_msr(MSR_ARCH_CAPABILITIES) & RDCL_NO) == 0
+                                                  : !processor_is_virtual());
+}
+
+bool cpu_faults_is_meltdown_hidden(void)
+{
+    return is_real_intel() && !has_capabilities() && processor_is_virtual();
 }

@@ -13,4 +13,7 @@ void cpu_faults_log(void);
 /* Can ring 3 read the kernel's memory? False under a hypervisor that hides the answer. */
 bool cpu_faults_has_meltdown(void);
 
+/* Does a hypervisor hide that answer? */
+bool cpu_faults_is_meltdown_hidden(void);
+
 #endif

@@ -79,6 +79,8 @@ $(addprefix $(build)/asan/tests/unit/test_,stopped_rewind page_rescue): $(call o
 $(build)/asan/tests/unit/test_page_rescue: test_uses := -Wl,--wrap=log_open
 $(build)/asan/tests/unit/test_disk_cache: $(call objects_of,asan, \
 	cluster-sim/command/state/disk_cache.c)
+$(build)/asan/tests/unit/test_selfcheck_judging: $(call objects_of,asan, \
+	cluster-sim/command/verbs/check/measurements.c)
 $(build)/asan/tests/unit/test_page_view: $(call objects_of,asan, \
 	cluster-sim/command/disks/page_view.c)
 

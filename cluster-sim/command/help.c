@@ -22,7 +22,7 @@ const char help_overview[] =
     "  call, object                  call a method; list, show, move or link objects\n"
     "Monitoring and recovery\n"
     "  status, events, log           show health, past events or a log\n"
-    "  monitor-key                   create a read-only key for a monitor\n"
+    "  monitor-key, check            create a read-only key; test a bare machine\n"
     "  history, rewind               list and keep restore points; roll back\n"
     "  backup, restore               write an encrypted backup; restore or clone it\n"
     "  scrub, recover, world         verify disks; survive their loss; reset a world\n"

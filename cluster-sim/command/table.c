@@ -251,7 +251,7 @@ static const struct command cmd_guard = {
 
 /* --- The table --- */
 
-extern const struct command cmd_call, cmd_object_list, cmd_object_show;
+extern const struct command cmd_call, cmd_check, cmd_object_list, cmd_object_show;
 extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_monitor_key, cmd_up,
     cmd_down, cmd_ps, cmd_shell, cmd_attach, cmd_ssh, cmd_exec, cmd_run, cmd_session_list,
     cmd_session_show, cmd_session_end, cmd_put, cmd_history_keep, cmd_history_drop, cmd_history,
@@ -281,7 +281,7 @@ const struct command *const commands[] = {
     &cmd_world_reboot, &cmd_world_isolation, &cmd_world_acknowledge, &cmd_world_reset,
     &cmd_world_renew, &cmd_node_stop, &cmd_node_start, &cmd_node_kill, &cmd_node_lose_disk,
     &cmd_node_manage, &cmd_node_install, &cmd_node_run, &cmd_node_uninstall, &cmd_fault_cut,
-    &cmd_fault_isolate, &cmd_fault_heal, &cmd_log, &cmd_image, &cmd_backup, &cmd_restore,
+    &cmd_fault_isolate, &cmd_fault_heal, &cmd_log, &cmd_image, &cmd_check, &cmd_backup, &cmd_restore,
     &cmd_recover, &cmd_capture, &cmd_port, &cmd_stop, &cmd_destroy, &cmd_demo, &cmd_version,
     &cmd_switch, &cmd_guard, NULL,
 };

@@ -169,6 +169,11 @@ void card_address(uint8_t *mac)
     card->address(mac);
 }
 
+bool card_has_link(void)
+{
+    return link_is_up;
+}
+
 unsigned card_mtu(void)
 {
     return mtu;

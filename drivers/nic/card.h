@@ -27,6 +27,9 @@ bool card_check_link(uint64_t now_ns, bool awaits_peers);
 /* The current NIC's own MAC address (6 bytes); zeros if it has none. */
 void card_address(uint8_t *mac);
 
+/* The state of the link when it was last checked. */
+bool card_has_link(void);
+
 /* The MTU, without the Ethernet header: NET_MTU_MIN to NET_MTU_MAX. After card_start; only
  * card_limit_mtu changes it. */
 unsigned card_mtu(void);

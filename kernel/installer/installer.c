@@ -21,6 +21,7 @@
 #include "kernel/machine.h"
 #include "kernel/memory.h"
 #include "kernel/random.h"
+#include "kernel/selfcheck/selfcheck.h"
 #include "kernel/user.h"
 #include "replicate/installer/code.h"
 #include "replicate/installer/requests.h"
@@ -28,8 +29,9 @@
 #define MS_NS 1000000ull
 
 enum {
-    LAST_REPLY_MS = 2000, /* a reboot waits so long for its reply to be acknowledged */
-    DISK_WAIT_MS = 45000, /* longer than a driver's timeout, shorter than the client's */
+    NO_ADDRESS_MS = 30000, /* then the self-check is shown without one */
+    LAST_REPLY_MS = 2000,  /* a reboot waits so long for its reply to be acknowledged */
+    DISK_WAIT_MS = 45000,  /* longer than a driver's timeout, shorter than the client's */
 };
 
 static struct installer *installer;
@@ -94,6 +96,7 @@ static void show_screen(const struct owner_address *own)
     (void)snprintf(address, sizeof address, "%u.%u.%u.%u", own->address[0], own->address[1],
                    own->address[2], own->address[3]);
     log_flush(); /* of deferred lines, the screen would show only warnings */
+    selfcheck_show();
     if (own->source == OWNER_ADDRESS_LINK_LOCAL) {
         log_line(LOG_INFO, "installer: no DHCP; your workstation needs a 169.254.x.x/16 address");
     }
@@ -107,7 +110,15 @@ static void show_screen(const struct owner_address *own)
 static void watch_address(void)
 {
     static struct owner_address shown;
+    static bool is_check_shown;
     const struct owner_address own = owner_address_get();
+    is_check_shown |= own.source != OWNER_ADDRESS_NONE;
+    if (!is_check_shown && timer_now_ns() >= NO_ADDRESS_MS * MS_NS) {
+        is_check_shown = true;
+        log_flush();
+        selfcheck_show();
+        log_defer();
+    }
     if (own.source != OWNER_ADDRESS_NONE &&
         (own.source != shown.source || memcmp(own.address, shown.address, 4) != 0)) {
         show_screen(&own);
@@ -127,6 +138,7 @@ static uint64_t poll_nothing(uint64_t now_ns)
 static _Noreturn void stay_without_network(enum status status)
 {
     char ids[4 * sizeof " vvvv:dddd"];
+    selfcheck_show();
     if (status == STATUS_NOT_FOUND && pci_name_unused(PCI_CLASS_NETWORK, ids, sizeof ids)) {
         log_format(LOG_ERROR, "installer: no driver for PCI device%s", ids);
     }
@@ -139,7 +151,10 @@ static _Noreturn void stay_without_network(enum status status)
 static bool asked(void *context, const struct owner_request *request)
 {
     (void)context;
-    owner_server_answer(server, request->ticket, installer_execute(installer, request));
+    const bool is_check = strncmp(request->line, "check ", strlen("check ")) == 0;
+    owner_server_answer(server, request->ticket,
+                        is_check ? selfcheck_answer(installer, request)
+                                 : installer_execute(installer, request));
     return true;
 }
 
@@ -202,6 +217,7 @@ _Noreturn void installer_run(void)
         .flush = flush_disk,
     };
     const enum status status = net_open(NULL, NULL);
+    selfcheck_start(status == STATUS_OK);
     if (status != STATUS_OK) {
         stay_without_network(status);
     }

@@ -33,5 +33,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     }
     struct acpi_iommu iommus[2];
     CHECK(acpi_list_iommus(fake_acpi_root(), iommus, 2) <= 2);
+    (void)acpi_count_other_segments();
     return 0;
 }

@@ -83,6 +83,9 @@ seed("gpt", "primary", [0])
 seed("gpt", "backup", [2])
 seed("gpt", "overlap", [1], struct.pack("<HB", 6 * 128 + 33, 1))
 
+seed("selfcheck", "write", b"check write 7 300")
+seed("selfcheck", "line", b"line fail|disk|worn|replace it|")
+
 seed("vote", "two_slots", [2, 0, 4, 7, 2, 3, 2, 0, 5, 8, 2, 3], [9, 1, 2])
 seed("vote", "foreign_and_good", [2, 1, 9, 7, 2, 3, 3, 0x20, 5, 8, 2, 3, 9, 1, 1, 7, 2, 2], [9, 1, 2])
 

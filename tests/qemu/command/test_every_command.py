@@ -21,6 +21,7 @@ import programs
 import test_calls
 import test_help
 import test_links
+import test_metal_check
 import test_object_transfer
 import test_python_loss
 import test_readme
@@ -453,7 +454,7 @@ class Coverage(unittest.TestCase):
                    for tests in (OneNode, ThreeNodes, HostsWithoutRoot, test_readme.Make,
                                  test_calls.Calls,
                                  test_object_transfer.Archives, test_object_transfer.Upgrade,
-                                 test_links.Calls,
+                                 test_links.Calls, test_metal_check.Check,
                                  test_screen_access.Access, test_python_loss.PythonLoss)
                    for test in vars(tests).values() for command in getattr(test, "commands", ())}
         self.assertEqual(set(test_help.forms()), covered)

@@ -37,7 +37,7 @@ COMMANDS = {
 CURES = {"recover": "--yes", "fault heal": "", "node stop": "1", "node kill": "1", "stop": "",
          "destroy": ""}
 WITHOUT_CLUSTER = {"create", "restore", "demo", "--version", "node install", "node run",
-                   "node uninstall", "switch", "guard"}
+                   "node uninstall", "switch", "guard", "check"}
 WAITS = "#!/bin/sh\necho ready; exec sleep 1000000\n"
 
 

@@ -32,7 +32,7 @@ static void ignore_port(uint16_t port, uint8_t value)
 
 enum { MODES = BASE_ON | BASE_BY_MSR, MODE_OFF = 0, MODE_USUAL = BASE_ON, MODE_X2 = MODES };
 
-static uint64_t mode;
+static uint64_t mode, x2apic_id;
 static bool locked;
 static uint8_t registers[LOCAL_BYTES], io_registers[IO_BYTES];
 static uint64_t x2apic_registers[0x40];
@@ -44,7 +44,7 @@ static uint64_t processor_read(uint32_t number)
         return 0xfee00100 | mode;
     case 0x802:
         assert_int_equal(mode, MODE_X2);
-        return 6;
+        return x2apic_id;
     case 0x10a:
         return locked ? 1 << 21 : 0;
     case 0xbd:
@@ -94,6 +94,7 @@ void platform_log(enum log_level level, const char *format, ...)
 static void hand_over(uint64_t in_mode, bool is_kept_there)
 {
     mode = in_mode;
+    x2apic_id = 6;
     locked = is_kept_there;
     memset(registers, 0, sizeof registers);
 }
@@ -135,12 +136,27 @@ static void test_apic_that_is_locked_in_x2apic_mode_uses_msrs(void **state)
     assert_int_equal(apic_message_address(), 0xfee06000);
 }
 
+static void test_apic_id_above_254_is_never_a_destination(void **state)
+{
+    (void)state;
+    static const uint8_t untouched[IO_BYTES];
+    for (uint64_t id = 255; id <= 256; id++) {
+        hand_over(MODE_X2, false);
+        x2apic_id = id;
+        apic_start();
+        apic_route_legacy(3, 48);
+        assert_false(apic_is_addressable());
+        assert_memory_equal(io_registers, untouched, IO_BYTES);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_apic_works_in_the_usual_mode),
         cmocka_unit_test(test_apic_handed_over_in_x2apic_mode_works),
         cmocka_unit_test(test_apic_that_is_locked_in_x2apic_mode_uses_msrs),
+        cmocka_unit_test(test_apic_id_above_254_is_never_a_destination),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

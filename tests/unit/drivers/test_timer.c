@@ -1,0 +1,107 @@
+/* The TSC's rate on a machine where neither the PIT nor the ACPI timer counts. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "drivers/processor.h"
+
+static uint64_t tsc, armed_tsc;
+static uint32_t armed_ticks;
+static struct cpuid_result leaves[0x17];
+static jmp_buf restarted;
+
+#define cpuid(leaf, subleaf) leaves[leaf]
+#define read_tsc() (tsc += 1000)
+#define port_in8(port) UINT8_MAX
+#define port_in32(port) UINT32_MAX
+#define port_out8(port, value) ((void)(value))
+/* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
+#include "drivers/timer.c"
+
+enum { TSC_PER_APIC_TICK = 100, DEAD_ACPI_PORT = 0x608 };
+
+void apic_timer_prepare(unsigned vector)
+{
+    (void)vector;
+}
+
+void apic_timer_arm(uint32_t ticks)
+{
+    armed_ticks = ticks;
+    armed_tsc = tsc;
+}
+
+uint32_t apic_timer_remaining(void)
+{
+    return armed_ticks - (uint32_t)((tsc - armed_tsc) / TSC_PER_APIC_TICK);
+}
+
+unsigned platform_vector_claim(platform_interrupt_handler *handler, void *context)
+{
+    (void)handler, (void)context;
+    return 48;
+}
+
+void platform_log(enum log_level level, const char *format, ...)
+{
+    (void)level, (void)format;
+}
+
+void platform_restart(const char *sentence)
+{
+    assert_non_null(strstr(sentence, "CPUID has no clock rate"));
+    longjmp(restarted, 1);
+}
+
+static bool boots(uint32_t last_leaf, struct cpuid_result ratio)
+{
+    leaves[0].eax = last_leaf;
+    leaves[0x15] = ratio;
+    leaves[0x16].eax = 2400;
+    if (setjmp(restarted) != 0) {
+        return false;
+    }
+    timer_start(DEAD_ACPI_PORT);
+    return true;
+}
+
+static void test_timer_crystal_and_ratio_give_the_rate_of_both_clocks(void **state)
+{
+    (void)state;
+    assert_true(boots(0x16, (struct cpuid_result){2, 250, 38400000, 0}));
+    tsc += 4800000000;
+    assert_in_range(timer_now_ns(), 999900000, 1000100000);
+    timer_arm(timer_now_ns() + 1000000000);
+    assert_in_range(armed_ticks, 47990000, 48010000);
+}
+
+static void test_timer_without_a_crystal_takes_the_base_frequency(void **state)
+{
+    (void)state;
+    assert_true(boots(0x16, (struct cpuid_result){2, 200, 0, 0}));
+    assert_in_range(counter_hz, 2399990000, 2400010000);
+}
+
+static void test_timer_without_a_plausible_rate_ends_the_boot(void **state)
+{
+    (void)state;
+    assert_false(boots(0x14, (struct cpuid_result){2, 250, 38400000, 0}));
+    assert_false(boots(0x15, (struct cpuid_result){2, 200, 0, 0}));
+    assert_false(boots(0x16, (struct cpuid_result){0}));
+    assert_false(boots(0x16, (struct cpuid_result){1, UINT32_MAX, UINT32_MAX, 0}));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_timer_crystal_and_ratio_give_the_rate_of_both_clocks),
+        cmocka_unit_test(test_timer_without_a_crystal_takes_the_base_frequency),
+        cmocka_unit_test(test_timer_without_a_plausible_rate_ends_the_boot),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
