@@ -27,13 +27,20 @@ def good(folder, name="good.elf"):
     return write(folder, name, Path(KERNEL).read_bytes() + name.encode())
 
 
+def stripped(folder):
+    """It works, and is shorter."""
+    path = os.path.join(folder, "stripped.elf")
+    subprocess.run(["strip", "-o", path, KERNEL], check=True)
+    return path
+
+
 def unloadable(folder):
     """GRUB finds no Multiboot2 header in it."""
     content = Path(KERNEL).read_bytes().replace(struct.pack("<I", 0xE85250D6), bytes(4), 1)
     return write(folder, "unloadable.elf", content)
 
 
-def hanging(folder, function="entropy_start"):
+def hanging(folder, function="disk_select"):
     """It halts for good in `function`. By default the watchdog runs by then, and resets QEMU after
     60 s, or 30 s with `-device i6300esb`."""
     symbols = subprocess.run(["nm", KERNEL], capture_output=True, text=True, check=True).stdout
