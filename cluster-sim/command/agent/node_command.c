@@ -1,5 +1,4 @@
-#include "cluster-sim/command/agent/node_command.h"
-
+/* The commands that run on a host: `eidolon node run|install|uninstall`. */
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,7 +11,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 
-const struct command_option install_force_option = {
+static const struct command_option install_force_option = {
     "--force",
     .help = "replace the keys, sizes and kernel of an installed node, even by older ones"};
 static const struct command_option bridge_option = {

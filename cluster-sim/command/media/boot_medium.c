@@ -90,8 +90,8 @@ static enum outcome add_kernel(const struct workshop *workshop, const struct boo
         return outcome_fail(OUTCOME_FAILED, "cannot read the kernel %s: %s", medium->kernel,
                             strerror(error));
     }
-    /* Or GRUB would fetch the debug sections too, restarting the transfer at each backward seek. */
-    if (medium->is_netboot && bytes >= KERNEL_SECTION_COUNT_OFFSET + sizeof(uint16_t)) {
+    /* Or GRUB would load the debug sections too, which are most of the file. */
+    if (medium->is_public && bytes >= KERNEL_SECTION_COUNT_OFFSET + sizeof(uint16_t)) {
         memset(kernel + KERNEL_SECTION_COUNT_OFFSET, 0, sizeof(uint16_t));
     }
     error = add_file(workshop, medium, "kernel.elf", kernel, bytes);

@@ -49,7 +49,8 @@ enum outcome installer_connect(const char *address, const char *code, struct own
     if (status == STATUS_REFUSED) {
         outcome_fail(OUTCOME_FAILED,
                      "the machine at %s does not accept the code %s; compare address and code "
-                     "with its screen: each boot has a new code, and an installed node has none",
+                     "with its screen (5 and S, 8 and B look alike); each boot has a new code, and "
+                     "an installed node has none",
                      address, parsed.text);
     } else {
         outcome_fail(OUTCOME_FAILED,

@@ -43,7 +43,7 @@ class Media(metal.TestCase):
                         "--dhcp-match=set:bios,option:client-arch,0",
                         "--dhcp-boot=tag:bios,eidolon/bios.0",
                         "--dhcp-boot=tag:!bios,eidolon/uefi.efi")
-        machine = self.machine(nic="virtio-net-pci")
+        machine = self.machine(nic="virtio-net-pci,disable-legacy=on")
         machine.nic_options = "romfile=/usr/lib/ipxe/qemu/efi-virtio.rom,bootindex=0"
         self.install_and_boot_by_both_firmwares(machine)
 

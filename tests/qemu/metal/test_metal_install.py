@@ -8,6 +8,7 @@ import shutil
 import socket
 import threading
 
+import hosts
 import lab
 import metal
 from lab import FAILED, OK, USAGE, eidolon
@@ -62,6 +63,7 @@ class Install(metal.TestCase):
 
     def boot(self, machine, options=""):
         self.address, self.code = self.boot_installer(machine, options)
+        machine.monitor("eject -f cd")
 
     def deploy(self, cluster, *options, address=None, code=None, host=HOST):
         return cluster.try_command("deploy", host, "--address", address or self.address,
@@ -120,6 +122,13 @@ class Install(metal.TestCase):
         self.boot(forgetful)
         self.assertExit(self.deploy(cluster), FAILED, "did not keep what was written")
         self.assertTrue(os.path.exists(f"{cluster.directory}/node1/first-disk"))
+
+    def test_no_first_disk_is_given_while_a_world_answers_without_its_nodes(self):
+        cluster, machine = self.create(), self.machine()
+        self.boot(machine)
+        hosts.ip("address", "add", f"{metal.WORLD}/24", "dev", "eth0")
+        with socket.create_server((metal.WORLD, 22)):
+            self.assertExit(self.deploy(cluster), FAILED, "old ISOs")
 
     def restore(self):
         source = self.cluster(nodes=1, system="small")

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/first_disk.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/disk.h"
@@ -110,12 +111,19 @@ static enum outcome refuse_risks(const struct job *job, const struct disk_info *
                             "disk %s reports that it is failing; replace it, or add --force",
                             disk->serial);
     }
-    if (job->status.leader != 0 || !bundle_node_is_known(job->node)) {
+    if (job->status.leader != 0) {
         return OUTCOME_OK;
+    }
+    /* Nodes without an agent are never seen, so their first disks are still here. */
+    if (job->status.world_answers && !bundle_node_is_known(job->node)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a world answers at this cluster's address, but its nodes do not; if "
+                            "they run from old ISOs, boot them from new ones first; if you have "
+                            "restored their backup, switch them off");
     }
     if (target_holds_node(disk, job->cluster, 0)) {
         return outcome_fail(OUTCOME_FAILED,
-                            "the cluster has no quorum, so disk %s may hold the only copy of its "
+                            "no quorum answers, so disk %s may hold the only copy of the "
                             "world; start the other nodes first, or add --force",
                             disk->serial);
     }
@@ -228,6 +236,8 @@ static enum outcome write_new_disk(struct job *job, const struct disk_info **wri
     uint8_t token[TRANSFER_TOKEN_BYTES];
     TRY(target_choose_disk(&job->machine, options->disk, options->erase, &disk));
     TRY(target_check(&job->machine, disk, job->cluster, job->node));
+    job->status.nodes[job->node].awaits_first_disk = true;
+    first_disk_withhold(job->cluster, &job->status);
     if (!options->force) {
         TRY(refuse_risks(job, disk));
     }
@@ -238,11 +248,9 @@ static enum outcome write_new_disk(struct job *job, const struct disk_info **wri
     }
     TRY(reopen(job, disk, options->erase != NULL));
     progress("installing node %u on disk %s%s", job->node, disk->serial,
-             bundle_node_is_known(job->node) ? ", as a new member without a copy of the world"
-                                             : "");
+             bundle_node_is_known(job->node) ? "; it joins as a new member" : "");
     TRY(report(job, transfer_prepare(job->client, job->image, token, &job->commit)));
     TRY(record_commit(job));
-    TRY(report(job, transfer_recognize(job->client, &job->commit))); /* paired with the write */
     *written = disk;
     return finish_disk(job);
 }

@@ -11,7 +11,7 @@
  *   5. reboot, wait, send the monitor's key           finds the node running, and continues
  *   6. delete DIR/nodeN/installing
  *
- * After step 3, any other disk gets a blank store. */
+ * After step 3, any other disk gets a blank store. So does a node of a cluster that has run. */
 #ifndef EIDOLON_COMMAND_INSTALL_MACHINE_H
 #define EIDOLON_COMMAND_INSTALL_MACHINE_H
 

@@ -6,11 +6,9 @@
 
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/media/installed_disk.h"
-#include "cluster-sim/command/state/sizes.h"
 #include "include/boot_config.h"
 #include "include/cpu_features.h"
-
-enum { AGENT_MEMORY_MIB = 32 };
+#include "replicate/agent/limits.h"
 
 /* --- The choice of a disk --- */
 
@@ -104,7 +102,7 @@ static enum outcome check_other_disks(const struct installer_machine *machine,
 enum outcome target_check(const struct installer_machine *machine, const struct disk_info *disk,
                           const struct cluster *cluster, unsigned node)
 {
-    const unsigned memory_mib = sizes_memory_mib_least(cluster) + AGENT_MEMORY_MIB;
+    const unsigned memory_mib = BUILTIN_MEMORY_MIB_MIN + cluster->disk_mib / BUILTIN_BITMAP_SHARE;
     const uint64_t disk_bytes = installed_disk_bytes_min(cluster);
     const char *lacks = cluster->world_program == BOOT_WORLD_LINUX ? machine->cpu_lacks : "";
     if (lacks[0] == '\0' && cluster->cpu_level == BOOT_CPU_V3 && !machine->has_cpu_v3) {
