@@ -88,12 +88,13 @@ static enum outcome save_script(const struct workshop *workshop, size_t module_b
     return save(workshop, "grub.cfg", script, boot_script_write(&layout, module_bytes, script));
 }
 
-/* The environment was copied last, so only unused clusters follow it. */
+/* The environment was copied last, so only unused clusters follow it. The very last is skipped:
+ * mformat writes uninitialized memory there. */
 static enum outcome find_environment(const uint8_t environment[CLUSTER_BYTES],
                                      struct boot_loader *loader)
 {
     static const uint8_t zeros[CLUSTER_BYTES];
-    for (size_t cluster = loader->esp.bytes / CLUSTER_BYTES; cluster-- > 0;) {
+    for (size_t cluster = (loader->esp.bytes - 1) / CLUSTER_BYTES; cluster-- > 0;) {
         const char *content = loader->esp.data + cluster * CLUSTER_BYTES;
         if (memcmp(content, environment, CLUSTER_BYTES) == 0) {
             loader->environment_offset = cluster * CLUSTER_BYTES;

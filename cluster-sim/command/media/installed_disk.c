@@ -114,6 +114,9 @@ static enum outcome check_plan(const struct installed_disk_plan *plan)
         progress("warning: `recover` may lack room on this disk; %" PRIu64 " MiB would be enough",
                  (ample >> 20) + 1);
     }
+    if (plan->sector_bytes == BLOCK) {
+        progress("warning: this disk has sectors of 4096 bytes, so it boots only by UEFI");
+    }
     return installed_disk_check_tools();
 }
 
@@ -141,8 +144,17 @@ static void add_table(const struct installed_disk_plan *plan, struct installed_d
     disk->regions[STEP_MBR] = padded(0, disk->first_block, BLOCK);
 }
 
-/* Whatever a boot could mistake for its own is zeroed: an old kernel, state or superblock.
- * The log ignores the records of other incarnations. */
+/* A node ignores log records of other incarnations. But its first may have run on this disk, if the
+ * cluster's directory is an old copy or has never seen the node. */
+static uint64_t store_bytes_to_clear(const struct installed_disk_plan *plan)
+{
+    const bool may_have_run = plan->bundle->parts[BUNDLE_FIRST_DISK].bytes > 0 &&
+                              plan->holds != DISK_HOLDS_NOTHING && plan->holds != DISK_HOLDS_OTHER;
+    return may_have_run ? disk_store_offset(store_bytes(&plan->bundle->cluster))
+                        : DISK_LOG_OFFSET + BLOCK;
+}
+
+/* Whatever a boot could mistake for its own is zeroed: an old kernel, state or superblock. */
 static void add_partitions(const struct installed_disk_plan *plan, struct installed_disk *disk)
 {
     const struct bundle *bundle = plan->bundle;
@@ -162,7 +174,7 @@ static void add_partitions(const struct installed_disk_plan *plan, struct instal
     regions[STEP_CONFIGURATION] =
         (struct region){at[GPT_CONFIGURATION], plan->module, plan->module_bytes};
     regions[STEP_STATE] = (struct region){.extent = at[GPT_STATE]};
-    regions[STEP_STORE] = (struct region){{at[GPT_DATA].offset, DISK_LOG_OFFSET + BLOCK},
+    regions[STEP_STORE] = (struct region){{at[GPT_DATA].offset, store_bytes_to_clear(plan)},
                                           bundle->parts[BUNDLE_FIRST_DISK].data,
                                           bundle->parts[BUNDLE_FIRST_DISK].bytes};
     const size_t blocks =
@@ -258,8 +270,6 @@ bool installed_disk_next(struct installed_disk *disk, struct installed_extent *e
         .offset = taken.offset,
         .bytes = taken.bytes,
         .data = disk->buffer,
-        .is_zero =
-            disk->buffer[0] == 0 && memcmp(disk->buffer, disk->buffer + 1, taken.bytes - 1) == 0,
         .needs_flush = taken.bytes == left && (disk->step <= STEP_FRONT || disk->step >= STEP_BACK),
         .is_committal = disk->step == STEP_MBR,
     };

@@ -11,6 +11,7 @@
 
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/disks/bundle.h"
+#include "include/disk_info.h"
 
 enum { INSTALLED_EXTENT_BYTES_MAX = 256 << 10 };
 
@@ -21,6 +22,7 @@ struct installed_disk_plan {
     size_t module_bytes;
     uint64_t disk_bytes; /* exactly as in struct disk_info */
     uint32_t sector_bytes;
+    enum disk_holds holds;
 };
 
 /* Offset and length are multiples of 4096, except that an extent may end with the disk. */
@@ -28,7 +30,6 @@ struct installed_extent {
     uint64_t offset;
     size_t bytes;      /* at most INSTALLED_EXTENT_BYTES_MAX */
     const void *data;  /* valid until the next call */
-    bool is_zero;      /* `data` is all zeros, which must be written too */
     bool needs_flush;  /* this and all before it must be durable before the next is written */
     bool is_committal; /* the disk may boot once such an extent has been sent */
 };

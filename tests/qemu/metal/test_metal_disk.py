@@ -47,6 +47,15 @@ class InstalledDisk(metal.TestCase):
                                                              code=lab.FAILED))
         self.assertEqual(os.stat(machine.disk_path).st_blocks, 0)
 
+    def test_a_first_disk_gets_no_old_state_or_log(self):
+        machine, places = self.machine(), (100 * MIB, 120 * MIB)
+        with open(machine.disk_path, "r+b") as disk:
+            for place in places:
+                os.pwrite(disk.fileno(), b"old", place)
+            self.write_installed_disk(self.plant, HOST, machine)
+            for place in places:
+                self.assertEqual(os.pread(disk.fileno(), 3, place), bytes(3))
+
     def assertServes(self, machine):
         machine.wait_log(f"disk: serial number {machine.serial}, installed")
         machine.wait_log("net: node")
@@ -82,3 +91,16 @@ class InstalledDisk(metal.TestCase):
         self.write_installed_disk(self.plant, HOST, other)
         machine.power_on(options=attach_disk_of(other))
         machine.wait_log("installed on two disks, DISK1 and DISK2")
+
+
+class MediumDisk(metal.TestCase):
+    def test_settings_survive_an_enlarged_disk(self):
+        plant, machine = self.create(), self.machine(disk="virtio")
+        iso = self.boot_own_iso(plant, 1, machine, first_start=False)
+        plant.command("start")
+        plant.command("stop")
+        machine.pull_plug()
+        os.truncate(machine.disk_path, 3000 * MIB)
+        machine.power_on(iso)
+        machine.wait_log("the node waits for `eidolon start`")
+        self.assertRegex(plant.command("log", 1), r"(?s)virtio, 2048 MiB.*virtio, 3000 MiB")

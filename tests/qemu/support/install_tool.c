@@ -15,12 +15,16 @@ static enum outcome install(char **words, int image)
     static struct metal_module module;
     static struct installed_disk *disk;
     const bool is_interrupted = words[5] != NULL;
+    const bool used = lseek(image, 0, SEEK_DATA) >= 0;
     TRY(bundle_read(words[2], &bundle));
     TRY(cluster_enter(&cluster, words[1]));
     TRY(metal_module_make(&cluster, bundle.node, &module));
-    const struct installed_disk_plan plan = {&bundle, &module.content, module.bytes,
+    const struct installed_disk_plan plan = {&bundle,
+                                             &module.content,
+                                             module.bytes,
                                              (uint64_t)lseek(image, 0, SEEK_END),
-                                             (uint32_t)strtoul(words[4], NULL, 10)};
+                                             (uint32_t)strtoul(words[4], NULL, 10),
+                                             used ? DISK_HOLDS_UNKNOWN : DISK_HOLDS_NOTHING};
     TRY(installed_disk_build(&plan, &disk));
     struct installed_extent extent;
     while (installed_disk_next(disk, &extent) && !(extent.is_committal && is_interrupted)) {

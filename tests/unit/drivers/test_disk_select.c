@@ -378,7 +378,7 @@ static void test_list_gives_each_disk_a_safe_name_of_its_own(void **state)
     assert_string_equal(list[2].serial, "A_B-1");
     assert_int_equal(disk_open(&list[1]), STATUS_OK);
     assert_ptr_equal(current, &disks[1]);
-    strcpy(disks[2].serial, "test-0");
+    strncpy(disks[2].serial, "test-0", DISK_NAME_BYTES);
     assert_int_equal(disk_open(&list[2]), STATUS_NOT_FOUND);
     assert_int_equal(disk_list(list, DISKS), 3);
     assert_string_equal(list[2].serial, "test-2");

@@ -9,8 +9,9 @@
 #include <cmocka.h>
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
-#include "drivers/disk/virtio_scsi.c"
 #include "drivers/virtio.c"
+
+#include "drivers/disk/virtio_scsi.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 #include "tests/unit/support/fake_virtio.h"
 

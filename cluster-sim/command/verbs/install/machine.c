@@ -187,6 +187,7 @@ static enum outcome build_image(struct job *job, const struct disk_info *disk)
         .module_bytes = job->module.bytes,
         .disk_bytes = disk->bytes,
         .sector_bytes = disk->sector_bytes,
+        .holds = disk->holds,
     };
     return installed_disk_build(&plan, &job->image);
 }
