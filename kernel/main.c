@@ -199,7 +199,6 @@ static struct boot start_with_agent(const struct boot_config *loaded, const void
     struct disk_layout layout;
     struct kernel_slot_boot slot;
     char reason[REASON_BYTES_MAX];
-    watchdog_start();
     const bool is_installed = kernel_slot_parse_boot(boot_info_command_line(), &slot);
     const bool has_disk = disk_select(loaded, is_installed, &layout, reason) == STATUS_OK;
     kernel_agent_create(&layout, &module, &bytes);
@@ -226,6 +225,9 @@ static struct boot start_devices(void)
             "the boot configuration (the loader's first module)",
             "give the node its boot.conf (QEMU: -initrd), as `eidolon start` does");
     struct boot given = parse_boot_module(module, bytes);
+    if (given.with_agent != NULL) {
+        watchdog_start();
+    }
     check_emulator();
     entropy_start();
     random_init();

@@ -55,6 +55,14 @@ class OneNode(kernel_slots.TestCase):
         self.assertIn("nothing to do", self.plant.command("upgrade"))
         self.assertRuns(KERNEL)
 
+    def test_a_kernel_whose_node_does_not_start_is_rejected(self):
+        self.install_alone(disk="scsi").power_on()
+        self.start_world()
+        failing = kernel_variants.failing(self.place)
+        self.upgrade(failing, lab.FAILED, "page tables", "run what they ran before")
+        self.assertRuns(KERNEL, failed=failing)
+        self.assertWorldIsIntact()
+
     def interrupt_upgrade(self, machine, kernel):
         machine.forget_log()
         with subprocess.Popen([lab.EIDOLON, "upgrade", self.plant.directory, "--to", kernel],

@@ -1,4 +1,4 @@
-"""Copies of the kernel for `eidolon upgrade --to`. Each function returns the path that it wrote."""
+"""Copies of the kernel for `eidolon upgrade --to`. Each variant returns its path."""
 
 import hashlib
 import os
@@ -10,6 +10,7 @@ import lab
 
 KERNEL = os.path.join(lab.ROOT, "build", "kernel.elf")
 HALT = b"\xfa\xf4\xeb\xfd"  # cli; hlt; jmp back to the hlt
+FAIL = b"\xb8\x01\0\0\0\xc3"  # mov $1, %eax; ret
 
 
 def hash_of(path):
@@ -43,6 +44,15 @@ def unloadable(folder):
 def hanging(folder, function="disk_select"):
     """It halts for good in `function`. By default the watchdog runs by then, and resets QEMU after
     60 s, or 30 s with `-device i6300esb`."""
+    return write(folder, "hanging.elf", replace_function(function, HALT))
+
+
+def failing(folder):
+    """Its agent answers, but its node does not start."""
+    return write(folder, "failing.elf", replace_function("world_memory_init", FAIL))
+
+
+def replace_function(function, code):
     symbols = subprocess.run(["nm", KERNEL], capture_output=True, text=True, check=True).stdout
     address, = (int(line.split()[0], 16) for line in symbols.splitlines()
                 if line.endswith(f" {function}"))
@@ -50,5 +60,5 @@ def hanging(folder, function="disk_select"):
     program_headers, = struct.unpack_from("<Q", content, 32)
     text_offset, text_address = struct.unpack_from("<8xQQ", content, program_headers)
     at = address - text_address + text_offset
-    content[at:at + len(HALT)] = HALT
-    return write(folder, "hanging.elf", content)
+    content[at:at + len(code)] = code
+    return content
