@@ -24,9 +24,9 @@ struct chunk {
 
 struct host_disk {
     struct owner_client *client;
-    bool binary;    /* false: the agent sends base64 */
-    bool malformed; /* a reply could not be parsed */
-    size_t chunk_bytes;
+    bool binary;                  /* false: the agent sends base64 */
+    bool malformed;               /* a reply could not be parsed */
+    size_t chunk_bytes;           /* 0 before the first connection */
     uint64_t disk_bytes;          /* 0: not known yet */
     uint64_t requested, received; /* counts of chunks, which index the ring */
     struct chunk chunks[CHUNKS];
@@ -151,7 +151,7 @@ static const struct chunk *fetch(struct host_disk *disk, uint64_t offset)
 static const struct chunk *fetch_or_reconnect(struct host_disk *disk, uint64_t offset)
 {
     const struct chunk *chunk = NULL;
-    if (owner_client_is_connected(disk->client)) {
+    if (disk->chunk_bytes != 0 && owner_client_is_connected(disk->client)) {
         chunk = fetch(disk, offset);
         if (chunk != NULL || owner_client_failure(disk->client) != STATUS_CLOSED) {
             return chunk;

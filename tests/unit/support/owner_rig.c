@@ -98,8 +98,9 @@ void rig_reset(bool (*asked)(void *context, const struct owner_request *request)
     } else {
         CHECK(crypto_init(&machine) == STATUS_OK);
         rig.server = allocate(owner_server_memory_bytes(&config));
-        for (uint8_t key = 0; key < RIG_KEYS; key++) {
-            identity_from_seed(&rig.keys[key], (const uint8_t[IDENTITY_SEED_BYTES]){key, 1});
+        for (unsigned key = 0; key < RIG_KEYS; key++) {
+            identity_from_seed(&rig.keys[key],
+                               (const uint8_t[IDENTITY_SEED_BYTES]){(uint8_t)key, 1});
         }
         for (unsigned at = 0; at < RIG_CLIENTS; at++) {
             rig.clients[at].link = allocate(owner_link_memory_bytes());
