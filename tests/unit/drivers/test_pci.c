@@ -24,6 +24,11 @@ static void write_port(unsigned port, uint32_t value)
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/pci.c"
 
+void ahci_handoff(struct pci_function *function)
+{
+    (void)function;
+}
+
 unsigned acpi_count_other_segments(void)
 {
     return 0;
