@@ -20,8 +20,8 @@
 struct epitaph {
     uint64_t magic;
     char text[EPITAPH_TEXT_BYTES_MAX];
+    uint64_t early_crashes;
     uint64_t checksum;
-    uint32_t early_crashes, early_crashes_inverted; /* older releases leave these as they are */
 };
 
 static char last_words[EPITAPH_TEXT_BYTES_MAX];
@@ -34,7 +34,7 @@ static struct epitaph *epitaph_place(void)
 
 static uint64_t epitaph_checksum(const struct epitaph *epitaph)
 {
-    return hash64(EPITAPH_MAGIC, epitaph->text, sizeof epitaph->text);
+    return hash64(EPITAPH_MAGIC + epitaph->early_crashes, epitaph->text, sizeof epitaph->text);
 }
 
 void epitaph_init(void)
@@ -44,9 +44,7 @@ void epitaph_init(void)
         memcpy(last_words, epitaph->text, sizeof last_words);
         last_words[sizeof last_words - 1] = '\0';
         log_format(LOG_WARNING, "last words of the previous boot: %s", last_words);
-        if (epitaph->early_crashes == ~epitaph->early_crashes_inverted) {
-            early_crashes = epitaph->early_crashes;
-        }
+        early_crashes = (uint32_t)epitaph->early_crashes;
     }
     memset(epitaph, 0, sizeof *epitaph);
 }
@@ -97,9 +95,8 @@ void epitaph_write_and_reset(const char *text)
     struct epitaph *epitaph = epitaph_place();
     memset(epitaph, 0, sizeof *epitaph);
     strncpy(epitaph->text, text, sizeof epitaph->text - 1);
-    epitaph->checksum = epitaph_checksum(epitaph);
     epitaph->early_crashes = timer_now_ns() < EPITAPH_EARLY_MS * 1000000ull ? early_crashes + 1 : 0;
-    epitaph->early_crashes_inverted = ~epitaph->early_crashes;
+    epitaph->checksum = epitaph_checksum(epitaph);
     epitaph->magic = EPITAPH_MAGIC;
     log_flush();
     cpu_faults_log();

@@ -19,8 +19,9 @@
 /* What kernel/boot.S maps until the final tables stand: boot loaders put what they tell anywhere below. */
 #define BOOT_MAP_END 0x100000000
 
-/* Survives a reset, as no loader and no firmware touches it: the epitaph of a failed CHECK. */
-#define EPITAPH_PHYSICAL 0x100000
+/* The epitaph survives a reset here, unless the firmware clears RAM. GRUB overwrites the memory
+ * from 1 MiB up, and its heap grows down from the top. */
+#define EPITAPH_PHYSICAL (KERNEL_PHYSICAL_START - 0x1000)
 
 #define KERNEL_STACK_BYTES 65536
 #define EMERGENCY_STACK_BYTES 8192

@@ -11,8 +11,8 @@
 #include "kernel/limits.h"
 #include "kernel/paging.h"
 
-/* Below it is the firmware's, and the epitaph. */
-#define RESERVED_LOW_END (EPITAPH_PHYSICAL + PAGE_BYTES)
+/* Below it is the firmware's. */
+#define RESERVED_LOW_END 0x100000
 
 extern char kernel_image_start[], kernel_image_end[];
 extern char kernel_text_start[], kernel_text_end[];
@@ -64,7 +64,7 @@ static void take_ranges(const struct boot_info *info)
         }
     }
     free_regions_cut(0, RESERVED_LOW_END);
-    free_regions_cut(image_physical(kernel_image_start), image_physical(kernel_image_end));
+    free_regions_cut(EPITAPH_PHYSICAL, image_physical(kernel_image_end));
 }
 
 uint64_t memory_total(void)
@@ -156,7 +156,9 @@ static void map_direct(void)
             if (image_end > end) {
                 refuse_memory_map(end);
             }
-            map_range(DIRECT_MAP_BASE + start, start, image_start - start, rights);
+            if (start < EPITAPH_PHYSICAL) {
+                map_range(DIRECT_MAP_BASE + start, start, EPITAPH_PHYSICAL - start, rights);
+            }
             start = image_end;
         }
         map_range(DIRECT_MAP_BASE + start, start, end - start, rights);
