@@ -106,6 +106,14 @@ $(net_stacks): $(net_stack_objects) $(build)/asan/liblwip.a
 $(build)/asan/tests/unit/test_paths: $(net_stacks) \
 	$(call objects_of,asan,tests/unit/drivers/path_cluster.c)
 
+# The same once, with its symbols, under a model of the LAN.
+lan_objects := $(call objects_of,asan,$(addprefix tests/unit/drivers/,lan.c test_owner_port.c))
+$(lan_objects): private own_flags_asan += \
+	-isystem $(sources_dir)/lwip/src/include -I$(lwip_options_guest)
+$(lan_objects): $(inputs_guest) | $(sources_dir)/lwip.stamp
+$(addprefix $(build)/asan/tests/unit/test_owner_,port address): $(firstword $(lan_objects)) \
+	$(net_stack_objects) $(build)/asan/liblwip.a
+
 # Both sides of the catch-up share stand-ins, which the library would give to programs that use the real modules.
 $(addprefix $(build)/asan/tests/unit/test_catchup_,giver taker): $(build)/asan/tests/unit/replicate/catchup_pair.c.o
 

@@ -4,14 +4,19 @@
 
 void address_claim_start(struct address_claim *claim, const uint8_t address[4])
 {
-    struct address_claim started = {.state = ADDRESS_PROBING};
-    memcpy(started.address, address, sizeof started.address);
-    *claim = started;
+    memmove(claim->address, address, sizeof claim->address);
+    claim->state = ADDRESS_PROBING;
+    claim->probes = 0;
+    claim->due_ns = 0;
 }
 
 bool address_claim_watch(struct address_claim *claim, const uint8_t *frame)
 {
-    if (!ethernet_same_ipv4(frame + ARP_SENDER_ADDRESS, claim->address)) {
+    const uint8_t *sender = frame + ARP_SENDER_ADDRESS, *mac = frame + ARP_SENDER_HARDWARE;
+    if (claim->gateway[0] != 0 && ethernet_same_ipv4(sender, claim->gateway)) {
+        memcpy(claim->gateway_mac, mac, sizeof claim->gateway_mac);
+    }
+    if (!ethernet_same_ipv4(sender, claim->address) || ethernet_same(mac, claim->gateway_mac)) {
         return false;
     }
     const bool is_new = claim->state != ADDRESS_IN_CONFLICT;
@@ -39,7 +44,7 @@ bool address_claim_tick(struct address_claim *claim, uint64_t now_ns)
     return true;
 }
 
-void address_claim_make_probe(const struct address_claim *claim, const uint8_t *mac,
+void address_claim_make_probe(const uint8_t address[4], const uint8_t *mac,
                               uint8_t frame[ETHERNET_FRAME_BYTES_MIN])
 {
     static const uint8_t fixed[ARP_FIXED_BYTES] = {0, 1, 8, 0, 6, 4};
@@ -50,5 +55,5 @@ void address_claim_make_probe(const struct address_claim *claim, const uint8_t *
     memcpy(frame + ARP_FIXED, fixed, sizeof fixed);
     ethernet_write16(frame + ARP_OPERATION, ARP_OPERATION_REQUEST);
     memcpy(frame + ARP_SENDER_HARDWARE, mac, ETHERNET_ADDRESS_BYTES);
-    memcpy(frame + ARP_TARGET_ADDRESS, claim->address, sizeof claim->address);
+    memcpy(frame + ARP_TARGET_ADDRESS, address, IPV4_ADDRESS_BYTES);
 }

@@ -1,7 +1,8 @@
 /* The node on the wire: sorts received frames, runs lwIP for the links between nodes, and drives its timers.
  *
  * Frames for the node's own address go to lwIP, but only from peers; others that try to connect are refused with a reset. Frames for the
- * world's address go to the world (drivers/net/world_port.h). Everything else is dropped. lwIP's timers run only while a connection has
+ * world's address go to the world (drivers/net/world_port.h). Bare metal has an owner address too (owner_address.h).
+ * Everything else is dropped. lwIP's timers run only while a connection has
  * something to wait for, so an idle node is not woken by them. */
 #ifndef EIDOLON_DRIVERS_NET_H
 #define EIDOLON_DRIVERS_NET_H

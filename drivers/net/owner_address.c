@@ -52,6 +52,7 @@ static void add_interface(const struct boot_owner *owner)
 
 void owner_address_start(const struct boot_owner *owner)
 {
+    memcpy(claim.gateway, owner->gateway, sizeof claim.gateway);
     address_claim_start(&claim, owner->address);
     is_claiming = true;
     add_interface(owner);
@@ -181,16 +182,30 @@ static void use_claimed_address(void)
     (void)etharp_gratuitous(&interface); /* if it is lost, neighbours ask again */
 }
 
+/* False: the NIC has no link or no room. */
+static bool send_probe(const uint8_t address[4])
+{
+    uint8_t *frame = card_place();
+    if (frame != NULL) {
+        address_claim_make_probe(address, interface.hwaddr, frame);
+        card_commit(ETHERNET_FRAME_BYTES_MIN);
+    }
+    return frame != NULL;
+}
+
 static void tick_claim(uint64_t now_ns)
 {
     const enum address_claim_state before = claim.state;
-    uint8_t *frame = address_claim_tick(&claim, now_ns) ? card_place() : NULL;
-    if (frame != NULL) {
-        address_claim_make_probe(&claim, interface.hwaddr, frame);
-        card_commit(ETHERNET_FRAME_BYTES_MIN);
+    if (!address_claim_tick(&claim, now_ns)) {
+        return;
+    }
+    if (!send_probe(claim.address)) {
+        claim.probes = 0;
     }
     if (claim.state != before) {
         use_claimed_address();
+    } else if (claim.state == ADDRESS_IN_CONFLICT && claim.gateway[0] != 0) {
+        (void)send_probe(claim.gateway);
     }
 }
 

@@ -84,7 +84,9 @@ static bool stop_node(void *context)
 static void reboot(void *context, const char *why)
 {
     (void)context;
-    (void)why; /* the agent has logged it */
+    (void)why;                  /* the agent has logged it */
+    owner_server_close(server); /* or clients would wait for their timeouts */
+    loop_end_node();
     loop_reboot();
 }
 
