@@ -328,7 +328,8 @@ EVENT = b"\x201.000 info event 5 disk damaged\n"
 seed("agent", "reading", [0, 1], EVENT, [200, 2, 0, 2, 3, 2], b"\0\6status\0",
      ask("status", "log 0", "events 5", "disk 1", "disk 0 4096", "uncache 0", "raw YQpi"))
 seed("agent", "settings", [13], ask("set-vlan 2:172.16.0.5/24", "monitor " + "1" * 64, "backup"),
-     [4, 2, 0, 1, 0, 0, 0], ask("set-time-server 10.0.0.1:123"), [3, 7], ask("has-keys 0"))
+     [4, 2, 0, 1, 0, 0, 0], ask("set-time-server 10.0.0.1:123"), [3, 7],
+     ask("has-keys 0", "check-vlan none"))
 seed("agent", "records", [0, 6, 1, 48, 4, 65, 7, 1, 32], EVENT, [5, 0, 1, 1, 99, 0, 1],
      ask("status", "events 0", "log 0", "start"))
 seed("agent", "sizes", [0], ask("check-sizes 32 0 0 97", "leave", "resize 32",

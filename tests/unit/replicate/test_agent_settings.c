@@ -59,6 +59,7 @@ static void test_settings_both_damaged_keep_the_node_down_until_start(void **sta
     damage(1);
     fake_agent_boot(&fake);
     expect("agent status", "state failed pid 0 reason both copies");
+    builtin_agent_retry(fake.agent); /* a reboot would not help */
     expect("agent backup", "ok\n");
     fake_agent_boot(&fake);
     assert_false(fake.node_runs);
@@ -76,7 +77,9 @@ static void test_settings_unreadable_are_not_overwritten(void **state)
     fake.bad.bytes = 0;
     expect("agent status", "state failed pid 0 reason its settings cannot be read");
     expect("agent set-vlan none", "error IO_ERROR");
-    expect("agent start", "ok\n");
+    builtin_agent_retry(fake.agent);
+    fake_agent_run(&fake, BUILTIN_REBOOT_MS_MAX);
+    assert_true(fake.has_rebooted);
     assert_int_equal(vlan_after_power_cycle(FAKE_AGENT_KEEP_ALL), 1);
     assert_true(fake.node_runs);
 }
