@@ -5,6 +5,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/first_disk.h"
 
 enum { LOOK_MS = 50, METAL_LOOK_MS = 250 };
 
@@ -140,7 +141,11 @@ static enum outcome give_first_disks(const struct cluster *cluster)
 {
     bool skipped[COMMAND_NODES_MAX + 1] = {false};
     status_collect(cluster, &status);
-    if (!awaits_first_disks(cluster)) {
+    if (!first_disk_is_due(cluster, &status)) {
+        if (awaits_first_disks(cluster)) {
+            progress("blank disks get the world once all machines answer, as a silent one might "
+                     "have a newer world; switch them all on");
+        }
         return OUTCOME_OK;
     }
     TRY(agents_require_current(cluster, &status, "start", false));
@@ -198,10 +203,9 @@ bool agents_have_latecomer(const struct cluster *cluster, const struct cluster_s
 {
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         const struct node_status *about = &now->nodes[node];
-        if (about->awaits_first_disk ||
-            (was_missed[node] && node_is_bare_metal(about) && !about->host_silent)) {
+        if (was_missed[node] && node_is_bare_metal(about) && !about->host_silent) {
             return true;
         }
     }
-    return false;
+    return first_disk_is_due(cluster, now);
 }

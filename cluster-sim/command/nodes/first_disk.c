@@ -8,12 +8,18 @@
 #include "cluster-sim/command/state/disk.h"
 #include "crypto/seal.h"
 
-/* As `recover` makes it for all nodes but the survivor. */
-static bool is_meant_blank(unsigned node)
+enum { FIRST_INDEX = 1 }; /* of Raft, on a first disk; any leader appends an entry */
+
+/* The newer superblock of the node's first disk. False: it has none any more. */
+static bool read_first_disk(unsigned node, struct disk_superblock *superblock)
 {
-    char path[NODE_PATH_BYTES], head[STORE_FILE_HEAD_BYTES + 1];
-    return file_read(node_path(path, node, "first-disk"), head, sizeof head, NULL) == 0 &&
-           head[0] == 0;
+    char path[NODE_PATH_BYTES], head[STORE_FILE_HEAD_BYTES + 1] = "";
+    struct disk_superblock second;
+    const int error = file_read(node_path(path, node, "first-disk"), head, sizeof head, NULL);
+    memcpy(superblock, head, sizeof *superblock);
+    memcpy(&second, head + DISK_BLOCK_BYTES, sizeof second);
+    *superblock = second.sequence > superblock->sequence ? second : *superblock;
+    return error == 0;
 }
 
 static bool read_superblocks(const struct cluster *cluster, unsigned node,
@@ -56,7 +62,9 @@ bool first_disk_is_awaited(const struct cluster *cluster, unsigned node)
 {
     uint8_t head[STORE_FILE_HEAD_BYTES];
     struct seal_keys keys;
-    if (is_meant_blank(node)) {
+    struct disk_superblock first;
+    /* `recover` gives all nodes but the survivor a blank one. */
+    if (read_first_disk(node, &first) && first.magic == 0) {
         bundle_node_was_seen(cluster, node);
         return false;
     }
@@ -73,30 +81,32 @@ bool first_disk_is_awaited(const struct cluster *cluster, unsigned node)
     return !is_member;
 }
 
-/* A node without an agent is never seen, however long it has run. */
-static bool hears_unseen_node(const struct cluster *cluster, const struct cluster_status *status,
-                              unsigned node)
-{
-    for (unsigned peer = 1; peer <= cluster->nodes; peer++) {
-        if (status->nodes[peer].never_seen && status->nodes[node].peers[peer].link) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void first_disk_withhold(const struct cluster *cluster, struct cluster_status *status)
 {
-    /* A first disk ends at index 1. */
     bool has_run = false;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        has_run |= status->nodes[node].answered && status->nodes[node].last_index > 1;
+        has_run |= status->nodes[node].answered && status->nodes[node].last_index > FIRST_INDEX;
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        struct node_status *about = &status->nodes[node];
-        if (about->awaits_first_disk && has_run) {
+    for (unsigned node = 1; node <= cluster->nodes && has_run; node++) {
+        if (status->nodes[node].awaits_first_disk) {
             bundle_node_was_seen(cluster, node);
+            status->nodes[node].awaits_first_disk = false;
         }
-        about->awaits_first_disk &= !has_run && !hears_unseen_node(cluster, status, node);
     }
+}
+
+bool first_disk_is_due(const struct cluster *cluster, const struct cluster_status *status)
+{
+    unsigned blank = 0;
+    bool is_new = false;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &status->nodes[node];
+        struct disk_superblock first;
+        blank += about->awaits_first_disk;
+        is_new |= about->answered && about->voter && about->last_index == FIRST_INDEX;
+        /* The survivor of a `recover` is the only member. */
+        is_new |=
+            about->awaits_first_disk && read_first_disk(node, &first) && first.member_count == 1;
+    }
+    return blank == cluster->nodes || (blank > 0 && is_new);
 }

@@ -13,8 +13,12 @@
  * disk? If it has it, it is recorded as seen. False also if the disk cannot be read. */
 bool first_disk_is_awaited(const struct cluster *cluster, unsigned node);
 
-/* Clear `awaits_first_disk` of all nodes if the cluster may have run. If it surely has, they are
- * recorded as seen, and join as new members. */
+/* If the cluster has had a leader, record all waiting nodes as seen: they join as new members. */
 void first_disk_withhold(const struct cluster *cluster, struct cluster_status *status);
+
+/* May the waiting nodes get their first disks now? A silent node could have the only copy of a
+ * world that this directory never saw, as ISOs before release 0.14 had no agent. So all nodes must
+ * be blank, or one must show an unused first disk. */
+bool first_disk_is_due(const struct cluster *cluster, const struct cluster_status *status);
 
 #endif

@@ -200,8 +200,8 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
     const struct advice *advice = &advices[need];
     const bool is_bare_metal = node_is_bare_metal(&status->nodes[node]);
     if (status->nodes[node].awaits_first_disk) {
-        say(cluster, status, node, "  ", "node @n has a blank disk; send it the world: @e start @d",
-            to);
+        say(cluster, status, node, "  ",
+            "node @n has a blank disk; with all machines on, send it the world: @e start @d", to);
         return;
     }
     if (cluster->nodes == 1 && only_node[need].node != NULL) {

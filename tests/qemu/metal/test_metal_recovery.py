@@ -33,7 +33,9 @@ class Recovery(metal.TestCase):
         cluster, machine = self.create(*SIZES), self.machine()
         iso = self.boot_own_iso(cluster, 1, machine, first_start=False)
         self.wait_advice(cluster, "send it the world")
-        self.run_command(cluster, "start")
+        self.run_command(cluster, "node", "stop", 1)
+        self.run_command(cluster, "node", "lose-disk", 1)
+        self.run_command(cluster, "start", says=["sending it the world"])
         cluster.execute("root.kept = 75")
 
         self.run_command(cluster, "resize", "--disk", 4096, code=lab.FAILED,
@@ -80,9 +82,12 @@ class Recovery(metal.TestCase):
         old_copy = lab.Cluster(shutil.copytree(cluster.directory, f"{self.place}/copy"))
         survivor, other = self.machine(), self.machine(disk="sata")
         iso = self.boot_own_iso(cluster, 2, other, first_start=False)
+        self.wait_advice(cluster, "send it the world")
+        self.run_command(cluster, "start", "--timeout", 1, code=lab.TIMED_OUT,
+                         says=["once all machines answer"])
         host.run_node(f"{cluster.directory}/{host.address}.node", f"{self.place}/host",
                       f"{self.place}/host.log")
-        self.wait_advice(cluster, "send it the world")
+        wait_until(lambda: cluster.node(3)["state"] == "up", "the host's node runs", metal.BOOT_S)
         self.run_command(cluster, "start", code=lab.DEGRADED)
         self.serve_dhcp()
         self.install(cluster, 1, survivor)
@@ -97,10 +102,12 @@ class Recovery(metal.TestCase):
         host.die()
         shutil.rmtree(f"{self.place}/host")
         cluster.wait_state("no-quorum")
+        self.run_command(cluster, "node", "start", 2)
         result = old_copy.try_command("start", "--timeout", 1, timeout_s=metal.BOOT_S)
         self.assertExit(result, lab.TIMED_OUT)
         self.assertNotIn("sending it the world", result.stderr)
-        self.run_command(cluster, "recover", "--yes", says=["ISO of node 2 has the old keys"])
+        self.assertFalse(os.path.exists(f"{old_copy.directory}/node2/first-disk"))
+        self.run_command(cluster, "recover", "--yes", says=["only with the present disk"])
         wait_until(lambda: cluster.node(2)["state"] == "up", "node 2 votes", metal.BOOT_S)
 
         # The old ISO finds the new keys. `start` waits for a stopped machine that is still booting.

@@ -131,8 +131,9 @@ static const char *upload(void)
         const size_t left = bundle.bytes - at;
         char line[64];
         sprintf(line, "agent bundle %zu", at);
-        const char *reply = fake_agent_send(
-            &fake, line, bundle.file + at, left < OWNER_DATA_BYTES_MAX ? left : OWNER_DATA_BYTES_MAX);
+        const char *reply =
+            fake_agent_send(&fake, line, bundle.file + at,
+                            left < OWNER_DATA_BYTES_MAX ? left : OWNER_DATA_BYTES_MAX);
         if (reply == NULL || !is_ok(reply)) {
             return reply != NULL ? reply : "no reply from the agent";
         }

@@ -252,6 +252,9 @@ static void report(const struct cluster *cluster)
         if (recovery.absent[node]) {
             progress("node %u%s is assumed lost: %s", node, host_of(cluster, node),
                      status.nodes[node].absence);
+            if (node_is_bare_metal(&status.nodes[node])) {
+                progress("  a machine that is only booting can be silent for minutes");
+            }
         } else if (node == survivors->node && survivors->checkpoint_only) {
             progress("node %u%s has a damaged log (%s), so its last checkpoint counts", node,
                      host_of(cluster, node), survivors->reasons[node]);
