@@ -128,7 +128,7 @@ static bool port_present(uint16_t base)
 void serial_management_start(void)
 {
     if (!port_present(COM2)) {
-        platform_log(LOG_WARNING, "serial: no second serial port; the node has no management port and shows no status");
+        platform_log(LOG_WARNING, "serial: no second serial port; the node has no management port");
         return;
     }
     apic_route_legacy(APIC_ISA_SERIAL_2, platform_vector_claim(management_interrupt, NULL));

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "include/check.h"
 #include "include/event.h"
 #include "replicate/agent/record.h"
 
@@ -20,6 +21,7 @@ static uint64_t smaller(uint64_t a, uint64_t b)
 
 static size_t capacity_of(const struct builtin_ring *ring)
 {
+    CHECK(ring->chunks > 0);
     return (size_t)ring->chunks * BUILTIN_CHUNK_BYTES;
 }
 
