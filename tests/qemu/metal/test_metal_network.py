@@ -113,9 +113,14 @@ class Network(metal.TestCase):
         cluster.start()
         cluster.wait_ok()
 
-    def test_node_macs_only_nodes_send_only_from_their_nics(self):
+    def test_mixed_cluster_with_node_macs_only_and_a_time_server(self):
+        host, server = self.network.host("linux"), TimeServer(metal.WORKSTATION)
+        self.addCleanup(server.close)
         cluster = self.create("--system", "small", "--node-macs-only", "--election-timeout", 2000,
-                              addresses=metal.ADDRESSES[:3])
+                              "--ntp", server.address,
+                              addresses=[*metal.ADDRESSES[:2], host.address])
+        host.run_node(f"{cluster.directory}/{host.address}.node", f"{self.place}/linux",
+                      f"{self.place}/linux.log")
         machines = self.machine(), self.machine(nic="virtio-net-pci")
         captures = [self.capture(machine) for machine in machines]
         seen = [set(), set()]
@@ -129,5 +134,10 @@ class Network(metal.TestCase):
             for sources, capture in zip(seen, captures):
                 sources |= self.sources_of(capture)
             return error == 0
-        wait_until(world_answers, "the two nodes run the world", metal.BOOT_S)
+        wait_until(world_answers, "the world answers", metal.BOOT_S)
         self.assertEqual(seen, [{machine.mac} for machine in machines])
+
+        wait_until(lambda: [node["time_source"] for node in cluster.status()["nodes"]]
+                   == ["server", "server", "hardware"], "only bare metal has the server's time")
+        self.assertNotIn("no answer from its time server", cluster.try_command("status").stdout)
+        self.assertExit(cluster.try_command("ntp", "none"), lab.OK, "node 3", "its host's clock")
