@@ -20,7 +20,7 @@ enum {
 };
 
 static const struct command_option code_option = {
-    "--code", "CODE", .help = "the code on the machine's screen; required"};
+    "--code", "CODE", .help = "the code on the machine's screen (required)"};
 static const struct command_option duration_option = {
     "--duration", "S", .help = "seconds to measure stalls and clock drift", .fallback = "10"};
 static const struct command_option flush_option = {
@@ -32,7 +32,7 @@ static const struct command_option watchdog_option = {"--watchdog",
 static const struct command_option disk_option = {
     "--disk", "SERIAL", .help = "the blank disk to write to", .fallback = "the only blank one"};
 static const struct command_option erase_option = {
-    "--erase", "SERIAL", .help = "write to this disk, which destroys its data"};
+    "--erase", "SERIAL", .help = "write to this disk, which destroys its data", .fallback = "none"};
 
 /* --- The tests --- */
 
