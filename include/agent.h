@@ -40,7 +40,8 @@
  *                     `error STALE` unless the node runs with these
  *   agent check-sizes SIZE PROGRAMS MEMORY DISK
  *                     built-in only: an error if the machine cannot hold them; changes nothing.
- *                     MEMORY may be 0. A built-in agent ignores it in the two requests above
+ *                     MEMORY may be 0. A built-in agent ignores it in the two requests above.
+ *                     A line `staging short`: a full world's bundle would no longer fit
  *   agent set-vlan ID:ADDRESS/PREFIX|none
  *                     set the world's VLAN for the node's next start (since release 0.13)
  *   agent check-vlan ID:ADDRESS/PREFIX|none

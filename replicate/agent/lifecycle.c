@@ -138,7 +138,6 @@ static void save_stop(struct builtin_agent *agent, struct builtin_request *reque
     }
     (void)snprintf(builtin_settings_edit(agent)->stopped, sizeof agent->settings.stopped, "%s",
                    request->arguments);
-    agent->node = BUILTIN_NODE_STOPPED;
     request->on_error = reply_unsaved;
     builtin_settings_save(agent, request, reply_when_logged);
 }
@@ -163,6 +162,7 @@ static void stop(struct builtin_agent *agent, struct builtin_request *request, c
                       builtin_node_number(agent), agent->has_state ? reason : agent->absence);
         drain(agent, request);
     } else if (agent->settings.stopped[0] == '\0') {
+        agent->node = BUILTIN_NODE_STOPPED; /* so a failed node is not tried again */
         save_stop(agent, request);
     } else {
         builtin_reply_ok(agent, request);

@@ -114,6 +114,10 @@ enum status builtin_settings_load(struct builtin_agent *agent, const struct buil
     if (agent->has_state) {
         read_copies(agent);
     }
+    /* An installed node's own module is the oldest, even after one boot from an ISO. */
+    if (settings->sequence > 0 && disk_layout_is_installed(&agent->platform->layout)) {
+        return STATUS_OK;
+    }
     (void)crypto_generichash(hash, sizeof hash, loaded->data, loaded->bytes, NULL, 0);
     if (memcmp(hash, settings->loaded_hash, sizeof hash) != 0) {
         if (settings->sequence > 0) {

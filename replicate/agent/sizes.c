@@ -181,9 +181,13 @@ void builtin_serve_check_sizes(struct builtin_agent *agent, struct builtin_reque
         builtin_reply_error(agent, request, STATUS_NO_MEMORY,
                             "its machine has %u MiB of RAM, not %u; add RAM, or omit --memory",
                             memory_mib, sizes.memory_mib);
-    } else {
-        builtin_reply_ok(agent, request);
+        return;
     }
+    if (bytes_of(sizes.disk_mib) + disk_staging_bytes(bytes_of(sizes.world_mib)) >
+        agent->platform->layout.data.bytes) {
+        builtin_add_line(agent, "staging short");
+    }
+    builtin_reply_ok(agent, request);
 }
 
 void builtin_serve_has_sizes(struct builtin_agent *agent, struct builtin_request *request)

@@ -229,10 +229,16 @@ enum outcome agents_resize_node(const struct cluster *cluster, unsigned node)
 
 enum outcome agents_require_capacity(const struct cluster *sizes, unsigned node)
 {
-    return request_sizes(sizes, node, "check-sizes") == STATUS_OK
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED, "resize refused: node %u: %s; nothing was changed",
-                              node, calls[node - 1].sentence);
+    if (request_sizes(sizes, node, "check-sizes") != STATUS_OK) {
+        return outcome_fail(OUTCOME_FAILED, "resize refused: node %u: %s; nothing was changed",
+                            node, calls[node - 1].sentence);
+    }
+    if (strstr(calls[node - 1].text, "staging short\n") != NULL) {
+        progress("warning: with these sizes, the disk of node %u has too little room left for "
+                 "`recover` of a full world; keep backups, or give the machine a larger disk",
+                 node);
+    }
+    return OUTCOME_OK;
 }
 
 enum status agents_check_sizes(const struct cluster *cluster, unsigned node)

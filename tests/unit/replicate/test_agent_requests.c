@@ -117,6 +117,17 @@ static void test_failure_is_not_stored_and_start_needs_no_disk(void **state)
     assert_true(fake.node_runs);
 }
 
+static void test_stop_without_a_disk_ends_the_retries(void **state)
+{
+    (void)state;
+    fake.platform.layout = (struct disk_layout){0};
+    fake_agent_boot(&fake);
+    builtin_agent_node_failed(fake.agent, "no disk");
+    expect("agent stop", "ok\n");
+    builtin_agent_retry(fake.agent);
+    expect("agent status", "qemu state stopped pid 0 reason no disk\n");
+}
+
 static void test_leave_waits_for_the_switchover(void **state)
 {
     (void)state;
@@ -253,7 +264,8 @@ static void test_sizes_erase_only_a_store_that_cannot_grow(void **state)
 static void test_sizes_beyond_the_machine_are_refused(void **state)
 {
     (void)state;
-    expect("agent check-sizes 64 0 384 1024", "ok\n");
+    assert_string_equal(fake_agent_ask(&fake, "agent check-sizes 64 0 384 512"), "ok\n");
+    expect("agent check-sizes 64 0 384 1024", "staging short\nok\n");
     expect("agent check-sizes 64 0 512 1024", "error NO_MEMORY");
     expect("agent check-sizes 64 0 0 1025", "error NO_SPACE");
     assert_int_equal(fake.writes, 0);
@@ -282,6 +294,7 @@ int main(void)
         AGENT_TEST(test_stop_lasts_until_start),
         AGENT_TEST(test_stop_on_a_failing_disk_says_so),
         AGENT_TEST(test_failure_is_not_stored_and_start_needs_no_disk),
+        AGENT_TEST(test_stop_without_a_disk_ends_the_retries),
         AGENT_TEST(test_leave_waits_for_the_switchover),
         AGENT_TEST(test_leave_without_a_switchover_stops_at_last),
         AGENT_TEST(test_silent_disk_does_not_block_monitoring),

@@ -115,6 +115,21 @@ static void test_settings_new_medium_replaces_only_the_module(void **state)
     assert_false(fake.node_runs);
 }
 
+static void test_settings_of_an_installed_node_outlast_an_iso(void **state)
+{
+    (void)state;
+    fake_agent_free(&fake);
+    fake_agent_init(&fake, true, 1 << 30);
+    fake_agent_boot(&fake);
+    set_vlan(1);
+    for (unsigned boot = 0; boot < 2; boot++) {
+        fake.module.config.heartbeat_ms ^= 1;
+        builtin_update_checksum(&fake.module.config);
+        assert_int_equal(vlan_after_power_cycle(FAKE_AGENT_DROP_ALL), 1);
+        expect("agent backup", "ok\n");
+    }
+}
+
 static void test_settings_of_another_node_count_as_empty(void **state)
 {
     (void)state;
@@ -160,6 +175,7 @@ int main(void)
         AGENT_TEST(test_settings_failed_save_is_not_part_of_the_next),
         AGENT_TEST(test_settings_refused_second_copy_is_a_warning),
         AGENT_TEST(test_settings_new_medium_replaces_only_the_module),
+        AGENT_TEST(test_settings_of_an_installed_node_outlast_an_iso),
         AGENT_TEST(test_settings_of_another_node_count_as_empty),
         AGENT_TEST(test_settings_and_log_are_encrypted),
         AGENT_TEST(test_settings_without_a_region_are_refused),
