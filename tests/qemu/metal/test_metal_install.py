@@ -6,6 +6,7 @@ import os
 import select
 import shutil
 import socket
+import socketserver
 import threading
 
 import hosts
@@ -127,8 +128,11 @@ class Install(metal.TestCase):
         cluster, machine = self.create(), self.machine()
         self.boot(machine)
         hosts.ip("address", "add", f"{metal.WORLD}/24", "dev", "eth0")
-        with socket.create_server((metal.WORLD, 22)):
-            self.assertExit(self.deploy(cluster), FAILED, "old ISOs")
+        world = self.enterContext(socketserver.TCPServer(
+            (metal.WORLD, 22), lambda client, *_: client.sendall(b"SSH-2.0-mock\r\n")))
+        threading.Thread(target=world.serve_forever).start()
+        self.addCleanup(world.shutdown)
+        self.assertExit(self.deploy(cluster), FAILED, "old ISOs")
 
     def restore(self):
         source = self.cluster(nodes=1, system="small")
