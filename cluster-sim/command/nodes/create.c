@@ -304,6 +304,7 @@ enum outcome create_cluster(const struct create_options *options)
         char shown[PATH_MAX];
         text_shell_word(shown, sizeof shown, options->directory);
         progress("each host has a bundle in %s; bring them there and install them: %s deploy %s", shown, command_name(), shown);
+        progress("for machines without Linux, see docs/bare-metal.md");
     }
     return outcome;
 }

@@ -21,13 +21,15 @@ static const struct command_option force_option = {
     "--force", .help = "install even from an outdated DIR; with --code, also on a disk that is "
                        "failing or may hold the world's only copy"};
 static const struct command_option code_option = {
-    "--code", "CODE", .help = "install on the bare machine whose screen shows this code"};
+    "--code", "CODE", .help = "install on the bare machine whose screen shows this code",
+    .fallback = "install over ssh"};
 static const struct command_option address_option = {
     "--address", "ADDRESS", .help = "the address on that screen", .fallback = "HOST"};
 static const struct command_option disk_option = {
     "--disk", "SERIAL", .help = "the blank disk to install on", .fallback = "the only one"};
 static const struct command_option erase_option = {
-    "--erase", "SERIAL", .help = "install on this disk, and destroy the data on it"};
+    "--erase", "SERIAL", .help = "install on this disk, and destroy the data on it",
+    .fallback = "none"};
 
 /* The bundle goes through standard input, so it appears in no command line. The only user input in
  * the script is the bridge's name, which has no shell metacharacters. */

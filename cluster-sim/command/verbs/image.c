@@ -16,11 +16,13 @@
 #include "cluster-sim/command/verbs/first_start.h"
 #include "cluster-sim/command/verbs/output.h"
 
-static const struct command_option iso_option = {"--iso", "FILE", .help = "the ISO to write"};
+static const struct command_option iso_option = {
+    "--iso", "FILE", .help = "the ISO to write (required without --netboot)"};
 static const struct command_option generic_option = {
     "--generic", .help = "write the installer, which has no keys; takes no DIR or NODE"};
 static const struct command_option netboot_option = {
-    "--netboot", "FOLDER", .help = "write the installer to this new directory, for PXE"};
+    "--netboot", "FOLDER", .help = "write the installer to this new directory, for PXE",
+    .fallback = "write an ISO"};
 
 enum { FIRST_START_WAIT_S = 5, SCRIPT_BYTES_MAX = 2048 };
 

@@ -18,38 +18,38 @@ def hash_of(path):
     return hashlib.blake2b(Path(path).read_bytes(), digest_size=16).hexdigest()
 
 
-def write(folder, name, content):
-    Path(folder, name).write_bytes(content)
-    return os.path.join(folder, name)
+def write(directory, name, content):
+    Path(directory, name).write_bytes(content)
+    return os.path.join(directory, name)
 
 
-def good(folder, name="good.elf"):
+def good(directory, name="good.elf"):
     """It works, and its hash depends on `name`."""
-    return write(folder, name, Path(KERNEL).read_bytes() + name.encode())
+    return write(directory, name, Path(KERNEL).read_bytes() + name.encode())
 
 
-def stripped(folder):
+def stripped(directory):
     """It works, and is shorter."""
-    path = os.path.join(folder, "stripped.elf")
+    path = os.path.join(directory, "stripped.elf")
     subprocess.run(["strip", "-o", path, KERNEL], check=True)
     return path
 
 
-def unloadable(folder):
+def unloadable(directory):
     """GRUB finds no Multiboot2 header in it."""
     content = Path(KERNEL).read_bytes().replace(struct.pack("<I", 0xE85250D6), bytes(4), 1)
-    return write(folder, "unloadable.elf", content)
+    return write(directory, "unloadable.elf", content)
 
 
-def hanging(folder, function="disk_select"):
+def hanging(directory, function="disk_select"):
     """It halts for good in `function`. By default the watchdog runs by then, and resets QEMU after
     60 s, or 30 s with `-device i6300esb`."""
-    return write(folder, "hanging.elf", replace_function(function, HALT))
+    return write(directory, "hanging.elf", replace_function(function, HALT))
 
 
-def failing(folder):
+def failing(directory):
     """Its agent answers, but its node does not start."""
-    return write(folder, "failing.elf", replace_function("world_memory_init", FAIL))
+    return write(directory, "failing.elf", replace_function("world_memory_init", FAIL))
 
 
 def replace_function(function, code):

@@ -169,6 +169,9 @@ static void report(const struct heir *heir)
     progress(hosts == 0 ? "start it with: %s start %s"
                         : "deploy it to its hosts, where it starts: %s deploy %s",
              command_name(), shown);
+    if (hosts != 0) {
+        progress("for machines without Linux, see docs/bare-metal.md");
+    }
 }
 
 static enum outcome create_heir(struct heir *heir)
