@@ -64,7 +64,6 @@ class Install(metal.TestCase):
 
     def boot(self, machine, options=""):
         self.address, self.code = self.boot_installer(machine, options)
-        machine.monitor("eject -f cd")
 
     def deploy(self, cluster, *options, address=None, code=None, host=HOST):
         return cluster.try_command("deploy", host, "--address", address or self.address,

@@ -183,7 +183,6 @@ class TestCase(lab.TestCase):
     def install(self, cluster, node, machine, options=""):
         """The same, and deploy the node ADDRESSES[node - 1]. Returns when it answers."""
         address, code = self.boot_installer(machine, options)
-        machine.monitor("eject -f cd")
         cluster.command("deploy", ADDRESSES[node - 1], "--address", address, "--code", code,
                         timeout_s=600)
 
