@@ -107,8 +107,7 @@ enum {
 
     /* Between the owner's machine and the agents of a cluster on hosts. */
     COMMAND_OWNER_PROOF_MS = 5000,          /* both sides have proved who they are by then, or the connection ends */
-    COMMAND_OWNER_SERVER_IDLE_MS = 60000,   /* the owner's connection ends when it was not used for so long: at the agent, */
-    COMMAND_AGENT_IDLE_MS = 5000,           /* and much sooner at the owner's machine, so that none is used that is about to end */
+    COMMAND_AGENT_IDLE_MS = 5000,           /* far below OWNER_SERVER_IDLE_MS, so that no connection is used that is about to end */
     COMMAND_AGENT_END_MS = 25000,           /* for an agent to end its node, by force if it must */
     COMMAND_AGENT_MARGIN_MS = 500,          /* the background process says in time that there was no answer in time */
     COMMAND_MONITOR_IDLE_MS = 450000,       /* the background process of who may only look ends when nobody asked for so long; no period of a monitor's */
