@@ -10,6 +10,7 @@ import re
 import shutil
 import socket
 import subprocess
+import tempfile
 
 import hosts
 import lab
@@ -115,7 +116,8 @@ class Machine:
 
 class TestCase(lab.TestCase):
     def setUp(self):
-        self.place, self.machines = self.folder(), []
+        self.place = self.enterContext(tempfile.TemporaryDirectory(prefix="eidolon-"))
+        self.machines = []
         self.network = hosts.Network(network="192.168.1.0")
         self.addCleanup(self.network.remove)
         self.workstation = self.network.machine("desk", address=WORKSTATION)
