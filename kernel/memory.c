@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "drivers/processor.h"
+#include "drivers/watchdog/watchdog.h"
 #include "include/check.h"
 #include "kernel/epitaph.h"
 #include "kernel/layout.h"
@@ -226,6 +227,7 @@ void *memory_reserve(size_t bytes, size_t alignment)
 {
     uint8_t *reserved = memory_reserve_raw(bytes, alignment);
     for (size_t done = 0, part; reserved != NULL && done < bytes; done += part) {
+        watchdog_feed();
         uint8_t *at = reserved + done;
         part = PAGE_BYTES - (uint64_t)at % PAGE_BYTES;
         part = part < bytes - done ? part : bytes - done;

@@ -38,8 +38,10 @@ static enum owner_address_source current_source(void)
 
 static err_t transmit(struct netif *from, struct pbuf *packet)
 {
-    const bool may_send = uses_dhcp || claim.state == ADDRESS_CLAIMED;
-    return may_send ? interface_transmit(from, packet) : ERR_OK;
+    if (!uses_dhcp && claim.state != ADDRESS_CLAIMED) {
+        return ERR_OK;
+    }
+    return interface_transmit(from, packet);
 }
 
 static void add_interface(const struct boot_owner *owner)

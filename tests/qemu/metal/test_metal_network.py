@@ -73,7 +73,7 @@ class Network(metal.TestCase):
         server = router.inside(lambda: TimeServer(BEHIND_ROUTER))
         self.addCleanup(server.close)
         cluster = self.create("--system", "small", "--ntp", server.address, gateway=ROUTER)
-        machine = self.machine()
+        machine = self.machine(memory_mib=256)
         iso = self.boot_own_iso(cluster, 1, machine)
 
         machine.wait_log(f"address conflict: {AGENT[0]} is in use")

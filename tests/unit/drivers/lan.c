@@ -186,7 +186,7 @@ void lan_send_tcp(struct lan_client *client, unsigned flags, const void *data, s
     write32(tcp + TCP_ACKNOWLEDGED, client->acknowledged);
     tcp[TCP_HEADER_WORDS] = TCP_BYTES / 4 << 4;
     tcp[TCP_FLAG_BITS] = (uint8_t)flags;
-    ethernet_write16(tcp + TCP_WINDOW, UINT16_MAX);
+    ethernet_write16(tcp + TCP_WINDOW, UINT16_MAX - client->unread);
     memcpy(tcp + TCP_HEADER_BYTES_MIN, mss_and_scale, sizeof mss_and_scale);
     memcpy(tcp + TCP_BYTES, data, bytes);
     /* The addresses precede the segment; this is the rest of the pseudo-header. */
@@ -213,7 +213,6 @@ size_t lan_receive_tcp(struct lan_client *client, uint8_t *data)
         client->was_reset |= (tcp[TCP_FLAG_BITS] & TCP_FLAG_RST) != 0;
         client->window = (unsigned)ethernet_read16(tcp + TCP_WINDOW) << (is_syn ? 0 : WINDOW_SHIFT);
         if (is_syn) {
-            client->is_connected = true;
             client->acknowledged = sequence + 1;
         } else if (sequence == client->acknowledged) {
             memcpy(data + total, tcp + header, bytes);

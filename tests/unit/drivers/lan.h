@@ -28,7 +28,8 @@ struct lan_client {
     uint16_t from_port, to_port;
     uint32_t sequence, acknowledged;
     unsigned window; /* the node's */
-    bool is_connected, was_reset;
+    uint16_t unread; /* by so much its own window is smaller than 65,535 */
+    bool was_reset;
 };
 
 /* Boot lan_module. Once in a process. */

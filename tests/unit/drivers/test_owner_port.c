@@ -10,6 +10,7 @@
 #include "drivers/net/net.h"
 #include "drivers/net/owner_port.h"
 #include "tests/unit/drivers/lan.h"
+#include "tests/unit/support/fake_machine.h"
 
 #include "lwip/memp.h"
 
@@ -193,6 +194,54 @@ static void test_owner_port_flood_costs_bounded_work_and_keeps_nobody_out(void *
     assert_true(echoes >= 3);
 }
 
+static unsigned below(unsigned limit)
+{
+    static uint64_t seed = 1;
+    return (unsigned)test_random_below(&seed, limit);
+}
+
+static void send_odd_segment(struct lan_client *client)
+{
+    static const uint32_t shifts[] = {1, -1u, -700u, 64000, OWNER_WINDOW_BYTES - 1, 1 << 20};
+    struct lan_client odd = *client;
+    odd.sequence += below(3) == 0 ? shifts[below(6)] : 0;
+    odd.acknowledged -= below(300);
+    odd.unread = (uint16_t)(UINT16_MAX - (below(2) == 0 ? 0 : below(300)));
+    const bool is_in_order = odd.sequence == client->sequence;
+    lan_send_tcp(&odd, below(200) == 0 ? below(64) : TCP_FLAG_ACK, payload, below(PIECE_BYTES));
+    client->sequence = is_in_order ? odd.sequence : client->sequence;
+}
+
+/* The port changes lwIP's windows, and a failed assertion there would restart the node. */
+static void test_owner_port_survives_odd_segments_and_leaks_nothing(void **state)
+{
+    (void)state;
+    struct lan_client clients[3] = {{.was_reset = true}, {.was_reset = true}, {.was_reset = true}};
+    size_t offer_bytes;
+    owner_link_close(owner_link);
+    owner_link_open(owner_link, UINT64_MAX);
+    const uint8_t *offer = owner_link_output(owner_link, &offer_bytes);
+    const unsigned buffers = count_free(MEMP_PBUF_POOL);
+    for (unsigned round = 0; round < 20000; round++) {
+        for (struct lan_client *client = clients; client < clients + 3; client++) {
+            (void)lan_receive_tcp(client, received);
+            if (client->was_reset || below(1000) == 0) {
+                *client = dial(FLOODER, LAN_PORT);
+            } else if (client->sequence == 1) {
+                client->unread = (uint16_t)(UINT16_MAX - below(300));
+                lan_send_tcp(client, TCP_FLAG_ACK, offer, offer_bytes);
+            } else if (client > clients || below(300) == 0) {
+                send_odd_segment(client);
+            }
+        }
+        lan_round();
+    }
+    owner_server_close(server);
+    assert_false(owner_port_has_connections());
+    assert_int_equal(count_free(MEMP_PBUF_POOL), buffers);
+    assert_int_equal(count_free(MEMP_PBUF), MEMP_NUM_PBUF);
+}
+
 static void test_owner_port_retransmits_what_the_lan_loses(void **state)
 {
     (void)state;
@@ -239,6 +288,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_owner_port_flood_costs_bounded_work_and_keeps_nobody_out),
+        cmocka_unit_test(test_owner_port_survives_odd_segments_and_leaks_nothing),
         cmocka_unit_test(test_owner_port_retransmits_what_the_lan_loses),
         cmocka_unit_test(test_owner_port_address_does_not_lead_to_the_links),
         cmocka_unit_test(test_owner_port_of_a_stopped_node_is_all_that_answers),
