@@ -58,6 +58,8 @@
  *   agent kernel confirm HEX
  *                     an installed bare-metal node boots a new kernel once, on trial; this keeps
  *                     it. `error STALE`: another one runs. `error BUSY`: it has not caught up
+ *   agent kernel extend
+ *                     restart the ten minutes after which an unconfirmed trial ends
  *   agent kernel drop such a node forgets an uploaded or failed kernel, or reboots to end a trial
  *   agent bundle FROM BASE64, agent bundle done
  *                     upload and stage a bundle (cluster-sim/command/disks/bundle.h) for the

@@ -13,6 +13,11 @@ enum {
 
 static_assert(CHUNK_BYTES + BLOCK_BYTES <= (int)BUILTIN_DATA_BYTES_MAX, "a chunk and a header");
 
+static void extend_trial(struct builtin_agent *agent)
+{
+    agent->slots.trial_end_ns = builtin_now_ns(agent) + BUILTIN_TRIAL_MS * 1000000ull;
+}
+
 void builtin_slots_start(struct builtin_agent *agent)
 {
     struct builtin_slots *slots = &agent->slots;
@@ -20,7 +25,7 @@ void builtin_slots_start(struct builtin_agent *agent)
     /* A trial must end even if its kernel cannot find the disk. */
     slots->is_booted = platform->command_line != NULL &&
                        kernel_slot_parse_boot(platform->command_line, &slots->boot);
-    slots->trial_end_ns = builtin_now_ns(agent) + BUILTIN_TRIAL_MS * 1000000ull;
+    extend_trial(agent);
     if (slots->boot.is_trial) {
         builtin_event(agent, LOG_INFO, EVENT_UPGRADE, "node %u runs the kernel %s on trial",
                       builtin_node_number(agent), slots->boot.hash);
@@ -305,6 +310,9 @@ void builtin_slots_request(struct builtin_agent *agent, struct builtin_request *
                                 ? "the node has not found its disk; see `eidolon log`"
                                 : "the node boots from its own ISO; write a new one with `eidolon "
                                   "image`, and boot from that");
+    } else if (strcmp(request->arguments, "extend") == 0) {
+        extend_trial(agent);
+        builtin_reply_ok(agent, request);
     } else if (strncmp(request->arguments, "confirm ", 8) == 0) {
         confirm(agent, request);
     } else if (slots->boot.is_trial) {

@@ -9,8 +9,9 @@
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/kernel.h"
 
-enum { LOOK_MS = 250 };
+enum { LOOK_MS = 250, EXTEND_MS = 30000 };
 
+static struct background_call call;
 static char target[KERNEL_HASH_TEXT_BYTES];
 static bool is_given[COMMAND_NODES_MAX + 1]; /* in this change */
 
@@ -185,7 +186,6 @@ static enum outcome update_files(const struct cluster *cluster, unsigned node)
 /* A failure is not final: the node may not be ready, or may have hung just now. */
 static void confirm(struct node_status *about, unsigned node)
 {
-    static struct background_call call;
     if (background_request(&call, COMMAND_AGENT_END_MS + COMMAND_AGENT_MARGIN_MS,
                            "manage %u %d agent kernel confirm %s", node, COMMAND_AGENT_END_MS,
                            target) == STATUS_OK) {
@@ -194,6 +194,18 @@ static void confirm(struct node_status *about, unsigned node)
         about->need = NEED_LOOK;
         (void)snprintf(about->reason, sizeof about->reason, "its kernel is not confirmed: %.250s",
                        call.sentence);
+    }
+}
+
+/* A long catch-up must not end the trial. The command's own wait is bounded. */
+static void extend_trial(unsigned node)
+{
+    static uint64_t due_ms[COMMAND_NODES_MAX + 1];
+    if (clock_ms() >= due_ms[node] &&
+        background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
+                           "manage %u %d agent kernel extend", node,
+                           COMMAND_MANAGEMENT_DEADLINE_MS) == STATUS_OK) {
+        due_ms[node] = clock_ms() + EXTEND_MS;
     }
 }
 
@@ -212,6 +224,8 @@ enum outcome upgrade_metal_observe(struct rolling *rolling, bool is_healthy)
         if (runs_target(about)) {
             if (is_healthy && about->kernel.is_trial) {
                 confirm(about, node);
+            } else if (about->kernel.is_trial) {
+                extend_trial(node);
             }
             TRY(is_healthy && !about->kernel.is_trial ? update_files(rolling->cluster, node)
                                                       : OUTCOME_OK);

@@ -88,5 +88,6 @@ class TestCase(metal.TestCase):
         """The directory's copy and the node's bundle have this kernel."""
         content = Path(kernel).read_bytes()
         bundle = Path(self.plant.directory, f"{host}.node").read_bytes()
-        self.assertTrue(Path(self.plant.directory, f"node{node}/kernel.elf").read_bytes() == content)
+        copy = Path(self.plant.directory, f"node{node}/kernel.elf").read_bytes()
+        self.assertTrue(copy == content)
         self.assertTrue(b"part kernel.elf %d" % len(content) in bundle and content in bundle)

@@ -266,6 +266,18 @@ static void test_slots_trial_ends_in_time_even_without_a_disk(void **state)
     assert_true(fake.has_rebooted);
 }
 
+static void test_slots_extended_trial_ends_later(void **state)
+{
+    (void)state;
+    start_trial();
+    fake_agent_run(&fake, BUILTIN_TRIAL_MS - 1000);
+    assert_true(is(fake_agent_ask(&fake, "agent kernel extend"), "ok"));
+    fake_agent_run(&fake, BUILTIN_TRIAL_MS - 1000);
+    assert_false(fake.has_rebooted);
+    fake_agent_run(&fake, 1000 + BUILTIN_REBOOT_MS_MAX);
+    assert_true(fake.has_rebooted);
+}
+
 static void test_slots_drop_ends_a_trial_and_then_forgets_it(void **state)
 {
     (void)state;
@@ -325,6 +337,7 @@ int main(void)
         TEST(test_slots_trial_refuses_uploads_and_finalize),
         TEST(test_slots_node_that_is_behind_is_not_confirmed),
         TEST(test_slots_trial_ends_in_time_even_without_a_disk),
+        TEST(test_slots_extended_trial_ends_later),
         TEST(test_slots_drop_ends_a_trial_and_then_forgets_it),
         TEST(test_slots_node_from_an_iso_refuses),
         TEST(test_watchdog_is_verified_once_its_flag_has_changed),
