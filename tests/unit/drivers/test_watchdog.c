@@ -36,9 +36,9 @@ static void board_write(uint16_t port, uint32_t value)
 #define port_out8 board_write
 #define port_out16 board_write
 #define port_out32 board_write
-#include "drivers/watchdog/tco.c"
-#include "drivers/watchdog/watchdog.c"
-#include "drivers/watchdog/wdat.c"
+#include "drivers/watchdog/tco.c"      /* NOLINT(bugprone-suspicious-include) */
+#include "drivers/watchdog/watchdog.c" /* NOLINT(bugprone-suspicious-include) */
+#include "drivers/watchdog/wdat.c"     /* NOLINT(bugprone-suspicious-include) */
 
 static bool is_absent(bool *flag)
 {
