@@ -19,23 +19,25 @@
 /* The installer's script runs that of an installed disk. */
 #define MODULES BOOT_SCRIPT_MODULES, "search", "configfile"
 
-#define INSTALLER_SCRIPT(directory)                                                    \
-    BOOT_MEDIUM_PREAMBLE                                                               \
-    "set timeout=0\n"                                                                  \
-    "echo 'Eidolon: looking for an installed node'\n"                                  \
-    "if search --no-floppy --file --set=installed /eidolon/grub.cfg; then\n"           \
-    "    set timeout=5\n"                                                              \
-    "    echo 'It starts in 5 seconds. To run the installer instead, press Tab now'\n" \
-    "    menuentry 'installed node' {\n"                                               \
-    "        set root=$installed\n"                                                    \
-    "        configfile /eidolon/grub.cfg\n"                                           \
-    "    }\n"                                                                          \
-    "else\n"                                                                           \
-    "    echo 'There is none; starting the installer'\n"                               \
-    "fi\n"                                                                             \
-    "menuentry 'installer' --hotkey=tab {\n"                                           \
-    "    multiboot2 " directory "/kernel.elf\n"                                        \
-    "    module2 " directory "/installer\n"                                            \
+#define INSTALLER_SCRIPT(directory)                                                         \
+    BOOT_MEDIUM_PREAMBLE                                                                    \
+    "set timeout=0\n"                                                                       \
+    "echo 'Eidolon: looking for an installed node'\n"                                       \
+    "search --no-floppy --file --set=installed /eidolon/grub.cfg\n"                         \
+    "clear\n" /* its errors about file systems that it cannot load */                       \
+    "if [ -n \"$installed\" ]; then\n"                                                      \
+    "    set timeout=5\n"                                                                   \
+    "    echo 'The installed node starts in 5 seconds. For the installer, press Tab now'\n" \
+    "    menuentry 'installed node' {\n"                                                    \
+    "        set root=$installed\n"                                                         \
+    "        configfile /eidolon/grub.cfg\n"                                                \
+    "    }\n"                                                                               \
+    "else\n"                                                                                \
+    "    echo 'No node is installed; starting the installer'\n"                             \
+    "fi\n"                                                                                  \
+    "menuentry 'installer' --hotkey=tab {\n"                                                \
+    "    multiboot2 " directory "/kernel.elf\n"                                             \
+    "    module2 " directory "/installer\n"                                                 \
     "}\n"
 
 void boot_medium_set_installer(struct boot_medium *medium)

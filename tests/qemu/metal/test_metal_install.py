@@ -71,6 +71,7 @@ class Install(metal.TestCase):
 
     def test_a_used_disk_is_untouched_until_it_is_named_for_erasure(self):
         cluster, machine = self.create(), self.machine(disk="sata")
+        unaware = lab.Cluster(shutil.copytree(cluster.directory, f"{self.place}/copy"))
         with open(machine.disk_path, "r+b") as disk:
             for _ in range(256):
                 disk.write(b"precious" * (1 << 17))
@@ -107,6 +108,8 @@ class Install(metal.TestCase):
         machine.monitor("sendkey tab")
         self.address, self.code = machine.wait_log(metal.INSTALLER).groups()
         self.assertExit(self.deploy(cluster, "--erase", machine.serial), FAILED, "only copy")
+        self.assertExit(self.deploy(unaware, "--erase", machine.serial, "--force"), FAILED,
+                        "cannot start afresh")
 
     def test_an_unfit_machine_is_refused(self):
         cluster = self.create()
@@ -131,7 +134,7 @@ class Install(metal.TestCase):
             (metal.WORLD, 22), lambda client, *_: client.sendall(b"SSH-2.0-mock\r\n")))
         threading.Thread(target=world.serve_forever).start()
         self.addCleanup(world.shutdown)
-        self.assertExit(self.deploy(cluster), FAILED, "old ISOs")
+        self.assertExit(self.deploy(cluster, "--force"), FAILED, "old ISOs")
 
     def restore(self):
         source = self.cluster(nodes=1, system="small")

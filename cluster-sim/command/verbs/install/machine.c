@@ -20,12 +20,14 @@
 #include "cluster-sim/command/state/metal_module.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/verbs/first_start.h"
 #include "cluster-sim/command/verbs/install/target.h"
 #include "cluster-sim/command/verbs/install/transfer.h"
 
 enum {
     HEARD_MS = 2000, /* a peer that heard the node this recently proves that it runs */
     POLL_MS = 250,
+    CATCH_UP_MS = 120000, /* a large world takes longer, and needs no command to wait for it */
 };
 
 struct job {
@@ -104,6 +106,32 @@ static enum outcome refuse_if_running(const struct job *job)
                                 job->node, job->host);
 }
 
+/* A node without an agent is never seen, so its first disk is still here after it has run. */
+static enum outcome guard_first_disk(struct job *job, const struct disk_info *disk)
+{
+    struct boot_first first;
+    job->status.nodes[job->node].awaits_first_disk = true;
+    first_disk_withhold(job->cluster, &job->status);
+    if (bundle_node_is_known(job->node)) {
+        return OUTCOME_OK;
+    }
+    if (job->status.world_answers && job->status.leader == 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a world answers at this cluster's address, but its nodes do not; if "
+                            "they run from old ISOs, boot them from new ones first; if you have "
+                            "restored their backup, switch them off");
+    }
+    /* The first disks of `restore` and `recover` are newer than what the machine has. */
+    if (target_holds_node(disk, job->cluster, 0) &&
+        first_start_read(job->cluster, job->node, &first)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "disk %s shows that this cluster has run, so it cannot start afresh; "
+                            "start its other nodes first, or create a new cluster",
+                            disk->serial);
+    }
+    return OUTCOME_OK;
+}
+
 static enum outcome refuse_risks(const struct job *job, const struct disk_info *disk)
 {
     if (disk->health == DISK_HEALTH_FAILING) {
@@ -113,13 +141,6 @@ static enum outcome refuse_risks(const struct job *job, const struct disk_info *
     }
     if (job->status.leader != 0) {
         return OUTCOME_OK;
-    }
-    /* Nodes without an agent are never seen, so their first disks are still here. */
-    if (job->status.world_answers && !bundle_node_is_known(job->node)) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "a world answers at this cluster's address, but its nodes do not; if "
-                            "they run from old ISOs, boot them from new ones first; if you have "
-                            "restored their backup, switch them off");
     }
     if (target_holds_node(disk, job->cluster, 0)) {
         return outcome_fail(OUTCOME_FAILED,
@@ -237,8 +258,7 @@ static enum outcome write_new_disk(struct job *job, const struct disk_info **wri
     uint8_t token[TRANSFER_TOKEN_BYTES];
     TRY(target_choose_disk(&job->machine, options->disk, options->erase, &disk));
     TRY(target_check(&job->machine, disk, job->cluster, job->node));
-    job->status.nodes[job->node].awaits_first_disk = true;
-    first_disk_withhold(job->cluster, &job->status);
+    TRY(guard_first_disk(job, disk));
     if (!options->force) {
         TRY(refuse_risks(job, disk));
     }
@@ -371,6 +391,24 @@ static enum outcome send_monitor_key(const struct job *job)
                               command_name(), job->cluster->shown);
 }
 
+/* Until a new member votes, the cluster has no more redundancy than without it. */
+static void await_vote(struct job *job)
+{
+    const uint64_t deadline_ms = clock_ms() + CATCH_UP_MS;
+    do {
+        if (progress_is_due()) {
+            progress("node %u is receiving the world", job->node);
+        }
+        sleep_ms(POLL_MS);
+        status_collect(job->cluster, &job->status);
+    } while (!job->status.nodes[job->node].voter && clock_ms() < deadline_ms);
+    if (!job->status.nodes[job->node].voter) {
+        progress("warning: node %u does not vote yet; stop no other node until this says ok: %s "
+                 "status %s",
+                 job->node, command_name(), job->cluster->shown);
+    }
+}
+
 static enum outcome run_job(struct job *job)
 {
     const struct node_status *about = &job->status.nodes[job->node];
@@ -392,6 +430,9 @@ static enum outcome run_job(struct job *job)
     if (about->pid == 0) {
         return outcome_fail(OUTCOME_DEGRADED, "node %u is installed, but does not run: %s",
                             job->node, about->absence);
+    }
+    if (job->status.leader != 0) {
+        await_vote(job);
     }
     progress("node %u runs at %s; when all nodes are installed: %s start %s", job->node, job->host,
              command_name(), job->cluster->shown);

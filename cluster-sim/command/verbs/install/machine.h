@@ -23,8 +23,8 @@ struct machine_options {
     bool force;
 };
 
-/* Returns when the node answers. DEGRADED, TIMED_OUT: it is installed, but does not run or answer.
- * All failures are reported. */
+/* Returns when the node answers and, if the cluster has a quorum, has had time to catch up.
+ * DEGRADED, TIMED_OUT: it is installed, but does not run or answer. All failures are reported. */
 MUST_CHECK enum outcome machine_install(const struct cluster *cluster, unsigned node,
                                         const struct machine_options *options);
 
