@@ -80,7 +80,7 @@ static void refuse_size(struct builtin_agent *agent, struct builtin_request *req
 {
     builtin_reply_error(agent, request, STATUS_FULL,
                         "its disk has %llu MiB for data, and this needs %llu; nothing was changed; "
-                        "restore a backup onto machines with larger disks",
+                        "use larger disks (see docs/troubleshooting.md)",
                         (unsigned long long)(agent->platform->layout.data.bytes >> 20),
                         (unsigned long long)(needed_bytes >> 20) + 1);
     end_upload(agent->bundle);

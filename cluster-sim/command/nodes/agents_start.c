@@ -156,7 +156,12 @@ static enum outcome give_first_disks(const struct cluster *cluster)
             TRY(agents_send_to_node(cluster, node, "stop"));
         }
     }
-    TRY(agents_give_bundles(cluster, ".", skipped));
+    const enum outcome sent = agents_give_bundles(cluster, ".", skipped);
+    if (sent != OUTCOME_OK) {
+        enum status replies[COMMAND_NODES_MAX + 1];
+        (void)agents_send_to_all(cluster, "start", replies); /* as they were */
+        return sent;
+    }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         TRY(skipped[node] ? OUTCOME_OK : settle_bundle(cluster, node));
     }

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/state/disk.h"
 #include "crypto/seal.h"
+#include "replicate/agent/erase.h"
 
 enum { FIRST_INDEX = 1 }; /* of Raft, on a first disk; any leader appends an entry */
 
@@ -23,7 +24,7 @@ static bool read_first_disk(unsigned node, struct disk_superblock *superblock)
 }
 
 static bool read_superblocks(const struct cluster *cluster, unsigned node,
-                             uint8_t head[STORE_FILE_HEAD_BYTES])
+                             uint8_t head[BUILTIN_STORE_HEAD_BYTES])
 {
     struct host_disk *disk = NULL;
     char reason[REASON_BYTES_MAX];
@@ -31,7 +32,7 @@ static bool read_superblocks(const struct cluster *cluster, unsigned node,
     struct owner_client *client = agent_client_new(cluster, node, reason);
     const bool is_read = client != NULL &&
                          host_disk_open(&disk, client, &bytes, reason) == STATUS_OK &&
-                         host_disk_read(disk, 0, head, STORE_FILE_HEAD_BYTES) == STATUS_OK;
+                         host_disk_read(disk, 0, head, BUILTIN_STORE_HEAD_BYTES) == STATUS_OK;
     host_disk_free(disk);
     return is_read;
 }
@@ -60,7 +61,7 @@ static bool is_of_member(const struct seal_keys *keys, const uint8_t *block)
 
 bool first_disk_is_awaited(const struct cluster *cluster, unsigned node)
 {
-    uint8_t head[STORE_FILE_HEAD_BYTES];
+    uint8_t head[BUILTIN_STORE_HEAD_BYTES];
     struct seal_keys keys;
     struct disk_superblock first;
     /* `recover` gives all nodes but the survivor a blank one. */
@@ -78,17 +79,25 @@ bool first_disk_is_awaited(const struct cluster *cluster, unsigned node)
     if (is_member) {
         bundle_node_was_seen(cluster, node);
     }
-    return !is_member;
+    /* A damaged store may be the only copy, unless `recover` has just read its world. */
+    const bool is_survivor = first.member_count < cluster->nodes;
+    return !is_member && (builtin_store_is_empty(head) || is_survivor);
 }
 
 void first_disk_withhold(const struct cluster *cluster, struct cluster_status *status)
 {
-    bool has_run = false;
+    uint64_t led_term = 0;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        has_run |= status->nodes[node].answered && status->nodes[node].last_index > FIRST_INDEX;
+        const struct node_status *about = &status->nodes[node];
+        if (about->answered && about->last_index > FIRST_INDEX && about->term > led_term) {
+            led_term = about->term;
+        }
     }
-    for (unsigned node = 1; node <= cluster->nodes && has_run; node++) {
-        if (status->nodes[node].awaits_first_disk) {
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        struct disk_superblock first;
+        /* A lower term is from before a `recover`. */
+        if (status->nodes[node].awaits_first_disk && read_first_disk(node, &first) &&
+            led_term >= first.raft_term) {
             bundle_node_was_seen(cluster, node);
             status->nodes[node].awaits_first_disk = false;
         }

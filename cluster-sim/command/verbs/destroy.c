@@ -67,6 +67,12 @@ static bool erase_machine(const struct cluster *cluster, unsigned node,
     }
     if (agents_send_to_node(cluster, node, "stop") != OUTCOME_OK ||
         agents_send_to_node(cluster, node, "erase") != OUTCOME_OK) {
+        if (!about->host_silent && about->pid == 0 && !about->bundle_waits &&
+            about->machine == MACHINE_MEDIUM && !bundle_node_is_known(node)) {
+            progress("%s was never seen with data; erase its boot medium, which has the keys",
+                     address);
+            return true;
+        }
         progress("%s may still have node %u, with its data and its keys; switch it on, or erase "
                  "its disk by other means",
                  address, node);

@@ -34,6 +34,13 @@ class Recovery(metal.TestCase):
         iso = self.boot_own_iso(cluster, 1, machine, first_start=False)
         self.wait_advice(cluster, "send it the world")
         self.run_command(cluster, "node", "stop", 1)
+        # A damaged store does not count as blank.
+        with open(machine.disk_path, "r+b") as disk:
+            blocks = disk.read(8192)
+            os.pwrite(disk.fileno(), b"x" * len(blocks), 0)
+            self.run_command(cluster, "start", "--timeout", metal.BOOT_S, code=lab.NO_QUORUM)
+            self.run_command(cluster, "node", "stop", 1)
+            os.pwrite(disk.fileno(), blocks, 0)
         self.run_command(cluster, "node", "lose-disk", 1)
         self.run_command(cluster, "start", says=["sending it the world"])
         cluster.execute("root.kept = 75")
