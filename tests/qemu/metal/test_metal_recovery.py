@@ -36,18 +36,20 @@ class Recovery(metal.TestCase):
         self.run_command(cluster, "node", "stop", 1)
         # A damaged store does not count as blank.
         with open(machine.disk_path, "r+b") as disk:
-            blocks = disk.read(8192)
-            os.pwrite(disk.fileno(), b"x" * len(blocks), 0)
+            with open(f"{cluster.directory}/node1/first-disk", "rb") as first:
+                os.pwrite(disk.fileno(), first.read(64), 0)
             self.run_command(cluster, "start", "--timeout", metal.BOOT_S, code=lab.NO_QUORUM)
+            self.assertIn("corrupt", cluster.node(1)["reason"])
             self.run_command(cluster, "node", "stop", 1)
-            os.pwrite(disk.fileno(), blocks, 0)
+            os.pwrite(disk.fileno(), bytes(64), 0)
         self.run_command(cluster, "node", "lose-disk", 1)
         self.run_command(cluster, "start", says=["sending it the world"])
         cluster.execute("root.kept = 75")
 
         self.run_command(cluster, "resize", "--disk", 4096, code=lab.FAILED,
                          says=["nothing was changed"])
-        self.run_command(cluster, "resize", "--world-memory", 144, "--disk", 600, says=["old sizes"])
+        self.run_command(cluster, "resize", "--world-memory", 144, "--disk", 600,
+                         says=["old sizes"])
         self.run_command(cluster, "stop")
         machine.pull_plug()
         self.wait_advice(cluster, "look at its screen")
