@@ -2,6 +2,8 @@
 boots the installed disk if it is left on."""
 
 import os
+import subprocess
+import tempfile
 
 import hosts
 import lab
@@ -54,23 +56,28 @@ class Media(metal.TestCase):
         self.assertRegex(machine.log(), r"(?s)no DHCP.*installer: address 169\.254\.")
 
 
+def image_in(directory, *words):
+    return subprocess.run([lab.EIDOLON, "image", *words], cwd=directory, capture_output=True,
+                          text=True)
+
+
 class Files(lab.TestCase):
     BESIDE_OTHERS = True
 
     def test_netboot_replaces_no_file_and_is_readable_by_a_tftp_server(self):
-        place = self.folder()
-        self.assertExit(eidolon("image", "--netboot", "pxe/", folder=place), OK)
+        place = self.enterContext(tempfile.TemporaryDirectory())
+        self.assertExit(image_in(place, "--netboot", "pxe/"), OK)
         names = sorted(os.listdir(f"{place}/pxe"))
         self.assertEqual(names, ["bios.0", "grub.cfg", "installer", "kernel.elf", "uefi.efi"])
         self.assertEqual([os.stat(f"{place}/pxe/{name}").st_mode & 0o777 for name in ["", *names]],
                          [0o755] + [0o644] * 5)
         for target in "pxe", "pxe/grub.cfg":
-            self.assertExit(eidolon("image", "--netboot", target, folder=place), FAILED, "exists")
+            self.assertExit(image_in(place, "--netboot", target), FAILED, "exists")
         self.assertEqual(os.listdir(place), ["pxe"])
 
     def test_incomplete_or_mixed_forms_are_refused(self):
-        place = self.folder()
+        place = self.enterContext(tempfile.TemporaryDirectory())
         for line in ("", "--generic", "--iso a", "--generic --iso a --netboot b",
                      "--netboot=", "--generic --iso="):
-            self.assertExit(eidolon("image", *line.split(), folder=place), USAGE)
+            self.assertExit(image_in(place, *line.split()), USAGE)
         self.assertEqual(os.listdir(place), [])
