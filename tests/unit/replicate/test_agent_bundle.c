@@ -13,7 +13,7 @@
 #include "tests/unit/support/fake_agent.h"
 
 #define NEW_KEY "the key after a recovery"
-#define assert_reply(reply, start) assert_memory_equal(reply, start, sizeof start - 1)
+#define assert_reply(reply, start) assert_memory_equal(reply, start, sizeof(start) - 1)
 
 enum {
     MIB = 1 << 20,
