@@ -124,7 +124,8 @@ static void write_void_header(struct builtin_agent *agent, struct builtin_reques
     store_block(agent, request, spare_offset(agent), cancel_trial);
 }
 
-/* Flush first: after a reset, the header that made this slot good may be only in the disk's cache. */
+/* Flush first: after a reset, the header that made this slot good may be only in the disk's
+ * cache. */
 static void clear_spare(struct builtin_agent *agent)
 {
     agent->slots.received = 0;

@@ -71,7 +71,8 @@ static int listen_at(const struct addrinfo *where)
     return listener;
 }
 
-/* All addresses: those of IPv6, which take IPv4 along, or of IPv4 where the machine has no other. */
+/* All addresses: those of IPv6, which take IPv4 along, or of IPv4 where the machine has no
+ * other. */
 static int listen_anywhere(const char *address, uint16_t port)
 {
     char service[8];
