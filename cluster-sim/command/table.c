@@ -281,7 +281,8 @@ const struct command *const commands[] = {
     &cmd_world_reboot, &cmd_world_isolation, &cmd_world_acknowledge, &cmd_world_reset,
     &cmd_world_renew, &cmd_node_stop, &cmd_node_start, &cmd_node_kill, &cmd_node_lose_disk,
     &cmd_node_manage, &cmd_node_install, &cmd_node_run, &cmd_node_uninstall, &cmd_fault_cut,
-    &cmd_fault_isolate, &cmd_fault_heal, &cmd_log, &cmd_image, &cmd_check, &cmd_backup, &cmd_restore,
+    &cmd_fault_isolate, &cmd_fault_heal, &cmd_log, &cmd_image, &cmd_check,
+    &cmd_backup, &cmd_restore,
     &cmd_recover, &cmd_capture, &cmd_port, &cmd_stop, &cmd_destroy, &cmd_demo, &cmd_version,
     &cmd_switch, &cmd_guard, NULL,
 };
