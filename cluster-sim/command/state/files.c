@@ -126,12 +126,15 @@ static const char *const cluster_files[] = {
     "renewal.switch.new",
 };
 static const char *const node_files[] = {
-    "boot.conf",    "boot.conf.new",  "disk.img",       "disk.img.new", "qemu.pid",
-    "qemu.pid.new", "qemu.log",       "qemu.log.1",     "node.log",     "node.log.1",
-    "events",       "events.1",       "backup",         "note",         "note.new",
-    "net.sock",     "mgmt.sock",      "disk.sock",      "kernel.elf",   "kernel.elf.new",
-    "first-disk",   "first-disk.new", ERASED_DISK_FILE, "machine",      "machine.new",
-    INSTALLING_FILE, (INSTALLING_FILE ".new"),
+    "boot.conf",      "boot.conf.new",  "disk.img",
+    "disk.img.new",   "qemu.pid",       "qemu.pid.new",
+    "qemu.log",       "qemu.log.1",     "node.log",
+    "node.log.1",     "events",         "events.1",
+    "backup",         "note",           "note.new",
+    "net.sock",       "mgmt.sock",      "disk.sock",
+    "kernel.elf",     "kernel.elf.new", "first-disk",
+    "first-disk.new", ERASED_DISK_FILE, "machine",
+    "machine.new",    INSTALLING_FILE,  (INSTALLING_FILE ".new"),
 };
 enum {
     CLUSTER_FILES = sizeof cluster_files / sizeof cluster_files[0],

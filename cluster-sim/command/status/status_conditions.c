@@ -83,10 +83,9 @@ static void derive(struct cluster_status *status, unsigned number)
             "node %u runs a new kernel on trial, and falls back unless `upgrade` confirms it",
             number);
     } else if (node->kernel.failed[0] != 0) {
-        struct condition *failed =
-            add(node, CONDITION_KERNEL_FAILED,
-                "node %u fell back from the kernel %s to its previous one", number,
-                node->kernel.failed);
+        struct condition *failed = add(node, CONDITION_KERNEL_FAILED,
+                                       "node %u fell back from the kernel %s to its previous one",
+                                       number, node->kernel.failed);
         failed->number = number;
     }
     if (node->store.damaged > 0) {

@@ -13,6 +13,7 @@
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/virtio.c"
+
 #include "drivers/disk/virtio_blk.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 #include "tests/unit/support/fake_virtio.h"

@@ -46,7 +46,13 @@ static bool is_absent(bool *flag)
     return false;
 }
 
-const struct watchdog_device watchdog_i6300esb = {.probe = is_absent};
+static bool start_absent(unsigned timeout_s)
+{
+    fail_msg("an absent watchdog was started for %u s", timeout_s);
+    return false;
+}
+
+const struct watchdog_device watchdog_i6300esb = {.probe = is_absent, .start = start_absent};
 
 uint64_t timer_now_ns(void)
 {
