@@ -46,13 +46,20 @@ static bool is_absent(bool *flag)
     return false;
 }
 
+static void use_absent(void)
+{
+    fail_msg("%s", "an absent watchdog was used");
+}
+
 static bool start_absent(unsigned timeout_s)
 {
-    fail_msg("an absent watchdog was started for %u s", timeout_s);
+    (void)timeout_s;
+    use_absent();
     return false;
 }
 
-const struct watchdog_device watchdog_i6300esb = {.probe = is_absent, .start = start_absent};
+const struct watchdog_device watchdog_i6300esb = {
+    .probe = is_absent, .start = start_absent, .feed = use_absent, .stop = use_absent};
 
 uint64_t timer_now_ns(void)
 {
