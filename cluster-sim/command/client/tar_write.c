@@ -31,6 +31,9 @@ struct tar_writer tar_begin(FILE *file)
     archive_write_set_format_gnutar(tar.archive);
     if (file != NULL) {
         check(&tar, tar.archive, archive_write_open_fd(tar.archive, fileno(file)));
+        /* libarchive refuses an entry with the output's device and inode. But its tar reader
+         * invents device 1 and small inode numbers, which a memfd can have too. */
+        archive_write_set_skip_file(tar.archive, 0, 0);
     }
     return tar;
 }
