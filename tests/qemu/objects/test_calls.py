@@ -44,10 +44,14 @@ class WithCalls(Scenario, lab.TestCase):
     def shell(self, line):
         return self.cluster.command("shell", "--", "sh", "-ec", line)
 
+    def process_ids(self):
+        """Not by `ls`, which fails if a process exits between its readdir and its stat."""
+        return self.shell("cd /proc; echo [0-9]*").split()
+
     def replace(self, old, command, path):
         """Takes and returns the process ID of a server."""
         new = c_objects.serve(self.cluster, command, path)
-        wait_until(lambda: old not in self.shell("ls /proc").split(), "the old server has ended")
+        wait_until(lambda: old not in self.process_ids(), "the old server has ended")
         return new
 
 
