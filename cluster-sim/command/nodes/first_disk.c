@@ -64,8 +64,11 @@ bool first_disk_is_awaited(const struct cluster *cluster, unsigned node)
     uint8_t head[BUILTIN_STORE_HEAD_BYTES];
     struct seal_keys keys;
     struct disk_superblock first;
+    if (!read_first_disk(node, &first)) {
+        return false;
+    }
     /* `recover` gives all nodes but the survivor a blank one. */
-    if (read_first_disk(node, &first) && first.magic == 0) {
+    if (first.magic == 0) {
         bundle_node_was_seen(cluster, node);
         return false;
     }
