@@ -49,6 +49,7 @@ enum {
     CAPABILITY_FINALIZED = 1u << 21,   /* its disk is finalized */
     CAPABILITY_AES = 1u << 22,         /* its processor has AES-NI */
     CAPABILITY_OUTAGES = 1u << 28,     /* understands NODE_MESSAGE_AVAILABLE */
+    CAPABILITY_ROSTER = 1u << 29,      /* stores and follows rosters (include/roster.h) */
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \

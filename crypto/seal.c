@@ -30,6 +30,10 @@ struct seal_label {
 };
 static_assert(sizeof(struct seal_label) == 48, "no padding in what is authenticated");
 
+enum { NONCE_RANDOM_BYTES = 16 };
+static const uint8_t rotation_mark[] = {'E', 'I', 'D', 'N', 'K', 'E', 'Y'};
+static_assert(NONCE_RANDOM_BYTES + sizeof rotation_mark + 1 == SEAL_NONCE_BYTES, "nonce layout");
+
 /* Subkey: BLAKE2b keyed with the sealing key, over the purpose (zero-padded to 32 bytes) and the cluster id. */
 static void derive_subkey(uint8_t out[SEAL_KEY_BYTES], const uint8_t sealing_key[SEAL_KEY_BYTES], const char *purpose,
                           const uint8_t cluster_id[SEAL_CLUSTER_ID_BYTES])
@@ -49,8 +53,23 @@ void seal_keys_derive(struct seal_keys *out, const uint8_t sealing_key[SEAL_KEY_
     derive_subkey(out->members, sealing_key, "eidolon seal members", cluster_id);
     derive_subkey(out->summary, sealing_key, "eidolon seal summary", cluster_id);
     derive_subkey(out->aegis, sealing_key, "eidolon aegis", cluster_id);
+    memset(out->rotated, 0, sizeof out->rotated);
+    out->newest = 0;
     out->uses_aegis = false;
     memcpy(out->cluster_id, cluster_id, SEAL_CLUSTER_ID_BYTES);
+}
+
+void seal_keys_rotate(struct seal_keys *keys, const uint8_t key[SEAL_KEY_BYTES])
+{
+    CHECK(keys->newest + 1 < SEAL_KEYS_MAX);
+    derive_subkey(keys->rotated[keys->newest++], key, "eidolon rotated", keys->cluster_id);
+}
+
+unsigned seal_key_number(const uint8_t nonce[SEAL_NONCE_BYTES])
+{
+    const bool is_marked =
+        memcmp(nonce + NONCE_RANDOM_BYTES, rotation_mark, sizeof rotation_mark) == 0;
+    return is_marked ? nonce[SEAL_NONCE_BYTES - 1] : 0;
 }
 
 void seal_keys_allow_aegis(struct seal_keys *keys, bool is_allowed)
@@ -77,9 +96,16 @@ static struct seal_label label_of(const struct seal_keys *keys, const struct sea
     return label;
 }
 
-static const uint8_t *key_of(const struct seal_keys *keys, const struct seal_context *context)
+/* Both ciphers derive a body's own key from its random bytes, so they can share a rotated subkey.
+ * An unknown number gives the first key, whose random nonces could have the mark by chance. */
+static const uint8_t *key_of(bool is_aegis, const struct seal_keys *keys,
+                             const struct seal_context *context, const uint8_t *nonce)
 {
-    return context->kind == SEAL_DELTA ? keys->delta : keys->block;
+    const unsigned number = seal_key_number(nonce);
+    if (number != 0 && number <= keys->newest) {
+        return keys->rotated[number - 1];
+    }
+    return is_aegis ? keys->aegis : context->kind == SEAL_DELTA ? keys->delta : keys->block;
 }
 
 static void encrypt_with(bool is_aegis, const struct seal_keys *keys,
@@ -90,13 +116,14 @@ static void encrypt_with(bool is_aegis, const struct seal_keys *keys,
     uint8_t nothing = 0;
     void *to = bytes == 0 ? &nothing : cipher; /* the library takes no NULL for empty bytes */
     const void *from = bytes == 0 ? &nothing : plain;
+    const uint8_t *key = key_of(is_aegis, keys, context, nonce);
     if (is_aegis) {
-        const struct aegis_parameters parameters = {keys->aegis, nonce, &label, sizeof label};
+        const struct aegis_parameters parameters = {key, nonce, &label, sizeof label};
         aegis_encrypt(&parameters, from, bytes, to, tag);
         return;
     }
     CHECK(crypto_aead_xchacha20poly1305_ietf_encrypt_detached(to, tag, NULL, from, bytes, (const uint8_t *)&label, sizeof label,
-                                                              NULL, nonce, key_of(keys, context)) == 0);
+                                                              NULL, nonce, key) == 0);
 }
 
 /* `plain` NULL: verify only. A failure fills `plain` with zeros. */
@@ -107,18 +134,23 @@ static bool decrypt_with(bool is_aegis, const struct seal_keys *keys,
     const struct seal_label label = label_of(keys, context);
     const uint8_t nothing = 0;
     const void *from = bytes == 0 ? &nothing : cipher;
+    const uint8_t *key = key_of(is_aegis, keys, context, nonce);
     if (is_aegis) {
-        const struct aegis_parameters parameters = {keys->aegis, nonce, &label, sizeof label};
+        const struct aegis_parameters parameters = {key, nonce, &label, sizeof label};
         return aegis_decrypt(&parameters, from, bytes, tag, plain);
     }
     return crypto_aead_xchacha20poly1305_ietf_decrypt_detached(
                plain, NULL, from, bytes, tag, (const uint8_t *)&label, sizeof label, nonce,
-               key_of(keys, context)) == 0;
+               key) == 0;
 }
 
-void seal_body(const struct seal_keys *keys, const struct seal_context *context, const uint8_t nonce[SEAL_NONCE_BYTES],
+void seal_body(const struct seal_keys *keys, const struct seal_context *context, uint8_t nonce[SEAL_NONCE_BYTES],
                const void *plain, size_t bytes, void *cipher, uint8_t tag[SEAL_TAG_BYTES])
 {
+    if (keys->newest != 0) {
+        memcpy(nonce + NONCE_RANDOM_BYTES, rotation_mark, sizeof rotation_mark);
+        nonce[SEAL_NONCE_BYTES - 1] = keys->newest;
+    }
     encrypt_with(keys->uses_aegis, keys, context, nonce, plain, bytes, cipher, tag);
 }
 

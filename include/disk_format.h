@@ -7,6 +7,7 @@
  *   block 5              what a node writes to see whether its disk answers; never read
  *   block 6 to 15        copies of the page store's top blocks (replicate/store/store_copies.c)
  *   block 16 to 47       the log's parity (consensus/log_parity.h)
+ *   block 48 to 51       two copies of the roster (include/roster.h)
  *   log_offset           log region, a ring of records (format in consensus/log.h)
  *   store_offset         page store: slots of one block each (format of map nodes in replicate/store/store_format.h)
  *
@@ -39,6 +40,8 @@
 #define DISK_PARITY_BLOCK_FIRST 16u
 #define DISK_PARITY_SEGMENTS 16u
 #define DISK_PARITY_RUN_BLOCKS 2u /* for each segment */
+#define DISK_ROSTER_BLOCK_FIRST 48u
+#define DISK_ROSTER_COPIES 2u
 #define DISK_PROBE_BULK_BLOCK 64u
 #define DISK_PROBE_BULK_REQUESTS 3u  /* of 64 blocks each */
 #define DISK_BYTES_MIN (64ull << 20)

@@ -19,7 +19,10 @@ enum {
     MACHINE_LANES = 2,                /* lane 0: raft; lane 1: bulk (page pulls), so that bulk never delays raft */
     MACHINE_REQUEST_BYTES_MAX = 256 * 1024,
     MACHINE_LOG_BYTES_MAX = 400,      /* a line of the log */
+    MACHINE_DATAGRAM_BYTES_MAX = 548, /* fits the smallest MTU */
 };
+
+struct roster_head;
 
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARNING, LOG_ERROR };
 
@@ -109,6 +112,13 @@ struct machine {
     void (*link_flush)(void *context, unsigned peer, unsigned lane);
     /* End the link now; a new one is attempted later. No down event follows for a link ended so. */
     void (*link_reset)(void *context, unsigned peer, unsigned lane);
+
+    /* From now on, keep links to exactly the other nodes of `roster`, which is copied. A link to a
+     * node whose MAC address has changed ends as by link_reset. NULL: any peer can be linked. */
+    void (*peers_set)(void *context, const struct roster_head *roster);
+    /* Broadcast up to MACHINE_DATAGRAM_BYTES_MAX on the nodes' network (event:
+     * node_datagram_received). It is unreliable, and anybody can read or forge one. May be NULL. */
+    void (*datagram_send)(void *context, const void *data, size_t bytes);
 
     /* The frames behind the world's pages. Page number = (address - ABI_WORLD_BASE) / 4096, < pages_max. */
     uint32_t pages_max;

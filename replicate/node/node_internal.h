@@ -87,6 +87,7 @@ struct probe {
     uint64_t checksum;                /* so that no compiler leaves the work out */
     struct histogram times;
     struct block_request requests[NODE_PROBE_REQUESTS];
+    uint8_t nonce[SEAL_NONCE_BYTES]; /* reused, as the result goes nowhere */
     uint8_t tag[16];                  /* of the sealed page that is opened */
     uint8_t *pages;                   /* PROBE_PAGES; reserved at creation */
 };

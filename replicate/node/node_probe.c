@@ -53,17 +53,15 @@ enum status node_probe_create(struct node *node)
 
 static void seal_page(struct node *node, uint8_t *to, const uint8_t *from)
 {
-    const uint8_t nonce[24] = {0}; /* the result goes nowhere */
     struct seal_context context = seal_context_delta(0, 0, 0, 1);
-    seal_body(&node->keys, &context, nonce, from, REPLICATE_PAGE_BYTES, to, node->probe.tag);
+    seal_body(&node->keys, &context, node->probe.nonce, from, REPLICATE_PAGE_BYTES, to, node->probe.tag);
     node->probe.checksum += node->probe.tag[0];
 }
 
 static void open_page(struct node *node, uint8_t *to, const uint8_t *from)
 {
-    const uint8_t nonce[24] = {0};
     struct seal_context context = seal_context_delta(0, 0, 0, 1);
-    enum status status = seal_open_body(&node->keys, &context, nonce, from, REPLICATE_PAGE_BYTES, node->probe.tag, to);
+    enum status status = seal_open_body(&node->keys, &context, node->probe.nonce, from, REPLICATE_PAGE_BYTES, node->probe.tag, to);
     CHECK(status == STATUS_OK); /* sealed here */
     node->probe.checksum += to[0];
 }

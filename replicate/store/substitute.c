@@ -29,8 +29,9 @@ void substitute_seal(const struct seal_keys *keys, uint32_t level, uint32_t inde
         memcpy(&block->nodes[at].reserved,
                node->bytes + SUBSTITUTE_NODE_BYTES + at * sizeof(uint32_t), sizeof(uint32_t));
     }
-    memcpy(block->bytes + offsetof(struct substitute, nonce), nonce, SEAL_NONCE_BYTES);
-    seal_body(keys, &context, nonce, block, SUBSTITUTE_NODE_BYTES, block,
+    uint8_t *stored_nonce = block->bytes + offsetof(struct substitute, nonce);
+    memcpy(stored_nonce, nonce, SEAL_NONCE_BYTES);
+    seal_body(keys, &context, stored_nonce, block, SUBSTITUTE_NODE_BYTES, block,
               block->bytes + offsetof(struct substitute, tag));
 }
 

@@ -171,3 +171,15 @@ int crypto_sign_ed25519_verify_detached(const uint8_t *sig, const uint8_t *m, le
 {
     return verify(hash64(0, pk, KEY_BYTES), m, mlen, sig, crypto_sign_ed25519_BYTES);
 }
+
+int crypto_sign_ed25519_pk_to_curve25519(uint8_t *curve25519_pk, const uint8_t *ed25519_pk)
+{
+    memcpy(curve25519_pk, ed25519_pk, KEY_BYTES);
+    return 0;
+}
+
+int crypto_sign_ed25519_sk_to_curve25519(uint8_t *curve25519_sk, const uint8_t *ed25519_sk)
+{
+    memcpy(curve25519_sk, ed25519_sk, KEY_BYTES);
+    return 0;
+}

@@ -17,7 +17,7 @@ static const uint8_t sealing_key[32] = "the sealing key of the cluster";
 static const uint8_t other_key[32] = "another sealing key altogether";
 static const uint8_t cluster_id[16] = "cluster one";
 static const uint8_t other_cluster_id[16] = "cluster two";
-static const uint8_t nonce[SEAL_NONCE_BYTES] = "twenty-four bytes long!";
+static uint8_t nonce[SEAL_NONCE_BYTES] = "twenty-four bytes long!";
 
 enum { BODY_BYTES = 300 };
 
