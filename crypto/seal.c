@@ -30,9 +30,13 @@ struct seal_label {
 };
 static_assert(sizeof(struct seal_label) == 48, "no padding in what is authenticated");
 
-enum { NONCE_RANDOM_BYTES = 16 };
-static const uint8_t rotation_mark[] = {'E', 'I', 'D', 'N', 'K', 'E', 'Y'};
-static_assert(NONCE_RANDOM_BYTES + sizeof rotation_mark + 1 == SEAL_NONCE_BYTES, "nonce layout");
+enum { NONCE_KEY_AT = SEAL_NONCE_BYTES - 1, METHODS_MAX = 4 };
+
+/* How a body is encrypted. */
+struct method {
+    uint8_t key;
+    bool is_aegis;
+};
 
 /* Subkey: BLAKE2b keyed with the sealing key, over the purpose (zero-padded to 32 bytes) and the cluster id. */
 static void derive_subkey(uint8_t out[SEAL_KEY_BYTES], const uint8_t sealing_key[SEAL_KEY_BYTES], const char *purpose,
@@ -62,14 +66,9 @@ void seal_keys_derive(struct seal_keys *out, const uint8_t sealing_key[SEAL_KEY_
 void seal_keys_rotate(struct seal_keys *keys, const uint8_t key[SEAL_KEY_BYTES])
 {
     CHECK(keys->newest + 1 < SEAL_KEYS_MAX);
-    derive_subkey(keys->rotated[keys->newest++], key, "eidolon rotated", keys->cluster_id);
-}
-
-unsigned seal_key_number(const uint8_t nonce[SEAL_NONCE_BYTES])
-{
-    const bool is_marked =
-        memcmp(nonce + NONCE_RANDOM_BYTES, rotation_mark, sizeof rotation_mark) == 0;
-    return is_marked ? nonce[SEAL_NONCE_BYTES - 1] : 0;
+    derive_subkey(keys->rotated[keys->newest].chacha, key, "eidolon chacha", keys->cluster_id);
+    derive_subkey(keys->rotated[keys->newest].aegis, key, "eidolon aegis", keys->cluster_id);
+    keys->newest++;
 }
 
 void seal_keys_allow_aegis(struct seal_keys *keys, bool is_allowed)
@@ -96,19 +95,33 @@ static struct seal_label label_of(const struct seal_keys *keys, const struct sea
     return label;
 }
 
-/* Both ciphers derive a body's own key from its random bytes, so they can share a rotated subkey.
- * An unknown number gives the first key, whose random nonces could have the mark by chance. */
-static const uint8_t *key_of(bool is_aegis, const struct seal_keys *keys,
-                             const struct seal_context *context, const uint8_t *nonce)
+static const uint8_t *key_of(struct method method, const struct seal_keys *keys,
+                             const struct seal_context *context)
 {
-    const unsigned number = seal_key_number(nonce);
-    if (number != 0 && number <= keys->newest) {
-        return keys->rotated[number - 1];
+    if (method.key != 0) {
+        const unsigned at = method.key - 1u;
+        return method.is_aegis ? keys->rotated[at].aegis : keys->rotated[at].chacha;
     }
-    return is_aegis ? keys->aegis : context->kind == SEAL_DELTA ? keys->delta : keys->block;
+    return method.is_aegis ? keys->aegis : context->kind == SEAL_DELTA ? keys->delta : keys->block;
 }
 
-static void encrypt_with(bool is_aegis, const struct seal_keys *keys,
+/* Those that a body with `nonce` can have, the most likely first. Returns their number. */
+static size_t list_methods(const struct seal_keys *keys, const uint8_t *nonce,
+                           struct method methods[METHODS_MAX])
+{
+    const uint8_t named = nonce[NONCE_KEY_AT];
+    const bool ciphers[] = {keys->uses_aegis, !keys->uses_aegis};
+    size_t count = 0;
+    for (size_t at = 0; at < sizeof ciphers / sizeof *ciphers; at++) {
+        if (named != 0 && named <= keys->newest) {
+            methods[count++] = (struct method){named, ciphers[at]};
+        }
+        methods[count++] = (struct method){0, ciphers[at]};
+    }
+    return count;
+}
+
+static void encrypt_with(struct method method, const struct seal_keys *keys,
                          const struct seal_context *context, const uint8_t *nonce,
                          const void *plain, size_t bytes, void *cipher, uint8_t *tag)
 {
@@ -116,8 +129,8 @@ static void encrypt_with(bool is_aegis, const struct seal_keys *keys,
     uint8_t nothing = 0;
     void *to = bytes == 0 ? &nothing : cipher; /* the library takes no NULL for empty bytes */
     const void *from = bytes == 0 ? &nothing : plain;
-    const uint8_t *key = key_of(is_aegis, keys, context, nonce);
-    if (is_aegis) {
+    const uint8_t *key = key_of(method, keys, context);
+    if (method.is_aegis) {
         const struct aegis_parameters parameters = {key, nonce, &label, sizeof label};
         aegis_encrypt(&parameters, from, bytes, to, tag);
         return;
@@ -127,15 +140,15 @@ static void encrypt_with(bool is_aegis, const struct seal_keys *keys,
 }
 
 /* `plain` NULL: verify only. A failure fills `plain` with zeros. */
-static bool decrypt_with(bool is_aegis, const struct seal_keys *keys,
+static bool decrypt_with(struct method method, const struct seal_keys *keys,
                          const struct seal_context *context, const uint8_t *nonce,
                          const void *cipher, size_t bytes, const uint8_t *tag, void *plain)
 {
     const struct seal_label label = label_of(keys, context);
     const uint8_t nothing = 0;
     const void *from = bytes == 0 ? &nothing : cipher;
-    const uint8_t *key = key_of(is_aegis, keys, context, nonce);
-    if (is_aegis) {
+    const uint8_t *key = key_of(method, keys, context);
+    if (method.is_aegis) {
         const struct aegis_parameters parameters = {key, nonce, &label, sizeof label};
         return aegis_decrypt(&parameters, from, bytes, tag, plain);
     }
@@ -148,21 +161,22 @@ void seal_body(const struct seal_keys *keys, const struct seal_context *context,
                const void *plain, size_t bytes, void *cipher, uint8_t tag[SEAL_TAG_BYTES])
 {
     if (keys->newest != 0) {
-        memcpy(nonce + NONCE_RANDOM_BYTES, rotation_mark, sizeof rotation_mark);
-        nonce[SEAL_NONCE_BYTES - 1] = keys->newest;
+        nonce[NONCE_KEY_AT] = keys->newest;
     }
-    encrypt_with(keys->uses_aegis, keys, context, nonce, plain, bytes, cipher, tag);
+    const struct method method = {keys->newest, keys->uses_aegis};
+    encrypt_with(method, keys, context, nonce, plain, bytes, cipher, tag);
 }
 
 bool seal_reproduce_body(const struct seal_keys *keys, const struct seal_context *context,
                          const uint8_t nonce[SEAL_NONCE_BYTES], const void *plain, size_t bytes,
                          const uint8_t tag[SEAL_TAG_BYTES], void *cipher)
 {
-    const bool order[] = {keys->uses_aegis, !keys->uses_aegis};
+    struct method methods[METHODS_MAX];
+    const size_t count = list_methods(keys, nonce, methods);
     CHECK(cipher != plain);
-    for (size_t at = 0; at < sizeof order / sizeof *order; at++) {
+    for (size_t at = 0; at < count; at++) {
         uint8_t found[SEAL_TAG_BYTES];
-        encrypt_with(order[at], keys, context, nonce, plain, bytes, cipher, found);
+        encrypt_with(methods[at], keys, context, nonce, plain, bytes, cipher, found);
         if (sodium_memcmp(found, tag, sizeof found) == 0) {
             return true;
         }
@@ -174,14 +188,18 @@ bool seal_reproduce_body(const struct seal_keys *keys, const struct seal_context
 enum status seal_open_body(const struct seal_keys *keys, const struct seal_context *context, const uint8_t nonce[SEAL_NONCE_BYTES],
                            const void *cipher, size_t bytes, const uint8_t tag[SEAL_TAG_BYTES], void *plain)
 {
-    const bool first = keys->uses_aegis;
-    /* In place, an attempt with the wrong cipher would destroy the body. */
-    const bool may_try =
-        plain != cipher || decrypt_with(first, keys, context, nonce, cipher, bytes, tag, NULL);
-    return (may_try && decrypt_with(first, keys, context, nonce, cipher, bytes, tag, plain)) ||
-                   decrypt_with(!first, keys, context, nonce, cipher, bytes, tag, plain)
-               ? STATUS_OK
-               : STATUS_CORRUPT;
+    struct method methods[METHODS_MAX];
+    const size_t count = list_methods(keys, nonce, methods);
+    for (size_t at = 0; at < count; at++) {
+        /* In place, an attempt with the wrong method would destroy the body. */
+        const bool may_try =
+            plain != cipher || at + 1 == count ||
+            decrypt_with(methods[at], keys, context, nonce, cipher, bytes, tag, NULL);
+        if (may_try && decrypt_with(methods[at], keys, context, nonce, cipher, bytes, tag, plain)) {
+            return STATUS_OK;
+        }
+    }
+    return STATUS_CORRUPT;
 }
 
 enum status seal_verify_body(const struct seal_keys *keys, const struct seal_context *context, const uint8_t nonce[SEAL_NONCE_BYTES],

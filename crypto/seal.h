@@ -6,8 +6,8 @@
  * another node of the cluster as it is. Nonces are random, 24 bytes, and never reused.
  * The cipher is XChaCha20-Poly1305 or AEGIS-128L (aegis.h), each with its own keys. No format has a
  * field for it: a reader tries the one that it writes, then the other.
- * A rotation adds a key. Under any key but the first, a nonce has 16 random bytes, a mark of 7
- * bytes and the key's number. Superblocks, members and summaries always use the first key.
+ * A rotation adds a key. Under any key but the first, a nonce's last byte is the key's number, so
+ * a reader tries that key and then the first. Superblocks, members and summaries keep the first.
  * Called by replicate/ (deltas, page store), consensus/ (log, superblock) and the host tool (the first superblock).
  * Not callable from a trap. Under emulation a KiB costs about 8 us, or 2 us with AEGIS. */
 #ifndef EIDOLON_CRYPTO_SEAL_H
@@ -82,8 +82,10 @@ struct seal_keys {
     uint8_t summary[SEAL_KEY_BYTES];
     uint8_t aegis[SEAL_KEY_BYTES];
     uint8_t cluster_id[SEAL_CLUSTER_ID_BYTES];
-    uint8_t rotated[SEAL_KEYS_MAX - 1][SEAL_KEY_BYTES]; /* the subkeys of keys 1 to `newest` */
-    uint8_t newest;                                     /* the key for new bodies */
+    struct {
+        uint8_t chacha[SEAL_KEY_BYTES], aegis[SEAL_KEY_BYTES];
+    } rotated[SEAL_KEYS_MAX - 1]; /* of keys 1 to `newest` */
+    uint8_t newest;               /* the key for new bodies */
     bool uses_aegis; /* for new bodies */
 };
 
@@ -93,9 +95,6 @@ void seal_keys_derive(struct seal_keys *out, const uint8_t sealing_key[SEAL_KEY_
 /* Add the next key, of at most SEAL_KEYS_MAX, and encrypt with it from now on. */
 void seal_keys_rotate(struct seal_keys *keys, const uint8_t key[SEAL_KEY_BYTES]);
 
-/* The number of the key that `nonce` names. */
-unsigned seal_key_number(const uint8_t nonce[SEAL_NONCE_BYTES]);
-
 /* Encrypt with AEGIS from now on, if the processor has AES-NI. Only for a finalized disk. */
 void seal_keys_allow_aegis(struct seal_keys *keys, bool is_allowed);
 
@@ -103,8 +102,8 @@ void seal_keys_allow_aegis(struct seal_keys *keys, bool is_allowed);
 void seal_keys_wipe(struct seal_keys *keys);
 
 /* Encrypt `bytes` bytes of `plain` into `cipher` (as many bytes; `cipher == plain` is allowed, other overlap is not) and give the tag.
- * `nonce` must be fresh from the machine's entropy for every call. After a rotation it is changed
- * to name the key, so store it as this function leaves it. */
+ * `nonce` must be fresh from the machine's entropy for every call.
+ * After a rotation its last byte changes, so store it as this function leaves it. */
 void seal_body(const struct seal_keys *keys, const struct seal_context *context, uint8_t nonce[SEAL_NONCE_BYTES],
                const void *plain, size_t bytes, void *cipher, uint8_t tag[SEAL_TAG_BYTES]);
 

@@ -7,7 +7,7 @@
 struct nonce {
     uint64_t life;
     uint32_t era;
-    uint8_t random[12];
+    uint8_t random[12]; /* seal_body may replace the last byte */
 };
 static_assert(sizeof(struct nonce) == SEAL_NONCE_BYTES, "no padding");
 
