@@ -128,7 +128,7 @@ static void serve_round(struct agent *agent, struct poll_set *set)
         host_wire_tend(&agent->wire);
         agent_report_events(agent);
         host_watch_tend(&host, &agent->link);
-        disk_cache_tend(agent->node, agent->node, now_ms, &uncache_ms);
+        disk_cache_tend(node_set_of(agent->node), now_ms, &uncache_ms);
         agent->next_look_ms = now_ms + HOST_WATCH_MS;
     }
     set->count = 0;

@@ -429,8 +429,9 @@ enum outcome agent_listen(struct agent *agent)
         explicit_bzero(&ssh, sizeof ssh);
         const struct owner_server_config server = {
             .link = config, .context = agent, .asked = asked};
-        error = owner_listener_open(&agent->listener, &server, NULL,
-                                    (uint16_t)agent->cluster.hosts.agent_port, NULL);
+        error =
+            owner_listener_open(&agent->listener, &server, NULL,
+                                (uint16_t)cluster_agent_port(&agent->cluster, agent->node), NULL);
         if (error == 0) {
             read_monitor(agent);
         }
@@ -440,7 +441,7 @@ enum outcome agent_listen(struct agent *agent)
         return outcome_fail(OUTCOME_FAILED,
                             "port %u of this host is taken, perhaps by the node of another "
                             "cluster; `eidolon create --agent-port` gives each cluster its own",
-                            agent->cluster.hosts.agent_port);
+                            cluster_agent_port(&agent->cluster, agent->node));
     }
     return error == 0 ? OUTCOME_OK
                       : outcome_fail(OUTCOME_FAILED, "cannot listen for the cluster's owner: %s",

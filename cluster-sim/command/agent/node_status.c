@@ -86,10 +86,11 @@ static void print_node(const struct cluster *cluster, unsigned node,
     char name[SERVICE_NAME_BYTES];
     bool agent = agent_runs(), installed = service_is_installed(service_name(cluster, node, name));
     if (about->pid != 0) {
-        printf("node %u of %u runs on this host, pid %ld; by its log %s\n", node, cluster->nodes,
-               (long)about->pid, about->absence);
+        printf("node %u of %u runs on this host, pid %ld; by its log %s\n", node,
+               cluster_size(cluster), (long)about->pid, about->absence);
     } else {
-        printf("node %u of %u is down on this host: %s\n", node, cluster->nodes, about->reason);
+        printf("node %u of %u is down on this host: %s\n", node, cluster_size(cluster),
+               about->reason);
     }
     if (agent && about->pid == 0) {
         printf("  its agent runs; why the node does not: journalctl -u %s\n", name);

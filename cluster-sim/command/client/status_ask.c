@@ -19,7 +19,7 @@ static void take_line(const struct cluster *cluster, struct cluster_status *stat
     unsigned number, up, voter, host;
     unsigned long long epoch;
     if (sscanf(line, "node %u %u %u %u %llu", &number, &up, &voter, &host, &epoch) != 5 ||
-        number < 1 || number > cluster->nodes) {
+        !cluster_has(cluster, number)) {
         return;
     }
     struct node_status *about = &status->nodes[number];

@@ -124,7 +124,7 @@ static int remove_first_disk(const struct cluster *cluster, unsigned node)
     if (unlink(node_path(first, node, "first-disk")) != 0) {
         return errno;
     }
-    for (unsigned other = 1; other <= cluster->nodes; other++) {
+    FOR_EACH_NODE (other, cluster->members) {
         known = known && bundle_node_is_known(other);
     }
     return known && unlink(FIRST_WORLD_FILE) != 0 && errno != ENOENT ? errno : 0;
@@ -187,7 +187,7 @@ static const char *parse(struct bundle *bundle)
     memcpy(text, bundle->parts[BUNDLE_CLUSTER].data, sizes[BUNDLE_CLUSTER]);
     text[sizes[BUNDLE_CLUSTER]] = 0;
     if (!cluster_parse(&bundle->cluster, text) || !placement_of(&bundle->cluster)->has_agents ||
-        bundle->node > bundle->cluster.nodes) {
+        !cluster_has(&bundle->cluster, bundle->node)) {
         return "it is damaged, or of a later release";
     }
     return NULL;

@@ -140,9 +140,11 @@ static int add_other_disks(const struct writing *writing)
 {
     char path[NODE_PATH_BYTES];
     int error = 0;
-    for (unsigned node = 2; node <= writing->cluster->nodes && !writing->alone && error == 0;
-         node++) {
-        error = store_file_add_image(writing->file, node_path(path, node, "disk.img"));
+    const node_set others =
+        writing->cluster->members & ~node_set_of(cluster_first_node(writing->cluster));
+    FOR_EACH_NODE (node, writing->alone ? 0 : others) {
+        error = error != 0 ? error
+                           : store_file_add_image(writing->file, node_path(path, node, "disk.img"));
     }
     return error;
 }
@@ -200,7 +202,10 @@ static int take_step(int (*step)(const struct writing *), const struct writing *
 static int give_to_all(const struct steps *steps, const struct writing *writing)
 {
     int error = take_step(steps->after_pages, writing);
-    for (unsigned node = 1; node <= writing->cluster->nodes && error == 0; node++) {
+    FOR_EACH_NODE (node, writing->cluster->members) {
+        if (error != 0) {
+            break;
+        }
         if (!writing->alone || node == writing->node) {
             error = steps->finish_node(writing, node);
         }

@@ -69,5 +69,5 @@ bool grow_is_done(const struct cluster *cluster, unsigned node)
         stat(node_path(path, node, "disk.img"), &about) == 0 &&
         about.st_size >> 20 >= cluster->disk_mib;
     explicit_bzero(&boot, sizeof boot);
-    return is_done && runs_with_memory(node, cluster->memory_mib);
+    return is_done && runs_with_memory(node, cluster_node_memory_mib(cluster, node));
 }

@@ -67,7 +67,10 @@ static int make_directories(const struct cluster *cluster, const char *directory
 {
     char path[PATH_MAX];
     int error = mkdir(directory, 0700) == 0 ? 0 : errno;
-    for (unsigned node = 1; node <= cluster->nodes && error == 0; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (error != 0) {
+            break;
+        }
         snprintf(path, sizeof path, "%s/node%u", directory, node);
         error = mkdir(path, 0700) == 0 ? 0 : errno;
     }
@@ -84,7 +87,7 @@ enum outcome migration_copy_old(const struct cluster *cluster)
     static const char *const files[] = {"boot.conf", "disk.img", "kernel.elf"};
     char path[NODE_PATH_BYTES];
     int error = make_directories(cluster, MIGRATION_OLD);
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         for (unsigned at = 0; at < sizeof files / sizeof files[0] && error == 0; at++) {
             error = copy_into(MIGRATION_OLD, node_path(path, node, files[at]));
         }
@@ -105,9 +108,12 @@ enum outcome migration_make_new(const struct cluster *cluster, unsigned world_mi
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    int error = secrets_draw(&secrets, new.nodes);
+    int error = secrets_draw(&secrets, new.members);
     error = error != 0 ? error : make_directories(cluster, MIGRATION_NEW);
-    for (unsigned node = 1; node <= new.nodes &&error == 0; node++) {
+    FOR_EACH_NODE (node, new.members) {
+        if (error != 0) {
+            break;
+        }
         snprintf(path, sizeof path, MIGRATION_NEW "/node%u/boot.conf", node);
         error = disk_copy_boot_configuration(&new, node_path(from, node, "boot.conf"), path, 0,
                                              secrets.sealing_key);

@@ -146,7 +146,10 @@ static int make_directories(const struct cluster *next, uint64_t history, uint8_
 {
     char path[PATH_MAX], from[NODE_PATH_BYTES];
     int error = mkdir(MIGRATION_NEXT, 0700) == 0 ? 0 : errno;
-    for (unsigned node = 1; node <= next->nodes && error == 0; node++) {
+    FOR_EACH_NODE (node, next->members) {
+        if (error != 0) {
+            break;
+        }
         (void)snprintf(path, sizeof path, MIGRATION_NEXT "/node%u", node);
         error = mkdir(path, 0700) == 0 ? 0 : errno;
         strcat(path, "/boot.conf");
@@ -161,7 +164,7 @@ static int make_directories(const struct cluster *next, uint64_t history, uint8_
 static enum outcome make_next(const struct cluster *next, uint64_t history, struct moving *moving)
 {
     struct cluster_secrets secrets = {.heartbeat_ms = 0};
-    int error = secrets_draw(&secrets, next->nodes);
+    int error = secrets_draw(&secrets, next->members);
     error = error != 0 ? error : make_directories(next, history, secrets.sealing_key);
     if (error == 0 && chdir(MIGRATION_NEXT) != 0) {
         error = errno;

@@ -51,7 +51,7 @@ static void frame_observed(void *context, const uint8_t *frame, size_t bytes)
 /* Plug in every node whose QEMU listens and is not plugged in. */
 static void reach_nodes(struct background *background, uint64_t now_ms)
 {
-    for (unsigned node = 1; node <= background->cluster.nodes; node++) {
+    FOR_EACH_NODE (node, background->cluster.members) {
         if (background->ethernet.ports[node].descriptor >= 0 || now_ms < background->node_attempt_ms[node - 1]) {
             continue;
         }
@@ -66,7 +66,7 @@ static void reach_nodes(struct background *background, uint64_t now_ms)
 
 static void wake_for_nodes(struct background *background, struct poll_set *set, uint64_t now_ms)
 {
-    for (unsigned node = 1; node <= background->cluster.nodes; node++) {
+    FOR_EACH_NODE (node, background->cluster.members) {
         if (background->ethernet.ports[node].descriptor < 0) {
             poll_set_wake_at(set, now_ms, background->node_attempt_ms[node - 1]);
         }
@@ -116,7 +116,7 @@ uint64_t background_save_network(struct background *background)
 static void load_forward(struct background *background, struct forward_rule rule, bool may_move)
 {
     uint16_t opened, wanted = rule.host_port;
-    if (rule.target > background->cluster.nodes ||
+    if (!background_has_port(background, rule.target) ||
         way_in_forward(&background->way_in, rule, &opened) == STATUS_OK) {
         return;
     }
@@ -140,9 +140,9 @@ void background_load_network(struct background *background)
         unsigned a, b;
         if (forward_rule_parse(line, &rule)) {
             load_forward(background, rule, !forward_rules_have(&persistent, &rule));
-        } else if (sscanf(line, "cut %u %u", &a, &b) == 2 && a <= background->cluster.nodes && b <= background->cluster.nodes) {
+        } else if (sscanf(line, "cut %u %u", &a, &b) == 2 && background_has_port(background, a) && background_has_port(background, b)) {
             switch_cut(&background->ethernet, a, b);
-        } else if (sscanf(line, "isolated %u", &a) == 1 && a <= background->cluster.nodes) {
+        } else if (sscanf(line, "isolated %u", &a) == 1 && background_has_port(background, a)) {
             switch_isolate(&background->ethernet, a);
         }
     }
@@ -178,7 +178,7 @@ static enum outcome open_all(struct background *background)
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    for (unsigned node = 1; node <= background->cluster.nodes; node++) {
+    FOR_EACH_NODE (node, background->cluster.members) {
         management_init(&background->links[node - 1], node, background_server_answer, background);
     }
     background_server_init(background);
@@ -242,7 +242,8 @@ static void watch_host(struct background *background, struct poll_set *set, uint
     static struct host_watch watches[COMMAND_NODES_MAX];
     static uint64_t due_ms;
     if (now_ms >= due_ms) {
-        for (unsigned at = 0; at < background->cluster.nodes; at++) {
+        FOR_EACH_NODE (node, background->cluster.members) {
+            const unsigned at = node - 1;
             if (background->links[at].state != MANAGEMENT_DOWN) {
                 host_watch_tend(&watches[at], &background->links[at]);
             }
@@ -260,7 +261,7 @@ static void serve_round(struct background *background, struct poll_set *set)
     set->timeout_ms = UINT32_MAX;
     reach_nodes(background, now_ms);
     wake_for_nodes(background, set, now_ms);
-    disk_cache_tend(1, background->cluster.nodes, now_ms, &uncache_ms);
+    disk_cache_tend(background->cluster.members, now_ms, &uncache_ms);
     poll_set_wake_at(set, now_ms, uncache_ms);
     watch_host(background, set, now_ms);
     background->control_poll_index = poll_set_add(set, background_server_has_room(background) ? background->control : -1, POLLIN);
@@ -268,7 +269,7 @@ static void serve_round(struct background *background, struct poll_set *set)
     background->wake_poll_index = poll_set_add(set, background->wake, POLLIN);
     switch_fill(&background->ethernet, set);
     background_server_fill(background, set);
-    for (unsigned node = 1; node <= background->cluster.nodes; node++) {
+    FOR_EACH_NODE (node, background->cluster.members) {
         management_fill(&background->links[node - 1], set, now_ms);
     }
     way_in_fill(&background->way_in, set, now_ms);
@@ -284,7 +285,7 @@ static void serve_round(struct background *background, struct poll_set *set)
     gateway_serve(&background->gateway, set, count < 0);
     switch_flush(&background->ethernet);
     now_ms = clock_ms();
-    for (unsigned node = 1; node <= background->cluster.nodes; node++) {
+    FOR_EACH_NODE (node, background->cluster.members) {
         management_serve(&background->links[node - 1], set, now_ms);
     }
     if (poll_set_result(set, background->taps_poll_index) != 0) {

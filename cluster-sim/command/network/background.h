@@ -107,4 +107,10 @@ void background_server_look(struct background *background);
 /* A management request that a client waits for is over (struct management_link's `done`; `context` is the background). */
 void background_server_answer(void *context, unsigned node, uint64_t ticket, enum status status, const char *answer);
 
+/* Is `port` of the switch the gateway's, or a member's? */
+static inline bool background_has_port(const struct background *background, unsigned port)
+{
+    return port == SWITCH_GATEWAY || cluster_has(&background->cluster, port);
+}
+
 #endif

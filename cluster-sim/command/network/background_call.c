@@ -108,6 +108,16 @@ void background_calls_wait(struct background_call *calls, unsigned count, uint64
     }
 }
 
+void background_calls_wait_nodes(struct background_call calls[COMMAND_NODES_MAX], node_set nodes,
+                                 uint64_t deadline_ms)
+{
+    FOR_EACH_NODE (node, node_set_up_to(COMMAND_NODES_MAX) & ~nodes) {
+        calls[node - 1].descriptor = -1;
+        calls[node - 1].status = STATUS_CLOSED;
+    }
+    background_calls_wait(calls, COMMAND_NODES_MAX, deadline_ms);
+}
+
 enum status background_request(struct background_call *call, unsigned within_ms, const char *format, ...)
 {
     char request[COMMAND_CONTROL_LINE_BYTES_MAX];

@@ -26,6 +26,10 @@ void background_call_start(struct background_call *call, const char *request);
 /* Wait until all `count` calls, at most CONTROL_CALLS_MAX, are over or clock_ms() is `deadline_ms`; those that are not become TIMED_OUT. */
 void background_calls_wait(struct background_call *calls, unsigned count, uint64_t deadline_ms);
 
+/* The same for the calls of `nodes`, of which that of node 1 is first. The others become CLOSED. */
+void background_calls_wait_nodes(struct background_call calls[COMMAND_NODES_MAX], node_set nodes,
+                                 uint64_t deadline_ms);
+
 /* One call from start to end. OK: `ok`. CLOSED: no background process. TIMED_OUT: no answer in `within_ms`. Otherwise the status
  * that the answer named. */
 MUST_CHECK enum status background_request(struct background_call *call, unsigned within_ms, const char *format, ...)

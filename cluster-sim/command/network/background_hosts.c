@@ -19,7 +19,7 @@ static enum outcome read_keys(struct background_hosts *hosts, const struct clust
     hosts->monitor = monitor_is_here();
     int error = secrets_prepare();
     if (error == 0 && hosts->monitor) {
-        error = monitor_read(MONITOR_FILE, cluster->nodes, keys);
+        error = monitor_read(MONITOR_FILE, cluster->members, keys);
         if (error == 0) {
             identity_from_seed(&hosts->owner, keys->seed);
         }
@@ -53,7 +53,7 @@ enum outcome background_hosts_init(struct background_hosts *hosts, const struct 
 {
     struct monitor_key keys;
     TRY(read_keys(hosts, cluster, &keys));
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         struct owner_link_config config = {.side = OWNER_SIDE,
                                            .machine = secrets_machine(),
                                            .identity = &hosts->owner,
@@ -63,7 +63,7 @@ enum outcome background_hosts_init(struct background_hosts *hosts, const struct 
         memcpy(config.cluster_id, cluster->id, sizeof config.cluster_id);
         if (!agent_link_init(&hosts->agents[node - 1], &config,
                              hosts_address_of(cluster->hosts.names[node - 1]),
-                             (uint16_t)cluster->hosts.agent_port, done, context)) {
+                             (uint16_t)cluster_agent_port(cluster, node), done, context)) {
             return outcome_fail(OUTCOME_FAILED, "there is no memory");
         }
     }
@@ -81,7 +81,7 @@ void background_hosts_end(struct background_hosts *hosts)
 void background_hosts_fill(struct background_hosts *hosts, const struct cluster *cluster,
                            struct poll_set *set, uint64_t now_ms)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         agent_link_fill(&hosts->agents[node - 1], set, now_ms);
     }
     tunnel_fill(&hosts->tunnel, set, now_ms);
@@ -90,7 +90,7 @@ void background_hosts_fill(struct background_hosts *hosts, const struct cluster 
 void background_hosts_serve(struct background_hosts *hosts, const struct cluster *cluster,
                             const struct poll_set *set, uint64_t now_ms)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         agent_link_serve(&hosts->agents[node - 1], set, now_ms);
     }
     tunnel_serve(&hosts->tunnel, set, now_ms);

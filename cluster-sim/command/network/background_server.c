@@ -139,24 +139,27 @@ static void serve_info(struct background *background, struct background_client *
     const struct ethernet_switch *ethernet = &background->ethernet;
     answer(client, "switch pid %ld frames %llu\n", (long)getpid(), (unsigned long long)ethernet->frames);
     answer(client, "release " RELEASE_TEXT "\n");
-    for (unsigned node = 1; node <= background->cluster.nodes && has_switch(background); node++) {
+    FOR_EACH_NODE (node, background->cluster.members) {
+        if (!has_switch(background)) {
+            break;
+        }
         const struct switch_port *port = &ethernet->ports[node];
         answer(client, "node %u net %d in %llu out %llu dropped %llu\n", node, port->descriptor >= 0, (unsigned long long)port->frames_in,
                (unsigned long long)port->frames_out, (unsigned long long)port->frames_dropped);
     }
     unsigned world_port = switch_port_of(ethernet, private_world_mac);
-    if (world_port != SWITCH_GATEWAY && world_port <= background->cluster.nodes) {
+    if (cluster_has(&background->cluster, world_port)) {
         answer(client, "world_sender %u\n", world_port);
     }
     for (unsigned at = 0; at < background->way_in.forward_count; at++) {
         char line[FORWARD_LINE_BYTES];
         answer(client, "%s\n", forward_rule_format(&background->way_in.forwards[at].rule, line));
     }
-    for (unsigned from = 0; from <= background->cluster.nodes; from++) {
+    for (unsigned from = 0; from <= COMMAND_NODES_MAX; from++) {
         if (ethernet->isolated[from]) {
             answer(client, "isolated %u\n", from);
         }
-        for (unsigned to = 0; to <= background->cluster.nodes; to++) {
+        for (unsigned to = 0; to <= COMMAND_NODES_MAX; to++) {
             if (ethernet->cut[from][to]) {
                 answer(client, "cut %u %u\n", from, to);
             }
@@ -177,7 +180,7 @@ static const char *why_not_forwarded(enum status status)
 static void serve_forward(struct background *background, struct background_client *client, const char *line)
 {
     struct forward_rule rule;
-    if (!forward_rule_parse(line, &rule) || rule.target > background->cluster.nodes) {
+    if (!forward_rule_parse(line, &rule) || !background_has_port(background, rule.target)) {
         answer_status(client, STATUS_INVALID, NULL);
         return;
     }
@@ -210,7 +213,7 @@ static void serve_close(struct background *background, struct background_client 
 static void serve_cut(struct background *background, struct background_client *client, const char *arguments)
 {
     unsigned from, to;
-    if (sscanf(arguments, "%u %u", &from, &to) != 2 || from > background->cluster.nodes || to > background->cluster.nodes || from == to) {
+    if (sscanf(arguments, "%u %u", &from, &to) != 2 || !background_has_port(background, from) || !background_has_port(background, to) || from == to) {
         answer_status(client, STATUS_INVALID, NULL);
         return;
     }
@@ -221,7 +224,7 @@ static void serve_cut(struct background *background, struct background_client *c
 static void serve_isolate(struct background *background, struct background_client *client, const char *arguments)
 {
     uint64_t node;
-    if (!parse_number(arguments, 1, background->cluster.nodes, &node)) {
+    if (!parse_number(arguments, 1, COMMAND_NODES_MAX, &node) || !cluster_has(&background->cluster, (unsigned)node)) {
         answer_status(client, STATUS_INVALID, NULL);
         return;
     }
@@ -250,7 +253,7 @@ static void serve_manage(struct background *background, struct background_client
 {
     unsigned node, within_ms;
     int used = 0;
-    if (sscanf(arguments, "%u %u %n", &node, &within_ms, &used) != 2 || used == 0 || node < 1 || node > background->cluster.nodes ||
+    if (sscanf(arguments, "%u %u %n", &node, &within_ms, &used) != 2 || used == 0 || !cluster_has(&background->cluster, node) ||
         within_ms > COMMAND_REQUEST_MS_MAX) {
         answer_status(client, STATUS_INVALID, NULL);
         return;

@@ -26,7 +26,7 @@ struct owner_client *agent_client_new(const struct cluster *cluster, unsigned no
         memcpy(config.peer_public_key, boot.identities[node - 1], sizeof config.peer_public_key);
         memcpy(config.cluster_id, cluster->id, sizeof config.cluster_id);
         client = owner_client_new(&config, hosts_address_of(cluster->hosts.names[node - 1]),
-                                  (uint16_t)cluster->hosts.agent_port);
+                                  (uint16_t)cluster_agent_port(cluster, node));
         if (client == NULL) {
             (void)snprintf(reason, REASON_BYTES_MAX, "there is no memory");
         }

@@ -18,11 +18,12 @@ static struct background_call calls[COMMAND_NODES_MAX];
 static void ask_all(const struct cluster *cluster, const char *line, unsigned within_ms)
 {
     char request[96];
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         (void)snprintf(request, sizeof request, "manage %u %u %s", node, within_ms, line);
         background_call_start(&calls[node - 1], request);
     }
-    background_calls_wait(calls, cluster->nodes, clock_ms() + within_ms + COMMAND_AGENT_MARGIN_MS);
+    background_calls_wait_nodes(calls, cluster->members,
+                                clock_ms() + within_ms + COMMAND_AGENT_MARGIN_MS);
 }
 
 /* --- Are they up? --- */
@@ -106,7 +107,7 @@ static void take_bundle(const struct cluster *cluster, unsigned node, struct nod
 void agents_collect(const struct cluster *cluster, struct cluster_status *status)
 {
     ask_all(cluster, "agent status", COMMAND_STATUS_DEADLINE_MS);
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         struct node_status *about = &status->nodes[node];
         const struct background_call *call = &calls[node - 1];
         about->host_silent = call->status != STATUS_OK;
@@ -137,7 +138,7 @@ enum outcome agents_send_monitor(const struct cluster *cluster,
     format_hex(public_key, IDENTITY_PUBLIC_BYTES, digits);
     (void)snprintf(line, sizeof line, "agent monitor %s", digits);
     ask_all(cluster, line, COMMAND_MANAGEMENT_DEADLINE_MS);
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (calls[node - 1].status == STATUS_STALE) {
             return outcome_fail(OUTCOME_FAILED,
                                 "the directory %s is out of date: its read-only key was revoked "
@@ -162,7 +163,7 @@ void agents_note_backup(const struct cluster *cluster)
 
 void agents_unasked(const struct cluster *cluster, struct cluster_status *status)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         struct node_status *about = &status->nodes[node];
         about->host_silent = true;
         about->machine = machine_kind_recall(node);
@@ -257,7 +258,7 @@ unsigned agents_send_to_all(const struct cluster *cluster, const char *verb,
     unsigned failures = 0;
     (void)snprintf(line, sizeof line, "agent %s", verb);
     ask_all(cluster, line, COMMAND_AGENT_END_MS);
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         replies[node] = calls[node - 1].status;
         /* One that was never seen has nothing to end. */
         if (replies[node] == STATUS_OK || (stops && !bundle_node_is_known(node))) {

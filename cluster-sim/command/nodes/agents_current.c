@@ -59,7 +59,7 @@ enum outcome agents_require_current(const struct cluster *cluster,
                                     const struct cluster_status *status, const char *what,
                                     bool sends_kept_kernel)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         char kernel[NODE_PATH_BYTES];
         const char *difference = NULL;

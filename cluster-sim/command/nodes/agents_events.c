@@ -37,17 +37,17 @@ void agents_list_events(const struct cluster *cluster, struct event_list *list, 
 {
     uint64_t next_ms[COMMAND_NODES_MAX] = {0};
     bool more = true;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         reasons[node - 1] = NULL;
         next_ms[node - 1] = since_ms;
         ask(node, since_ms);
     }
     while (more) {
         more = false;
-        background_calls_wait(calls, cluster->nodes,
-                              clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS +
-                                  COMMAND_AGENT_MARGIN_MS);
-        for (unsigned node = 1; node <= cluster->nodes; node++) {
+        background_calls_wait_nodes(calls, cluster->members,
+                                    clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS +
+                                        COMMAND_AGENT_MARGIN_MS);
+        FOR_EACH_NODE (node, cluster->members) {
             struct background_call *call = &calls[node - 1];
             uint64_t asked_ms = next_ms[node - 1];
             if (asked_ms == UINT64_MAX) {

@@ -169,7 +169,10 @@ enum outcome agents_give_bundles(const struct cluster *cluster, const char *dire
     unsigned count = 0;
     uint64_t longest = 0;
     enum outcome outcome = OUTCOME_OK;
-    for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (outcome != OUTCOME_OK) {
+            break;
+        }
         if (absent == NULL || !absent[node]) {
             (void)snprintf(path, sizeof path, "%s/%s", directory, bundle_name(cluster, node, name));
             outcome = open_file(&sendings[count], &calls[count], node, path);
@@ -196,13 +199,16 @@ enum outcome agents_give_bundles(const struct cluster *cluster, const char *dire
 enum outcome agents_drop_bundles(const struct cluster *cluster)
 {
     struct sending sendings[COMMAND_NODES_MAX];
-    for (unsigned at = 0; at < cluster->nodes; at++) {
-        sendings[at] = (struct sending){.node = at + 1};
+    FOR_EACH_NODE (node, cluster->members) {
+        const unsigned at = node - 1;
+        sendings[at] = (struct sending){.node = node};
         ask(sendings, at, COMMAND_MANAGEMENT_DEADLINE_MS, "bundle drop");
     }
-    background_calls_wait(calls, cluster->nodes,
-                          clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
-    for (unsigned at = 0; at < cluster->nodes; at++) {
+    background_calls_wait_nodes(calls, cluster->members,
+                                clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS +
+                                    COMMAND_AGENT_MARGIN_MS);
+    FOR_EACH_NODE (node, cluster->members) {
+        const unsigned at = node - 1;
         if (calls[at].status == STATUS_INVALID) {
             return outcome_fail(OUTCOME_FAILED,
                                 "the agent of node %u is of an older release: install eidolon on "

@@ -130,7 +130,7 @@ enum outcome agents_start_node(const struct cluster *cluster, unsigned node)
 static bool awaits_first_disks(const struct cluster *cluster)
 {
     bool awaits = false;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         awaits |= status.nodes[node].awaits_first_disk;
     }
     return awaits;
@@ -149,7 +149,7 @@ static enum outcome give_first_disks(const struct cluster *cluster)
         return OUTCOME_OK;
     }
     TRY(agents_require_current(cluster, &status, "start", false));
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         skipped[node] = !status.nodes[node].awaits_first_disk;
         if (!skipped[node]) {
             progress("node %u has a blank disk; sending it the world", node);
@@ -162,13 +162,13 @@ static enum outcome give_first_disks(const struct cluster *cluster)
         (void)agents_send_to_all(cluster, "start", replies); /* as they were */
         return sent;
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         TRY(skipped[node] ? OUTCOME_OK : settle_bundle(cluster, node));
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         TRY(skipped[node] ? OUTCOME_OK : agents_send_to_node(cluster, node, "start"));
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         TRY(skipped[node] ? OUTCOME_OK : await_running(cluster, node, false));
     }
     return OUTCOME_OK;
@@ -180,22 +180,31 @@ enum outcome agents_start_all(const struct cluster *cluster, const volatile sig_
     enum status replies[COMMAND_NODES_MAX + 1];
     interrupted = flag != NULL ? flag : &never;
     agents_collect(cluster, &status);
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         /* A start would queue behind that copy, and run before the node is recorded as seen. */
         TRY(status.nodes[node].bundle_left_mib > 0 ? await_copy(cluster, node) : OUTCOME_OK);
     }
     const bool has_blank_disks = awaits_first_disks(cluster);
     *failures = agents_send_to_all(cluster, "start", replies);
-    for (unsigned node = 1; node <= cluster->nodes && !*interrupted; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (*interrupted) {
+            break;
+        }
         was_missed[node] = replies[node] != STATUS_OK && status.nodes[node].host_silent;
     }
-    for (unsigned node = 1; node <= cluster->nodes && !*interrupted; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (*interrupted) {
+            break;
+        }
         if (replies[node] == STATUS_BUSY && start_after_bundle(cluster, node) == OUTCOME_OK) {
             replies[node] = STATUS_OK;
             *failures -= 1;
         }
     }
-    for (unsigned node = 1; node <= cluster->nodes && !*interrupted; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (*interrupted) {
+            break;
+        }
         if (replies[node] == STATUS_OK &&
             (has_blank_disks || node_is_bare_metal(&status.nodes[node]))) {
             *failures += await_running(cluster, node, has_blank_disks) != OUTCOME_OK;
@@ -206,7 +215,7 @@ enum outcome agents_start_all(const struct cluster *cluster, const volatile sig_
 
 bool agents_have_latecomer(const struct cluster *cluster, const struct cluster_status *now)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &now->nodes[node];
         if (was_missed[node] && node_is_bare_metal(about) && !about->host_silent) {
             return true;

@@ -91,7 +91,10 @@ static int keep_names(const char *path, size_t there)
 int create_bundles(const struct cluster *cluster)
 {
     int error = 0;
-    for (unsigned node = 1; node <= cluster->hosts.count && error == 0; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (error != 0 || cluster->hosts.count == 0) {
+            break;
+        }
         char kernel[NODE_PATH_BYTES];
         error = kernel_for_node(cluster, node, kernel) == OUTCOME_OK ? bundle_write(cluster, node, kernel) : ECANCELED;
     }
@@ -114,7 +117,7 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
     char system[PATH_MAX];
     int error = getrandom(cluster->id, sizeof cluster->id, 0) == (ssize_t)sizeof cluster->id ? 0 : EIO;
     if (error == 0) {
-        error = secrets_draw(secrets, cluster->nodes);
+        error = secrets_draw(secrets, cluster->members);
     }
     if (error == 0 && chdir(building) != 0) {
         error = errno;
@@ -126,7 +129,10 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
     if (error == 0) {
         error = heritage == NULL ? ssh_keys_draw(cluster, &secrets->ssh) : heritage->keys(heritage->context, cluster, secrets);
     }
-    for (unsigned node = 1; node <= cluster->nodes && error == 0; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (error != 0) {
+            break;
+        }
         char path[NODE_PATH_BYTES];
         snprintf(path, sizeof path, "node%u", node);
         if (mkdir(path, 0700) != 0) {
@@ -185,7 +191,7 @@ static enum outcome build_folder(const struct create_options *options, const cha
         return outcome_fail(OUTCOME_USAGE, "the name of the directory is too long: %s",
                             options->directory);
     }
-    struct cluster cluster = {.nodes = options->nodes, .memory_mib = options->memory_mib,
+    struct cluster cluster = {.members = node_set_up_to(options->nodes), .memory_mib = options->memory_mib,
                               .world_memory_mib = options->world_memory_mib, .disk_mib = options->disk_mib, .lock = -1,
                               .accel = options->accel, .world_program = options->world_program,
                               .protection_keys = options->protection_keys,

@@ -83,20 +83,20 @@ bool first_disk_is_awaited(const struct cluster *cluster, unsigned node)
         bundle_node_was_seen(cluster, node);
     }
     /* A damaged store may be the only copy, unless `recover` has just read its world. */
-    const bool is_survivor = first.member_count < cluster->nodes;
+    const bool is_survivor = first.member_count < cluster_size(cluster);
     return !is_member && (builtin_store_is_empty(head) || is_survivor);
 }
 
 void first_disk_withhold(const struct cluster *cluster, struct cluster_status *status)
 {
     uint64_t led_term = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         if (about->answered && about->last_index > FIRST_INDEX && about->term > led_term) {
             led_term = about->term;
         }
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         struct disk_superblock first;
         /* A lower term is from before a `recover`. */
         if (status->nodes[node].awaits_first_disk && read_first_disk(node, &first) &&
@@ -111,7 +111,7 @@ bool first_disk_is_due(const struct cluster *cluster, const struct cluster_statu
 {
     unsigned blank = 0;
     bool is_new = false;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         struct disk_superblock first;
         blank += about->awaits_first_disk;
@@ -120,5 +120,5 @@ bool first_disk_is_due(const struct cluster *cluster, const struct cluster_statu
         is_new |=
             about->awaits_first_disk && read_first_disk(node, &first) && first.member_count == 1;
     }
-    return blank == cluster->nodes || (blank > 0 && is_new);
+    return blank == cluster_size(cluster) || (blank > 0 && is_new);
 }

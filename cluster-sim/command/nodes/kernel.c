@@ -176,7 +176,7 @@ static bool kernel_of_most(const struct cluster *cluster, unsigned node, char pa
     char own[NODE_PATH_BYTES];
     node_path(own, node, "kernel.elf");
     *running = 0;
-    for (unsigned other = 1; other <= cluster->nodes; other++) {
+    FOR_EACH_NODE (other, cluster->members) {
         if (other == node || !qemu_running(other, NULL)) {
             continue;
         }
@@ -246,7 +246,7 @@ static bool share(const char *existing, const char *path)
 /* With a node that has the same kernel. */
 static bool share_with_node(const struct cluster *cluster, const char *from, const char *to)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         char existing[NODE_PATH_BYTES];
         if (kernel_same(from, node_path(existing, node, "kernel.elf")) && share(existing, to)) {
             return true;

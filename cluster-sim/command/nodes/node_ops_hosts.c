@@ -32,8 +32,8 @@ static enum outcome start_all(const struct cluster *cluster,
     unsigned silent;
     progress("starting the nodes on their hosts");
     TRY(agents_start_all(cluster, interrupted, &silent));
-    bool known = silent < cluster->nodes;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    bool known = silent < cluster_size(cluster);
+    FOR_EACH_NODE (node, cluster->members) {
         known = known || bundle_node_is_known(node);
     }
     if (!known) {
@@ -53,12 +53,13 @@ static enum outcome halt_all(const struct cluster *cluster, const char *note)
         enum status replies[COMMAND_NODES_MAX + 1];
         silent = agents_send_to_all(cluster, "stop", replies);
     }
-    return silent == 0 ? outcome
-                       : outcome_fail(OUTCOME_DEGRADED,
-                                      "%u of %u hosts did not stop their nodes, which may run on; "
-                                      "all others are stopped; once "
-                                      "those hosts answer: %s stop %s",
-                                      silent, cluster->nodes, command_name(), cluster->shown);
+    return silent == 0
+               ? outcome
+               : outcome_fail(OUTCOME_DEGRADED,
+                              "%u of %u hosts did not stop their nodes, which may run on; "
+                              "all others are stopped; once "
+                              "those hosts answer: %s stop %s",
+                              silent, cluster_size(cluster), command_name(), cluster->shown);
 }
 
 static enum outcome halt_present(struct cluster *cluster, const char *note,
@@ -66,7 +67,10 @@ static enum outcome halt_present(struct cluster *cluster, const char *note,
 {
     enum outcome outcome = OUTCOME_OK;
     (void)note;
-    for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (outcome != OUTCOME_OK) {
+            break;
+        }
         if (!absent[node]) {
             outcome = agents_send_to_node(cluster, node, "stop");
         }

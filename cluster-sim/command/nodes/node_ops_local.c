@@ -33,7 +33,7 @@
 static unsigned count_running(const struct cluster *cluster)
 {
     unsigned running = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         running += qemu_running(node, NULL);
     }
     return running;
@@ -67,17 +67,20 @@ static enum outcome start_nodes(const struct cluster *cluster,
     enum outcome outcome = OUTCOME_OK;
     unsigned failed = 0;
     bool for_all = false;
-    for (unsigned node = 1;
-         node <= cluster->nodes && !*interrupted && !for_all && failed <= cluster->nodes / 2;
-         node++) {
+    const unsigned tolerated = cluster_size(cluster) - cluster_quorum(cluster);
+    FOR_EACH_NODE (node, cluster->members) {
+        if (*interrupted || for_all || failed > tolerated) {
+            break;
+        }
         if (!qemu_running(node, NULL)) {
             progress("starting node %u", node);
         }
         enum outcome one = launch(cluster, node, &for_all);
-        failed = for_all ? cluster->nodes - count_running(cluster) : failed + (one != OUTCOME_OK);
+        failed =
+            for_all ? cluster_size(cluster) - count_running(cluster) : failed + (one != OUTCOME_OK);
         outcome = one != OUTCOME_OK ? one : outcome;
     }
-    return failed > cluster->nodes / 2 || failed == 0 ? outcome : OUTCOME_DEGRADED;
+    return failed > tolerated || failed == 0 ? outcome : OUTCOME_DEGRADED;
 }
 
 static enum outcome start_all(const struct cluster *cluster,
@@ -193,7 +196,7 @@ static enum outcome lose_disk(struct cluster *cluster, unsigned node, bool keep)
 
 static void survey(const struct cluster *cluster, struct cluster_status *status)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         pid_t pid;
         status->nodes[node].pid = qemu_running(node, &pid) ? pid : 0;
         status->nodes[node].space = host_space_measure(node);
@@ -250,7 +253,7 @@ static enum outcome list_events(const struct cluster *cluster, struct event_list
                                 uint64_t since_ms, const char *reasons[COMMAND_NODES_MAX])
 {
     (void)reasons;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         event_list_load(list, node, since_ms);
     }
     return OUTCOME_OK;

@@ -93,7 +93,7 @@ static enum outcome check_files(const struct cluster *cluster, unsigned node)
     char path[NODE_PATH_BYTES];
     struct stat about;
     if (stat(node_path(path, node, "disk.img"), &about) != 0) {
-        if (cluster->nodes == 1) {
+        if (cluster_size(cluster) == 1) {
             return outcome_fail(OUTCOME_FAILED, "node %u has no disk: %s/%s: %s; put it back, or a copy of it: the world is nowhere else", node,
                                 cluster->shown, path, strerror(errno));
         }
@@ -117,7 +117,7 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
     char name[64], memory[16], boot[NODE_PATH_BYTES], log[128], management[128], drive[160], card[128];
     char pid_path[NODE_PATH_BYTES], log_path[NODE_PATH_BYTES];
     snprintf(name, sizeof name, "eidolon-%.8s-node%u", id, node);
-    snprintf(memory, sizeof memory, "%u", cluster->memory_mib);
+    snprintf(memory, sizeof memory, "%u", cluster_node_memory_mib(cluster, node));
     snprintf(log, sizeof log, "file,id=log,path=node%u/node.log,append=on", node);
     snprintf(management, sizeof management, "socket,id=management,path=node%u/mgmt.sock,server=on,wait=off", node);
     char disk[NODE_PATH_BYTES];
@@ -279,11 +279,11 @@ bool qemu_running(unsigned node, pid_t *pid)
 
 enum outcome qemu_end(const struct cluster *cluster, unsigned node, int signal_number, const char *note)
 {
-    unsigned first = node == 0 ? 1 : node;
-    unsigned last = node == 0 ? cluster->nodes : node;
+    /* A removed node may still run. */
+    const node_set nodes = node == 0 ? node_set_up_to(COMMAND_NODES_MAX) : node_set_of(node);
     char path[NODE_PATH_BYTES];
     bool was_running[COMMAND_NODES_MAX + 1] = {false};
-    for (unsigned at = first; at <= last; at++) {
+    FOR_EACH_NODE (at, nodes) {
         was_running[at] = qemu_running(at, NULL);
         if (was_running[at]) {
             event_note(at, EVENT_INFO, EVENT_STOP, "node %u is ended%s%s", at, note != NULL ? ": " : " with its service", note != NULL ? note : "");
@@ -291,7 +291,7 @@ enum outcome qemu_end(const struct cluster *cluster, unsigned node, int signal_n
         process_signal(node_path(path, at, "qemu.pid"), signal_number);
     }
     enum outcome outcome = OUTCOME_OK;
-    for (unsigned at = first; at <= last; at++) {
+    FOR_EACH_NODE (at, nodes) {
         if (!process_end(node_path(path, at, "qemu.pid"), signal_number)) {
             outcome = outcome_fail(OUTCOME_FAILED, "QEMU of node %u does not end, not even by SIGKILL; look for what holds it", at);
             continue;

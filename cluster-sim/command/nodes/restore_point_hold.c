@@ -14,7 +14,7 @@ enum { RENEW_MS = 60000 };
 
 static struct hold {
     uint32_t number; /* 0: there is none */
-    unsigned nodes;
+    node_set members;
     unsigned nested; /* further holds of the same restore point */
     unsigned long long token;
     uint64_t renew_ms;
@@ -27,14 +27,14 @@ static struct background_call calls[COMMAND_NODES_MAX];
 /* `verb`: hold or release. All nodes are asked at once, so that silent ones cost one timeout. */
 static void report_nodes(const char *verb)
 {
-    for (unsigned node = 1; node <= hold.nodes; node++) {
+    FOR_EACH_NODE (node, hold.members) {
         char request[MANAGEMENT_LINE_BYTES_MAX];
         (void)snprintf(request, sizeof request, "manage %u %d moments %s %llu %u", node,
                        COMMAND_STATUS_DEADLINE_MS, verb, hold.token, (unsigned)hold.number);
         background_call_start(&calls[node - 1], request);
     }
-    background_calls_wait(calls, hold.nodes,
-                          clock_ms() + COMMAND_STATUS_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
+    background_calls_wait_nodes(calls, hold.members,
+                                clock_ms() + COMMAND_STATUS_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
     hold.renew_ms = clock_ms() + RENEW_MS;
 }
 
@@ -46,7 +46,7 @@ void restore_point_hold_begin(const struct cluster *cluster, uint32_t number)
     }
     CHECK(hold.number == 0);
     hold = (struct hold){.number = number,
-                         .nodes = cluster->nodes,
+                         .members = cluster->members,
                          .token = nodes_generate_token(),
                          .directory = open(".", O_PATH | O_CLOEXEC)};
     report_nodes("hold");
@@ -93,11 +93,11 @@ void restore_point_hold_end(const struct cluster *cluster)
         return;
     }
     report_nodes("release");
-    for (unsigned at = 0; at < hold.nodes; at++) {
+    for (unsigned at = 0; at < COMMAND_NODES_MAX; at++) {
         answers += calls[at].status == STATUS_OK;
         is_read |= calls[at].status == STATUS_OK && strncmp(calls[at].text, "readers 0", 9) != 0;
     }
-    if (hold.is_temporary && !is_read && answers > hold.nodes / 2) {
+    if (hold.is_temporary && !is_read && answers > cluster_size(cluster) / 2) {
         char line[MANAGEMENT_LINE_BYTES_MAX];
         (void)snprintf(line, sizeof line, "moments drop %u", (unsigned)hold.number);
         const enum status status = nodes_change(cluster, line, calls);

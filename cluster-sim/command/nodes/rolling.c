@@ -46,7 +46,7 @@ static bool is_whole(const struct node_status *node)
 /* The first node that is not well. 0: all are. */
 static unsigned find_unwell(const struct rolling *rolling)
 {
-    for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
+    FOR_EACH_NODE (node, rolling->cluster->members) {
         if (!is_whole(&rolling->status->nodes[node])) {
             return node;
         }
@@ -67,7 +67,7 @@ static bool is_healthy(const struct rolling *rolling)
 {
     const struct cluster_status *status = rolling->status;
     bool lacks_features = false;
-    for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
+    FOR_EACH_NODE (node, rolling->cluster->members) {
         lacks_features |= status->nodes[node].need == NEED_FEATURES;
     }
     return status->state == CLUSTER_OK || ((lacks_features || awaits_cold_reboot(rolling)) &&
@@ -77,7 +77,7 @@ static bool is_healthy(const struct rolling *rolling)
 /* Another node that can run the world; 0: there is none. */
 static unsigned find_heir(const struct rolling *rolling, unsigned node)
 {
-    for (unsigned heir = 1; heir <= rolling->cluster->nodes; heir++) {
+    FOR_EACH_NODE (heir, rolling->cluster->members) {
         if (heir != node && rolling->status->nodes[heir].need != NEED_FEATURES) {
             return heir;
         }
@@ -127,7 +127,7 @@ static enum outcome start_node(struct rolling *rolling, unsigned node, bool plan
 static enum outcome start_missing(struct rolling *rolling)
 {
     struct cluster *cluster = rolling->cluster;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (rolling->status->nodes[node].pid != 0 || rolling->status->nodes[node].host_silent) {
             continue;
         }
@@ -152,7 +152,7 @@ static enum outcome restart(struct rolling *rolling, unsigned node, bool planned
         }
     }
     progress("node %u restarts%s", node,
-             rolling->cluster->nodes == 1 || (node == rolling->status->host && planned)
+             cluster_size(rolling->cluster) == 1 || (node == rolling->status->host && planned)
                  ? "; the world is paused until it is back"
                  : "");
     TRY(lifecycle_node_stop(rolling->cluster, node));
@@ -164,7 +164,7 @@ static enum outcome restart(struct rolling *rolling, unsigned node, bool planned
 static enum outcome restart_refused(struct rolling *rolling)
 {
     struct cluster *cluster = rolling->cluster;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         enum node_need need = rolling->status->nodes[node].need;
         if ((need == NEED_RELEASE || need == NEED_UPGRADE) && rolling->starts[node] == 0 &&
             !rolling->is_changed(rolling, node)) {
@@ -242,7 +242,7 @@ static enum outcome await_healthy(struct rolling *rolling)
 unsigned rolling_next(const struct rolling *rolling)
 {
     unsigned next = 0;
-    for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
+    FOR_EACH_NODE (node, rolling->cluster->members) {
         if ((next == 0 || next == rolling->status->host) && !rolling->is_changed(rolling, node)) {
             next = node;
         }

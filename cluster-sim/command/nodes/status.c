@@ -256,7 +256,7 @@ static void parse_info(struct cluster_status *status, char *text)
 static void ask_through_switch(const struct cluster *cluster, struct cluster_status *status)
 {
     background_call_start(&calls[0], "info");
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
         char request[64];
         snprintf(request, sizeof request, "manage %u %d status", node, COMMAND_STATUS_DEADLINE_MS);
         if (status->nodes[node].pid != 0) {
@@ -266,13 +266,13 @@ static void ask_through_switch(const struct cluster *cluster, struct cluster_sta
             calls[node].status = STATUS_CLOSED;
         }
     }
-    background_calls_wait(calls, cluster->nodes + 1, clock_ms() + COMMAND_STATUS_DEADLINE_MS + 500);
+    background_calls_wait(calls, COMMAND_NODES_MAX + 1, clock_ms() + COMMAND_STATUS_DEADLINE_MS + 500);
     status->background_alive = calls[0].status == STATUS_OK;
     status->background_runs = process_alive("switch.pid", NULL);
     if (status->background_alive) {
         parse_info(status, calls[0].text);
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (calls[node].status == STATUS_OK) {
             status->nodes[node].answered = true;
             parse_node(&status->nodes[node], calls[node].text);
@@ -297,7 +297,7 @@ static void ask_directly(const struct cluster *cluster, struct cluster_status *s
     static struct management_link links[COMMAND_NODES_MAX + 1];
     static struct poll_set set;
     uint64_t deadline_ms = clock_ms() + COMMAND_STATUS_DEADLINE_MS;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         management_init(&links[node], node, take_direct_answer, status);
         if (status->nodes[node].pid != 0 && management_submit(&links[node], "status", deadline_ms, 0) != STATUS_OK) {
             continue;
@@ -308,7 +308,7 @@ static void ask_directly(const struct cluster *cluster, struct cluster_status *s
         unsigned waiting = 0;
         set.count = 0;
         set.timeout_ms = 50;
-        for (unsigned node = 1; node <= cluster->nodes; node++) {
+        FOR_EACH_NODE (node, cluster->members) {
             if (links[node].request_count > 0) {
                 waiting++;
                 management_fill(&links[node], &set, now_ms);
@@ -320,13 +320,13 @@ static void ask_directly(const struct cluster *cluster, struct cluster_status *s
         if (poll(set.entries, (nfds_t)set.count, (int)set.timeout_ms) < 0) {
             set.count = 0;
         }
-        for (unsigned node = 1; node <= cluster->nodes; node++) {
+        FOR_EACH_NODE (node, cluster->members) {
             if (links[node].request_count > 0) {
                 management_serve(&links[node], &set, clock_ms());
             }
         }
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         management_close(&links[node]);
     }
 }
@@ -335,7 +335,7 @@ static void ask_directly(const struct cluster *cluster, struct cluster_status *s
 static void explain_absences(const struct cluster *cluster, struct cluster_status *status)
 {
     static const char silent[] = "its QEMU runs, but its management port does not answer";
-    for (unsigned number = 1; number <= cluster->nodes; number++) {
+    FOR_EACH_NODE (number, cluster->members) {
         struct node_status *node = &status->nodes[number];
         char path[NODE_PATH_BYTES], line[200];
         if (node->answered || (node->pid == 0 && node->absence[0] != 0)) {
@@ -360,7 +360,7 @@ static void find_older_joiner(const struct cluster *cluster, struct cluster_stat
 {
     static struct background_call call;
     unsigned count = 0, older = 0, joining = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         joining += status->nodes[node].need == NEED_TIME && !status->nodes[node].voter;
     }
     if (joining == 0 || status->leader == 0 ||
@@ -369,7 +369,7 @@ static void find_older_joiner(const struct cluster *cluster, struct cluster_stat
     }
     const char *named = strstr(call.text, " older ");
     if (sscanf(call.text, "moments count %u", &count) == 1 && count > 0 && named != NULL && sscanf(named, " older %u", &older) == 1 &&
-        older >= 1 && older <= cluster->nodes && status->nodes[older].need == NEED_TIME) {
+        cluster_has(cluster, older) && status->nodes[older].need == NEED_TIME) {
         status->nodes[older].need = NEED_UPGRADE;
         text_copy(status->nodes[older].reason, sizeof status->nodes[older].reason, "it cannot join, as the world has moments and its release knows none");
     }
@@ -378,7 +378,7 @@ static void find_older_joiner(const struct cluster *cluster, struct cluster_stat
 bool status_is_finalized(const struct cluster *cluster, const struct cluster_status *status)
 {
     bool is_finalized = false;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         is_finalized |= status->nodes[node].is_finalized;
     }
     return is_finalized;
@@ -387,7 +387,7 @@ bool status_is_finalized(const struct cluster *cluster, const struct cluster_sta
 /* An older node with a usable disk only seems to be cut off. */
 static void find_excluded(const struct cluster *cluster, struct cluster_status *status)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         struct node_status *about = &status->nodes[node];
         if (about->answered && strcmp(about->disk_state, "ok") == 0 && !about->can_finalize &&
             status_is_finalized(cluster, status)) {
@@ -529,10 +529,10 @@ enum outcome status_await_world(const struct cluster *cluster, struct cluster_st
     for (;;) {
         status_collect(cluster, status);
         unsigned running = 0;
-        for (unsigned node = 1; node <= cluster->nodes; node++) {
+        FOR_EACH_NODE (node, cluster->members) {
             running += status->nodes[node].pid != 0 || status->nodes[node].host_silent;
         }
-        bool may_come = status->background_alive && running > cluster->nodes / 2 && strcmp(status->world_state, "stopped") != 0;
+        bool may_come = status->background_alive && running >= cluster_quorum(cluster) && strcmp(status->world_state, "stopped") != 0;
         if (status->host != 0 || status->world_answers || !may_come || clock_ms() >= wait_end_ms) {
             return status_require_world(cluster, status, what);
         }

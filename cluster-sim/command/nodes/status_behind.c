@@ -34,7 +34,7 @@ static const char *place_to_look(const struct node_status *node)
 void status_judge_behind(const struct cluster *cluster, struct cluster_status *status,
                          unsigned leader)
 {
-    for (unsigned number = 1; number <= cluster->nodes; number++) {
+    FOR_EACH_NODE (number, cluster->members) {
         struct node_status *node = &status->nodes[number];
         const struct node_peer *peer = &status->nodes[leader].peers[number];
         node->behind_known = node->tells_behind;

@@ -17,7 +17,7 @@ static enum node_need need_of_disk(const struct cluster *cluster, const struct n
     if (strcmp(node->disk_state, "corrupt") == 0) {
         return NEED_REPAIR;
     }
-    if (strcmp(node->disk_state, "blank") == 0 && cluster->nodes == 1) {
+    if (strcmp(node->disk_state, "blank") == 0 && cluster_size(cluster) == 1) {
         return NEED_WORLD;
     }
     if (strstr(node->reason, "give the node more") != NULL) {
@@ -127,7 +127,7 @@ static void judge_node(const struct cluster *cluster, struct node_status *node, 
 static unsigned find_leader(const struct cluster *cluster, const struct cluster_status *status)
 {
     unsigned leader = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         if (about->answered && about->majority && strcmp(about->role, "leader") == 0 &&
             (leader == 0 || about->term > status->nodes[leader].term)) {
@@ -140,7 +140,7 @@ static unsigned find_leader(const struct cluster *cluster, const struct cluster_
 static void note_lost_links(const struct cluster *cluster, struct cluster_status *status,
                             unsigned leader)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_peer *peer = &status->nodes[leader].peers[node];
         struct node_status *about = &status->nodes[node];
         about->unknown = about->unknown && !peer->known;
@@ -196,7 +196,7 @@ static void judge_world(struct cluster_status *status, unsigned leader)
 static void complete_needs(const struct cluster *cluster, struct cluster_status *status)
 {
     unsigned never_seen = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         struct node_status *about = &status->nodes[node];
         if (about->need == NEED_NOTHING && about->reason[0] != 0) {
             about->need = NEED_LOOK;
@@ -206,7 +206,7 @@ static void complete_needs(const struct cluster *cluster, struct cluster_status 
             never_seen++;
         }
     }
-    status->undeployed = never_seen == cluster->nodes && !status->world_answers;
+    status->undeployed = never_seen == cluster_size(cluster) && !status->world_answers;
     if (status->undeployed) {
         text_copy(status->world_reason, sizeof status->world_reason, "no host has its node yet");
     }
@@ -217,7 +217,7 @@ static enum cluster_state judge_cluster(const struct cluster *cluster,
 {
     unsigned running = 0; /* or may run, on a host that does not answer */
     bool all_healthy = true;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         running += about->pid != 0 || about->host_silent;
         all_healthy = all_healthy && about->state == NODE_UP && about->reason[0] == 0;
@@ -237,7 +237,7 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
 {
     unsigned leader = find_leader(cluster, status);
     status->leader = leader;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         judge_node(cluster, &status->nodes[node], leader != 0 || status->world_answers);
     }
     if (leader != 0) {
@@ -256,7 +256,7 @@ bool status_lacks_address(const struct cluster_status *status)
 
 bool status_lacks_features(const struct cluster *cluster, const struct cluster_status *status)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         if ((about->pid != 0 || about->host_silent) && about->missing_features[0] == 0) {
             return false;
@@ -269,11 +269,12 @@ bool status_lacks_features(const struct cluster *cluster, const struct cluster_s
 bool status_is_blind(const struct cluster *cluster, const struct cluster_status *status)
 {
     unsigned silent = 0, hearing = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         silent += status->nodes[node].host_silent;
         hearing += status->nodes[node].answered && status->nodes[node].majority;
     }
-    return silent > 0 && silent + hearing > cluster->nodes / 2 && find_leader(cluster, status) == 0;
+    return silent > 0 && silent + hearing >= cluster_quorum(cluster) &&
+           find_leader(cluster, status) == 0;
 }
 
 enum outcome status_outcome(const struct cluster_status *status)

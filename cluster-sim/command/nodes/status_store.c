@@ -79,7 +79,10 @@ struct world_copies status_store_copies(const struct cluster *cluster,
                                         const struct cluster_status *status)
 {
     struct world_copies copies = {.known = status->leader != 0, .left_known = status->leader != 0};
-    for (unsigned number = 1; number <= cluster->nodes && copies.known; number++) {
+    FOR_EACH_NODE (number, cluster->members) {
+        if (!copies.known) {
+            break;
+        }
         const struct node_status *node = &status->nodes[number];
         const struct node_peer *peer = &status->nodes[status->leader].peers[number];
         uint64_t left_ms = 0;

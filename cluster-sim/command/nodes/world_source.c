@@ -91,7 +91,9 @@ static struct store_file *open_donor(void *context, unsigned node)
     struct world_source *disk = &donors->disks[node];
     char reason[REASON_BYTES_MAX];
     close_disk(disk);
-    const int before = (donors->absent >> node & 1) != 0 ? -1 : folder_visit(donors->directory);
+    const bool is_absent =
+        !cluster_has(&donors->cluster, node) || (donors->absent >> node & 1) != 0;
+    const int before = is_absent ? -1 : folder_visit(donors->directory);
     if (before < 0) {
         return NULL;
     }
@@ -119,7 +121,7 @@ static enum status add_rescue(struct world_source *source, const struct cluster 
         donors->disks[node].disk = -1;
     }
     const struct rescue_disks disks = {.context = donors,
-                                       .count = cluster->nodes,
+                                       .count = COMMAND_NODES_MAX,
                                        .own = donors->own,
                                        .needed = present,
                                        .open = open_donor};
@@ -222,7 +224,7 @@ enum status world_source_restore_points(const struct cluster *cluster, struct mo
     enum status status = STATUS_EMPTY;
     uint64_t newest = 0;
     bool found = false;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         struct world_source source;
         status = open_disk(&source, cluster, node, reason);
         const struct store *store = status == STATUS_OK ? store_file_store(source.file) : NULL;
@@ -388,7 +390,7 @@ enum status world_source_of_survivor(struct world_source *out, const struct clus
     for (unsigned node = 0; node <= COMMAND_NODES_MAX; node++) {
         struct candidate *found = &all[node];
         *found = (struct candidate){.source = {.disk = -1}};
-        if (node >= 1 && node <= cluster->nodes && !absent[node] &&
+        if (cluster_has(cluster, node) && !absent[node] &&
             look_into(found, cluster, node, survivors->reasons[node])) {
             present |= 1u << node;
             logs += found->knowledge.log != NULL && !found->knowledge.may_lack_entries;
@@ -404,10 +406,10 @@ enum status world_source_of_survivor(struct world_source *out, const struct clus
     }
     status = status == STATUS_OK ? take_best(out, cluster, all, present, survivors) : status;
     /* Whoever knows most among a majority has all that was ever committed. */
-    out->may_be_behind = (logs <= cluster->nodes / 2 && voter_logs <= survivors->voters / 2) ||
+    out->may_be_behind = (logs < cluster_quorum(cluster) && voter_logs <= survivors->voters / 2) ||
                          knows_more(&most, &all[survivors->node].knowledge);
     out->term = most.term;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         close_disk(&all[node].source);
     }
     text_copy(reason, REASON_BYTES_MAX,
@@ -427,7 +429,7 @@ enum status world_source_of_stopped(struct world_source *out, const struct clust
     if (!out->may_be_behind) {
         return status;
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (survivors.reasons[node][0] != 0) {
             (void)snprintf(reason, REASON_BYTES_MAX, "node %u: %.*s", node, REASON_BYTES_MAX - 24,
                            survivors.reasons[node]);

@@ -51,7 +51,7 @@ static void release_checkpoint(unsigned node)
 static unsigned next_node(const struct cluster *cluster, const struct cluster_status *status,
                           unsigned turn)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         bool well = about->state == NODE_UP && about->reason[0] == 0;
         if (node != status->host && well && turn-- == 0) {
@@ -64,7 +64,7 @@ static unsigned next_node(const struct cluster *cluster, const struct cluster_st
 static uint64_t newest_epoch(const struct cluster *cluster, const struct cluster_status *status)
 {
     uint64_t newest = 1;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         uint64_t epoch = status->nodes[node].world_committed;
         newest = epoch > newest ? epoch : newest;
     }
@@ -149,16 +149,16 @@ static bool world_is_paused(const struct cluster *cluster, bool absent[COMMAND_N
     for (;; sleep_ms(COMMAND_BACKUP_ASK_MS)) {
         unsigned running = 0, silent = 0;
         status_collect(cluster, &status);
-        for (unsigned node = 1; node <= cluster->nodes; node++) {
+        FOR_EACH_NODE (node, cluster->members) {
             absent[node] = status.nodes[node].host_silent;
             silent += absent[node];
             running += status.nodes[node].pid != 0;
         }
         if (status.leader != 0 || status.world_answers || status.undeployed ||
-            silent == cluster->nodes) {
+            silent == cluster_size(cluster)) {
             return strcmp(status.world_state, "stopped") == 0;
         }
-        if (running <= cluster->nodes / 2 || clock_ms() >= deadline_ms) {
+        if (running < cluster_quorum(cluster) || clock_ms() >= deadline_ms) {
             return true;
         }
     }
@@ -173,7 +173,10 @@ static enum outcome take_from_disks(const struct cluster *cluster, const struct 
     char reason[REASON_BYTES_MAX] = "";
     bool failed = false;
     enum status status = world_source_of_survivor(&source, cluster, absent, &survivors, reason);
-    for (unsigned node = 1; node <= cluster->nodes && source.may_be_behind; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (!source.may_be_behind) {
+            break;
+        }
         if (absent[node] || survivors.reasons[node][0] != 0) {
             progress("node %u: %s", node,
                      absent[node] ? "its host does not answer" : survivors.reasons[node]);
@@ -251,7 +254,7 @@ static enum outcome take_restore_point(const struct cluster *cluster,
     char reason[REASON_BYTES_MAX] = "";
     uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_MISSING_MS;
     do {
-        for (unsigned node = taker->after_node + 1; node <= cluster->nodes; node++) {
+        FOR_EACH_NODE (node, cluster->members & ~node_set_up_to(taker->after_node)) {
             const enum turn result =
                 read_restore_point(cluster, node, (uint32_t)taker->point, taker, reason);
             if (result != TURN_FAILED) {

@@ -23,6 +23,20 @@ const char *node_path(char path[NODE_PATH_BYTES], unsigned node, const char *fil
     return path;
 }
 
+const char *node_list(char text[NODE_LIST_BYTES], node_set nodes)
+{
+    size_t used = 0;
+    text[0] = 0;
+    if (nodes != 0 && nodes == node_set_up_to(node_set_count(nodes))) {
+        (void)snprintf(text, NODE_LIST_BYTES, "1 to %u", node_set_count(nodes));
+        return text;
+    }
+    FOR_EACH_NODE (node, nodes & node_set_up_to(COMMAND_NODES_MAX)) {
+        used += (size_t)sprintf(text + used, "%s%u", used > 0 ? ", " : "", node);
+    }
+    return text;
+}
+
 int cluster_write(const struct cluster *cluster, const char *path)
 {
     char id[2 * CLUSTER_ID_BYTES + 1];
@@ -30,7 +44,7 @@ int cluster_write(const struct cluster *cluster, const char *path)
     char text[512 + COMMAND_HOSTS_LINES_BYTES_MAX];
     int length = snprintf(text, 512,
                           CLUSTER_HEADING " %d\nid %s\nnodes %u\nmemory_mib %u\nworld_memory_mib %u\ndisk_mib %u\n",
-                          CLUSTER_VERSION, id, cluster->nodes, cluster->memory_mib, cluster->world_memory_mib,
+                          CLUSTER_VERSION, id, cluster_size(cluster), cluster->memory_mib, cluster->world_memory_mib,
                           cluster->disk_mib);
     if (cluster->accel != ACCEL_TCG) {
         length += snprintf(text + length, 512 - (size_t)length, "accel %s\n", accel_name(cluster->accel));
@@ -51,7 +65,7 @@ int cluster_write(const struct cluster *cluster, const char *path)
         length += snprintf(text + length, 512 - (size_t)length, "program_mib %u\n",
                            cluster->program_mib);
     }
-    size_t bytes = (size_t)length + hosts_write_lines(&cluster->hosts, text + length);
+    size_t bytes = (size_t)length + hosts_write_lines(&cluster->hosts, true, text + length);
     return file_write(path, text, bytes);
 }
 
@@ -62,7 +76,6 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
         size_t offset;
         uint64_t most;
     } numbers[] = {
-        {"nodes", offsetof(struct cluster, nodes), COMMAND_NODES_MAX},
         {"memory_mib", offsetof(struct cluster, memory_mib), COMMAND_NODE_MEMORY_MIB_MAX},
         {"world_memory_mib", offsetof(struct cluster, world_memory_mib), COMMAND_SIZE_MIB_MAX},
         {"disk_mib", offsetof(struct cluster, disk_mib), COMMAND_DISK_MIB_MAX},
@@ -76,6 +89,13 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
         *seen |= 1u << 31;
         return parse_hex(value, cluster->id, CLUSTER_ID_BYTES);
     }
+    if (strcmp(key, "nodes") == 0) {
+        uint64_t count = 0;
+        const bool is_valid = parse_number(value, 1, COMMAND_NODES_MAX, &count);
+        cluster->members = is_valid ? node_set_up_to((unsigned)count) : 0;
+        *seen |= 1;
+        return is_valid;
+    }
     for (unsigned at = 0; at < sizeof numbers / sizeof numbers[0]; at++) {
         uint64_t number;
         if (strcmp(key, numbers[at].key) == 0) {
@@ -84,7 +104,7 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
             }
             unsigned small = (unsigned)number;
             memcpy((char *)cluster + numbers[at].offset, &small, sizeof small);
-            *seen |= 1u << at;
+            *seen |= 2u << at;
             return true;
         }
     }
@@ -116,8 +136,8 @@ bool cluster_parse(struct cluster *cluster, char *text)
             return false;
         }
     }
-    return (seen & ~(31u << 4)) == (1u << 31 | 0xfu) && (cluster->nodes == 1 || cluster->nodes == 3 || cluster->nodes == 5) &&
-           hosts_complete(&cluster->hosts, cluster->nodes);
+    return (seen & ~(31u << 4)) == (1u << 31 | 0xfu) && node_set_count(cluster_voters(cluster)) % 2 == 1 &&
+           hosts_complete(&cluster->hosts, cluster->members);
 }
 
 bool cluster_read(struct cluster *cluster, const char *directory)
@@ -230,12 +250,13 @@ void cluster_unlock(struct cluster *cluster)
 
 enum outcome cluster_parse_node(const struct cluster *cluster, const char *text, unsigned *node)
 {
+    char list[NODE_LIST_BYTES];
     uint64_t number;
     if (!parse_number(text, 0, UINT32_MAX, &number)) {
-        return outcome_fail(OUTCOME_USAGE, "`%s` is not a node number; nodes of %s are 1 to %u", text, cluster->shown, cluster->nodes);
+        return outcome_fail(OUTCOME_USAGE, "`%s` is not a node number; nodes of %s are %s", text, cluster->shown, node_list(list, cluster->members));
     }
-    if (number < 1 || number > cluster->nodes) {
-        return outcome_fail(OUTCOME_NOT_FOUND, "there is no node %s in %s: its nodes are 1 to %u", text, cluster->shown, cluster->nodes);
+    if (!cluster_has(cluster, (unsigned)number)) {
+        return outcome_fail(OUTCOME_NOT_FOUND, "there is no node %s in %s: its nodes are %s", text, cluster->shown, node_list(list, cluster->members));
     }
     *node = (unsigned)number;
     return OUTCOME_OK;

@@ -1,6 +1,8 @@
 /* A cluster's folder: what is in it, and how a command finds it.
  *
  *   DIR/cluster            what `create` was told, one `key value` a line
+ *   DIR/roster             the newest committed roster that a command has seen (roster_file.h)
+ *   DIR/removed/           the disks of local nodes that were removed or replaced
  *   DIR/lock               held by a command that starts or stops processes; it contains the path of DIR (origin.h)
  *   DIR/forwards           the forwards with a chosen local port, which outlive `stop`
  *   DIR/revoked-grants     what `rewind` revokes again (verbs/objects/relay.h)
@@ -39,6 +41,7 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/hosts.h"
+#include "include/node_set.h"
 
 enum { CLUSTER_ID_BYTES = 16, NODE_PATH_BYTES = 64 };
 
@@ -47,8 +50,8 @@ struct cluster {
     char directory[PATH_MAX];    /* the same, absolute; also the working directory */
     char caller[PATH_MAX];       /* where the command was called: relative paths of arguments start here */
     uint8_t id[CLUSTER_ID_BYTES];
-    unsigned nodes;
-    unsigned memory_mib;
+    node_set members;            /* all nodes, including spares and those that are leaving */
+    unsigned memory_mib;         /* of a node without a size of its own */
     unsigned world_memory_mib;   /* the world's size: files and programs */
     unsigned program_mib;        /* bounds the programs alone; 0: it was never given a --size */
     unsigned disk_mib;
@@ -58,9 +61,58 @@ struct cluster {
     unsigned protection_keys;    /* 1: its nodes' processors have them, for programs in its world */
     unsigned profile;            /* enum profile (defaults.h) */
     struct hosts hosts;          /* count 0: all nodes stand on this machine */
+    /* From the roster (roster_file.h); all zeros without one. Arrays begin with node 1. */
+    uint64_t generation;
+    node_set spares, leaving;
+    struct cluster_member {
+        uint8_t mac[6];
+        uint8_t lead;            /* enum roster_lead */
+        unsigned memory_mib;     /* 0: the cluster's */
+        unsigned agent_port;     /* likewise */
+    } member[COMMAND_NODES_MAX];
     int lock;                    /* descriptor, -1: not held */
     const char *kernel;          /* for nodes that this command starts; NULL: kernel.h says which */
 };
+
+/* `node` may be any number. */
+static inline bool cluster_has(const struct cluster *cluster, unsigned node)
+{
+    return node_set_has(cluster->members, node);
+}
+
+static inline unsigned cluster_size(const struct cluster *cluster)
+{
+    return node_set_count(cluster->members);
+}
+
+static inline unsigned cluster_first_node(const struct cluster *cluster)
+{
+    return node_set_next(cluster->members, 0);
+}
+
+/* The nodes that are meant to vote. A spare may have taken the place of one. */
+static inline node_set cluster_voters(const struct cluster *cluster)
+{
+    return cluster->members & ~cluster->spares & ~cluster->leaving;
+}
+
+/* How many voters are a majority. */
+static inline unsigned cluster_quorum(const struct cluster *cluster)
+{
+    return node_set_count(cluster_voters(cluster)) / 2 + 1;
+}
+
+static inline unsigned cluster_node_memory_mib(const struct cluster *cluster, unsigned node)
+{
+    const unsigned own = cluster->member[node - 1].memory_mib;
+    return own != 0 ? own : cluster->memory_mib;
+}
+
+static inline unsigned cluster_agent_port(const struct cluster *cluster, unsigned node)
+{
+    const unsigned own = cluster->member[node - 1].agent_port;
+    return own != 0 ? own : cluster->hosts.agent_port;
+}
 
 /* The world's address in a cluster on this machine (placement.h), and its ports. */
 #define COMMAND_WORLD_ADDRESS "10.77.0.100"
@@ -89,6 +141,10 @@ void cluster_unlock(struct cluster *cluster);
 
 /* A node number in `text`. USAGE: not a number. NOT_FOUND: the cluster has no such node; said. */
 MUST_CHECK enum outcome cluster_parse_node(const struct cluster *cluster, const char *text, unsigned *node);
+
+/* `nodes` for a message: "1 to 3" or "2, 4, 5". Returns `text`. */
+enum { NODE_LIST_BYTES = 24 };
+const char *node_list(char text[NODE_LIST_BYTES], node_set nodes);
 
 /* `nodeN/file` in `path`; returns `path`. */
 const char *node_path(char path[NODE_PATH_BYTES], unsigned node, const char *file);

@@ -72,7 +72,7 @@ int secrets_draw_history(struct boot_network *network)
     return error;
 }
 
-int secrets_draw(struct cluster_secrets *secrets, unsigned nodes)
+int secrets_draw(struct cluster_secrets *secrets, node_set nodes)
 {
     int error = secrets_draw_bytes(secrets->sealing_key, sizeof secrets->sealing_key);
     if (error == 0) {
@@ -81,7 +81,8 @@ int secrets_draw(struct cluster_secrets *secrets, unsigned nodes)
     if (error != 0) {
         return error;
     }
-    for (unsigned at = 0; at < nodes; at++) {
+    FOR_EACH_NODE (node, nodes) {
+        const unsigned at = node - 1;
         error = secrets_draw_bytes(secrets->identity_seeds[at], sizeof secrets->identity_seeds[at]);
         while (error == 0 && secrets->incarnations[at] == 0) {
             error = secrets_draw_bytes(&secrets->incarnations[at], sizeof secrets->incarnations[at]);
@@ -155,7 +156,7 @@ int disk_write_boot_configuration(const struct cluster *cluster, const struct cl
         .version = BOOT_CONFIG_VERSION,
         .bytes = sizeof config,
         .node_number = node,
-        .node_count = cluster->nodes,
+        .node_count = cluster_size(cluster),
         .heartbeat_ms = secrets->heartbeat_ms,
         .election_timeout_ms = secrets->election_timeout_ms,
         .timers_fixed = secrets->timers_fixed,
@@ -167,10 +168,11 @@ int disk_write_boot_configuration(const struct cluster *cluster, const struct cl
     memcpy(config.cluster_id, cluster->id, sizeof config.cluster_id);
     memcpy(config.sealing_key, secrets->sealing_key, sizeof config.sealing_key);
     memcpy(config.identity_seed, secrets->identity_seeds[node - 1], sizeof config.identity_seed);
-    for (unsigned at = 0; at < cluster->nodes; at++) {
+    FOR_EACH_NODE (member, cluster->members) {
+        const unsigned at = member - 1;
         memcpy(config.identities[at], secrets->identities[at], sizeof config.identities[at]);
-        cluster_node_address(cluster, at + 1, config.node_addresses[at]);
-        cluster_node_mac(cluster, at + 1, config.node_macs[at]);
+        cluster_node_address(cluster, member, config.node_addresses[at]);
+        cluster_node_mac(cluster, member, config.node_macs[at]);
     }
     memcpy(config.netmask, private_netmask, sizeof config.netmask);
     memcpy(config.gateway, private_gateway_address, sizeof config.gateway);
@@ -322,7 +324,7 @@ int disk_write_blank(const struct cluster *cluster, const char *path)
 static void first_block(const struct cluster *cluster, const struct cluster_secrets *secrets, unsigned node, uint8_t block[DISK_BLOCK_BYTES])
 {
     struct disk_superblock superblock = disk_superblock_first((uint64_t)cluster->disk_mib << 20, (uint64_t)cluster->world_memory_mib << 20, node,
-                                                              secrets->incarnations, cluster->nodes);
+                                                              secrets->incarnations, cluster_size(cluster));
     superblock.version = disk_version(secrets->is_finalized, false);
     struct seal_keys keys;
     seal_keys_derive(&keys, secrets->sealing_key, cluster->id);

@@ -41,7 +41,7 @@ MUST_CHECK int secrets_prepare(void);
 MUST_CHECK int secrets_draw_history(struct boot_network *network);
 
 /* Draw everything but `ssh` and `network` from the system's entropy. Returns 0 or an errno value. */
-MUST_CHECK int secrets_draw(struct cluster_secrets *secrets, unsigned nodes);
+MUST_CHECK int secrets_draw(struct cluster_secrets *secrets, node_set nodes);
 
 /* Write the boot configuration of `node`. Returns 0 or an errno value. */
 MUST_CHECK int disk_write_boot_configuration(const struct cluster *cluster, const struct cluster_secrets *secrets, unsigned node,

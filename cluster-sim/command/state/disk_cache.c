@@ -57,12 +57,12 @@ static void drop_in_thread(unsigned node)
     pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
-void disk_cache_tend(unsigned first, unsigned last, uint64_t now_ms, uint64_t *due_ms)
+void disk_cache_tend(node_set nodes, uint64_t now_ms, uint64_t *due_ms)
 {
     if (now_ms < *due_ms) {
         return;
     }
-    for (unsigned node = first; node <= last && *due_ms != 0; node++) {
+    FOR_EACH_NODE (node, *due_ms != 0 ? nodes : 0) {
         drop_in_thread(node);
     }
     *due_ms = now_ms + DISK_CACHE_AGE_MS_MAX;

@@ -7,6 +7,7 @@
 
 #include <stdint.h>
 
+#include "include/node_set.h"
 #include "include/status.h"
 
 /* The background scrub sees each block as the device had it at most so long ago. */
@@ -16,8 +17,8 @@
 /* One piece, from byte `from` on. Returns 0 or an errno value. */
 MUST_CHECK int disk_cache_drop_piece(unsigned node, uint64_t from);
 
-/* For an event loop: when it is due, a thread drops the disks of the nodes `first` to `last`.
+/* For an event loop: when it is due, a thread drops the disks of `nodes`.
  * *due_ms begins as 0, and is set to when to call again. */
-void disk_cache_tend(unsigned first, unsigned last, uint64_t now_ms, uint64_t *due_ms);
+void disk_cache_tend(node_set nodes, uint64_t now_ms, uint64_t *due_ms);
 
 #endif

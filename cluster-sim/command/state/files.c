@@ -32,9 +32,10 @@ enum outcome files_fail_write(const struct cluster *cluster, const char *path, i
 enum outcome files_require_room(const struct cluster *cluster, const char *what)
 {
     char disk[NODE_PATH_BYTES];
-    for (unsigned node = 0; node <= cluster->nodes; node++) {
+    for (unsigned node = 0; node <= COMMAND_NODES_MAX; node++) {
         const char *path = node == 0 ? "cluster" : node_path(disk, node, "disk.img");
-        if (file_free_bytes(path) < COMMAND_FREE_BYTES_MIN) {
+        if ((node == 0 || cluster_has(cluster, node)) &&
+            file_free_bytes(path) < COMMAND_FREE_BYTES_MIN) {
             return outcome_fail(OUTCOME_FAILED,
                                 "%s refused: the file system of %s/%s has less than %d MiB free; "
                                 "free some space there, then try again",
@@ -158,11 +159,14 @@ static bool is_own(const struct cluster *cluster, const char *name)
     bool found = is_listed(name, cluster_files, CLUSTER_FILES) ||
                  is_listed(name, ssh_keys_files, SIZE_MAX) || strcmp(name, MONITOR_FILE) == 0 ||
                  strcmp(name, "node") == 0;
-    for (unsigned node = 1; node <= cluster->nodes && !found; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (found) {
+            break;
+        }
         const size_t bytes = strlen(node_path(text, node, ""));
         found =
             (strncmp(name, text, bytes) == 0 && is_listed(name + bytes, node_files, NODE_FILES)) ||
-            (node <= cluster->hosts.count && strcmp(name, bundle_name(cluster, node, text)) == 0);
+            (cluster->hosts.count != 0 && strcmp(name, bundle_name(cluster, node, text)) == 0);
     }
     return found;
 }
@@ -223,13 +227,13 @@ void destroy_leftovers(const char *path)
         return;
     }
     if (!cluster_read(&cluster, path)) {
-        cluster = (struct cluster){.nodes = COMMAND_NODES_MAX};
+        cluster = (struct cluster){.members = node_set_up_to(COMMAND_NODES_MAX)};
     }
-    for (unsigned node = 1; node <= cluster.nodes; node++) {
+    FOR_EACH_NODE (node, cluster.members) {
         (void)snprintf(name, sizeof name, "node%u", node);
         remove_below(directory, name, node_files, NODE_FILES, 0);
     }
-    for (unsigned node = 1; node <= cluster.hosts.count; node++) {
+    FOR_EACH_NODE (node, cluster.hosts.count != 0 ? cluster.members : 0) {
         unlinkat(directory, bundle_name(&cluster, node, name), 0);
     }
     remove_below(directory, "ssh", ssh_keys_files, SIZE_MAX, strlen("ssh/"));

@@ -147,7 +147,7 @@ const char *hosts_vlan_text(const struct hosts *hosts, char text[VLAN_TEXT_BYTES
 
 /* Letters, digits, dots, dashes and underscores, none of them a dash at the beginning; a user may
  * stand before an @. So a name is never an option of ssh, nor anything to a shell. */
-static bool name_is_good(const char *name)
+bool hosts_is_name(const char *name)
 {
     static const char letters[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._";
@@ -161,7 +161,8 @@ static bool name_is_good(const char *name)
             return false;
         }
     }
-    return host[0] != 0 && host[0] != '-' && host[0] != '.';
+    return host[0] != 0 && host[0] != '-' && host[0] != '.' &&
+           strlen(name) < COMMAND_HOST_NAME_BYTES_MAX;
 }
 
 static enum outcome parse_names(const char *text, struct hosts *hosts)
@@ -177,7 +178,7 @@ static enum outcome parse_names(const char *text, struct hosts *hosts)
         if (hosts->count == COMMAND_NODES_MAX) {
             return outcome_fail(OUTCOME_USAGE, "a cluster has 1, 3 or 5 hosts, not more");
         }
-        if (!name_is_good(name) || strlen(name) >= COMMAND_HOST_NAME_BYTES_MAX) {
+        if (!hosts_is_name(name)) {
             return outcome_fail(OUTCOME_USAGE,
                                 "`%s` is not a valid host: --hosts takes names or addresses as ssh "
                                 "does, with commas between them, as in a,b,root@192.168.1.13",
@@ -331,8 +332,7 @@ bool hosts_take_line(struct hosts *hosts, const char *key, const char *value)
         }
     }
     if (strcmp(key, "host") == 0) {
-        if (hosts->count == COMMAND_NODES_MAX || strlen(value) >= COMMAND_HOST_NAME_BYTES_MAX ||
-            !name_is_good(value)) {
+        if (hosts->count == COMMAND_NODES_MAX || !hosts_is_name(value)) {
             return false;
         }
         text_copy(hosts->names[hosts->count++], COMMAND_HOST_NAME_BYTES_MAX, value);
@@ -348,11 +348,16 @@ bool hosts_take_line(struct hosts *hosts, const char *key, const char *value)
            (strcmp(key, "resolver") == 0 && parse_address(value, hosts->resolver));
 }
 
-bool hosts_complete(const struct hosts *hosts, unsigned nodes)
+bool hosts_complete(const struct hosts *hosts, node_set nodes)
 {
     static const struct hosts none;
+    node_set named = 0;
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+        named |= hosts->names[node - 1][0] != 0 ? node_set_of(node) : 0;
+    }
     return memcmp(hosts, &none, sizeof none) == 0 ||
-           (hosts->count == nodes && hosts->world_prefix != 0 && hosts->agent_port != 0);
+           (named == nodes && hosts->count == node_set_count(nodes) && hosts->world_prefix != 0 &&
+            hosts->agent_port != 0);
 }
 
 static size_t write_address(char *text, const char *key, const uint8_t address[4], const char *end)
@@ -365,7 +370,7 @@ static size_t write_address(char *text, const char *key, const uint8_t address[4
                            address[3], end);
 }
 
-size_t hosts_write_lines(const struct hosts *hosts, char *text)
+size_t hosts_write_lines(const struct hosts *hosts, bool with_names, char *text)
 {
     char *at = text;
     char prefix[8], vlan[VLAN_TEXT_BYTES];
@@ -373,7 +378,7 @@ size_t hosts_write_lines(const struct hosts *hosts, char *text)
     if (hosts->count == 0) {
         return 0;
     }
-    for (unsigned host = 0; host < hosts->count; host++) {
+    for (unsigned host = 0; host < hosts->count && with_names; host++) {
         at += sprintf(at, "host %s\n", hosts->names[host]);
     }
     snprintf(prefix, sizeof prefix, "/%u", hosts->world_prefix);

@@ -13,11 +13,12 @@
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "include/boot_network.h"
+#include "include/node_set.h"
 
 struct hosts {
     unsigned count; /* as many as nodes; 0: all on one machine */
     char names[COMMAND_NODES_MAX]
-              [COMMAND_HOST_NAME_BYTES_MAX]; /* node 1 first; ssh's [USER@]HOST */
+              [COMMAND_HOST_NAME_BYTES_MAX]; /* node 1 first; ssh's [USER@]HOST; empty in a gap */
     uint8_t world_address[4];
     unsigned world_prefix;   /* bits of its netmask */
     uint8_t gateway[4];      /* zeros: there is none */
@@ -52,17 +53,20 @@ const char *hosts_vlan_text(const struct hosts *hosts, char text[VLAN_TEXT_BYTES
 /* Can another machine in the world's subnet have `address`? */
 bool hosts_is_neighbour(const struct hosts *hosts, const uint8_t address[4]);
 
+/* Is `name` a valid [USER@]HOST, and short enough? */
+bool hosts_is_name(const char *name);
+
 /* The HOST part of [USER@]HOST. */
 const char *hosts_address_of(const char *name);
 
 /* Parse a line of DIR/cluster. False: an unknown key or an invalid value. */
 MUST_CHECK bool hosts_take_line(struct hosts *hosts, const char *key, const char *value);
 
-/* Are the lines complete for `nodes` nodes? */
-MUST_CHECK bool hosts_complete(const struct hosts *hosts, unsigned nodes);
+/* Are the lines complete for `nodes`? */
+MUST_CHECK bool hosts_complete(const struct hosts *hosts, node_set nodes);
 
 /* Format the lines into `text`, of COMMAND_HOSTS_LINES_BYTES_MAX. Returns their length. */
-size_t hosts_write_lines(const struct hosts *hosts, char *text);
+size_t hosts_write_lines(const struct hosts *hosts, bool with_names, char *text);
 
 /* Addresses derived from the cluster's id. */
 void hosts_node_address(const uint8_t *cluster_id, unsigned node, uint8_t address[4]);

@@ -57,7 +57,7 @@ static void add_agent(const struct cluster *cluster, const char *host, struct me
         .version = BOOT_OWNER_VERSION,
         .bytes = sizeof owner,
         .disk_mib = cluster->disk_mib,
-        .port = (uint16_t)hosts->agent_port,
+        .port = (uint16_t)cluster_agent_port(cluster, node),
     };
     const char *why = resolve(hosts, host, owner.address);
     if (why != NULL) {

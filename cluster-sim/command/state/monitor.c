@@ -26,10 +26,9 @@ enum outcome monitor_refuse(const struct cluster *cluster)
 
 /* --- The file --- */
 
-int monitor_read(const char *path, unsigned nodes, struct monitor_key *key)
+int monitor_read(const char *path, node_set nodes, struct monitor_key *key)
 {
     char text[TEXT_BYTES], digits[HEX_BYTES];
-    unsigned node = 0;
     int error = file_read(path, text, sizeof text, NULL);
     if (error != 0) {
         return error;
@@ -39,24 +38,23 @@ int monitor_read(const char *path, unsigned nodes, struct monitor_key *key)
     bool good = strcmp(line, HEADING) == 0 && (line = strsep(&rest, "\n")) != NULL &&
                 sscanf(line, "seed %64s", digits) == 1 &&
                 parse_hex(digits, key->seed, sizeof key->seed);
-    while (good && node < nodes) {
+    FOR_EACH_NODE (node, nodes) {
         line = strsep(&rest, "\n");
-        good = line != NULL && sscanf(line, "node %64s", digits) == 1 &&
-               parse_hex(digits, key->identities[node], sizeof key->identities[node]);
-        node++;
+        good = good && line != NULL && sscanf(line, "node %64s", digits) == 1 &&
+               parse_hex(digits, key->identities[node - 1], IDENTITY_PUBLIC_BYTES);
     }
     explicit_bzero(text, sizeof text);
     explicit_bzero(digits, sizeof digits);
     return good ? 0 : EINVAL;
 }
 
-int monitor_write(const char *path, unsigned nodes, const struct monitor_key *key)
+int monitor_write(const char *path, node_set nodes, const struct monitor_key *key)
 {
     char text[TEXT_BYTES], digits[HEX_BYTES];
     format_hex(key->seed, sizeof key->seed, digits);
     int bytes = snprintf(text, sizeof text, HEADING "\nseed %s\n", digits);
-    for (unsigned node = 0; node < nodes; node++) {
-        format_hex(key->identities[node], sizeof key->identities[node], digits);
+    FOR_EACH_NODE (node, nodes) {
+        format_hex(key->identities[node - 1], IDENTITY_PUBLIC_BYTES, digits);
         bytes += snprintf(text + bytes, sizeof text - (size_t)bytes, "node %s\n", digits);
     }
     int error = file_write(path, text, (size_t)bytes);

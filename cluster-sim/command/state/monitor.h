@@ -27,11 +27,11 @@ struct monitor_key {
 /* Is the working directory a monitor's? */
 bool monitor_is_here(void);
 
-/* Read a key file for `nodes` nodes. Returns 0 or an errno value. The caller wipes *key. */
-MUST_CHECK int monitor_read(const char *path, unsigned nodes, struct monitor_key *key);
+/* Read a key file for `nodes`. Returns 0 or an errno value. The caller wipes *key. */
+MUST_CHECK int monitor_read(const char *path, node_set nodes, struct monitor_key *key);
 
 /* Write such a file. Returns 0 or an errno value. */
-MUST_CHECK int monitor_write(const char *path, unsigned nodes, const struct monitor_key *key);
+MUST_CHECK int monitor_write(const char *path, node_set nodes, const struct monitor_key *key);
 
 /* Report that the command is not allowed with a read-only key. Returns FAILED. */
 MUST_CHECK enum outcome monitor_refuse(const struct cluster *cluster);

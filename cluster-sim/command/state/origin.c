@@ -56,7 +56,10 @@ enum outcome origin_refuse_links(const struct cluster *cluster)
         return OUTCOME_OK;
     }
     const char *shared = is_shared(recorded, "control.sock") ? "control.sock" : NULL;
-    for (unsigned node = 1; node <= cluster->nodes && shared == NULL; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (shared != NULL) {
+            break;
+        }
         shared = is_shared(recorded, node_path(path, node, "disk.img")) ? path : NULL;
     }
     return shared == NULL

@@ -53,7 +53,9 @@ void cluster_node_address(const struct cluster *cluster, unsigned node, uint8_t 
 
 void cluster_node_mac(const struct cluster *cluster, unsigned node, uint8_t mac[6])
 {
-    if (placement_of(cluster) == &local) {
+    if (cluster->generation != 0) {
+        memcpy(mac, cluster->member[node - 1].mac, 6);
+    } else if (placement_of(cluster) == &local) {
         private_node_mac(node, mac);
     } else {
         hosts_node_mac(cluster->id, node, mac);

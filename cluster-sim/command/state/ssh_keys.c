@@ -252,7 +252,7 @@ static bool find_common(const struct cluster *cluster, struct boot_ssh *ssh, boo
     char path[NODE_PATH_BYTES];
     unsigned count = 0;
     *same = true;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         struct boot_ssh found;
         enum status status = disk_read_ssh(node_path(path, node, "boot.conf"), &found);
         if (status == STATUS_UNKNOWN_VERSION ||
@@ -286,7 +286,10 @@ void ssh_keys_complete(const struct cluster *cluster)
     }
     seal(&ssh);
     same = same && memcmp(&ssh, &before, sizeof ssh) == 0;
-    for (unsigned node = 1; node <= cluster->nodes && !same && error == 0; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (same || error != 0) {
+            break;
+        }
         error = disk_write_ssh(node_path(path, node, "boot.conf"), &ssh);
     }
     sodium_memzero(&ssh, sizeof ssh);

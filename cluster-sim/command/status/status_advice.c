@@ -161,12 +161,12 @@ static bool others_have_all(const struct cluster *cluster, const struct cluster_
                             unsigned node)
 {
     unsigned well = 0;
-    for (unsigned other = 1; other <= cluster->nodes; other++) {
+    FOR_EACH_NODE (other, cluster->members) {
         const struct node_status *about = &status->nodes[other];
         well += other != node && about->answered && about->state == NODE_UP &&
                 (about->need == NEED_NOTHING || about->need == NEED_FEATURES);
     }
-    return status->leader != 0 && well > cluster->nodes / 2;
+    return status->leader != 0 && well >= cluster_quorum(cluster);
 }
 
 /* Another release wrote its disk: all on it is whole. */
@@ -204,7 +204,7 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
             "node @n has a blank disk; with all machines on, send it the world: @e start @d", to);
         return;
     }
-    if (cluster->nodes == 1 && only_node[need].node != NULL) {
+    if (cluster_size(cluster) == 1 && only_node[need].node != NULL) {
         advice = &only_node[need];
     } else if (need == NEED_HOST && status->nodes[node].state == NODE_UP) {
         advice = is_bare_metal ? &bare_metal_takes_part : &takes_part;
@@ -223,7 +223,7 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
     if (advice->blank != NULL && others_have_all(cluster, status, node)) {
         say(cluster, status, node, "    ", advice->blank, to);
     }
-    if (cluster->nodes == 1 &&
+    if (cluster_size(cluster) == 1 &&
         (need == NEED_WORLD || need == NEED_REPAIR || need == NEED_OWN_DISK)) {
         say(cluster, status, node, "    ",
             "restore a backup into another directory: @e restore FILE OTHER; or create a new "
@@ -236,7 +236,7 @@ static void advise_nodes(const struct cluster *cluster, const struct cluster_sta
                          FILE *to)
 {
     unsigned down = 0, silent = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         enum node_need need = status->nodes[node].need;
         down += need == NEED_START;
         silent += need == NEED_HOST && !node_is_bare_metal(&status->nodes[node]);
@@ -274,7 +274,7 @@ static void say_state(const struct cluster *cluster, const struct cluster_status
 {
     if (status->state == CLUSTER_DEGRADED) {
         fprintf(to, "degraded: what is wrong, and what to do:\n");
-    } else if (status->state == CLUSTER_NO_QUORUM && cluster->nodes == 1) {
+    } else if (status->state == CLUSTER_NO_QUORUM && cluster_size(cluster) == 1) {
         fprintf(to, "no quorum: the only node takes no part, so nothing can be committed and the "
                     "world waits\n");
     } else if (status->state == CLUSTER_NO_QUORUM && status->blind) {
@@ -284,7 +284,7 @@ static void say_state(const struct cluster *cluster, const struct cluster_status
         fprintf(to,
                 "no quorum: fewer than %u of %u nodes hear each other, so nothing can be committed "
                 "and the world waits\n",
-                cluster->nodes / 2 + 1, cluster->nodes);
+                cluster_quorum(cluster), node_set_count(cluster_voters(cluster)));
     }
 }
 
@@ -315,12 +315,13 @@ static void advise_recovery(const struct cluster *cluster, const struct cluster_
                             FILE *to)
 {
     unsigned lost = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         enum node_need need = status->nodes[node].need;
         lost += (need == NEED_TIME || need == NEED_REPAIR || need == NEED_HOST) &&
                 !status->nodes[node].awaits_first_disk;
     }
-    if (status->state == CLUSTER_NO_QUORUM && cluster->nodes > 1 && lost > cluster->nodes / 2) {
+    if (status->state == CLUSTER_NO_QUORUM && cluster_size(cluster) > 1 &&
+        lost >= cluster_quorum(cluster)) {
         fprintf(to,
                 "  if most of the nodes have lost their disks for good, recover the world from "
                 "what is left: %s recover %s\n",

@@ -168,7 +168,7 @@ static void print_kind(const struct cluster *cluster, const struct cluster_statu
                        enum condition_kind kind)
 {
     const struct condition *last = NULL;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (status->nodes[node].conditions[kind].text[0] != 0) {
             last = &status->nodes[node].conditions[kind];
             printf("  %s\n", last->text);
@@ -206,7 +206,7 @@ void status_conditions_print_json(const struct cluster *cluster,
     json_t *conditions = json_array();
     for (enum condition_kind kind = 0; kind < CONDITION_KINDS; kind++) {
         const struct condition_type *type = &condition_types[kind];
-        for (unsigned node = 1; node <= cluster->nodes; node++) {
+        FOR_EACH_NODE (node, cluster->members) {
             const struct condition *condition = &status->nodes[node].conditions[kind];
             if (condition->text[0] == 0) {
                 continue;

@@ -7,7 +7,7 @@
 void status_print_watchdogs(const struct cluster *cluster, const struct cluster_status *status)
 {
     unsigned count = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_kernel *kernel = &status->nodes[node].kernel;
         if (kernel->watchdog[0] != 0) {
             printf("%s node %u %s", count++ == 0 ? "watchdog:" : ",", node, kernel->watchdog);

@@ -44,7 +44,7 @@ static void print_node_row(unsigned number, const struct node_status *node, bool
 static unsigned count_release(const struct cluster *cluster, const struct cluster_status *status, const char *release)
 {
     unsigned count = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         count += status->nodes[node].answered && strcmp(status->nodes[node].release, release) == 0;
     }
     return count;
@@ -53,7 +53,7 @@ static unsigned count_release(const struct cluster *cluster, const struct cluste
 /* The release that more than half of the nodes that answer run; NULL: none. */
 static const char *usual_release(const struct cluster *cluster, const struct cluster_status *status, unsigned answered)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         if (about->answered && 2 * count_release(cluster, status, about->release) > answered) {
             return about->release;
@@ -66,7 +66,7 @@ static const char *usual_release(const struct cluster *cluster, const struct clu
 /* Nodes that were given a time server and have no time from it. */
 static void print_time(const struct cluster *cluster, const struct cluster_status *status)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         if (about->answered && about->time_server[0] != 0 && strcmp(about->time_server, "-") != 0 &&
             strcmp(about->time_source, "server") != 0) {
@@ -83,7 +83,7 @@ static void print_releases(const struct cluster *cluster, const struct cluster_s
 {
     const char *name = command_name(), *shown = cluster->shown;
     unsigned answered = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         answered += status->nodes[node].answered;
     }
     const char *usual = usual_release(cluster, status, answered);
@@ -95,12 +95,15 @@ static void print_releases(const struct cluster *cluster, const struct cluster_s
         return;
     }
     printf("releases differ:");
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (status->nodes[node].answered) {
             printf(" node %u %s%s", node, status->nodes[node].release, --answered > 0 ? "," : "\n");
         }
     }
-    for (unsigned node = 1; node <= cluster->nodes && usual != NULL; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (usual == NULL) {
+            break;
+        }
         if (status->nodes[node].answered && strcmp(status->nodes[node].release, usual) != 0) {
             printf("  let node %u run %s as the others do: %s node stop %s %u; %s node start %s %u\n", node, usual, name, shown, node, name, shown, node);
         }
@@ -155,7 +158,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
 {
     printf("cluster %s: %s\n\n", cluster->shown, cluster_state_name(status->state));
     printf("node  state    role       term    commit     epoch      pid\n");
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         print_node_row(node, &status->nodes[node], status->host == node);
     }
     printf("\nworld main: %s", status->blind && !status->world_answers ? "unknown" : status->world_state);
@@ -266,8 +269,8 @@ void status_print_json(const struct cluster *cluster, const struct cluster_statu
     printf("{\"schema\":1,\"state\":\"%s\",\"switch\":\"%s\"", cluster_state_name(status->state), status->background_alive ? "up" : "down");
     json_string_field("faults", status->faults, true);
     printf(",\"nodes\":[");
-    for (unsigned node = status->only == 0 ? 1 : status->only; node <= (status->only == 0 ? cluster->nodes : status->only); node++) {
-        printf("%s", node > 1 && status->only == 0 ? "," : "");
+    FOR_EACH_NODE (node, status->only == 0 ? cluster->members : node_set_of(status->only)) {
+        printf("%s", node > cluster_first_node(cluster) && status->only == 0 ? "," : "");
         print_node_json(node, &status->nodes[node]);
     }
     printf("],\"worlds\":[");

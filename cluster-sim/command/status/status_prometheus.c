@@ -82,7 +82,7 @@ static void print_state(const struct cluster_status *status)
 static void print_conditions(const struct cluster_status *status)
 {
     metric("eidolon_condition", "gauge", "1 if the node reports this fault; `status` has advice.");
-    for (unsigned node = 1; node <= about->nodes; node++) {
+    FOR_EACH_NODE (node, about->members) {
         for (enum condition_kind kind = 0; kind < CONDITION_KINDS; kind++) {
             const bool is_raised = status->nodes[node].conditions[kind].text[0] != 0;
             if (is_raised || status->nodes[node].answered) {
@@ -95,27 +95,26 @@ static void print_conditions(const struct cluster_status *status)
 
 static void print_nodes(const struct cluster_status *status)
 {
-    unsigned nodes = about->nodes;
     metric("eidolon_node_up", "gauge", "1 if the node takes part and has a vote.");
-    for (unsigned node = 1; node <= nodes; node++) {
+    FOR_EACH_NODE (node, about->members) {
         if (!status->nodes[node].unknown) {
             sample("eidolon_node_up", node, status->nodes[node].state == NODE_UP);
         }
     }
     metric("eidolon_node_runs_world", "gauge", "1 for the node that runs the world.");
-    for (unsigned node = 1; node <= nodes; node++) {
+    FOR_EACH_NODE (node, about->members) {
         sample("eidolon_node_runs_world", node, status->host == node);
     }
     metric("eidolon_node_behind_seconds", "gauge",
            "How old the newest state is that the node has.");
-    for (unsigned node = 1; node <= nodes; node++) {
+    FOR_EACH_NODE (node, about->members) {
         if (status->nodes[node].behind_known) {
             sample_seconds("eidolon_node_behind_seconds", node, status->nodes[node].behind_ms);
         }
     }
     metric("eidolon_node_disk_ok", "gauge",
            "1 if the node's disk is whole, and answers as it should.");
-    for (unsigned node = 1; node <= nodes; node++) {
+    FOR_EACH_NODE (node, about->members) {
         const struct node_status *one = &status->nodes[node];
         if (one->answered) {
             sample("eidolon_node_disk_ok", node,
@@ -129,14 +128,14 @@ static void print_past(const struct cluster_status *status)
 {
     unsigned last = status_past_last(status);
     metric("eidolon_node_start_time_seconds", "gauge", "When the node started, since 1970.");
-    for (unsigned node = 1; node <= about->nodes; node++) {
+    FOR_EACH_NODE (node, about->members) {
         if (status->nodes[node].past.up_since_ms != 0) {
             sample_seconds("eidolon_node_start_time_seconds", node,
                            status->nodes[node].past.up_since_ms);
         }
     }
     metric("eidolon_takeovers_total", "counter", "Failovers to this node since it started.");
-    for (unsigned node = 1; node <= about->nodes; node++) {
+    FOR_EACH_NODE (node, about->members) {
         if (status->nodes[node].past.reported) {
             sample("eidolon_takeovers_total", node, status->nodes[node].past.takeovers);
         }
@@ -161,13 +160,13 @@ static void print_room(const struct cluster_status *status)
 {
     metric("eidolon_node_free_bytes", "gauge",
            "Space on the node's disk that neither the world nor a restore point uses.");
-    for (unsigned node = 1; node <= about->nodes; node++) {
+    FOR_EACH_NODE (node, about->members) {
         if (status->nodes[node].past.disk_bytes != 0) {
             sample("eidolon_node_free_bytes", node, status->nodes[node].past.free_bytes);
         }
     }
     metric("eidolon_host_free_bytes", "gauge", "Free space beside the node's disk image.");
-    for (unsigned node = 1; node <= about->nodes; node++) {
+    FOR_EACH_NODE (node, about->members) {
         if (status->nodes[node].space.size_bytes != 0) {
             sample("eidolon_host_free_bytes", node, status->nodes[node].space.free_bytes);
         }
@@ -210,7 +209,7 @@ static void print_storage(const struct cluster_status *status)
     for (size_t at = 0; at < sizeof store_metrics / sizeof *store_metrics; at++) {
         const struct store_metric *one = &store_metrics[at];
         metric(one->name, one->type, one->help);
-        for (unsigned node = 1; node <= about->nodes; node++) {
+        FOR_EACH_NODE (node, about->members) {
             const struct node_store *store = &status->nodes[node].store;
             uint64_t value;
             memcpy(&value, (const char *)store + one->offset, sizeof value);

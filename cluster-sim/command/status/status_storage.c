@@ -32,7 +32,7 @@ static void print_scrub(const struct cluster *cluster, const struct cluster_stat
 {
     char when[TIMESTAMP_BYTES];
     unsigned long long oldest_ms = UINT64_MAX, repaired = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_store *store = &status->nodes[node].store;
         if (store->has_store && store->scrubbed_ms < oldest_ms) {
             oldest_ms = store->scrubbed_ms;
@@ -53,8 +53,8 @@ void status_print_storage(const struct cluster *cluster, const struct cluster_st
         print_size(cluster, &status->nodes[status->host]);
     }
     print_scrub(cluster, status);
-    if (copies.known && copies.count < cluster->nodes) {
-        printf("copies: %u of %u", copies.count, cluster->nodes);
+    if (copies.known && copies.count < cluster_size(cluster)) {
+        printf("copies: %u of %u", copies.count, cluster_size(cluster));
         if (copies.short_ms >= 1000) {
             printf(", for at least %s now", amount_of_time(copies.short_ms, time));
         }

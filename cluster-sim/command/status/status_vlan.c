@@ -37,7 +37,7 @@ void status_print_vlan(const struct cluster *cluster, const struct cluster_statu
                "again: %s vlan %s SETTING\n",
                stored, command_name(), cluster->shown);
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const char *its = setting_of_node(&status->nodes[node]);
         if (status->nodes[node].answered && strcmp(its, setting) != 0) {
             printf("vlan: node %u has %s, so a failover would change it; set it again: %s vlan %s "

@@ -68,7 +68,7 @@ static bool is_linked_voter(unsigned node)
 static bool awaits_node(const struct cluster *cluster)
 {
     bool awaits = false;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         awaits |= status.nodes[node].answered && !is_linked_voter(node);
     }
     return awaits;
@@ -88,7 +88,7 @@ static enum outcome check_nodes(const struct cluster *cluster)
                             WHAT " refused: no node has the world now; look at: %s status %s",
                             command_name(), cluster->shown);
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
         unsigned major = 0, minor = 0;
         if (!is_linked_voter(node) || !about->answered || about->need == NEED_PROCESSOR) {
@@ -121,7 +121,7 @@ static enum outcome check_room(const struct cluster *cluster, uint64_t bytes, un
                             mib, free_mib, command_name(), cluster->shown,
                             cluster->disk_mib + 2 * mib);
     }
-    copies_here += placement_of(cluster)->has_local_disks ? cluster->nodes : 0;
+    copies_here += placement_of(cluster)->has_local_disks ? cluster_size(cluster) : 0;
     if (file_free_bytes(".") >> 20 < copies_here * mib) {
         return outcome_fail(OUTCOME_FAILED,
                             WHAT " refused: it needs %" PRIu64

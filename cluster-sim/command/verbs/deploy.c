@@ -130,8 +130,8 @@ static enum outcome check_hosts(const struct cluster *cluster, const struct argu
 {
     for (int at = 1; at < arguments->word_count; at++) {
         bool is_known = false;
-        for (unsigned host = 0; host < cluster->hosts.count; host++) {
-            is_known |= names_host(arguments->words[at], cluster->hosts.names[host]);
+        FOR_EACH_NODE (node, cluster->members) {
+            is_known |= names_host(arguments->words[at], cluster->hosts.names[node - 1]);
         }
         if (!is_known) {
             return outcome_fail(OUTCOME_NOT_FOUND,
@@ -146,7 +146,7 @@ static enum outcome check_hosts(const struct cluster *cluster, const struct argu
 static enum outcome check_current(const struct cluster *cluster)
 {
     static struct cluster_status status;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (bundle_node_is_known(node)) {
             status_collect(cluster, &status);
             return agents_require_current(cluster, &status, "deploy", true);
@@ -212,7 +212,7 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     if (!force) {
         TRY(check_current(cluster));
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (arguments->word_count == 1 && machine_kind_recall(node) != MACHINE_HOSTED) {
             progress("node %u is skipped: it runs on bare metal", node);
         } else if (is_wanted(arguments, cluster->hosts.names[node - 1])) {

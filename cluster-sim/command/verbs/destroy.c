@@ -103,7 +103,7 @@ static enum outcome spare_hosts(const struct cluster *cluster, const char *origi
 /* Has another copy of the directory changed the hosts since? If so, that is reported. */
 static bool is_outdated(const struct cluster *cluster, struct cluster_status *status)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (!status->nodes[node].host_silent) {
             status_collect(cluster, status);
             return agents_require_current(cluster, status, "removing the nodes", false) !=
@@ -136,7 +136,7 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
                        : "to delete only this directory, add --leave-hosts");
         return leave ? OUTCOME_OK : OUTCOME_FAILED;
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         left += node_is_bare_metal(&status.nodes[node])
                     ? !erase_machine(cluster, node, &status.nodes[node])
                     : bundle_node_is_known(node) && !take_node_away(cluster, node);
@@ -147,7 +147,7 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
     return outcome_fail(OUTCOME_DEGRADED,
                         "%s is still here, as %u of %u hosts need its keys; when they have no node "
                         "any more: %s destroy %s; to remove it before: %s destroy %s --leave-hosts",
-                        cluster->shown, left, cluster->nodes, command_name(), cluster->shown,
+                        cluster->shown, left, cluster_size(cluster), command_name(), cluster->shown,
                         command_name(), cluster->shown);
 }
 

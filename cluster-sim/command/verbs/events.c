@@ -70,7 +70,7 @@ static void print_json(const struct cluster *cluster, const struct event_list *l
         json_put(object, "text",
                  json_text(status_conditions_expand(cluster, event->sentence, 0), true));
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (reasons[node - 1] != NULL) {
             json_append(silent, json_integer(node));
         }
@@ -105,7 +105,7 @@ static enum outcome report(const struct cluster *cluster, uint64_t since_ms, boo
     } else {
         print_table(cluster, &list);
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (reasons[node - 1] != NULL) {
             outcome = outcome_fail(OUTCOME_DEGRADED, "what only node %u knows is missing: %s", node,
                                    reasons[node - 1]);

@@ -70,7 +70,7 @@ bool first_start_read(const struct cluster *cluster, unsigned node, struct boot_
     const struct disk_superblock superblock = newer_superblock(head);
     if (!found || !never_started(head) || superblock.magic != DISK_MAGIC ||
         !has_nothing_to_lose(&superblock) || superblock.node_number != node ||
-        superblock.member_count != cluster->nodes ||
+        superblock.member_count != cluster_size(cluster) ||
         memcmp(superblock.cluster_id, cluster->id, sizeof superblock.cluster_id) != 0) {
         return false;
     }
@@ -79,7 +79,7 @@ bool first_start_read(const struct cluster *cluster, unsigned node, struct boot_
         .version = disk_is_finalized(&superblock) ? BOOT_FIRST_VERSION_FINAL : BOOT_FIRST_VERSION,
         .bytes = sizeof *first};
     memcpy(first->cluster_id, cluster->id, sizeof first->cluster_id);
-    for (unsigned at = 0; at < cluster->nodes; at++) {
+    for (unsigned at = 0; at < cluster_size(cluster); at++) {
         first->incarnations[at] = incarnation_of(&superblock, at);
     }
     first->checksum = boot_first_checksum(first);

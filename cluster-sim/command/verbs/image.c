@@ -85,14 +85,15 @@ static enum outcome write_installer(const struct arguments *arguments)
 static void write_node_script(const struct cluster *cluster, unsigned node, bool has_first,
                               char text[SCRIPT_BYTES_MAX])
 {
-    const int bytes = snprintf(text, SCRIPT_BYTES_MAX,
-                               BOOT_MEDIUM_PREAMBLE "set timeout=%d\n"
-                                                    "echo 'Eidolon: node %u of %u'\n"
-                                                    "menuentry 'node %u' {\n"
-                                                    "    multiboot2 /boot/kernel.elf\n"
-                                                    "    module2 /boot/node.conf\n"
-                                                    "}\n",
-                               has_first ? FIRST_START_WAIT_S : 0, node, cluster->nodes, node);
+    const int bytes =
+        snprintf(text, SCRIPT_BYTES_MAX,
+                 BOOT_MEDIUM_PREAMBLE "set timeout=%d\n"
+                                      "echo 'Eidolon: node %u of %u'\n"
+                                      "menuentry 'node %u' {\n"
+                                      "    multiboot2 /boot/kernel.elf\n"
+                                      "    module2 /boot/node.conf\n"
+                                      "}\n",
+                 has_first ? FIRST_START_WAIT_S : 0, node, cluster_size(cluster), node);
     if (has_first) {
         (void)snprintf(text + bytes, SCRIPT_BYTES_MAX - (size_t)bytes,
                        "echo 'It starts in %d seconds.'\n"

@@ -17,7 +17,7 @@ static bool has_other_copy(const struct cluster *cluster, unsigned node)
     static struct world_survivors survivors;
     bool absent[COMMAND_NODES_MAX + 1] = {false};
     char reason[REASON_BYTES_MAX];
-    for (unsigned other = 1; other <= cluster->nodes; other++) {
+    FOR_EACH_NODE (other, cluster->members) {
         const struct node_status *about = &status.nodes[other];
         if (other != node && about->answered && about->voter &&
             strcmp(about->disk_state, "ok") == 0) {

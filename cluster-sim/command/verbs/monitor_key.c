@@ -28,7 +28,7 @@ static enum outcome take_key(const struct cluster *cluster, bool again, struct m
     if (error == 0) {
         error = disk_read_boot_configuration(node_path(path, 1, "boot.conf"), &boot);
     }
-    if (error == 0 && (again || monitor_read(MONITOR_KEPT_FILE, cluster->nodes, key) != 0)) {
+    if (error == 0 && (again || monitor_read(MONITOR_KEPT_FILE, cluster->members, key) != 0)) {
         error = secrets_draw_bytes(key->seed, sizeof key->seed);
     }
     if (error == 0) {
@@ -42,7 +42,7 @@ static enum outcome take_key(const struct cluster *cluster, bool again, struct m
 
 static enum outcome keep_key(const struct cluster *cluster, const struct monitor_key *key)
 {
-    const int error = monitor_write(MONITOR_KEPT_FILE, cluster->nodes, key);
+    const int error = monitor_write(MONITOR_KEPT_FILE, cluster->members, key);
     return error == 0 ? OUTCOME_OK : files_fail_write(cluster, MONITOR_KEPT_FILE, error);
 }
 
@@ -60,7 +60,7 @@ static enum outcome make_directory(const struct cluster *cluster, const char *na
     }
     if (error == 0) {
         (void)snprintf(file, sizeof file, "%s/" MONITOR_FILE, directory);
-        error = monitor_write(file, cluster->nodes, key);
+        error = monitor_write(file, cluster->members, key);
         (void)snprintf(file, sizeof file, "%s/cluster", directory);
         error = error != 0 ? error : cluster_write(cluster, file);
         if (error != 0) {

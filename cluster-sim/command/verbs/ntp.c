@@ -89,7 +89,7 @@ static enum outcome require_bare_metal(const struct cluster *cluster)
 {
     static struct cluster_status status;
     status_collect(cluster, &status); /* learns what the nodes run on */
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (is_bare_metal(node)) {
             return agents_require_current(cluster, &status, "ntp", false);
         }
@@ -124,7 +124,7 @@ static enum outcome set_by_agents(struct cluster *cluster, const char *text)
     TRY(time_server_check_for_hosts(&server));
     TRY(require_bare_metal(cluster));
     TRY(cluster_lock(cluster));
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         TRY(visit(node, &server, shown));
         const int error = bundle_write(cluster, node, node_path(path, node, "kernel.elf"));
         if (error != 0) {
@@ -134,7 +134,7 @@ static enum outcome set_by_agents(struct cluster *cluster, const char *text)
         }
     }
     enum outcome outcome = OUTCOME_OK;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         outcome = tell_agent(cluster, node, shown) == OUTCOME_OK ? outcome : OUTCOME_DEGRADED;
     }
     puts(shown);
@@ -150,13 +150,19 @@ static enum outcome command_ntp(struct cluster *cluster, const char *text)
         return set_by_agents(cluster, text);
     }
     enum outcome outcome = text == NULL ? OUTCOME_OK : time_server_parse(text, &server);
-    for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (outcome != OUTCOME_OK) {
+            break;
+        }
         outcome = visit(node, text == NULL ? NULL : &server, shown);
     }
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    for (unsigned node = 1; node <= cluster->nodes && text != NULL; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (text == NULL) {
+            break;
+        }
         if (qemu_running(node, NULL) && !report(node, &server)) {
             fprintf(stderr, "node %u takes it when it starts next\n", node);
         }
@@ -172,7 +178,10 @@ static enum outcome ask_server_again(const struct cluster *cluster)
     char text[TEXT_BYTES] = "none";
     enum outcome outcome = visit(1, NULL, text);
     outcome = outcome == OUTCOME_OK ? time_server_parse(text, &server) : outcome;
-    for (unsigned node = 1; node <= cluster->nodes && server.port != 0; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (server.port == 0) {
+            break;
+        }
         if (is_bare_metal(node) || qemu_running(node, NULL)) {
             (void)report(node, &server); /* a majority is enough */
         }

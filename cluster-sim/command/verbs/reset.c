@@ -47,7 +47,7 @@ enum outcome command_world_reset(const struct cluster *cluster, start_without_wo
             "world reset refused: the world is not stopped but %s; a reset would destroy it",
             status.world_state);
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (status.nodes[node].need == NEED_PROCESSOR) {
             return outcome_fail(OUTCOME_FAILED,
                                 "world reset refused, as no new world could be created: node %u: "

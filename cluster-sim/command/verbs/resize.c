@@ -62,7 +62,7 @@ static enum outcome await_copies(const struct rolling *rolling, unsigned node)
     const struct cluster *cluster = rolling->cluster;
     const uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_CHANGE_MS;
     const uint64_t disk_bytes = status.nodes[node].past.disk_bytes;
-    if (cluster->nodes == 1 || grow_keeps_disk(disk_bytes, bytes_of(cluster->disk_mib))) {
+    if (cluster_size(cluster) == 1 || grow_keeps_disk(disk_bytes, bytes_of(cluster->disk_mib))) {
         return OUTCOME_OK;
     }
     for (uint64_t number; (number = find_only_copy(cluster, node)) != 0; sleep_ms(LOOK_MS)) {
@@ -107,7 +107,7 @@ static enum outcome check_releases(const struct cluster *cluster, const struct c
     const bool is_implied =
         !needs_paging && sizes_fit_world(&implied, larger->world_memory_mib) == OUTCOME_OK &&
         implied.memory_mib == larger->memory_mib && implied.disk_mib == larger->disk_mib;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
         if (needs_paging && about->state == NODE_UP && about->answered &&
             !about->store.has_paging) {
@@ -165,7 +165,7 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
                             "this world runs the code of an older release, which cannot use more "
                             "memory; make a new cluster with --world-memory, and bring its files");
     }
-    if (cluster->nodes == 1 &&
+    if (cluster_size(cluster) == 1 &&
         !grow_keeps_disk(bytes_of(cluster->disk_mib), bytes_of(larger->disk_mib))) {
         return outcome_fail(OUTCOME_FAILED,
                             "a disk of %u MiB cannot grow, and no other node has the world while "
@@ -182,7 +182,7 @@ static enum outcome check_machines(const struct cluster *larger, bool sets_memor
     static struct cluster sizes;
     sizes = *larger;
     sizes.memory_mib = sets_memory ? sizes.memory_mib : 0;
-    for (unsigned node = 1; node <= sizes.nodes; node++) {
+    FOR_EACH_NODE (node, sizes.members) {
         if (node_is_bare_metal(&status.nodes[node])) {
             TRY(agents_require_capacity(&sizes, node));
             if (sets_memory) {
@@ -195,7 +195,7 @@ static enum outcome check_machines(const struct cluster *larger, bool sets_memor
 
 static void advise_media(const struct cluster *cluster)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (status.nodes[node].machine == MACHINE_MEDIUM) {
             progress("the ISO of node %u has the old sizes, so it works only with the present "
                      "disk; replace it: %s image %s %u --iso FILE",

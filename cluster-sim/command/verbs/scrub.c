@@ -148,7 +148,7 @@ static enum outcome scrub_cluster(const struct cluster *cluster)
     static struct cluster_status status;
     struct pass passes[COMMAND_NODES_MAX + 1] = {0};
     TRY(status_await_world(cluster, &status, "scrub", 0));
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         passes[node] = begin_pass(cluster, node, &status.nodes[node]);
     }
     struct progress_meter meter = progress_begin("scrubbing", 0);
@@ -158,7 +158,7 @@ static enum outcome scrub_cluster(const struct cluster *cluster)
         status_collect(cluster, &status);
         running = failed = 0;
         meter.bytes = meter.bytes_done = 0;
-        for (unsigned node = 1; node <= cluster->nodes; node++) {
+        FOR_EACH_NODE (node, cluster->members) {
             struct pass *pass = &passes[node];
             if (pass->state == PASS_RUNNING) {
                 follow_pass(pass, node, &status.nodes[node]);
@@ -174,7 +174,7 @@ static enum outcome scrub_cluster(const struct cluster *cluster)
         progress_add(&meter, 0);
     } while (running > 0);
     uint64_t lost = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         lost += status.nodes[node].store.damaged;
     }
     if (lost > 0) {
@@ -184,7 +184,7 @@ static enum outcome scrub_cluster(const struct cluster *cluster)
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_DEGRADED,
                               "%u of %u disks are not known to be whole; look at: %s events %s",
-                              failed, cluster->nodes, command_name(), cluster->shown);
+                              failed, cluster_size(cluster), command_name(), cluster->shown);
 }
 
 const struct command cmd_scrub = {

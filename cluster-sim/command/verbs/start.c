@@ -63,7 +63,7 @@ static bool terminal_answers(const char *question, unsigned host_port, int *desc
 /* What the user should know when the world does not come. */
 static void report_nodes(const struct cluster *cluster, const struct cluster_status *status)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         progress("  node %u: %s%s%s", node, node_state_shown(about),
                  about->reason[0] != 0 ? ": " : "", about->reason);
@@ -98,19 +98,19 @@ static enum outcome check_world_may_come(const struct cluster *cluster,
         return OUTCOME_NOT_FOUND;
     }
     unsigned able = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         able += about->host_silent || (about->pid != 0 && (about->disk_state[0] == 0 ||
                                                            strcmp(about->disk_state, "ok") == 0));
     }
-    if (able > cluster->nodes / 2) {
+    if (able >= cluster_quorum(cluster)) {
         return OUTCOME_OK;
     }
     report_nodes(cluster, status);
     return outcome_fail(OUTCOME_NO_QUORUM,
                         "the world cannot start: only %u of %u nodes can take part, which is no "
                         "quorum; what to do: %s status %s",
-                        able, cluster->nodes, command_name(), cluster->shown);
+                        able, cluster_size(cluster), command_name(), cluster->shown);
 }
 
 /* Has any node got further? Prints where they are, now and then. */
@@ -118,7 +118,7 @@ static bool follow_nodes(const struct cluster *cluster, const struct cluster_sta
                          struct start_progress furthest[COMMAND_NODES_MAX + 1])
 {
     bool advanced = false;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         advanced = start_progress_note(&furthest[node], &status->nodes[node]) || advanced;
     }
     if (progress_is_due()) {
@@ -131,7 +131,7 @@ static bool follow_nodes(const struct cluster *cluster, const struct cluster_sta
 static bool awaits_boot(const struct cluster *cluster, const struct cluster_status *status)
 {
     bool may_boot = false;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         may_boot |= status->nodes[node].host_silent && node_is_bare_metal(&status->nodes[node]);
     }
     return may_boot && status->leader == 0;
@@ -207,7 +207,7 @@ static void wait_for_images(const struct cluster *cluster)
     while (!interrupted && clock_ms() < deadline_ms) {
         bool fills = false;
         status_collect(cluster, &status);
-        for (unsigned node = 1; node <= cluster->nodes; node++) {
+        FOR_EACH_NODE (node, cluster->members) {
             fills = fills || strcmp(status.nodes[node].world_state, "filling") == 0;
         }
         if (!fills) {
@@ -257,7 +257,7 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         TRY(services_welcome(cluster));
     }
-    if (!placement_of(cluster)->has_agents && cluster->nodes > 1) {
+    if (!placement_of(cluster)->has_agents && cluster_size(cluster) > 1) {
         wait_for_images(cluster);
     }
     if (!defaults_of(cluster)->has_prompt) {

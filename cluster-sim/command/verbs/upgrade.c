@@ -121,7 +121,7 @@ static enum outcome keep_previous_kernel(const struct cluster *cluster)
             return OUTCOME_FAILED;
         }
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (status.nodes[node].pid == 0 || runs(cluster, node, KERNEL_NEXT)) {
             continue;
         }
@@ -141,7 +141,10 @@ static enum outcome keep_previous_kernel(const struct cluster *cluster)
 static void settle_spare(const struct cluster *cluster, bool is_done)
 {
     bool is_unchanged = !is_done;
-    for (unsigned node = 1; node <= cluster->nodes && is_unchanged; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (!is_unchanged) {
+            break;
+        }
         is_unchanged = runs(cluster, node, previous_kernel_path());
     }
     if (is_undo && !is_done && !is_unchanged) {
@@ -300,7 +303,7 @@ static unsigned long release_rank(const char *text)
 /* A workstation with an older command must not downgrade the nodes unasked. */
 static enum outcome check_not_older(const struct cluster *cluster, const char *kernel)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const char *release = status.nodes[node].release;
         if (release_rank(release) > release_rank(RELEASE_TEXT) &&
             kernel_may_be_release(kernel, RELEASE_TEXT)) {
@@ -332,7 +335,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     TRY(keep_previous_kernel(cluster));
     enum outcome outcome = OUTCOME_OK;
     bool changed = status.state != CLUSTER_OK || rolling_next(&change) != 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         changed |= status.nodes[node].kernel.is_trial;
     }
     if (rolling_next(&change) != 0) {

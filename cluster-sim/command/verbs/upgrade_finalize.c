@@ -14,7 +14,7 @@ static struct cluster_status status;
 
 static enum outcome check_nodes(const struct cluster *cluster)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
         if (about->state != NODE_UP) {
             return outcome_fail(OUTCOME_DEGRADED,
@@ -41,7 +41,7 @@ static enum outcome check_nodes(const struct cluster *cluster)
 /* The first node that is not finalized, or has not connected again. 0: there is none. */
 static unsigned find_pending(const struct cluster *cluster)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
         if (!about->is_finalized || about->state != NODE_UP || !about->majority) {
             return node;

@@ -95,7 +95,7 @@ static enum outcome check_installed(const struct cluster *cluster, const struct 
 
 enum outcome upgrade_metal_check(const struct rolling *rolling, bool is_named)
 {
-    for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
+    FOR_EACH_NODE (node, rolling->cluster->members) {
         const struct node_status *about = &rolling->status->nodes[node];
         if (is_installed(about)) {
             TRY(check_installed(rolling->cluster, about, node));
@@ -108,7 +108,7 @@ enum outcome upgrade_metal_check(const struct rolling *rolling, bool is_named)
 
 bool upgrade_metal_may_run(const struct rolling *rolling, const char *kernel)
 {
-    for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
+    FOR_EACH_NODE (node, rolling->cluster->members) {
         if (is_installed(&rolling->status->nodes[node])) {
             return kernel_slot_obstacle(kernel) == NULL;
         }
@@ -219,7 +219,7 @@ static enum outcome blame_fallback(struct rolling *rolling, unsigned node)
 
 enum outcome upgrade_metal_observe(struct rolling *rolling, bool is_healthy)
 {
-    for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
+    FOR_EACH_NODE (node, rolling->cluster->members) {
         struct node_status *about = &rolling->status->nodes[node];
         if (runs_target(about)) {
             if (is_healthy && about->kernel.is_trial) {
@@ -238,7 +238,7 @@ enum outcome upgrade_metal_observe(struct rolling *rolling, bool is_healthy)
 
 enum outcome upgrade_metal_finish(const struct rolling *rolling)
 {
-    for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
+    FOR_EACH_NODE (node, rolling->cluster->members) {
         const struct node_status *about = &rolling->status->nodes[node];
         if (is_medium(about)) {
             TRY(update_files(rolling->cluster, node));

@@ -102,7 +102,10 @@ static enum outcome restart_nodes(struct cluster *cluster)
                               .options = options,
                               .is_changed = needs_no_restart};
     const enum outcome outcome = rolling_run(&rolling);
-    for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (outcome != OUTCOME_OK) {
+            break;
+        }
         if (status.nodes[node].vlan[0] == 0) {
             return fail_unfinished(cluster, node, "its release is too old, and needs `upgrade`");
         }
@@ -122,7 +125,7 @@ static enum outcome change(struct cluster *cluster, const char *text)
     TRY(hosts_parse_vlan(&hosts, text));
     hosts_vlan_text(&hosts, setting);
     TRY(rolling_begin(cluster, &status, "vlan", "its VLAN changes while it runs"));
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         TRY(check_node(cluster, node));
     }
     TRY(hosts.vlan.id != 0 ? check_world(cluster) : OUTCOME_OK);
@@ -132,7 +135,7 @@ static enum outcome change(struct cluster *cluster, const char *text)
         return outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
                             strerror(error));
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         TRY(write_node(cluster, node));
     }
     return restart_nodes(cluster);

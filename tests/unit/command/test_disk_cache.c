@@ -77,9 +77,9 @@ static void test_disk_cache_whole_disk_is_dropped_when_due(void **state)
     uint64_t due_ms = 0;
     (void)state;
     write_block(2 * DISK_CACHE_PIECE_BYTES);
-    disk_cache_tend(1, 1, 5, &due_ms);
+    disk_cache_tend(node_set_of(1), 5, &due_ms);
     assert_int_equal(due_ms, 5 + DISK_CACHE_AGE_MS_MAX);
-    disk_cache_tend(1, 1, due_ms, &due_ms);
+    disk_cache_tend(node_set_of(1), due_ms, &due_ms);
     for (unsigned look = 0; is_cached(2 * DISK_CACHE_PIECE_BYTES); look++) {
         assert_true(look < LOOKS_MAX);
         usleep(LOOK_US);

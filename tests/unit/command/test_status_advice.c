@@ -56,7 +56,8 @@ static void set_up(unsigned nodes, bool on_hosts)
 {
     static const char *const names[] = {"a", "root@b", "c"};
     free(bench.text);
-    bench = (struct bench){.cluster = {.nodes = nodes, .shown = "plant", .id = {0xab, 0xcd}}};
+    bench = (struct bench){
+        .cluster = {.members = node_set_up_to(nodes), .shown = "plant", .id = {0xab, 0xcd}}};
     bench.status.background_alive = true;
     for (unsigned node = 0; node < nodes && on_hosts; node++) {
         strcpy(bench.cluster.hosts.names[node], names[node]);
@@ -101,14 +102,14 @@ static void elect(void)
 {
     struct node_status *nodes = bench.status.nodes, *leader = NULL;
     unsigned voters = 0;
-    for (unsigned node = bench.cluster.nodes; node >= 1; node--) {
+    for (unsigned node = cluster_size(&bench.cluster); node >= 1; node--) {
         leader = nodes[node].voter ? &nodes[node] : leader;
         voters += nodes[node].voter;
     }
-    if (leader == NULL || voters <= bench.cluster.nodes / 2) {
+    if (leader == NULL || voters < cluster_quorum(&bench.cluster)) {
         return;
     }
-    for (unsigned node = 1; node <= bench.cluster.nodes; node++) {
+    FOR_EACH_NODE (node, bench.cluster.members) {
         nodes[node].majority = nodes[node].voter;
         leader->peers[node] = (struct node_peer){.known = true, .link = nodes[node].answered};
     }

@@ -10,7 +10,7 @@
 
 #include "cluster-sim/command/nodes/status_judge.h"
 
-static const struct cluster cluster = {.nodes = 3};
+static const struct cluster cluster = {.members = 0xe};
 static struct cluster_status status;
 
 /* All is well, and node 1 leads. */
@@ -19,7 +19,7 @@ static int set_up(void **state)
     (void)state;
     memset(&status, 0, sizeof status);
     status.background_alive = true;
-    for (unsigned number = 1; number <= cluster.nodes; number++) {
+    FOR_EACH_NODE (number, cluster.members) {
         struct node_status *node = &status.nodes[number];
         node->pid = 1;
         node->answered = node->voter = node->majority = node->tells_behind = true;
@@ -95,7 +95,7 @@ static void test_status_node_that_has_started_tells_its_progress(void **state)
 static void test_status_nodes_that_do_not_tell_are_well_and_not_known(void **state)
 {
     (void)state;
-    for (unsigned number = 1; number <= cluster.nodes; number++) {
+    FOR_EACH_NODE (number, cluster.members) {
         status.nodes[number].tells_behind = status.nodes[1].peers[number].behind_known = false;
         status.nodes[number].start[0] = '\0';
     }

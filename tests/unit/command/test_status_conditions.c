@@ -11,7 +11,7 @@
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/status/status_conditions.h"
 
-static const struct cluster cluster = {.shown = "d", .nodes = 3};
+static const struct cluster cluster = {.shown = "d", .members = 0xe};
 static struct cluster_status status;
 
 const char *node_path(char path[NODE_PATH_BYTES], unsigned node, const char *file)

@@ -10,13 +10,13 @@
 
 #include "cluster-sim/command/status/status_storage.h"
 
-static const struct cluster cluster = {.shown = "d", .nodes = 3, .memory_mib = 256};
+static const struct cluster cluster = {.shown = "d", .members = 0xe, .memory_mib = 256};
 static struct cluster_status status;
 
 static void begin(void)
 {
     status = (struct cluster_status){.leader = 1, .host = 1};
-    for (unsigned node = 1; node <= cluster.nodes; node++) {
+    FOR_EACH_NODE (node, cluster.members) {
         status.nodes[node].state = NODE_UP;
         status.nodes[1].peers[node].link = true;
     }

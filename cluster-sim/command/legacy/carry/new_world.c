@@ -68,8 +68,8 @@ static int generate_history(const struct cluster *new)
     char path[NODE_PATH_BYTES];
     ssh_keys_complete(new);
     int error = secrets_draw_history(&drawn);
-    for (unsigned node = 1; node <= new->nodes &&error == 0; node++) {
-        error = disk_write_history(node_path(path, node, "boot.conf"), &drawn);
+    FOR_EACH_NODE (node, new->members) {
+        error = error != 0 ? error : disk_write_history(node_path(path, node, "boot.conf"), &drawn);
     }
     return error;
 }

@@ -23,7 +23,7 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .release = RELEASE_TEXT,
         .made_s =
             source->restore_point_ms != 0 ? source->restore_point_ms / 1000 : (uint64_t)time(NULL),
-        .nodes = cluster->nodes,
+        .nodes = node_set_count(cluster_voters(cluster)),
         .memory_mib = cluster->memory_mib,
         .world_memory_mib = cluster->world_memory_mib,
         .disk_mib = cluster->disk_mib,
@@ -74,7 +74,10 @@ static int add_directory(const struct cluster *cluster, const struct world_sourc
     }
     memcpy(directory.sealing_key, source->boot.sealing_key, sizeof directory.sealing_key);
     int error = disk_read_history(node_path(path, 1, "boot.conf"), &directory.history);
-    for (unsigned node = 1; node <= cluster->nodes && error == 0; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (error != 0) {
+            break;
+        }
         error = disk_read_boot_configuration(node_path(path, node, "boot.conf"), &boot);
         memcpy(directory.identity_seeds[node - 1], boot.identity_seed, sizeof boot.identity_seed);
     }

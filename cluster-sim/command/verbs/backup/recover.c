@@ -48,7 +48,7 @@ static const char *host_of(const struct cluster *cluster, unsigned node)
 static unsigned count_able(const struct cluster *cluster)
 {
     unsigned able = 0;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
         able += about->answered && about->voter && strcmp(about->disk_state, "ok") == 0;
     }
@@ -62,8 +62,8 @@ struct heard {
 
 static struct heard find_heard(const struct cluster *cluster)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        for (unsigned by = 1; by <= cluster->nodes; by++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        FOR_EACH_NODE (by, cluster->members) {
             const struct node_peer *peer = &status.nodes[by].peers[node];
             if (status.nodes[node].host_silent && status.nodes[by].answered && peer->known &&
                 peer->link) {
@@ -77,8 +77,8 @@ static struct heard find_heard(const struct cluster *cluster)
 /* A link briefly outlives its peer, and an election may be in progress. */
 static bool may_change(const struct cluster *cluster)
 {
-    bool may_elect =
-        status.leader == 0 && !status.world_answers && count_able(cluster) > cluster->nodes / 2;
+    bool may_elect = status.leader == 0 && !status.world_answers &&
+                     count_able(cluster) >= cluster_quorum(cluster);
     return may_elect || find_heard(cluster).node != 0;
 }
 
@@ -127,7 +127,10 @@ static enum outcome check_alone(const struct cluster *cluster)
 static bool waits_on_hosts(const struct cluster *cluster)
 {
     bool waits = false;
-    for (unsigned node = 1; node <= cluster->nodes && placement_of(cluster)->has_agents; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (!placement_of(cluster)->has_agents) {
+            break;
+        }
         waits |= !status.nodes[node].host_silent && !bundle_node_is_known(node);
     }
     return waits;
@@ -137,7 +140,7 @@ static bool waits_on_hosts(const struct cluster *cluster)
 
 static enum outcome stop(struct cluster *cluster)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         ran[node] = status.nodes[node].pid != 0;
         recovery.absent[node] = status.nodes[node].host_silent;
     }
@@ -146,7 +149,7 @@ static enum outcome stop(struct cluster *cluster)
 
 static void let_go_on(struct cluster *cluster)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (ran[node] && lifecycle_node_start(cluster, node) != OUTCOME_OK) {
             progress("node %u stays down; start it: %s node start %s %u", node, command_name(),
                      cluster->shown, node);
@@ -160,7 +163,7 @@ static void let_go_on(struct cluster *cluster)
  * its reason, and in no other one. */
 static enum outcome check_releases(const struct cluster *cluster)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const char *why = recovery.survivors.reasons[node];
         if (strstr(why, "version") != NULL) {
             return outcome_fail(
@@ -177,7 +180,7 @@ static enum outcome check_releases(const struct cluster *cluster)
 static void discount_corrupt_disks(const struct cluster *cluster)
 {
     struct world_survivors *survivors = &recovery.survivors;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
         if (about->answered && strcmp(about->disk_state, "corrupt") == 0 &&
             survivors->reasons[node][0] == 0) {
@@ -200,7 +203,7 @@ static enum outcome read_survivor(const struct cluster *cluster)
         return OUTCOME_OK;
     }
     bool absent = false;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const char *why = recovery.survivors.reasons[node];
         absent |= recovery.absent[node];
         progress("  node %u%s: %s", node, host_of(cluster, node),
@@ -219,7 +222,8 @@ static enum outcome read_survivor(const struct cluster *cluster)
 /* An earlier `recover` ended before it started the nodes: the survivor is the only member. */
 static bool is_recovered(const struct cluster *cluster)
 {
-    return recovery.survivors.voters == 1 && recovery.survivors.whole == 1 && cluster->nodes > 1;
+    return recovery.survivors.voters == 1 && recovery.survivors.whole == 1 &&
+           cluster_size(cluster) > 1;
 }
 
 static enum outcome check_lost(const struct cluster *cluster)
@@ -229,7 +233,7 @@ static enum outcome check_lost(const struct cluster *cluster)
         return OUTCOME_OK;
     }
     char nodes[64] = "";
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (!recovery.absent[node] && survivors->reasons[node][0] == 0) {
             size_t used = strlen(nodes);
             (void)snprintf(nodes + used, sizeof nodes - used, "%s%u", used > 0 ? ", " : "", node);
@@ -247,7 +251,7 @@ static void report(const struct cluster *cluster)
     const struct world_survivors *survivors = &recovery.survivors;
     char when[TIMESTAMP_BYTES];
     bool absent = false;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         absent |= recovery.absent[node];
         if (recovery.absent[node]) {
             progress("node %u%s is assumed lost: %s", node, host_of(cluster, node),
@@ -295,7 +299,7 @@ static enum outcome ask(const struct cluster *cluster, const char *how)
 static enum outcome look_again(const struct cluster *cluster)
 {
     status_collect(cluster, &status);
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
         if (about->pid != 0 || (recovery.absent[node] && !about->host_silent)) {
             return outcome_fail(OUTCOME_FAILED,
@@ -347,7 +351,7 @@ static enum outcome replace(const struct cluster *cluster, bool yes)
 static void report_next(const struct cluster *cluster)
 {
     char hosts[COMMAND_NODES_MAX * (COMMAND_HOST_NAME_BYTES_MAX + 1) + 1] = "";
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const enum machine_kind machine = status.nodes[node].machine;
         if (machine == MACHINE_MEDIUM) {
             progress("the ISO of node %u has the old keys%s; replace it: %s image %s %u --iso FILE",
@@ -411,7 +415,7 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_wo
 {
     int lock = -1;
     bool begun = false;
-    if (cluster->nodes == 1) {
+    if (cluster_size(cluster) == 1) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s has one node, so there is no other one to recover from; save what "
                             "its disk still has: %s backup %s FILE; then restore that, or an older "

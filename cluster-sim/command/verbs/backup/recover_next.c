@@ -51,9 +51,12 @@ static int generate_secrets(const struct cluster *cluster, const struct recovery
         disk_read_ssh(node_path(path, recovery->survivors.node, "boot.conf"), &secrets->ssh);
     secrets->is_finalized =
         disk_is_finalized(store_superblock(store_file_store(recovery->source.file)));
-    int error = ssh == STATUS_IO_ERROR ? EIO : secrets_draw(secrets, cluster->nodes);
+    int error = ssh == STATUS_IO_ERROR ? EIO : secrets_draw(secrets, cluster->members);
     error = error != 0 ? error : secrets_draw_history(&secrets->network);
-    for (unsigned node = 1; node <= cluster->nodes && error == 0; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (error != 0) {
+            break;
+        }
         if (placement_of(cluster)->has_agents && !recovery->absent[node]) {
             error = keep_identity(secrets, node);
         }
@@ -87,7 +90,10 @@ static int write_bundles(const struct cluster *cluster, unsigned survivor)
     static const uint8_t nothing[DISK_BLOCK_BYTES];
     char path[NODE_PATH_BYTES];
     int error = cluster_write(cluster, "cluster");
-    for (unsigned node = 1; node <= cluster->nodes && error == 0; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (error != 0) {
+            break;
+        }
         if (node != survivor) {
             error = file_write(node_path(path, node, "first-disk"), nothing, sizeof nothing);
         }
@@ -100,8 +106,8 @@ static int fill(const struct cluster *cluster, struct recovery *recovery,
 {
     unsigned survivor = recovery->survivors.node;
     int error = 0;
-    for (unsigned node = 1; node <= cluster->nodes && error == 0; node++) {
-        error = write_node(cluster, secrets, node, node == survivor);
+    FOR_EACH_NODE (node, cluster->members) {
+        error = error != 0 ? error : write_node(cluster, secrets, node, node == survivor);
     }
     if (error == 0) {
         error = world_source_copy(cluster, secrets, &recovery->source,

@@ -24,7 +24,8 @@ static int take_identity(void *context, struct cluster *cluster, struct cluster_
     const struct backup_directory *directory = &former->content->directory;
     memcpy(cluster->id, former->cluster.id, sizeof cluster->id);
     memcpy(secrets->sealing_key, directory->sealing_key, sizeof secrets->sealing_key);
-    for (unsigned at = 0; at < cluster->nodes; at++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        const unsigned at = node - 1;
         struct identity identity;
         memcpy(secrets->identity_seeds[at], directory->identity_seeds[at],
                sizeof secrets->identity_seeds[at]);
@@ -44,7 +45,7 @@ static int remove_first_disks(void *context, const struct cluster *cluster,
     char path[NODE_PATH_BYTES];
     (void)context;
     (void)secrets;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         if (unlink(node_path(path, node, "first-disk")) != 0) {
             return errno;
         }
@@ -77,7 +78,7 @@ enum outcome restore_directory(const char *file, const char *directory,
         .keys = take_identity, .disks = remove_first_disks, .context = &former};
     const struct create_options options = {
         .directory = directory,
-        .nodes = former.cluster.nodes,
+        .nodes = cluster_size(&former.cluster),
         .memory_mib = former.cluster.memory_mib,
         .program_mib = former.cluster.program_mib,
         .world_memory_mib = former.cluster.world_memory_mib,

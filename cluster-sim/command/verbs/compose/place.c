@@ -69,10 +69,10 @@ static enum outcome check_options(const struct cluster *cluster, const struct ar
     const bool is_same_number[CREATE_OPTIONS] = {
         arguments_mib(arguments, &up_size_option, 0) == cluster->world_memory_mib,
         arguments_number(arguments, &up_memory_option, 0) == cluster->memory_mib,
-        arguments_number(arguments, &up_nodes_option, 0) == cluster->nodes};
+        arguments_number(arguments, &up_nodes_option, 0) == cluster_size(cluster)};
     (void)snprintf(size, sizeof size, "%uM", cluster->world_memory_mib);
     (void)snprintf(memory, sizeof memory, "%u", cluster->memory_mib);
-    (void)snprintf(nodes, sizeof nodes, "%u", cluster->nodes);
+    (void)snprintf(nodes, sizeof nodes, "%u", cluster_size(cluster));
     for (size_t at = 0; at < CREATE_OPTIONS; at++) {
         const struct command_option *option = create_options[at];
         const char *value = arguments_option(arguments, option);

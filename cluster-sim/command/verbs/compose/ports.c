@@ -31,7 +31,7 @@ static uint16_t find_forward(const struct cluster *cluster, const char *file, co
     struct forward_rules rules = {.count = 0};
     const struct forward_rule pattern = rule_of(port);
     uint16_t found = 0;
-    if (cluster->nodes > 0) {
+    if (cluster_size(cluster) > 0) {
         (void)forward_rules_read(file, &rules); /* opening a forward reports a damaged file */
     }
     for (const struct forward_rule *rule = rules.all; rule < rules.all + rules.count; rule++) {

@@ -41,9 +41,10 @@ static enum outcome fetch_images(struct plan *plan, const struct arguments *argu
 {
     const struct cluster *cluster = plan->cluster;
     const char *level = arguments_option(arguments, &up_cpu_option);
-    const bool has_v3 = cluster->nodes > 0 ? cluster->cpu_level == BOOT_CPU_V3
-                                           : level != NULL && strcmp(level, "x86-64-v3") == 0;
-    scratch_choose(cluster->nodes > 0 ? "." : arguments_word(arguments, 0));
+    const bool has_v3 = cluster_size(cluster) > 0
+                            ? cluster->cpu_level == BOOT_CPU_V3
+                            : level != NULL && strcmp(level, "x86-64-v3") == 0;
+    scratch_choose(cluster_size(cluster) > 0 ? "." : arguments_word(arguments, 0));
     return compose_images_fetch(plan, arguments_option(arguments, &pull_option), has_v3);
 }
 
@@ -70,7 +71,7 @@ static enum outcome make_plan(struct plan *plan, bool may_replace)
 
 static enum outcome prepare(struct plan *plan, const struct arguments *arguments)
 {
-    const bool is_new = plan->cluster->nodes == 0;
+    const bool is_new = cluster_size(plan->cluster) == 0;
     plan->world = runtime_empty_report();
     enum outcome outcome = fetch_images(plan, arguments);
     outcome = outcome == OUTCOME_OK && !is_new ? reach_world(plan) : outcome;

@@ -196,11 +196,12 @@ enum outcome copy_clone(struct cluster *cluster, const struct restore_point *poi
 {
     char which[PAST_TEXT_BYTES], shown[PATH_MAX];
     unsigned hosts = options->hosts.count;
-    struct making making = {.options = {.directory = options->directory,
-                                        .nodes = hosts != 0 ? hosts : cluster->nodes,
-                                        .accel = options->accel,
-                                        .hosts = options->hosts},
-                            .home = cluster->caller};
+    struct making making = {
+        .options = {.directory = options->directory,
+                    .nodes = hosts != 0 ? hosts : node_set_count(cluster_voters(cluster)),
+                    .accel = options->accel,
+                    .hosts = options->hosts},
+        .home = cluster->caller};
     TRY(make(cluster, point, "restore", &making));
     text_shell_word(shown, sizeof shown, options->directory);
     progress("restored: a clone of %s as it was at %s", cluster->shown,
@@ -332,7 +333,7 @@ bool copy_has_next_disk(const struct copy *copy, const struct cluster *cluster,
 {
     char reason[REASON_BYTES_MAX];
     struct world_source source;
-    for (unsigned node = copy->node + 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members & ~node_set_up_to(copy->node)) {
         if (world_source_of_restore_point(&source, cluster, node, (uint32_t)point->number,
                                           reason) == STATUS_OK) {
             world_source_close(&source);

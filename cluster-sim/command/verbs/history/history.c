@@ -36,8 +36,9 @@ static void print_row(const struct cluster *cluster, const struct restore_point 
     if (has_sizes()) {
         (void)snprintf(takes, sizeof takes, "%.1f MiB", mib(point->bytes));
     }
-    if (past.is_measured && point->disks <= cluster->nodes / 2) {
-        (void)snprintf(disks, sizeof disks, "  (on %u of %u disks)", point->disks, cluster->nodes);
+    if (past.is_measured && point->disks < cluster_quorum(cluster)) {
+        (void)snprintf(disks, sizeof disks, "  (on %u of %u disks)", point->disks,
+                       cluster_size(cluster));
     }
     printf("%6llu  %-36s  %10s%s%s%s\n", (unsigned long long)point->number,
            timestamp_text(point->time_ms / 1000, when), takes, *label != 0 ? "  " : "", label,

@@ -28,7 +28,7 @@ static unsigned find_knowing(const struct cluster *cluster, const struct cluster
     if (status->leader != 0 && !asked[status->leader]) {
         return status->leader;
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         if (about->answered && !asked[node] &&
             (best == 0 || about->applied_index > status->nodes[best].applied_index)) {
@@ -164,7 +164,7 @@ uint64_t nodes_available_bytes(const struct cluster *cluster)
         sleep_ms(COMMAND_BACKUP_ASK_MS);
     }
     status_collect(cluster, &status);
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
         bytes = about->answered && about->past.free_bytes < bytes ? about->past.free_bytes : bytes;
     }

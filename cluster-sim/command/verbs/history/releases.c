@@ -59,7 +59,10 @@ static enum outcome drop_all(const struct cluster *cluster, const struct cluster
         return OUTCOME_OK;
     }
     enum outcome outcome = check_names(cluster);
-    for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
+        if (outcome != OUTCOME_OK) {
+            break;
+        }
         if (status->nodes[node].state != NODE_UP) {
             outcome =
                 outcome_fail(OUTCOME_DEGRADED,

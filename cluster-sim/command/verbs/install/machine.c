@@ -95,7 +95,7 @@ static enum outcome load_commit(struct job *job)
 static enum outcome refuse_if_running(const struct job *job)
 {
     bool runs = !job->status.nodes[job->node].host_silent;
-    for (unsigned other = 1; other <= job->cluster->nodes; other++) {
+    FOR_EACH_NODE (other, job->cluster->members) {
         const struct node_peer *peer = &job->status.nodes[other].peers[job->node];
         runs |= peer->link && peer->silent_ms < HEARD_MS;
     }
@@ -162,7 +162,7 @@ static enum outcome refuse_risks(const struct job *job, const struct disk_info *
 static enum outcome update_kernel(const struct job *job, const char *kept)
 {
     char current[PATH_MAX];
-    for (unsigned other = 1; other <= job->cluster->nodes; other++) {
+    FOR_EACH_NODE (other, job->cluster->members) {
         if (job->status.nodes[other].answered && !job->status.nodes[other].kernel.is_trial &&
             node_ops(job->cluster)->find_kernel(&job->status, other, current)) {
             return kernel_same(current, kept) ? OUTCOME_OK
@@ -362,7 +362,7 @@ static enum outcome send_monitor_key(const struct job *job)
     struct identity identity;
     char digits[2 * IDENTITY_PUBLIC_BYTES + 1];
     int error = secrets_prepare();
-    error = error != 0 ? error : monitor_read(MONITOR_KEPT_FILE, job->cluster->nodes, &key);
+    error = error != 0 ? error : monitor_read(MONITOR_KEPT_FILE, job->cluster->members, &key);
     if (error == ENOENT) {
         return OUTCOME_OK;
     }
@@ -374,9 +374,9 @@ static enum outcome send_monitor_key(const struct job *job)
     explicit_bzero(&key, sizeof key);
     /* The new node is last: only the others know whether the key was revoked. */
     enum status status = STATUS_IO_ERROR;
-    for (unsigned at = 0; at < job->cluster->nodes && error == 0 && status != STATUS_STALE; at++) {
-        const unsigned node = (job->node + at) % job->cluster->nodes + 1;
-        if (!job->status.nodes[node].host_silent) {
+    for (unsigned at = 0; at < COMMAND_NODES_MAX && error == 0 && status != STATUS_STALE; at++) {
+        const unsigned node = (job->node + at) % COMMAND_NODES_MAX + 1;
+        if (cluster_has(job->cluster, node) && !job->status.nodes[node].host_silent) {
             status = background_request(
                 &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
                 "manage %u %d agent monitor %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, digits);

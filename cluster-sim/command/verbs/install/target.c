@@ -147,7 +147,7 @@ void target_compare_processors(const struct installer_machine *machine,
 {
     const bool has_avx = cluster->cpu_level == BOOT_CPU_V3;
     const uint64_t own = cpu_features_usable(machine->cpu_features, has_avx);
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    FOR_EACH_NODE (node, cluster->members) {
         const uint64_t other = cpu_features_usable(status->nodes[node].cpu_features, has_avx);
         if (other != 0 && other != own) {
             progress("warning: this processor differs from that of node %u; once the world has "
