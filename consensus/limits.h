@@ -94,8 +94,9 @@ enum {
      * of an election in 30 s; who was off for longer, or joins later than that, needs some more messages. */
     GROUP_TERM_JUMP_MAX = 1 << 20,
 
-    /* Peers. What may wait for a link with room, for each peer and lane: three of the largest messages and many small ones. */
-    PEERS_QUEUE_BYTES = 1 << 20,
+    /* Peers. What may wait for a link with room, for each peer and lane: the largest message
+     * and many small ones. Every node has queues for four peers, since any cluster can grow. */
+    PEERS_QUEUE_BYTES = 320 << 10,
     /* A handshake takes milliseconds; a node that boots beside others on a busy machine may need longer. */
     PEERS_HANDSHAKE_MS = 2000,
     /* How long a node that was refused has to end the link, having read why. */
@@ -123,7 +124,8 @@ static_assert(GROUP_UNAPPLIED_ENTRIES_MAX * ENTRY_BODY_BYTES_MAX + LOG_RESERVE_B
 static_assert((int)LOG_RESERVE_BYTES * 4 <= (int)LOG_REGION_BYTES_MIN, "the reserve leaves most of the region");
 static_assert((int)ENTRY_BODY_BYTES_MAX + 2 * (int)MACHINE_BLOCK_BYTES <= (int)LOG_BATCH_BYTES_MAX, "an entry fits one write");
 static_assert((int)ENTRY_BODY_BYTES_MAX <= (int)APPEND_BYTES_MAX, "an entry fits one message");
-static_assert((int)PEERS_QUEUE_BYTES >= 3 * (int)CHANNEL_RECORD_BYTES_MAX, "the queue holds what it says");
+static_assert((int)PEERS_QUEUE_BYTES >= (int)CHANNEL_RECORD_BYTES_MAX + (32 << 10),
+              "the queue holds what it says");
 static_assert((int)APPEND_BYTES_MAX <= (int)CHANNEL_BODY_BYTES_MAX, "a batch of entries is one message's body");
 static_assert(3 * PEERS_KEEPALIVE_RAFT_PERCENT <= PEERS_SILENCE_RAFT_PERCENT, "two lost keepalives are not silence");
 static_assert(3 * PEERS_KEEPALIVE_BULK_PERCENT <= PEERS_SILENCE_BULK_PERCENT, "two lost keepalives are not silence");

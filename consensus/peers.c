@@ -27,6 +27,7 @@
 #include "include/disk_format.h"
 #include "include/hash64.h"
 #include "include/machine_log.h"
+#include "include/node_set.h"
 
 static_assert(sizeof(struct peers_hello) == CHANNEL_HELLO_BYTES, "a hello fits the handshake");
 static_assert(MACHINE_LANES == 2, "each lane has its timing");
@@ -57,7 +58,11 @@ struct lane {
 struct peers {
     const struct machine *machine;
     struct peers_events events;
-    unsigned self, node_count;
+    const struct identity *identity;
+    uint8_t cluster_id[16];
+    unsigned self;
+    node_set keyed; /* the peers that exist */
+    uint8_t keys[MACHINE_PEERS_MAX + 1][IDENTITY_PUBLIC_BYTES];
     uint64_t keepalive_ns[MACHINE_LANES], silence_ns[MACHINE_LANES];
     uint64_t heard_ns[MACHINE_PEERS_MAX + 1];
     struct peers_counters counters;
@@ -99,7 +104,7 @@ __attribute__((format(printf, 4, 5))) static void say(const struct peers *peers,
 
 static bool is_peer(const struct peers *peers, unsigned peer)
 {
-    return peer >= 1 && peer <= peers->node_count && peer != peers->self;
+    return peer >= 1 && peer <= MACHINE_PEERS_MAX && peer != peers->self;
 }
 
 static struct lane *lane_of(struct peers *peers, unsigned peer, unsigned lane)
@@ -118,25 +123,33 @@ static const struct lane *lane_of_const(const struct peers *peers, unsigned peer
 
 /* --- creation --- */
 
-static enum status create_lane(struct peers *peers, const struct peers_config *config, unsigned peer, unsigned number)
+/* The bytes of a message that is being delivered stay valid. */
+static struct channel *init_channel(const struct peers *peers, void *memory, unsigned peer,
+                                    unsigned number)
 {
-    const struct machine *machine = config->machine;
+    struct channel_config config = {
+        .machine = peers->machine,
+        .identity = peers->identity,
+        .self = (uint8_t)peers->self,
+        .peer = (uint8_t)peer,
+        .lane = (uint8_t)number,
+    };
+    memcpy(config.peer_public_key, peers->keys[peer], sizeof config.peer_public_key);
+    memcpy(config.cluster_id, peers->cluster_id, sizeof config.cluster_id);
+    return channel_init(memory, &config);
+}
+
+static enum status create_lane(struct peers *peers, unsigned peer, unsigned number)
+{
+    const struct machine *machine = peers->machine;
     void *memory = machine->reserve(machine->context, channel_memory_bytes(), 64);
     uint8_t *ring = machine->reserve(machine->context, PEERS_QUEUE_BYTES, 64);
     if (memory == NULL || ring == NULL) {
         return STATUS_NO_MEMORY;
     }
-    struct channel_config channel_config = {
-        .machine = machine,
-        .identity = config->identity,
-        .self = (uint8_t)config->self,
-        .peer = (uint8_t)peer,
-        .lane = (uint8_t)number,
-    };
-    memcpy(channel_config.peer_public_key, config->identities[peer - 1], sizeof channel_config.peer_public_key);
-    memcpy(channel_config.cluster_id, config->cluster_id, sizeof channel_config.cluster_id);
     struct lane *lane = &peers->lanes[peer][number];
-    *lane = (struct lane){.peer = peer, .number = number, .channel = channel_init(memory, &channel_config)};
+    *lane = (struct lane){.peer = peer, .number = number};
+    lane->channel = init_channel(peers, memory, peer, number);
     link_queue_init(&lane->queue, machine, peer, number, ring);
     return STATUS_OK;
 }
@@ -154,22 +167,44 @@ enum status peers_create(const struct peers_config *config, const struct peers_e
     peers->machine = config->machine;
     peers->events = *events;
     peers->self = config->self;
-    peers->node_count = config->node_count;
+    peers->identity = config->identity;
+    memcpy(peers->cluster_id, config->cluster_id, sizeof peers->cluster_id);
     uint64_t hundredth = config->election_timeout_ns / 100;
     peers->keepalive_ns[PEERS_LANE_RAFT] = hundredth * PEERS_KEEPALIVE_RAFT_PERCENT;
     peers->silence_ns[PEERS_LANE_RAFT] = hundredth * PEERS_SILENCE_RAFT_PERCENT;
     peers->keepalive_ns[PEERS_LANE_BULK] = hundredth * PEERS_KEEPALIVE_BULK_PERCENT;
     peers->silence_ns[PEERS_LANE_BULK] = hundredth * PEERS_SILENCE_BULK_PERCENT;
-    for (unsigned peer = 1; peer <= peers->node_count; peer++) {
+    for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         for (unsigned number = 0; peer != peers->self && number < MACHINE_LANES; number++) {
-            enum status status = create_lane(peers, config, peer, number);
+            enum status status = create_lane(peers, peer, number);
             if (status != STATUS_OK) {
                 return status;
             }
         }
     }
+    FOR_EACH_NODE (peer, node_set_up_to(config->node_count) & ~node_set_of(peers->self)) {
+        peers_set_key(peers, peer, config->identities[peer - 1]);
+    }
     *out = peers;
     return STATUS_OK;
+}
+
+void peers_set_key(struct peers *peers, unsigned peer, const uint8_t key[IDENTITY_PUBLIC_BYTES])
+{
+    static const uint8_t none[IDENTITY_PUBLIC_BYTES];
+    CHECK(is_peer(peers, peer));
+    if (memcmp(peers->keys[peer], key, sizeof none) == 0) {
+        return;
+    }
+    memcpy(peers->keys[peer], key, sizeof none);
+    peers->keyed &= ~node_set_of(peer);
+    peers->keyed |= memcmp(key, none, sizeof none) != 0 ? node_set_of(peer) : 0;
+    peers_reset(peers, peer);
+    peers->heard_ns[peer] = 0;
+    for (unsigned number = 0; number < MACHINE_LANES; number++) {
+        struct lane *lane = &peers->lanes[peer][number];
+        lane->channel = init_channel(peers, lane->channel, peer, number);
+    }
 }
 
 /* --- bytes out --- */
@@ -379,6 +414,10 @@ void peers_link_up(struct peers *peers, unsigned peer, unsigned number)
         lane->link = false; /* that link is gone already: do not end the new one */
         lane_end(peers, lane);
     }
+    if (!node_set_has(peers->keyed, peer)) {
+        peers->machine->link_reset(peers->machine->context, peer, number);
+        return;
+    }
     struct peers_hello hello = {0};
     peers->events.own_hello(peers->events.context, peer, &hello);
     uint64_t now = now_of(peers);
@@ -451,7 +490,7 @@ enum status peers_send(struct peers *peers, unsigned peer, unsigned number, uint
 
 void peers_flush(struct peers *peers)
 {
-    for (unsigned peer = 1; peer <= peers->node_count; peer++) {
+    FOR_EACH_NODE (peer, peers->keyed) {
         for (unsigned number = 0; number < MACHINE_LANES; number++) {
             link_queue_flush(&peers->lanes[peer][number].queue);
         }
@@ -532,7 +571,7 @@ static void lane_tick(struct peers *peers, struct lane *lane, uint64_t now_ns)
 
 void peers_tick(struct peers *peers, uint64_t now_ns)
 {
-    for (unsigned peer = 1; peer <= peers->node_count; peer++) {
+    FOR_EACH_NODE (peer, peers->keyed) {
         for (unsigned number = 0; number < MACHINE_LANES; number++) {
             if (peers->lanes[peer][number].state != LANE_DOWN) {
                 lane_tick(peers, &peers->lanes[peer][number], now_ns);
@@ -569,7 +608,7 @@ static uint64_t lane_deadline_ns(const struct peers *peers, const struct lane *l
 uint64_t peers_deadline_ns(const struct peers *peers)
 {
     uint64_t deadline = UINT64_MAX;
-    for (unsigned peer = 1; peer <= peers->node_count; peer++) {
+    FOR_EACH_NODE (peer, peers->keyed) {
         for (unsigned number = 0; number < MACHINE_LANES; number++) {
             deadline = earlier(deadline, lane_deadline_ns(peers, &peers->lanes[peer][number]));
         }
@@ -607,7 +646,7 @@ static void lane_check(const struct lane *lane)
 
 void peers_check(const struct peers *peers)
 {
-    for (unsigned peer = 1; peer <= peers->node_count; peer++) {
+    for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         for (unsigned number = 0; peer != peers->self && number < MACHINE_LANES; number++) {
             lane_check(&peers->lanes[peer][number]);
         }

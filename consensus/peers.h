@@ -87,7 +87,7 @@ struct peers_events {
 struct peers_config {
     const struct machine *machine;     /* borrowed for ever */
     const struct identity *identity;   /* borrowed for ever */
-    const uint8_t (*identities)[IDENTITY_PUBLIC_BYTES]; /* of nodes 1..node_count; copied */
+    const uint8_t (*identities)[IDENTITY_PUBLIC_BYTES]; /* of 1..node_count, as peers_set_key */
     uint8_t cluster_id[16];
     unsigned self;                     /* 1..node_count */
     unsigned node_count;               /* 1..MACHINE_PEERS_MAX */
@@ -99,6 +99,11 @@ struct peers;
 /* Reserve everything and start with all links down. `events` is copied.
  * INVALID: a number is out of range.   NO_MEMORY: the machine has not that much. */
 MUST_CHECK enum status peers_create(const struct peers_config *config, const struct peers_events *events, struct peers **out);
+
+/* From now on `peer` must prove to have `key`; zeros: there is no such node. A change ends its
+ * channels as peers_reset does, and it counts as never heard. Here and below, `peer` is any number
+ * up to MACHINE_PEERS_MAX but this node's. */
+void peers_set_key(struct peers *peers, unsigned peer, const uint8_t key[IDENTITY_PUBLIC_BYTES]);
 
 /* --- The machine's owner: what happens on the links. Numbers that are out of range are our own impossibility. --- */
 
