@@ -32,6 +32,8 @@ enum {
     NODE_MESSAGE_LINK_ECHO = 85,
     /* lane 0, with CAPABILITY_OUTAGES: a time, 8 bytes (replicate/node/node_outage.h). */
     NODE_MESSAGE_AVAILABLE = 90,
+    /* both lanes, with CAPABILITY_ROSTER: the sender's roster (replicate/node/node_roster.h). */
+    NODE_MESSAGE_ROSTER = 96,
 };
 
 #endif

@@ -242,7 +242,7 @@ static uint64_t superblock_checksum_of(const struct disk_superblock *superblock)
 void seal_superblock(const struct seal_keys *keys, struct disk_superblock *superblock)
 {
     superblock->magic = DISK_MAGIC;
-    superblock->version = disk_version(disk_is_finalized(superblock), disk_has_table(superblock));
+    superblock->version = disk_version_like(superblock, disk_has_table(superblock));
     superblock->bytes = sizeof *superblock;
     memcpy(superblock->cluster_id, keys->cluster_id, sizeof superblock->cluster_id);
     superblock_seal_of(keys, superblock, superblock->seal);
@@ -254,10 +254,10 @@ enum status seal_check_superblock(const struct seal_keys *keys, const struct dis
     if (superblock->magic != DISK_MAGIC) {
         return STATUS_CORRUPT;
     }
-    if (superblock->version < DISK_VERSION || superblock->version > DISK_VERSION_FINAL_TABLE) {
+    if (superblock->version < DISK_VERSION || superblock->version > DISK_VERSION_ROSTER_TABLE) {
         /* A flipped bit is no other version: nobody shall take a harmed disk for a newer one. */
         struct disk_superblock ours = *superblock;
-        for (ours.version = DISK_VERSION; ours.version <= DISK_VERSION_FINAL_TABLE; ours.version++) {
+        for (ours.version = DISK_VERSION; ours.version <= DISK_VERSION_ROSTER_TABLE; ours.version++) {
             if (superblock->checksum == superblock_checksum_of(&ours)) {
                 return STATUS_CORRUPT;
             }

@@ -30,6 +30,9 @@
 /* The same two of a finalized disk (replicate/node/node_finalize.h). */
 #define DISK_VERSION_FINAL 4u
 #define DISK_VERSION_FINAL_TABLE 5u
+/* The same two of a finalized disk with a roster (replicate/roster/roster_disk.h). */
+#define DISK_VERSION_ROSTER 6u
+#define DISK_VERSION_ROSTER_TABLE 7u
 #define DISK_BLOCK_BYTES 4096u
 #define DISK_VOTE_BLOCK_FIRST 2u
 #define DISK_VOTE_BLOCKS 2u
@@ -120,7 +123,18 @@ static inline bool disk_is_finalized(const struct disk_superblock *superblock)
 static inline bool disk_has_table(const struct disk_superblock *superblock)
 {
     return superblock->version == DISK_VERSION_TABLE ||
-           superblock->version == DISK_VERSION_FINAL_TABLE;
+           superblock->version == DISK_VERSION_FINAL_TABLE ||
+           superblock->version == DISK_VERSION_ROSTER_TABLE;
+}
+static inline bool disk_has_roster(const struct disk_superblock *superblock)
+{
+    return superblock->version >= DISK_VERSION_ROSTER;
+}
+/* The version of `superblock`, with or without a table. */
+static inline uint32_t disk_version_like(const struct disk_superblock *superblock, bool has_table)
+{
+    return disk_has_roster(superblock) ? DISK_VERSION_ROSTER + has_table
+                                       : disk_version(disk_is_finalized(superblock), has_table);
 }
 
 /* Of so many boots a disk can tell what each was called. A copy that was put back counts the same numbers, but under other names. */

@@ -93,6 +93,22 @@
  *                 that runs has it (while only some do, it waits for most). `error CORRUPT`: the host's disk has it
  *                 damaged. `error NO_SPACE`: the present could not be kept. After an error the world goes on as it was
  *
+ *   roster get OFFSET
+ *                 (any node, also a removed one; all `roster` commands since release 0.15) its
+ *                 committed roster (include/roster.h): `roster generation N`, then lines
+ *                 `data BASE64` with up to MANAGEMENT_ROSTER_GET_BYTES in all; none at generation 0
+ *   roster put OFFSET BASE64
+ *                 up to MANAGEMENT_ROSTER_LINE_BYTES of a proposed roster, into this node's RAM
+ *   roster submit GENERATION CHECKSUM
+ *                 commit the proposal with these two fields (decimal). Ask again, also of a new
+ *                 leader, until `committed 1`; any node that has it says so. `error NOT_LEADER`.
+ *                 `error NOT_FOUND`: put it (again). `error STALE`: this node has another roster of
+ *                 that generation, or a later one. `error BUSY`, `error REFUSED`: the reason says why
+ *                 not; BUSY may pass within seconds
+ *   roster suspend-spare SECONDS
+ *                 (tell each node; 0..3600, 0 ends it) for so long, or until its next boot, this node
+ *                 as the leader gives no silent voter's place to a spare
+ *
  *   time-server ADDRESS:PORT | none
  *                 ask this one for the time (IPv4), until this node's next boot
  *   time-step     (leader only; since release 0.10) set the world's wall clock to the time of most
@@ -133,6 +149,14 @@
  *                 heard_ms 4294967295: never. release -: it is not linked. behind_ms (not said by
  *                 release 0.2.0): how long ago the first entry came that the peer's disk lacks, as its
  *                 leader knows; 0: it has all; -: this node does not lead
+ *   roster generation N keys N removed 0|1 ready 0|1 settled 0|1
+ *                 (always, since release 0.15) removed: the roster lacks this node's key, so it has
+ *                 halted; its disk's state is then `foreign`. ready: it is up to date and has its
+ *                 wanted role. settled (leader only): the committed configuration is as the roster
+ *                 wants it, without the nodes that leave
+ *   member N wanted voter|spare|leaving actual voter|standby|none lead any|prefer|avoid generation N|-
+ *                 (for each node of the roster, also this one; since release 0.15) actual: in this
+ *                 node's Raft configuration. generation: of that node's roster; -: it is not linked
  *   world NAME state none|standby|filling|running|moving|waiting-commit|stopped host 0|1 epoch N committed N digest HEX resumed N reason TEXT
  *                 epoch: last epoch applied to this node's image (host: last captured); digest: of the last committed one
  *   memory used N of N          bytes of the world's memory                                     (this one and the next: not said by older releases)
@@ -174,6 +198,9 @@
 #define MANAGEMENT_LINE_BYTES_MAX 256
 #define MANAGEMENT_ANSWER_BYTES_MAX 8192
 #define MANAGEMENT_VERSION 1
+#define MANAGEMENT_ROSTER_LINE_BYTES 128 /* in standard base64, with padding */
+#define MANAGEMENT_ROSTER_GET_BYTES 4096
+#define MANAGEMENT_SUSPEND_SPARE_S_MAX 3600
 
 /* The reasons of a suspended world. The command looks for them. */
 #define MANAGEMENT_SUSPENDED "it is suspended for a cold reboot"

@@ -8,13 +8,13 @@
 
 #include "crypto/aegis.h"
 #include "crypto/random.h"
+#include "crypto/roster.h"
 #include "include/check.h"
 #include "include/event.h"
 #include "include/machine_log.h"
 #include "consensus/message_types.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/dry_run.h"
-#include "replicate/world/world_outage.h"
 
 void node_log(const struct node *node, enum log_level level, const char *format, ...)
 {
@@ -50,148 +50,6 @@ void node_restart(struct node *node, const char *why)
 static bool takes_part(const struct node *node)
 {
     return !node->restarting && node->disk == STORE_DISK_OK;
-}
-
-/* -- peers -- */
-
-static void own_hello(void *context, unsigned peer, struct peers_hello *hello)
-{
-    struct node *node = context;
-    if (node_awaits_repair(node)) {
-        group_damaged_hello(node->damaged_id, hello);
-    } else {
-        group_own_hello(node->group, peer, hello);
-    }
-    struct release_hello release = node->release;
-    release.capabilities |= node_finalized(node) ? (uint32_t)CAPABILITY_FINALIZED : 0;
-    hello->flags |= release_hello_flags(&release);
-}
-
-static enum status accept_hello(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello, enum peers_reason *reason)
-{
-    struct node *node = context;
-    (void)lane;
-    if (node_awaits_repair(node)) {
-        return STATUS_OK; /* nothing is said on the channel; but only who has accepted hears the answer to its own hello */
-    }
-    if (node->disk != STORE_DISK_OK) {
-        *reason = PEERS_REASON_NOT_NOW;
-        return STATUS_REFUSED;
-    }
-    const enum status status = group_accept_hello(node->group, peer, hello, reason);
-    if (status == STATUS_OK && !node_finalize_accepts(node, hello)) {
-        *reason = PEERS_REASON_NOT_NOW;
-        return STATUS_REFUSED;
-    }
-    return status;
-}
-
-static void peer_up(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello)
-{
-    struct node *node = context;
-    if (lane == PEERS_LANE_RAFT && !node_awaits_repair(node)) {
-        group_peer_up(node->group, peer, hello);
-        node_choose_cipher(node);
-        node_clock_peer_up(node, peer);
-        node_outage_report(node, peer);
-        node_features_peer_up(node, peer);
-        node_links_peer_up(node, peer);
-        node->last_capabilities[peer] = release_hello_of(hello->flags).capabilities;
-        keeper_peer_changed(node, peer);
-    } else if (lane == PEERS_LANE_BULK) {
-        repair_peer_up(node);
-    }
-}
-
-static void peer_down(void *context, unsigned peer, unsigned lane)
-{
-    struct node *node = context;
-    if (lane == PEERS_LANE_RAFT) {
-        node_probe_peer_down(node, peer);
-        node_clock_peer_down(node, peer);
-        keeper_peer_changed(node, peer);
-        group_peer_down(node->group, peer);
-    } else {
-        catchup_down(node->catchup, peer);
-        node_paging_peer_down(node, peer);
-    }
-}
-
-static void peer_refused(void *context, unsigned peer, unsigned lane, enum peers_reason reason)
-{
-    struct node *node = context;
-    (void)lane;
-    if (!node_awaits_repair(node)) {
-        group_peer_refused(node->group, peer, reason);
-    } else if (reason == PEERS_REASON_REPAIR) {
-        node_repair(node);
-    }
-}
-
-static enum status peer_message(void *context, unsigned peer, unsigned lane, const struct peers_message *message)
-{
-    struct node *node = context;
-    if (node_awaits_repair(node)) {
-        return STATUS_REFUSED; /* two that wait have nothing to say to each other, and nobody else accepted us */
-    }
-    if (lane == PEERS_LANE_RAFT && message->type >= GROUP_MESSAGE_FIRST && message->type <= GROUP_MESSAGE_LAST) {
-        return group_message(node->group, peer, message);
-    }
-    if (lane == PEERS_LANE_BULK && message->type >= CATCHUP_MESSAGE_FIRST && message->type <= CATCHUP_MESSAGE_LAST) {
-        return catchup_message(node->catchup, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_RESUMED && message->header_bytes == 0 && message->body_bytes == 0) {
-        node_move_resumed(node, peer);
-        return STATUS_OK;
-    }
-    if (lane == PEERS_LANE_RAFT && (message->type == NODE_MESSAGE_CONTRADICTION || message->type == NODE_MESSAGE_ALONE)) {
-        return node_agreement_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && (message->type == NODE_MESSAGE_PROBE || message->type == NODE_MESSAGE_PROBE_ANSWER)) {
-        return node_probe_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_DISK_HEALTH) {
-        return node_disk_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT &&
-        (message->type == NODE_MESSAGE_LINK_REPORT || message->type == NODE_MESSAGE_LINK_ECHO)) {
-        return node_links_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_FEATURES) {
-        return node_features_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_CLOCK) {
-        return node_clock_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_AVAILABLE) {
-        return node_outage_message(node, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_MOMENTS) {
-        return keeper_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_BULK &&
-        (message->type == NODE_MESSAGE_REPAIR || message->type == NODE_MESSAGE_REPAIR_ANSWER)) {
-        return repair_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_BULK && message->type == NODE_MESSAGE_WARM) {
-        return node_paging_message(node, peer, message);
-    }
-    return STATUS_INVALID;
-}
-
-uint32_t node_peer_capabilities(const struct node *node, unsigned peer)
-{
-    const struct peers_hello *hello = peers_hello_of(node->peers, peer, PEERS_LANE_RAFT);
-    return hello == NULL ? 0 : release_hello_of(hello->flags).capabilities & node->release.capabilities;
-}
-
-uint32_t node_capabilities(const struct node *node)
-{
-    uint32_t all = node->release.capabilities;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        all &= peer != node->boot->node_number ? node_peer_capabilities(node, peer) : all;
-    }
-    return all;
 }
 
 static void before_change(void *context, uint32_t page, const uint8_t *captured)
@@ -362,15 +220,7 @@ static enum status create_group(struct node *node)
         .election_timeout_ns = node->boot->election_timeout_ms * 1000000ull,
     };
     memcpy(peers_config.cluster_id, node->boot->cluster_id, sizeof peers_config.cluster_id);
-    const struct peers_events events = {
-        .context = node,
-        .own_hello = own_hello,
-        .accept = accept_hello,
-        .up = peer_up,
-        .down = peer_down,
-        .refused = peer_refused,
-        .message = peer_message,
-    };
+    const struct peers_events events = node_peers_events(node);
     status = peers_create(&peers_config, &events, &node->peers);
     if (status != STATUS_OK) {
         return status;
@@ -468,6 +318,7 @@ enum status node_create(struct node **out, const struct machine *machine, const 
     }
     node->release.capabilities |= aegis_is_fast() ? (uint32_t)CAPABILITY_AES : 0;
     seal_keys_derive(&node->keys, boot->sealing_key, boot->cluster_id);
+    roster_initial(&node->roster.head, boot, NULL);
     status = identity_from_pinned_seed(&node->identity, boot->identity_seed, boot->identities[boot->node_number - 1]);
     if (status != STATUS_OK) {
         snprintf(reason, REASON_BYTES_MAX, "the boot configuration's identity is not the one that it pins for this node");
@@ -689,101 +540,6 @@ bool node_dry_run_begin(struct node *node)
 void node_dry_run_end(struct node *node)
 {
     dry_run_end(node->world);
-}
-
-uint8_t *node_world_registers(struct node *node)
-{
-    return world_registers(node->world);
-}
-
-void node_world_page_fault(struct node *node, uint64_t address, bool write, bool execute)
-{
-    world_page_fault(node->world, address, write, execute);
-}
-
-enum node_touch node_world_touch(struct node *node, uint32_t page, bool write, bool may_tell)
-{
-    static const enum node_touch results[] = {
-        [WORLD_TOUCH_READY] = NODE_TOUCH_READY,
-        [WORLD_TOUCH_WAITS] = NODE_TOUCH_WAITS,
-        [WORLD_TOUCH_MISS] = NODE_TOUCH_MISS,
-        [WORLD_TOUCH_LOST] = NODE_TOUCH_LOST,
-    };
-    return results[world_touch(node->world, page, write, may_tell)];
-}
-
-bool node_world_awaits_page(const struct node *node)
-{
-    return world_awaits_page(node->world);
-}
-
-bool node_world_takes_miss(const struct node *node, bool of_program, uint64_t rip)
-{
-    return world_takes_miss(node->world, of_program, rip);
-}
-
-void node_world_faulted(struct node *node, const char *reason)
-{
-    world_faulted(node->world, reason);
-}
-
-uint32_t node_world_abi(const struct node *node)
-{
-    return world_abi(node->world);
-}
-
-void node_world_heap(const struct node *node, uint32_t *first, uint32_t *end)
-{
-    world_heap(node->world, first, end);
-}
-
-bool node_world_allows(const struct node *node, uint64_t address, bool write, bool execute)
-{
-    return world_allows(node->world, address, write, execute);
-}
-
-bool node_world_give(struct node *node, uint64_t address, const void *data, size_t bytes)
-{
-    return world_give(node->world, address, data, bytes);
-}
-
-void node_world_stalls(struct node *node, uint64_t for_ns, uint64_t address)
-{
-    world_stalls(node->world, for_ns, address);
-}
-
-void node_world_wait_for_room(struct node *node)
-{
-    world_wait_for_room(node->world);
-}
-
-/* A peer that is down counts as it was. */
-static bool is_known_to_lack(const struct node *node, uint32_t capability)
-{
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        const uint32_t known = node->last_capabilities[peer];
-        if (known != 0 && (known & capability) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool node_world_call(struct node *node, uint64_t number, const uint64_t arguments[4], uint64_t *result)
-{
-    if (number == ABI_CALL_OUTAGE_LIMIT && !world_outage_is_limited(node->world) &&
-        is_known_to_lack(node, CAPABILITY_OUTAGES)) {
-        *result = (uint64_t)-ABI_ENOSYS; /* as the leader, that peer would ignore the limit */
-        return true;
-    }
-    return world_call(node->world, number, arguments, result);
-}
-
-void node_world_frame_received(struct node *node, const void *frame, size_t bytes)
-{
-    if (!node->restarting) {
-        world_frame_received(node->world, frame, bytes);
-    }
 }
 
 void node_set_last_words(struct node *node, const char *text)

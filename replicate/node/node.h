@@ -21,6 +21,7 @@
 #include "include/boot_network.h"
 #include "include/boot_ssh.h"
 #include "include/machine.h"
+#include "include/roster.h"
 #include "include/status.h"
 
 struct node;
@@ -109,6 +110,20 @@ void node_set_ssh(struct node *node, const struct boot_ssh *ssh);
 /* The network that the world is told of (include/boot_network.h), in the same way. Without: that of
  * the nodes. */
 void node_set_network(struct node *node, const struct boot_network *network);
+
+/* -- the roster (include/roster.h) -- */
+
+/* The ROSTER_BYTES at the end of the boot module, before node_start; copied, of any alignment.
+ * Returns NULL, or why they are refused: do not start the node then. */
+MUST_CHECK const char *node_set_roster(struct node *node, const void *trailer);
+/* A broadcast (machine.datagram_send) has arrived. Nothing in it is trusted. */
+void node_datagram_received(struct node *node, const void *data, size_t bytes);
+/* The roster in use, also at generation 0. The pointer lasts; its content changes. */
+const struct roster_head *node_roster_head(const struct node *node);
+/* The same as a whole; NULL at generation 0. */
+const struct roster *node_roster(const struct node *node);
+/* Does it lack this node's key? Then the node has halted. */
+bool node_is_removed(const struct node *node);
 
 /* -- paging (include/abi_paging.h) -- */
 

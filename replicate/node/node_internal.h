@@ -24,6 +24,7 @@
 #include "replicate/node/node_outage.h"
 #include "replicate/node/node_paging.h"
 #include "replicate/node/node_placement.h"
+#include "replicate/node/node_roster.h"
 #include "replicate/node/node_wall_clock.h"
 #include "replicate/node/repair.h"
 #include "replicate/store/store.h"
@@ -181,6 +182,7 @@ struct node {
     uint64_t checkpoint_work_ns;      /* epochs_work_ns when the last one began */
     uint64_t checkpoint_retry_ns;
 
+    struct node_roster roster;
     struct node_locks locks;
     struct node_paging paging;
     struct keeper keeper;
@@ -215,6 +217,8 @@ void node_restart(struct node *node, const char *why);
 uint64_t node_now_ns(const struct node *node);
 /* The number of the node that leads the group, as far as is known here; 0: none. */
 unsigned node_leader(const struct node *node);
+/* node_peers.c */
+struct peers_events node_peers_events(struct node *node);
 /* The capabilities that every node of the cluster has now; none while one of them is away (consensus/release_hello.h). What is new is used only if it is
  * among them, and asked for anew each time. */
 uint32_t node_capabilities(const struct node *node);

@@ -320,7 +320,8 @@ static enum status write_superblocks(struct store *store, struct disk_superblock
     return STATUS_OK;
 }
 
-enum status store_finalize(struct store *store)
+/* `version`: without a table. */
+static enum status change_version(struct store *store, uint32_t version)
 {
     if (store->failed || store->phase >= PHASE_SUPERBLOCK) {
         return store->failed ? STATUS_IO_ERROR : STATUS_BUSY;
@@ -328,13 +329,24 @@ enum status store_finalize(struct store *store)
     /* The sequence stays, as it locates the copies. After a power failure either version is right,
      * and store_open makes both blocks equal. */
     struct disk_superblock superblock = store->superblock;
-    superblock.version = disk_version(true, disk_has_table(&superblock));
+    superblock.version = version + disk_has_table(&superblock);
     store->failed = write_superblocks(store, &superblock) != STATUS_OK;
     if (store->failed) {
         return STATUS_IO_ERROR;
     }
     store->superblock = superblock;
     return STATUS_OK;
+}
+
+enum status store_finalize(struct store *store)
+{
+    return disk_has_roster(&store->superblock) ? STATUS_OK
+                                               : change_version(store, DISK_VERSION_FINAL);
+}
+
+enum status store_mark_roster(struct store *store)
+{
+    return change_version(store, DISK_VERSION_ROSTER);
 }
 
 /* `superblock`, not sealed yet, becomes the disk's only one. */
@@ -363,6 +375,8 @@ static enum status adopt(struct store *store, uint64_t incarnation, struct disk_
     struct disk_superblock superblock;
     forget(store);
     superblock_base(store, &superblock);
+    /* A stranger promises no roster: its loss may be why the disk is given up. */
+    superblock.version = disk_version(disk_is_finalized(&superblock), false);
     superblock.incarnation = incarnation;
     superblock.joining = 1;
     superblock.world_record = record;

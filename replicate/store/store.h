@@ -78,6 +78,8 @@ MUST_CHECK enum status store_begin(struct store *store, const uint64_t *incarnat
 /* Give both superblocks the version of a finalized disk, which all later ones keep. Synchronous.
  * BUSY: a commit is writing them. IO_ERROR: the store has failed. */
 MUST_CHECK enum status store_finalize(struct store *store);
+/* The same with the version that promises a roster. It lasts as long as the incarnation. */
+MUST_CHECK enum status store_mark_roster(struct store *store);
 
 const struct disk_superblock *store_superblock(const struct store *store);
 const struct checkpoint *store_checkpoint(const struct store *store);

@@ -131,7 +131,7 @@ void superblock_base(const struct store *store, struct disk_superblock *out)
 {
     uint64_t disk_bytes = store->superblock.disk_bytes;
     *out = (struct disk_superblock){
-        .version = disk_version(disk_is_finalized(&store->superblock), false),
+        .version = disk_version_like(&store->superblock, false),
         .sequence = store->sequence_seen + 1,
         .node_number = store->config.node_number,
         .world_pages_max = store->pages_max,
@@ -169,8 +169,7 @@ static void prepare_superblock(struct store *store)
         *superblock = store->superblock;
         superblock->sequence = store->sequence_seen + 1;
     }
-    superblock->version =
-        disk_version(disk_is_finalized(superblock), store->past.next.blocks[0].slot != 0);
+    superblock->version = disk_version_like(superblock, store->past.next.blocks[0].slot != 0);
     superblock->world_record = store->commit.record;
     seal_superblock(store->config.keys, superblock);
     memset(store->control_buffer, 0, STORE_BLOCK_BYTES);
