@@ -51,6 +51,10 @@
  *   agent has-keys HEX
  *                     `error STALE` unless this is the digest of the node's encryption key
  *                     (cluster-sim/command/state/disk.h; since release 0.9)
+ *   agent settings    `data BASE64`: a struct agent_settings (since release 0.15)
+ *   agent configure BASE64
+ *                     apply a struct agent_change (include/agent_settings.h) to the node's next
+ *                     start. `error STALE`: the settings have changed, or are newer
  *   agent kernel FROM BASE64
  *                     upload a chunk of a new kernel at offset FROM, starting with 0
  *   agent kernel done HEX
@@ -79,6 +83,13 @@
  *                     multiples of 4096; BYTES is at most OWNER_DATA_BYTES_MAX. There are fewer at
  *                     the disk's end. A bad sector gives fewer or `error IO_ERROR`, and the client
  *                     then reads single blocks
+ *
+ * Rosters (since release 0.15). The agent stores its node's newest committed roster, admits exactly
+ * its administrators, and keeps a removed node down. A guest may send one of these requests.
+ *   agent roster      that roster as the reply's data; `error NOT_FOUND` without one
+ *   agent roster keep store the committed roster in the request's data, if it is a later one
+ *   agent roster propose
+ *                     the data is a valid next roster: admit its signer until the roster changes
  *
  * Lines of `agent status`:
  *   agent release A.B.C

@@ -22,6 +22,12 @@ static inline bool agent_monitor_may_ask(const char *line)
            strncmp(line, "agent events ", 13) == 0 || strncmp(line, "agent log ", 10) == 0;
 }
 
+static inline bool agent_guest_may_ask(const char *line)
+{
+    return strcmp(line, "agent roster") == 0 || strcmp(line, "agent roster keep") == 0 ||
+           strcmp(line, "agent roster propose") == 0;
+}
+
 /* Make `next` the key; NULL: none. False: it was revoked, and nothing changes. */
 static inline bool agent_monitor_replace(struct agent_monitor_keys *keys, const uint8_t *next)
 {

@@ -12,6 +12,8 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"
 
+struct agent_change;
+struct agent_settings;
 struct cluster_secrets;
 struct cluster_status;
 struct event_list;
@@ -67,6 +69,13 @@ struct node_ops {
     /* OK: the node runs with the cluster's sizes. UNSUPPORTED: its agent is too old to tell.
      * STALE: anything else. */
     enum status (*check_sizes)(const struct cluster *cluster, unsigned node);
+    /* What the node gets at its next start (include/agent_settings.h). */
+    enum outcome (*read_settings)(const struct cluster *cluster, unsigned node,
+                                  struct agent_settings *settings);
+    /* Change that; the node may be running. The caller updates the cluster's directory, which is
+     * all that a local node starts from. */
+    enum outcome (*configure)(const struct cluster *cluster, unsigned node,
+                              const struct agent_change *change);
     /* The kernel that the node runs. False: it is down, or that file is gone. */
     bool (*find_kernel)(const struct cluster_status *status, unsigned node, char path[PATH_MAX]);
     /* Let the node, which is down, take `cluster->kernel` at its next start. */

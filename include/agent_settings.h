@@ -1,0 +1,32 @@
+/* The record of `agent settings` and `agent configure` (include/agent.h): what a node gets at its
+ * next start. Fixed size, little-endian. */
+#ifndef EIDOLON_AGENT_SETTINGS_H
+#define EIDOLON_AGENT_SETTINGS_H
+
+#include <assert.h>
+#include <stdint.h>
+
+#include "include/boot_network.h"
+
+struct agent_settings {
+    /* These cannot be configured. */
+    uint32_t world_mib, program_mib, disk_mib;
+    uint32_t needs_restart; /* 1: the node runs with another network or memory */
+    uint8_t key[32];        /* the node's public key */
+
+    uint32_t memory_mib; /* 0 on bare metal */
+    uint8_t world_address[4];
+    struct boot_network network; /* a change needs a higher `revision` */
+    /* Reads as zeros, which change nothing. The agent stores it. Once a committed roster has its
+     * key, the agent takes that identity, and restarts the node with the same disk. */
+    uint8_t next_seed[32];
+};
+
+/* A compare-and-swap: it applies only if the node's settings are still `read`. */
+struct agent_change {
+    struct agent_settings read, wanted;
+};
+
+static_assert(sizeof(struct agent_settings) == 152, "layout of the agent's protocol");
+
+#endif
