@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "consensus/raft_heap.h"
+#include "crypto/roster.h"
 #include "include/machine_log.h"
 
 /* How often messages that found no room on their link look again. */
@@ -40,6 +41,7 @@ enum status group_create(struct group **out, const struct group_config *config)
         return STATUS_NO_MEMORY;
     }
     group->config = *config;
+    roster_initial(&group->membership.roster, config->boot, NULL);
     memcpy(group->cluster_id, config->boot->cluster_id, sizeof group->cluster_id);
     group->apply_scratch = machine->reserve(machine->context, ENTRY_BODY_BYTES_MAX, 64);
     group->send_scratch = machine->reserve(machine->context, 2 * (size_t)ENTRY_BODY_BYTES_MAX, 64);
@@ -82,7 +84,7 @@ void group_stop(struct group *group)
 static void leave(struct group *group)
 {
     group_stop(group);
-    for (unsigned node = 1; node <= group->config.boot->node_count; node++) {
+    FOR_EACH_NODE (node, roster_members(&group->membership.roster)) {
         if (node != group->config.boot->node_number) {
             peers_reset(group_peers(group), node);
         }
@@ -295,7 +297,8 @@ void group_tick(struct group *group)
         vote_tick(group->vote);
     }
     group_write(group);
-    if (group->removed) {
+    /* A node that is leaving would not be admitted again, so it keeps its disk. */
+    if (group->removed && group_node_stays(group, group->config.boot->node_number)) {
         group->removed = false;
         group->config.ops.removed(group->config.ops.context);
     }

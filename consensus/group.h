@@ -157,7 +157,7 @@ uint64_t group_appended_ns(const struct group *group, uint64_t index);
 void group_applied(const struct group *group, uint64_t *index, uint64_t *term, uint64_t *configuration_index, struct disk_member *members, uint32_t *count);
 /* False for a moment after `lost`: the last applied entry may be a part of an epoch that was undone, and is no place for a checkpoint. */
 bool group_applied_whole(const struct group *group);
-/* This follower has nothing to do, and all other nodes are up, so commits rarely wait for it. */
+/* This follower has nothing to do, and all other voters are up, so commits rarely wait for it. */
 bool group_can_pause(const struct group *group);
 /* Leader: fields for a manifest of the checkpoint at (index, term, configuration). */
 void group_snapshot_describe(const struct group *group, struct group_snapshot *out);

@@ -100,6 +100,7 @@ static void maybe_lead(struct group *group)
 {
     if (group_is_leader(group) && !group->led && group->barrier_index != 0 && group->applied_index >= group->barrier_index) {
         group->led = true;
+        group->membership.retry_ns = 0;
         group->config.ops.lead(group->config.ops.context, raft_current_term(&group->raft));
     }
 }
@@ -129,7 +130,11 @@ bool group_can_pause(const struct group *group)
         group_apply_pending(group) || is_near_failover(group)) {
         return false;
     }
-    for (unsigned node = 1; node <= group->config.boot->node_count; node++) {
+    const node_set voters = group_voters(group);
+    if (node_set_has(voters, group->config.boot->node_number) && node_set_count(voters) < 3) {
+        return false; /* every commit waits for this node */
+    }
+    FOR_EACH_NODE (node, voters) {
         if (node != group->config.boot->node_number && !group->peers[node].up) {
             return false;
         }

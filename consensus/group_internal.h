@@ -7,6 +7,7 @@
  *   group_receive.c  hellos and messages on their way in
  *   group_apply.c    what is committed; checkpoints
  *   group_behind.c   how far behind a node is
+ *   group_roster.c   who is to vote
  *   membership.c     who belongs to the group */
 #ifndef EIDOLON_CONSENSUS_GROUP_INTERNAL_H
 #define EIDOLON_CONSENSUS_GROUP_INTERNAL_H
@@ -15,6 +16,7 @@
 
 #include "consensus/awake.h"
 #include "consensus/group.h"
+#include "consensus/group_roster.h"
 #include "consensus/log.h"
 #include "consensus/message.h"
 #include "consensus/timers.h"
@@ -53,6 +55,7 @@ struct group_peer {
     uint64_t life, life_raft_id;    /* of the last hello that was accepted, on either lane */
     bool snapshot_wanted;
     bool image_there;               /* it said so last, to us as the leader */
+    uint64_t answered_ns;           /* its last answer to our entries on this link; 0: none */
     uint64_t removed_told_ns;
     /* Entries under_way_from..under_way_to - 1, of our term under_way_term, were queued or sent since under_way_ns and nothing was refused; 0, 0: none. */
     uint64_t under_way_from, under_way_to, under_way_term, under_way_ns;
@@ -72,6 +75,11 @@ struct group_incoming {
 
 struct membership {
     uint64_t retry_ns;
+    struct roster_head roster;
+    uint64_t roster_index;                   /* group_roster_submitted, in this leadership */
+    uint64_t suspended_until_ns;             /* group_suspend_spares */
+    uint64_t seen_ns[MACHINE_PEERS_MAX + 1]; /* when it was last heard, by the awake clock */
+    node_set replaced;                       /* group_replaced_voters */
 };
 
 enum election_pace { ELECTION_RANDOM, ELECTION_FOLLOWING, ELECTION_ASKING };
@@ -243,13 +251,22 @@ void group_note_cut(struct group *group, uint64_t first);
 void group_begin_recovery(struct group *group);
 void group_note_recovery(struct group *group);
 
+/* -- group_roster.c -- */
+/* Does the roster want `node` as a voter or a spare? */
+bool group_node_stays(const struct group *group, unsigned node);
+/* Note who is heard, and whom a spare has replaced. Every node does, as it may lead next. */
+void group_watch_members(struct group *group);
+/* As group_ready, with or without an image: these can acknowledge an entry at once. */
+node_set group_up_to_date(const struct group *group);
+
 /* -- membership.c -- */
 void membership_tick(struct group *group);
 uint64_t membership_deadline_ns(const struct group *group);
 const struct raft_server *membership_find(const struct group *group, uint64_t raft_id);
 /* Does the library's newest configuration have an id of `node`? Returns the best (voter first), or NULL. */
 const struct raft_server *membership_find_node(const struct group *group, unsigned node);
-/* Is `raft_id`, which is in term `term`, certainly no member: do we lead, and is our configuration the newest there is? */
+/* Must `raft_id`, which is in term `term`, join again: do we lead, is its removal committed, and
+ * does the roster want its node? */
 bool membership_certainly_removed(const struct group *group, uint64_t raft_id, uint64_t term);
 /* Do we lead for certain, and was a majority of the voters heard within the election timeout, none of them of `node`? */
 bool membership_whole_without(const struct group *group, unsigned node);

@@ -63,7 +63,8 @@ enum status group_accept_hello(struct group *group, unsigned peer, const struct 
         return STATUS_REFUSED;
     }
     if ((hello->flags & GROUP_HELLO_DAMAGED) != 0) {
-        *reason = membership_whole_without(group, peer) ? PEERS_REASON_REPAIR : PEERS_REASON_NOT_NOW;
+        const bool repairs = group_node_stays(group, peer) && membership_whole_without(group, peer);
+        *reason = repairs ? PEERS_REASON_REPAIR : PEERS_REASON_NOT_NOW;
         return STATUS_REFUSED;
     }
     const struct disk_evidence *evidence = vote_evidence(group->vote, hello->raft_id);
@@ -107,7 +108,7 @@ void group_peer_up(struct group *group, unsigned node, const struct peers_hello 
     peer->under_way_from = peer->under_way_to = 0;
     peer->snapshot_wanted = false;
     peer->image_there = false;
-    peer->removed_told_ns = 0;
+    peer->answered_ns = peer->removed_told_ns = 0;
     group_address_of(hello->raft_id, peer->address);
     group->membership.retry_ns = 0;
     group->poked = true;
@@ -364,6 +365,7 @@ enum status group_message(struct group *group, unsigned node, const struct peers
         status = receive_append(group, message, raw->body, &library);
         break;
     case MESSAGE_APPEND_RESULT:
+        peer->answered_ns = group_now_ns(group);
         peer->image_there = message->append_result.capacity != GROUP_CAPACITY_NONE;
         if (message->append_result.rejected == 0) {
             peer->under_way_ns = group_now_ns(group);

@@ -144,10 +144,18 @@ static bool merge_append(struct group_peer *peer, const struct message_append *a
     return true;
 }
 
+/* A voter must not get the entry that takes its vote (membership.c). The library answers a late
+ * acknowledgement with entries, whatever the sender's role. */
+static bool is_withheld(const struct group *group, const struct raft_message *message)
+{
+    const struct raft_server *server = membership_find(group, message->server_id);
+    return message->type == RAFT_APPEND_ENTRIES && server != NULL && server->role == RAFT_SPARE;
+}
+
 void group_enqueue(struct group *group, const struct raft_message *message)
 {
     struct group_peer *peer = peer_of(group, message->server_id);
-    if (peer == NULL) {
+    if (peer == NULL || is_withheld(group, message)) {
         return;
     }
     if (message->type == RAFT_INSTALL_SNAPSHOT) {

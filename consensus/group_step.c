@@ -52,6 +52,7 @@ static void leadership_changed(struct group *group)
         group->was_leader = true;
         group->barrier_index = 0;
         group->membership.retry_ns = 0;
+        group->membership.roster_index = 0;
     }
 }
 
@@ -174,7 +175,7 @@ static enum status make_start_entries(struct group *group, struct raft_entry **o
 /* How often this node looks at its clock while it hears nothing. */
 static uint64_t pulse_ns(const struct group *group)
 {
-    if (group->config.boot->node_count == 1) {
+    if (node_set_count(roster_members(&group->membership.roster)) == 1) {
         return UINT64_MAX;
     }
     return timers_heartbeat_ms(&group->timers, group->awake.now_ns, true) * 10000ull * GROUP_PULSE_PERCENT;

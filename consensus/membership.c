@@ -1,10 +1,17 @@
-/* Who belongs to the group. The leader's automaton, one change at a time, driven by who presents itself:
+/* Who belongs to the group. The leader's automaton, one change at a time, driven by the
+ * roster and by who presents itself:
  *
  *   another id of a node number that now presents a joining disk      remove it
  *   a joining id that is no member                                    add it as standby
- *   a standby whose log has nearly all                                RAFT_CATCH_UP
- *   a standby that has caught up                                      promote it to voter
+ *   a wanted voter whose log has nearly all                           RAFT_CATCH_UP
+ *   a wanted voter that has caught up                                 promote it to voter
  *   an id that is no member and does not join                         tell it that it was removed
+ *   an id whose node has no key, or is leaving and does not vote      remove it
+ *   a voter that is not wanted, once all wanted ones vote             make it RAFT_SPARE
+ *   RAFT_SPARE, once that is committed                                make it standby
+ *
+ * The roster's spares are Raft's standbys. RAFT_SPARE is only a step: it is sent nothing. A voter
+ * that alone had the entry that takes its vote would neither stand nor support a shorter log.
  *
  * A change is made only when the configuration that we applied is the newest in the log and is committed, and an entry of our term is; so each change is
  * built on what is known to all that matter. What is refused or aborted is tried again. */
@@ -51,7 +58,12 @@ static bool leads_for_certain(const struct group *group)
 
 bool membership_certainly_removed(const struct group *group, uint64_t raft_id, uint64_t term)
 {
-    return leads_for_certain(group) && term <= raft_current_term(&group->raft) && membership_find(group, raft_id) == NULL;
+    bool keeps_disk = !group_node_stays(group, raft_id_node(raft_id));
+    for (uint32_t i = 0; i < group->member_count; i++) {
+        keeps_disk |= group->members[i].raft_id == raft_id; /* no removal is committed */
+    }
+    return !keeps_disk && leads_for_certain(group) && term <= raft_current_term(&group->raft) &&
+           membership_find(group, raft_id) == NULL;
 }
 
 bool membership_whole_without(const struct group *group, unsigned node)
@@ -85,6 +97,7 @@ static bool may_change(const struct group *group)
 {
     const struct raft *raft = &group->raft;
     return leads_for_certain(group) && raft->configuration_uncommitted_index == 0 && raft->configuration_committed_index == group->configuration_index &&
+           group->applied_index >= group->membership.roster_index &&
            raft->leader_state.promotee_id == 0 && raft_transferee(raft) == 0 && log_room(group->log, 1, MEMBERS_BYTES_MAX, LOG_FOR_TERM);
 }
 
@@ -123,7 +136,8 @@ static bool set_member(struct group *group, uint64_t raft_id, uint32_t role)
         return false;
     }
     members[at] = (struct disk_member){.raft_id = raft_id, .role = role};
-    group_say(group, LOG_INFO, "members: %llx becomes %s", (unsigned long long)raft_id, role == DISK_ROLE_VOTER ? "voter" : "standby");
+    group_say(group, LOG_INFO, "members: %llx becomes %s", (unsigned long long)raft_id,
+              role == DISK_ROLE_VOTER ? "voter" : role == DISK_ROLE_STANDBY ? "standby" : "idle");
     return submit_members(group, members, at == count ? count + 1 : count);
 }
 
@@ -150,6 +164,17 @@ static bool promote(struct group *group, uint64_t raft_id)
     return true;
 }
 
+/* Two voters tolerate no failure, so a sole voter waits for all newcomers. */
+static bool may_gain_vote(const struct group *group, unsigned node)
+{
+    if (group->membership.roster.generation == 0) {
+        return true;
+    }
+    const node_set wanted = group_wanted_voters(group);
+    const node_set awaited = group_is_sole_voter(group) ? wanted : node_set_of(node);
+    return node_set_has(wanted, node) && (awaited & ~group_up_to_date(group)) == 0;
+}
+
 /* One step for the node that presents itself as `raft_id`. True: something was begun. */
 static bool admit(struct group *group, unsigned node, uint64_t raft_id)
 {
@@ -160,10 +185,41 @@ static bool admit(struct group *group, unsigned node, uint64_t raft_id)
             return remove_member(group, other);
         }
     }
-    if (server == NULL) {
+    if (!group_node_stays(group, node)) {
+        return false;
+    }
+    if (server == NULL || server->role == RAFT_SPARE) {
         return set_member(group, raft_id, DISK_ROLE_STANDBY);
     }
-    return server->role != RAFT_VOTER && promote(group, raft_id);
+    return server->role != RAFT_VOTER && may_gain_vote(group, node) && promote(group, raft_id);
+}
+
+/* A leader that is not wanted leaves this to its successor. Voters that are down go first. */
+static bool may_lose_vote(const struct group *group, unsigned node)
+{
+    const node_set wanted = group_wanted_voters(group), voters = group_voters(group);
+    if (node_set_has(wanted, node) || !node_set_has(wanted, raft_id_node(group->raft_id)) ||
+        (wanted & ~voters) != 0) {
+        return false;
+    }
+    const node_set up_to_date = group_up_to_date(group);
+    const bool is_next = !node_set_has(up_to_date, node) || (voters & ~wanted & ~up_to_date) == 0;
+    return is_next && node_set_is_majority(up_to_date, voters & ~node_set_of(node));
+}
+
+/* One step for a member that the roster may not want as it is. True: something was begun. */
+static bool retire(struct group *group, const struct disk_member *member)
+{
+    const unsigned node = raft_id_node(member->raft_id);
+    if (member->raft_id == group->raft_id) {
+        return false;
+    }
+    /* A voter without a key only raises the quorum. */
+    const bool has_key = node_set_has(roster_members(&group->membership.roster), node);
+    if (member->role == DISK_ROLE_VOTER && has_key) {
+        return may_lose_vote(group, node) && set_member(group, member->raft_id, DISK_ROLE_SPARE);
+    }
+    return !group_node_stays(group, node) && remove_member(group, member->raft_id);
 }
 
 static void tell_removed(struct group *group, unsigned node, uint64_t now)
@@ -178,10 +234,14 @@ static void tell_removed(struct group *group, unsigned node, uint64_t now)
 void membership_tick(struct group *group)
 {
     uint64_t now = group_now_ns(group);
-    if (!leads_for_certain(group) || now < group->membership.retry_ns) {
+    if (now < group->membership.retry_ns) {
         return;
     }
     group->membership.retry_ns = now + RETRY_MS * 1000000ull;
+    group_watch_members(group);
+    if (!leads_for_certain(group)) {
+        return;
+    }
     note_matches(group);
     for (unsigned node = 1; node <= MACHINE_PEERS_MAX; node++) {
         const struct group_peer *peer = &group->peers[node];
@@ -195,14 +255,19 @@ void membership_tick(struct group *group)
             return;
         }
     }
+    for (uint32_t i = 0; i < group->member_count && may_change(group); i++) {
+        if (retire(group, &group->members[i])) {
+            return;
+        }
+    }
 }
 
-/* Is there anyone whose admission or removal is under way? */
+/* Is a voter's admission under way? Other changes can wait for the next heartbeat. */
 static bool work_left(const struct group *group)
 {
     for (unsigned node = 1; node <= MACHINE_PEERS_MAX; node++) {
         const struct group_peer *peer = &group->peers[node];
-        if (!peer->up) {
+        if (!peer->up || !node_set_has(group_wanted_voters(group), node)) {
             continue;
         }
         const struct raft_server *server = membership_find(group, peer->raft_id);
