@@ -185,10 +185,29 @@ static void make_streams(const struct handshake *handshake, struct handshake_str
     sodium_memzero(master, sizeof master);
 }
 
+enum { CLAIM_BYTES = 16 }; /* the second half of the nonce */
+
+static void make_claim(const struct handshake_opening *offer, const uint8_t *key, uint8_t *claim)
+{
+    CHECK(crypto_generichash(claim, CLAIM_BYTES, key, IDENTITY_PUBLIC_BYTES, offer->nonce,
+                             CLAIM_BYTES) == 0);
+}
+
+bool handshake_claims(const struct handshake_opening *offer,
+                      const uint8_t key[IDENTITY_PUBLIC_BYTES])
+{
+    uint8_t claim[CLAIM_BYTES];
+    make_claim(offer, key, claim);
+    return memcmp(claim, offer->nonce + CLAIM_BYTES, CLAIM_BYTES) == 0;
+}
+
 void handshake_offer(struct handshake *handshake, const struct channel_config *config, struct handshake_opening *offer)
 {
     CHECK(is_initiator(config));
     make_opening(handshake, config, HANDSHAKE_OFFER, offer);
+    if (config->self == CHANNEL_OWNER) {
+        make_claim(offer, config->identity->public_key, offer->nonce + CLAIM_BYTES);
+    }
     transcript_add(handshake, offer, sizeof *offer);
 }
 

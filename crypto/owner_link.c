@@ -109,6 +109,15 @@ bool owner_link_is_monitors(const uint8_t front[OWNER_LINK_FRONT_BYTES])
     return front[offsetof(struct handshake_opening, lane)] == CHANNEL_MONITOR_LANE;
 }
 
+void owner_link_make_guest(struct owner_link_config *config, struct identity *identity)
+{
+    static const uint8_t seed[32] = "eidolon guest";
+    identity_from_seed(identity, seed);
+    *config = (struct owner_link_config){
+        .side = config->side, .machine = config->machine, .identity = identity, .node = 1};
+    memcpy(config->peer_public_key, identity->public_key, sizeof config->peer_public_key);
+}
+
 /* --- Life --- */
 
 static bool has_room(const struct owner_link *link, size_t bytes)

@@ -71,6 +71,10 @@ struct owner_link;
 enum { OWNER_LINK_FRONT_BYTES = 8 };
 bool owner_link_is_monitors(const uint8_t front[OWNER_LINK_FRONT_BYTES]);
 
+/* Change `config` to that of a guest's link, and fill `identity`, which it borrows. Both sides use
+ * one publicly known key, so such a link authenticates nobody. */
+void owner_link_make_guest(struct owner_link_config *config, struct identity *identity);
+
 /* The size of owner_link_init's memory, which needs alignment 64. */
 size_t owner_link_memory_bytes(void);
 

@@ -2,12 +2,12 @@
  *
  *   FREE     -> OFFER     owner_server_accept
  *   OFFER    -> PROOF     the offer is complete, and the rate limit allows a handshake
- *   PROOF    -> OWNER or MONITOR
+ *   PROOF    -> OWNER, MONITOR or GUEST
  *   any      -> FREE      an error, a timeout or an eviction
  *
  * Invariants:
  *   1. No class exceeds its number of slots, so a new connection finds a free one.
- *   2. A stranger's bytes reach its link only in handshake_step.
+ *   2. Until its handshake ends, a client's bytes reach its link only in handshake_step.
  *   3. Reads never go past the current message, so all unprocessed input stays in the transport.
  *   4. A request is offered only when the link has room for its reply. */
 #include "crypto/owner_server.h"
@@ -27,9 +27,10 @@ enum {
     /* Charged to the round's budget, so that small messages and requests are bounded too. */
     READ_COST_BYTES = 256,
     REQUEST_COST_BYTES = OWNER_SERVER_ROUND_BYTES / 4,
+    GUEST_BYTES_MAX = 12288, /* a roster with its framing */
 };
 
-enum slot_state { FREE, OFFER, PROOF, OWNER, MONITOR };
+enum slot_state { FREE, OFFER, PROOF, OWNER, MONITOR, GUEST };
 
 struct slot {
     enum slot_state state;
@@ -38,7 +39,9 @@ struct slot {
     uint64_t source;
     uint64_t since_ns; /* a stranger's arrival; otherwise the last activity */
     bool active;       /* bytes were transferred since `since_ns` was set */
-    bool claims_monitor;
+    enum slot_state claim; /* from PROOF on: the state after the handshake */
+    uint8_t key[IDENTITY_PUBLIC_BYTES];
+    size_t guest_bytes; /* received; GUEST_BYTES_MAX after its request */
     bool holds_request; /* `request` has not been accepted yet */
     struct owner_event request;
     struct owner_link *link; /* NULL before PROOF */
@@ -48,6 +51,9 @@ struct slot {
 
 struct owner_server {
     struct owner_server_config config;
+    struct owner_keys owners;
+    struct owner_link_config guest_link;
+    struct identity guest;
     bool has_monitor;
     uint8_t monitor_key[IDENTITY_PUBLIC_BYTES];
     uint64_t owner_source; /* UINT64_MAX: no owner has authenticated yet */
@@ -93,19 +99,30 @@ struct owner_server *owner_server_init(void *memory, const struct owner_server_c
     server->config = *config;
     server->slot_count = count_slots(config);
     server->owner_source = UINT64_MAX;
+    server->owners.count = 1;
+    memcpy(server->owners.of[0], config->link.peer_public_key, IDENTITY_PUBLIC_BYTES);
+    if (config->admits_guests) {
+        server->guest_link = config->link;
+        owner_link_make_guest(&server->guest_link, &server->guest);
+    }
     return server;
 }
 
 /* --- Slots --- */
 
-static bool is_stranger(const struct slot *slot)
+static bool is_shaking(const struct slot *slot)
 {
     return slot->state == OFFER || slot->state == PROOF;
 }
 
-static bool is_authenticated(const struct slot *slot)
+static bool is_stranger(const struct slot *slot)
 {
-    return slot->state == OWNER || slot->state == MONITOR;
+    return is_shaking(slot) || slot->state == GUEST;
+}
+
+static bool is_up(const struct slot *slot)
+{
+    return slot->state != FREE && !is_shaking(slot);
 }
 
 static bool arrived_before(const struct slot *slot, const struct slot *other)
@@ -131,6 +148,22 @@ void owner_server_close(struct owner_server *server)
     }
 }
 
+void owner_server_set_owners(struct owner_server *server, const struct owner_keys *keys)
+{
+    CHECK(keys->count >= 1 && keys->count <= OWNER_KEYS_MAX);
+    server->owners = *keys;
+    for (unsigned at = 0; at < server->slot_count; at++) {
+        struct slot *slot = &server->slots[at];
+        bool stays = slot->claim != OWNER;
+        for (unsigned key = 0; key < keys->count; key++) {
+            stays |= memcmp(keys->of[key], slot->key, sizeof slot->key) == 0;
+        }
+        if (!stays) {
+            disconnect(server, slot);
+        }
+    }
+}
+
 void owner_server_set_monitor(struct owner_server *server, const uint8_t *public_key)
 {
     server->has_monitor = public_key != NULL && server->config.monitors_max > 0;
@@ -138,7 +171,7 @@ void owner_server_set_monitor(struct owner_server *server, const uint8_t *public
         memcpy(server->monitor_key, public_key, sizeof server->monitor_key);
     }
     for (unsigned at = 0; at < server->slot_count; at++) {
-        if (server->slots[at].claims_monitor) {
+        if (server->slots[at].claim == MONITOR) {
             disconnect(server, &server->slots[at]);
         }
     }
@@ -275,7 +308,7 @@ static size_t handshake_missing_bytes(const struct slot *slot)
 static void read_handshake(struct owner_server *server, struct slot *slot)
 {
     size_t got = 1;
-    while (got > 0 && is_stranger(slot) && handshake_missing_bytes(slot) > 0) {
+    while (got > 0 && is_shaking(slot) && handshake_missing_bytes(slot) > 0) {
         got = receive(server, slot, slot->handshake + slot->handshake_bytes,
                       handshake_missing_bytes(slot));
         slot->handshake_bytes += got;
@@ -285,23 +318,43 @@ static void read_handshake(struct owner_server *server, struct slot *slot)
 /* When the slot's next handshake step may run. An offer's token also pays for its proof. */
 static uint64_t step_ns(const struct owner_server *server, const struct slot *slot)
 {
-    if (!is_stranger(slot) || handshake_missing_bytes(slot) > 0) {
+    if (!is_shaking(slot) || handshake_missing_bytes(slot) > 0) {
         return UINT64_MAX;
     }
     return slot->state == OFFER && server->refilled_ns > BURST_NS ? server->refilled_ns - BURST_NS
                                                                   : 0;
 }
 
+static const uint8_t *claimed_owner(const struct owner_keys *owners,
+                                    const struct handshake_opening *offer)
+{
+    unsigned at = owners->count - 1;
+    while (at > 0 && !handshake_claims(offer, owners->of[at])) {
+        at--;
+    }
+    return owners->of[at];
+}
+
 /* False: the offer claims a key that this server does not have. */
 static bool open_link(struct owner_server *server, struct slot *slot)
 {
     struct owner_link_config config = server->config.link;
-    config.monitor = slot->claims_monitor = owner_link_is_monitors(slot->handshake);
+    struct handshake_opening offer;
+    memcpy(&offer, slot->handshake, sizeof offer);
+    config.monitor = owner_link_is_monitors(slot->handshake);
     if (config.monitor) {
         if (!server->has_monitor) {
             return false;
         }
         memcpy(config.peer_public_key, server->monitor_key, sizeof config.peer_public_key);
+        slot->claim = MONITOR;
+    } else if (server->config.admits_guests && handshake_claims(&offer, server->guest.public_key)) {
+        config = server->guest_link;
+        slot->claim = GUEST;
+    } else {
+        memcpy(slot->key, claimed_owner(&server->owners, &offer), sizeof slot->key);
+        memcpy(config.peer_public_key, slot->key, sizeof slot->key);
+        slot->claim = OWNER;
     }
     const size_t offset = link_offset(&server->config, (size_t)(slot - server->slots));
     slot->link = owner_link_init((uint8_t *)server + offset, &config);
@@ -326,7 +379,9 @@ static bool handshake_step(struct owner_server *server, struct slot *slot, uint6
     }
     if (event.kind != OWNER_CAME_UP) {
         slot->state = PROOF;
-    } else if (slot->claims_monitor) {
+    } else if (slot->claim == GUEST) {
+        slot->state = GUEST;
+    } else if (slot->claim == MONITOR) {
         make_room_in_class(server, MONITOR, server->config.monitors_max);
         slot->state = MONITOR;
     } else {
@@ -372,10 +427,14 @@ static bool offer_request(struct owner_server *server, struct slot *slot)
         (request.data_bytes > 0 || !agent_monitor_may_ask(request.line))) {
         owner_server_answer(server, request.ticket,
                             "error REFUSED this key may only look: status, events and log\n");
+    } else if (slot->state == GUEST && !agent_guest_may_ask(request.line)) {
+        owner_server_answer(server, request.ticket,
+                            "error REFUSED a guest may only exchange rosters\n");
     } else if (!server->config.asked(server->config.context, &request)) {
         return false;
     }
     slot->holds_request = false;
+    slot->guest_bytes = slot->state == GUEST ? GUEST_BYTES_MAX : 0;
     server->round_bytes += REQUEST_COST_BYTES;
     return true;
 }
@@ -391,7 +450,9 @@ static bool read_message(struct owner_server *server, struct slot *slot)
         return false;
     }
     server->round_bytes += READ_COST_BYTES + bytes;
-    if (owner_link_input(slot->link, &data, &bytes, &slot->request) != STATUS_OK) {
+    slot->guest_bytes += slot->state == GUEST ? bytes : 0;
+    if (slot->guest_bytes > GUEST_BYTES_MAX ||
+        owner_link_input(slot->link, &data, &bytes, &slot->request) != STATUS_OK) {
         disconnect(server, slot);
         return false;
     }
@@ -406,7 +467,7 @@ static void serve_slot(struct owner_server *server, struct slot *slot, uint64_t 
     if (!progress || (slot->holds_request && !slot->active && now_ns >= expiry_ns(slot))) {
         disconnect(server, slot);
     }
-    while (progress && is_authenticated(slot)) {
+    while (progress && is_up(slot)) {
         if (server->round_bytes >= OWNER_SERVER_ROUND_BYTES) {
             server->due = true;
             break;
@@ -414,7 +475,7 @@ static void serve_slot(struct owner_server *server, struct slot *slot, uint64_t 
         progress = slot->holds_request || read_message(server, slot);
         progress = progress && (!slot->holds_request || offer_request(server, slot));
     }
-    if (is_authenticated(slot) && slot->active) {
+    if (is_up(slot) && !is_stranger(slot) && slot->active) {
         slot->since_ns = now_ns;
         slot->active = false;
     }
@@ -466,7 +527,7 @@ bool owner_server_wants_read(const struct owner_server *server, int connection)
 {
     const struct slot *slot = find_connection(server, connection);
     return slot != NULL &&
-           (is_stranger(slot) ? handshake_missing_bytes(slot) > 0 : !slot->holds_request);
+           (is_shaking(slot) ? handshake_missing_bytes(slot) > 0 : !slot->holds_request);
 }
 
 bool owner_server_wants_write(const struct owner_server *server, int connection)
@@ -482,7 +543,7 @@ static unsigned find_ticket(const struct owner_server *server, uint64_t ticket)
 {
     unsigned at = 0;
     while (at < server->slot_count &&
-           !(is_authenticated(&server->slots[at]) && server->slots[at].serial == ticket >> 32)) {
+           !(is_up(&server->slots[at]) && server->slots[at].serial == ticket >> 32)) {
         at++;
     }
     return at;

@@ -6,11 +6,13 @@
  * its class. A new stranger evicts the oldest stranger of the source address that has the most. The
  * address from which the owner last authenticated always keeps one slot.
  *
+ * A guest (owner_link_make_guest) keeps a stranger's slot and deadline, and gets one request.
+ *
  * One poll does at most one handshake step, and decrypts about OWNER_SERVER_ROUND_BYTES at most.
  * Handshakes are rate-limited, and served in order of arrival. Bounds are in crypto/limits.h.
  *
  * Not callable from a trap. The transport's callbacks must not call the server. `asked` may call
- * owner_server_answer, owner_server_answer_data and owner_server_set_monitor. */
+ * owner_server_answer, owner_server_answer_data and the two setters. */
 #ifndef EIDOLON_CRYPTO_OWNER_SERVER_H
 #define EIDOLON_CRYPTO_OWNER_SERVER_H
 
@@ -44,6 +46,7 @@ struct owner_server_config {
     struct owner_link_config link; /* NODE_SIDE, with the owner's public key */
     /* Slots, of owner_link_memory_bytes each: at least 2, 1 and 0. */
     unsigned strangers_max, owners_max, monitors_max;
+    bool admits_guests; /* for what agent_guest_may_ask allows */
     struct owner_transport transport;
     void *context;
     /* Return true to accept the request, which must then be answered, at once or later. Return
@@ -51,6 +54,13 @@ struct owner_server_config {
      * is accepted; after `within_ms` without progress, the connection is closed.
      * Of a monitor's requests, only those that agent_monitor_may_ask allows arrive here. */
     bool (*asked)(void *context, const struct owner_request *request);
+};
+
+/* A roster's administrators, and the signer of a proposal. */
+enum { OWNER_KEYS_MAX = 9 };
+struct owner_keys {
+    unsigned count; /* from 1. A client before release 0.15 must have the first */
+    uint8_t of[OWNER_KEYS_MAX][IDENTITY_PUBLIC_BYTES];
 };
 
 struct owner_server;
@@ -63,6 +73,9 @@ struct owner_server *owner_server_init(void *memory, const struct owner_server_c
 
 /* Close all connections. The server remains usable. */
 void owner_server_close(struct owner_server *server);
+
+/* Replace the owners' keys, and end the connections and handshakes of all others. */
+void owner_server_set_owners(struct owner_server *server, const struct owner_keys *keys);
 
 /* Replace the read-only key (NULL: none), and disconnect all monitors. */
 void owner_server_set_monitor(struct owner_server *server, const uint8_t *public_key);
