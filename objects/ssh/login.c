@@ -94,6 +94,8 @@ static void take_key(struct ssh *ssh, struct wire_text request, struct wire_text
         ssh->grant = grant;
         ssh->may_forward_agent = !grant.no_agent;
         ssh->logged_in = true;
+        if (ssh->host->logged_in != NULL)
+            ssh->host->logged_in(ssh->owner, key.at, key.bytes);
         (void)message_begin(ssh, MESSAGE_LOGIN_SUCCESS);
         message_end(ssh);
     } else {

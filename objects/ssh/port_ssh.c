@@ -1,5 +1,7 @@
 #include "objects/ssh/port_ssh.h"
 
+#include <sodium.h>
+
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/core/limits.h"
@@ -16,11 +18,15 @@ struct client {
     struct ssh *ssh;
     struct client *next; /* newest last */
     uint64_t until_ns;   /* the login, or the client's own end, has to come; 0: nothing */
-    uint32_t list;       /* unused: the state's form has it */
+    uint32_t checked;    /* owner_changes() when it began, or its key was last checked */
     unsigned programs;   /* that run for it */
     bool due;            /* there is something to carry */
     bool over;           /* disconnected; waiting for the client to close */
 };
+
+/* Behind struct client, the connection's state has a byte with this, and then the login's key. */
+enum { KEY_UNKNOWN /* older code has admitted it */, KEY_OF_ADMIN, KEY_OF_OTHER };
+static_assert(sizeof(struct client) + 1 + ABI_KEY_BYTES <= PORT_STATE_BYTES, "the key fits");
 
 static struct client *clients;
 static bool work_waits;
@@ -48,6 +54,16 @@ static void note_due(void *owner)
     work_waits = true;
 }
 
+/* If the administrators have changed during the login, the key may have been among them. */
+static void note_key(void *owner, const uint8_t *key_blob, size_t key_bytes)
+{
+    struct client *client = owner;
+    uint8_t *kind = (uint8_t *)(client + 1);
+    const bool is_admin = owner_has_key(key_blob, key_bytes) || client->checked != owner_changes();
+    *kind = is_admin ? KEY_OF_ADMIN : KEY_OF_OTHER;
+    memcpy(kind + 1, key_blob + key_bytes - ABI_KEY_BYTES, ABI_KEY_BYTES); /* none is shorter */
+}
+
 KEPT(041)
 static const struct ssh_host host = {.shell = &channel_shell,
                                      .command = &channel_exec,
@@ -56,7 +72,8 @@ static const struct ssh_host host = {.shell = &channel_shell,
                                      .listeners = &channel_listeners,
                                      .reserve = reserve,
                                      .release = ssh_memory_give,
-                                     .due = note_due};
+                                     .due = note_due,
+                                     .logged_in = note_key};
 
 /* --- Bytes ------------------------------------------------------------------------------------ */
 
@@ -113,8 +130,30 @@ static void carry(struct connection *connection, struct client *client)
         await_end(connection, client);
 }
 
+/* No client was checked longer ago than the oldest. */
+static bool keys_have_changed(void)
+{
+    return clients != NULL && clients->checked != owner_changes();
+}
+
+static void end_revoked_logins(void)
+{
+    struct owner_keys keys;
+    owner_read(&keys);
+    for (struct client *client = clients; client != NULL; client = client->next) {
+        const uint8_t *kind = (const uint8_t *)(client + 1);
+        const uint8_t *key = *kind == KEY_UNKNOWN ? keys.admins.identity : kind + 1;
+        client->checked = keys.admins.changes;
+        if (ssh_is_logged_in(client->ssh) && *kind != KEY_OF_OTHER &&
+            !abi_admins_include(&keys.admins, key))
+            ssh_refuse(client->ssh, "an administrator's key was revoked");
+    }
+}
+
 void port_ssh_poll(void)
 {
+    if (keys_have_changed())
+        end_revoked_logins();
     handlers_poll();
     if (!work_waits)
         return;
@@ -130,7 +169,7 @@ void port_ssh_poll(void)
 
 bool port_ssh_poll_is_due(void)
 {
-    return work_waits || handlers_poll_is_due();
+    return work_waits || keys_have_changed() || handlers_poll_is_due();
 }
 
 void port_ssh_keep(const struct ssh_channel *channel, bool runs)
@@ -232,7 +271,10 @@ static void begin(struct connection *connection, struct words words)
 {
     (void)words;
     struct client *client = connection_state(connection);
-    const uint8_t *seed = owner_host_seed();
+    struct owner_keys keys;
+    owner_read(&keys);
+    client->checked = keys.admins.changes;
+    const uint8_t *seed = sodium_is_zero(keys.host_seed, ABI_KEY_BYTES) ? NULL : keys.host_seed;
     void *memory = seed == NULL ? NULL : reserve(client, ssh_memory_bytes(), true);
     if (memory == NULL) {
         refuse(connection, seed == NULL

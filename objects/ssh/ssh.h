@@ -86,6 +86,8 @@ struct ssh_host {
     /* Called when output is pending or the connection has ended. Must only set a flag. */
     void (*due)(void *owner);
     const struct ssh_listening *listeners; /* NULL: there are no remote forwards */
+    /* Called with the public key (wire format) that has just logged in. May be NULL. */
+    void (*logged_in)(void *owner, const uint8_t *key_blob, size_t key_bytes);
 };
 
 /* --- For the I/O layer ------------------------------------------------------------------------ */

@@ -8,6 +8,7 @@
 #include "objects/core/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/ssh/owner.h"
 #include "objects/world/boot/boot.h"
 #include "objects/world/defects.h"
 #include "objects/world/python/desktop.h"
@@ -16,12 +17,12 @@
 #include "objects/world/python/requests.h"
 #include "objects/world/services/places.h"
 
-/* A restore keeps the owner's public key, and a clone gets a new one. */
 static int64_t get_identity(uint64_t address)
 {
     struct world_identity identity = {.history = abi_info()->history};
-    for (unsigned i = 0; i < sizeof identity.cluster; i++)
-        identity.cluster[i] = abi_info()->ssh_owner_key[i];
+    struct owner_keys keys;
+    owner_read(&keys);
+    memcpy(identity.cluster, keys.admins.identity, sizeof identity.cluster);
     return program_give(address, &identity, sizeof identity) ? 0 : -EFAULT;
 }
 

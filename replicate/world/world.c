@@ -313,10 +313,6 @@ void world_tell_surroundings(const struct world *world, struct abi_info *info)
     if (world->network != NULL) {
         tell_network(world, info);
     }
-    if (world->ssh != NULL) {
-        memcpy(info->ssh_host_seed, world->ssh->host_seed, sizeof info->ssh_host_seed);
-        memcpy(info->ssh_owner_key, world->ssh->owner_key, sizeof info->ssh_owner_key);
-    }
 }
 
 /* The world goes on from a backup. What it had said and nobody has released belongs to the former history: it may have left there. */
@@ -388,6 +384,7 @@ static void announce_resume(struct world *world, uint32_t kind)
     world->receive_produced = receive.produced;
     status = world_write(world, ABI_INFO_ADDRESS, &info, sizeof info);
     CHECK(status == STATUS_OK); /* nothing else is dirty: there is room */
+    world_keys_write(world);
     if (world->is_dry_run) {
         return;
     }

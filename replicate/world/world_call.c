@@ -390,6 +390,9 @@ static bool put_frame(struct world *world, const struct queued_frame *frame)
 
 void world_deliver_frames(struct world *world)
 {
+    if (!world_keys_deliver(world)) {
+        return;
+    }
     if (world->queue_count > 0) {
         world_write_progress(world);
     }

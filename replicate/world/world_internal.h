@@ -9,6 +9,7 @@
 #include "replicate/world/gate.h"
 #include "replicate/world/world.h"
 #include "replicate/world/world_clock.h"
+#include "replicate/world/world_keys.h"
 #include "replicate/world/world_outage.h"
 #include "replicate/world/world_paging.h"
 #include "replicate/world/world_rules.h"
@@ -46,6 +47,7 @@ struct world {
     const struct boot_config *boot;
     const struct boot_ssh *ssh;      /* NULL: the cluster has none */
     const struct boot_network *network; /* the same */
+    struct world_keys roster_keys;
     const struct seal_keys *keys;
     struct world_ops ops;
     struct image *image;
@@ -173,7 +175,7 @@ void world_erase_frames(struct world *world, uint32_t transmit_first);
 bool world_wait_over(const struct world *world);
 /* Build the fresh world in the open epoch, if all nodes can take it over; else it is tried again. */
 void world_try_birth(struct world *world);
-/* world.c: fill in what the world is told for ssh and of its network; what it was told before stays
+/* world.c: fill in what the world is told of its network; what it was told before stays
  * if this node knows nothing. */
 void world_tell_surroundings(const struct world *world, struct abi_info *info);
 

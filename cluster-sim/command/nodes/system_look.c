@@ -46,6 +46,8 @@ void system_look_take_line(struct system_look *look, const char *line)
         look->offers_tables = true;
     } else if (strcmp(line, "V 1") == 0) {
         look->supports_vlan = true;
+    } else if (strcmp(line, "A 1") == 0) {
+        look->admits_admins = true;
     } else if (strcmp(line, "a 1") == 0) {
         look->python_starts = true;
     } else if (strncmp(line, "o ", 2) == 0) {

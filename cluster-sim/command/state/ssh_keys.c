@@ -168,16 +168,25 @@ static int generate_owner(const struct cluster *cluster, struct boot_ssh *ssh)
     return error;
 }
 
-static size_t format_known_host(const struct cluster *cluster, const struct boot_ssh *ssh,
+static size_t format_known_host(const struct cluster *cluster, const uint8_t seed[32],
                                 char line[LINE_BYTES_MAX])
 {
     char name[SSH_HOST_NAME_BYTES], before[SSH_HOST_NAME_BYTES + 1];
     struct identity host;
-    identity_from_seed(&host, ssh->host_seed);
+    identity_from_seed(&host, seed);
     (void)snprintf(before, sizeof before, "%s ", ssh_keys_host_name(cluster, name));
     size_t bytes = format_public(host.public_key, before, "", line);
     identity_wipe(&host);
     return bytes;
+}
+
+int ssh_keys_trust_host(const struct cluster *cluster, const uint8_t seed[32])
+{
+    char expected[LINE_BYTES_MAX], found[LINE_BYTES_MAX];
+    const size_t bytes = format_known_host(cluster, seed, expected);
+    const bool is_known = file_read(SSH_KNOWN_HOSTS_FILE, found, sizeof found, NULL) == 0 &&
+                          strcmp(found, expected) == 0;
+    return is_known ? 0 : file_write(SSH_KNOWN_HOSTS_FILE, expected, bytes);
 }
 
 static void seal(struct boot_ssh *ssh)
@@ -202,17 +211,11 @@ static bool is_owner(const struct cluster *cluster, const uint8_t key[32])
 /* Write the files of *ssh that are missing or others'; a new owner's key if the old one is lost. */
 static int complete_directory(const struct cluster *cluster, struct boot_ssh *ssh)
 {
-    char expected[LINE_BYTES_MAX], found[LINE_BYTES_MAX];
     int error = mkdir(FOLDER, 0700) != 0 && errno != EEXIST ? errno : 0;
     if (error == 0 && !is_owner(cluster, ssh->owner_key)) {
         error = generate_owner(cluster, ssh);
     }
-    size_t bytes = format_known_host(cluster, ssh, expected);
-    if (error == 0 && (file_read(SSH_KNOWN_HOSTS_FILE, found, sizeof found, NULL) != 0 ||
-                       strcmp(found, expected) != 0)) {
-        error = file_write(SSH_KNOWN_HOSTS_FILE, expected, bytes);
-    }
-    return error;
+    return error == 0 ? ssh_keys_trust_host(cluster, ssh->host_seed) : error;
 }
 
 int ssh_keys_draw(const struct cluster *cluster, struct boot_ssh *ssh)

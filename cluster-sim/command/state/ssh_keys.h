@@ -31,6 +31,9 @@ MUST_CHECK int ssh_keys_take(const struct cluster *cluster, struct boot_ssh *ssh
  * create. Failures are reported, but do not prevent the start. */
 void ssh_keys_complete(const struct cluster *cluster);
 
+/* Make DIR/ssh/known_hosts name the host key with this seed. Returns 0 or an errno value. */
+MUST_CHECK int ssh_keys_trust_host(const struct cluster *cluster, const uint8_t seed[32]);
+
 /* The world's HostKeyAlias. Returns `name`. */
 const char *ssh_keys_host_name(const struct cluster *cluster, char name[SSH_HOST_NAME_BYTES]);
 

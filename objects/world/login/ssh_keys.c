@@ -1,9 +1,9 @@
 /* Who may enter the world by ssh, and as what (objects/ssh/authorized.h).
  *
  * A name is a user's if that has a login shell and no session has the name; else it is a session's.
- * The owner's key and those of /ssh/authorized_keys open both, those of ~/.ssh/authorized_keys that
- * user alone. No key opens a user's account that is closed, as an expired one. Files are read at
- * each login.
+ * Administrators' keys and those of /ssh/authorized_keys open both, those of ~/.ssh/authorized_keys
+ * that user alone. No key opens a user's account that is closed, as an expired one. Files are read
+ * at each login.
  *
  * The first usable line with the key decides. As for sshd a file counts only if nobody but its user
  * and root can change it. Options stand in a user's file only: a key for everything has none. */

@@ -225,7 +225,7 @@ static void begin_system(struct connection *connection, struct words words)
     }
     if (bytes == 0) {
         report_memory_and_boot(connection);
-        say_line(connection, "s 1\nV 1\ng %llu\n", screen_starts_at_boot());
+        say_line(connection, "s 1\nV 1\nA 1\ng %llu\n", screen_starts_at_boot());
         say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
         if (arrival_cold_point() != 0)
             say_line(connection, "k %llu\n", arrival_cold_point());

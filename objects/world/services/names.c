@@ -7,6 +7,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/namespaces/uname.h"
+#include "objects/ssh/owner.h"
 #include "objects/world/services/own_text.h"
 
 #define OWN_LINE_END " # this world\n"
@@ -108,10 +109,17 @@ static void generate_id_of_clone(void)
     free(id);
 }
 
+static bool identity_is_new(void)
+{
+    struct owner_keys keys;
+    owner_read(&keys);
+    return is_new(written.owner_key, keys.admins.identity, sizeof written.owner_key);
+}
+
 static void note_place(void)
 {
     (void)is_new(written.address, abi_info()->address, sizeof written.address);
-    (void)is_new(written.owner_key, abi_info()->ssh_owner_key, sizeof written.owner_key);
+    (void)identity_is_new();
     (void)resolver_is_new();
 }
 
@@ -186,6 +194,6 @@ void names_follow_place(void)
         resolver_line(now);
         put_line("/etc/resolv.conf", before, now, false);
     }
-    if (is_new(written.owner_key, abi_info()->ssh_owner_key, sizeof written.owner_key))
+    if (identity_is_new())
         generate_id_of_clone();
 }
