@@ -65,6 +65,7 @@ class Cluster:
     def command(self, name: str, *arguments: object, check: bool = True) -> str:
         """The output of `eidolon NAME DIR ARGUMENT...`."""
         result = subprocess.run([EIDOLON, *name.split(), self.directory, *map(str, arguments)],
+                                env={**os.environ, "EIDOLON_NO_LIST": "1"},
                                 stdin=subprocess.DEVNULL, capture_output=True, text=True)
         if check and result.returncode != 0:
             raise AssertionError(f"eidolon {name} failed:\n{result.stdout}{result.stderr}")

@@ -119,6 +119,7 @@ static void print_all(void)
     puts("\nenvironment:");
     print_item("EIDOLON_KERNEL", NULL, "another kernel for the nodes that this command starts",
                NULL);
+    print_item("EIDOLON_NO_LIST", NULL, "if set, no cluster is added to `list`", NULL);
     print_item("EIDOLON_QEMU", NULL,
                "another QEMU for them; without KVM, any but the patched one that comes with "
                "Eidolon can compute wrong results",

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
+#include "cluster-sim/command/state/registry.h"
 #include "cluster-sim/command/table.h"
 #include "include/check.h"
 
@@ -43,6 +44,7 @@ static enum outcome do_command(const struct command *command, int count, char **
         deadline_set(arguments_number(&arguments, command->deadline, 0));
     }
     TRY(cluster_enter(&cluster, arguments_word(&arguments, 0)));
+    registry_add(cluster.directory);
     if (!command->looks && monitor_is_here()) {
         return monitor_refuse(&cluster);
     }

@@ -85,7 +85,7 @@ enum outcome agent_port_choose(const struct cluster *cluster, unsigned node, con
     return OUTCOME_OK;
 }
 
-enum outcome agent_port_choose_common(struct hosts *hosts, bool is_fixed)
+enum outcome agent_port_choose_common(struct hosts *hosts)
 {
     const char *where = "";
     memset(is_used, 0, sizeof is_used);
@@ -94,7 +94,7 @@ enum outcome agent_port_choose_common(struct hosts *hosts, bool is_fixed)
         TRY(require_survey(hosts->names[at]));
         (void)mark_used(NULL, 0, false);
     }
-    return pick(where, is_fixed, &hosts->agent_port);
+    return pick(where, hosts->is_port_fixed != 0, &hosts->agent_port);
 }
 
 /* The background process would keep asking at the old port. */

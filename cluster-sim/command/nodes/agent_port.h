@@ -14,7 +14,7 @@ MUST_CHECK enum outcome agent_port_choose(const struct cluster *cluster, unsigne
                                           const char *host, unsigned *port);
 
 /* The same for all hosts of a cluster that does not exist yet. Sets hosts->agent_port. */
-MUST_CHECK enum outcome agent_port_choose_common(struct hosts *hosts, bool is_fixed);
+MUST_CHECK enum outcome agent_port_choose_common(struct hosts *hosts);
 
 /* Before `deploy` installs `nodes`: move the cluster to another port if its own is in use on one of
  * their hosts, unless it has a roster, a quorum or other installed nodes. Hosts that cannot be asked

@@ -18,6 +18,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/registry.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
@@ -149,6 +150,9 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
     }
     if (error == 0 && heritage != NULL) {
         error = heritage->disks(heritage->context, cluster, secrets);
+    }
+    if (error == 0 && options->hosts.is_port_fixed != 0) {
+        error = file_write(FIXED_PORT_FILE, "", 0);
     }
     error = error == 0 && options->system != NULL ? settle_system(options) : error;
     error = error == 0 ? cluster_write(cluster, "cluster") : error;
@@ -306,6 +310,9 @@ enum outcome create_cluster(const struct create_options *options)
     }
     outcome = refuse_taken(target, options->directory);
     outcome = outcome == OUTCOME_OK ? build_folder(options, target) : outcome;
+    if (outcome == OUTCOME_OK) {
+        registry_add(target);
+    }
     if (outcome == OUTCOME_OK && options->hosts.count != 0 && (options->heritage == NULL || options->system != NULL)) {
         char shown[PATH_MAX];
         text_shell_word(shown, sizeof shown, options->directory);

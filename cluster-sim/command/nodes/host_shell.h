@@ -30,6 +30,10 @@ enum host_shell_end {
 /* Run `line` on `host` with the file `input` as its standard input. Returns the exit status. */
 int host_shell_run(const char *host, const char *line, const char *input);
 
+/* Run any `script` as root, without HOST_SHELL_BEGIN. `output` gets as much of its standard output
+ * as fits, padded with zeros. Returns the exit status. */
+int host_shell_ask(const char *host, const char *script, char *output, size_t bytes_max);
+
 /* If `end` is NO_COMMAND, NO_SSH or UNREACHABLE, report it with advice and return FAILED. Otherwise
  * return OK silently. */
 MUST_CHECK enum outcome host_shell_explain(const char *host, int end);

@@ -12,6 +12,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/monitor.h"
+#include "cluster-sim/command/state/registry.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
 const char *bundle_name(const struct cluster *cluster, unsigned node,
@@ -119,6 +120,8 @@ static const char *const cluster_files[] = {
     REVOKED_GRANTS_FILE,
     (REVOKED_GRANTS_FILE ".new"),
     "isolated",
+    FIXED_PORT_FILE,
+    (FIXED_PORT_FILE ".new"),
     "moment-copy.lock",
     "renewal.lock",
     "renewal.log",
@@ -136,6 +139,7 @@ static const char *const node_files[] = {
     "kernel.elf",     "kernel.elf.new", "first-disk",
     "first-disk.new", ERASED_DISK_FILE, "machine",
     "machine.new",    INSTALLING_FILE,  (INSTALLING_FILE ".new"),
+    DRAINED_FILE,     "drained.new",
 };
 enum {
     CLUSTER_FILES = sizeof cluster_files / sizeof cluster_files[0],
@@ -271,6 +275,7 @@ enum outcome destroy_files(const struct cluster *cluster)
         return outcome_fail(OUTCOME_FAILED, "cannot leave %s: %s", cluster->shown, strerror(errno));
     }
     destroy_leftovers(cluster->directory);
+    registry_remove(cluster->directory);
     if (access(cluster->directory, F_OK) != 0) {
         return OUTCOME_OK;
     }

@@ -12,6 +12,8 @@
 /* Lists the persistent port forwards that `eidolon up` made for Compose services. */
 #define COMPOSE_FORWARDS_FILE "compose.forwards"
 #define REVOKED_GRANTS_FILE "revoked-grants"
+#define FIXED_PORT_FILE "fixed-agent-port" /* exists: --agent-port was given */
+#define DRAINED_FILE "drained"             /* in nodeN: `host drain` has stopped the node */
 #define INSTALLING_FILE "installing"       /* in nodeN: verbs/install/machine.h */
 #define ERASED_DISK_FILE "disk.img.erased" /* in nodeN: the last disk that `lose-disk` replaced */
 

@@ -273,6 +273,7 @@ static enum outcome parse_numbers(const struct hosts_options *options, struct ho
                             options->agent_port);
     }
     hosts->agent_port = (unsigned)number;
+    hosts->is_port_fixed = options->agent_port != NULL;
     return OUTCOME_OK;
 }
 

@@ -26,6 +26,7 @@ struct hosts {
     unsigned mtu;            /* the smallest path MTU; 0: that of the bridges */
     unsigned node_macs_only; /* 1: the world sends from its node's MAC address */
     unsigned agent_port;     /* of each host, where its agent listens */
+    unsigned is_port_fixed;  /* 1: the options named it; not stored in DIR/cluster */
     struct vlan vlan;
 };
 

@@ -69,7 +69,8 @@ const struct command_option node_macs_only_option = {
     "--node-macs-only",
     .help = "send only from the nodes' own MAC addresses, for switches that filter others"};
 const struct command_option agent_port_option = {
-    "--agent-port", "PORT", .help = "TCP port of the agent on each host", .fallback = "7010"};
+    "--agent-port", "PORT", .help = "TCP port of the agent on each host",
+    .fallback = "the first free one from 7010"};
 
 enum outcome create_take_place(const struct arguments *arguments, struct create_options *options)
 {

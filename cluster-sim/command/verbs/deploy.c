@@ -7,6 +7,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/nodes/agent_port.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -190,6 +191,18 @@ static enum outcome deploy_machine(const struct cluster *cluster, const struct a
     return machine_install(cluster, node, &options);
 }
 
+static enum outcome settle_port(struct cluster *cluster, const struct arguments *arguments)
+{
+    node_set nodes = 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        if (machine_kind_recall(node) != MACHINE_HOSTED) {
+            return OUTCOME_OK; /* its boot medium has the port */
+        }
+        nodes |= is_wanted(arguments, cluster->hosts.names[node - 1]) ? node_set_of(node) : 0;
+    }
+    return agent_port_settle(cluster, nodes);
+}
+
 /* Hosts that fail do not keep the others from it; each is said, with what to do. */
 static enum outcome deploy_command(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -212,6 +225,7 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     if (!force) {
         TRY(check_current(cluster));
     }
+    TRY(settle_port(cluster, arguments));
     FOR_EACH_NODE (node, cluster->members) {
         if (arguments->word_count == 1 && machine_kind_recall(node) != MACHINE_HOSTED) {
             progress("node %u is skipped: it runs on bare metal", node);

@@ -20,6 +20,8 @@ EIDOLON = os.environ.get("EIDOLON", os.path.join(ROOT, "build", "eidolon"))
 QEMU = os.path.join(ROOT, "build", "qemu-system-x86_64")
 RESULTS = os.path.join(ROOT, "build", "test-results", "qemu")
 
+os.environ["EIDOLON_NO_LIST"] = "1"  # keeps the tests' clusters out of the user's list
+
 # With this `create` bears no world, and so takes no time: it comes with the first start.
 UNBORN = {"EIDOLON_KERNEL": os.path.join(ROOT, "build", "kernel.elf")}
 
