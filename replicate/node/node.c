@@ -318,13 +318,13 @@ enum status node_create(struct node **out, const struct machine *machine, const 
     }
     node->release.capabilities |= aegis_is_fast() ? (uint32_t)CAPABILITY_AES : 0;
     seal_keys_derive(&node->keys, boot->sealing_key, boot->cluster_id);
-    roster_initial(&node->roster.head, boot, NULL);
     status = identity_from_pinned_seed(&node->identity, boot->identity_seed, boot->identities[boot->node_number - 1]);
     if (status != STATUS_OK) {
         snprintf(reason, REASON_BYTES_MAX, "the boot configuration's identity is not the one that it pins for this node");
         return status;
     }
-    status = create_parts(node);
+    status = node_roster_create(node);
+    status = status == STATUS_OK ? create_parts(node) : status;
     if (status != STATUS_OK) {
         snprintf(reason, REASON_BYTES_MAX, "the node cannot be set up for a world of %llu MiB: %s; give the node more memory",
                  (unsigned long long)(boot->world_memory_bytes >> 20), status_sentence(status));
@@ -353,7 +353,11 @@ static void start_group(struct node *node)
 void node_start(struct node *node)
 {
     node_events_start(node);
-    node_open_disk(node);
+    node_roster_load(node);
+    if (node->disk == STORE_DISK_OK) {
+        node_open_disk(node);
+    }
+    node_roster_save(node);
     node_choose_cipher(node);
     struct image_facts cache;
     image_facts(world_image(node->world), &cache);
@@ -417,6 +421,7 @@ static void resume_world(struct node *node)
 void node_tick(struct node *node)
 {
     node_disk_retry_tick(node);
+    node_roster_tick(node);
     if (node_awaits_repair(node)) {
         peers_tick(node->peers, node_now_ns(node));
         peers_flush(node->peers);
@@ -449,6 +454,7 @@ void node_tick(struct node *node)
         resume_world(node);
     }
     if (takes_part(node)) {
+        node_roster_submit_tick(node);
         keeper_tick(node);
         world_tick(node->world);
         peers_flush(node->peers); /* the others work on an epoch while our own disk does */
@@ -479,7 +485,7 @@ static uint64_t earlier(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-uint64_t node_deadline_ns(const struct node *node)
+static uint64_t parts_deadline_ns(const struct node *node)
 {
     if (node_awaits_repair(node)) {
         return peers_deadline_ns(node->peers);
@@ -511,6 +517,11 @@ uint64_t node_deadline_ns(const struct node *node)
     deadline = earlier(deadline, keeper_deadline_ns(node));
     deadline = earlier(deadline, repair_deadline_ns(node));
     return earlier(deadline, store_deadline_ns(node->store));
+}
+
+uint64_t node_deadline_ns(const struct node *node)
+{
+    return earlier(parts_deadline_ns(node), node_roster_deadline_ns(node));
 }
 
 bool node_majority(const struct node *node)
@@ -555,6 +566,7 @@ void node_set_first(struct node *node, const struct boot_first *first)
 void node_set_ssh(struct node *node, const struct boot_ssh *ssh)
 {
     world_set_ssh(node->world, ssh);
+    roster_initial(&node->roster.head, node->boot, ssh != NULL ? ssh->owner_key : NULL);
 }
 
 void node_set_network(struct node *node, const struct boot_network *network)

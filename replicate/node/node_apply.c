@@ -112,9 +112,12 @@ static void does_not_open(struct node *node)
     }
 }
 
-static enum status apply_list(struct node *node, uint64_t index, uint64_t term, const struct group_entry *entry, const uint8_t *body)
+/* An entry of a reserved world. */
+static enum status apply_record(struct node *node, uint64_t index, uint64_t term, const struct group_entry *entry, const uint8_t *body)
 {
-    enum status status = keeper_apply(node, index, term, entry, body);
+    enum status status = entry->world == GROUP_ROSTER_WORLD
+                             ? node_roster_apply(node, entry, body)
+                             : keeper_apply(node, index, term, entry, body);
     if (status == STATUS_CORRUPT) {
         does_not_open(node);
     } else if (status != STATUS_OK && status != STATUS_BUSY) {
@@ -167,8 +170,9 @@ static enum status apply(void *context, uint64_t index, uint64_t term, bool own,
     if (node->restarting) {
         return STATUS_OK;
     }
-    if (entry->type == GROUP_ENTRY_EPOCH && entry->world == MOMENT_LIST_WORLD) {
-        return apply_list(node, index, term, entry, body);
+    if (entry->type == GROUP_ENTRY_EPOCH &&
+        (entry->world == MOMENT_LIST_WORLD || entry->world == GROUP_ROSTER_WORLD)) {
+        return apply_record(node, index, term, entry, body);
     }
     /* A reset would take more pages from a checkpoint than that can copy. */
     if (keeper_delays(node, entry) ||

@@ -16,7 +16,7 @@ static uint64_t fresh_incarnation(const struct node *node)
 
 void node_become_stranger(struct node *node, const char *why)
 {
-    if (node->restarting) {
+    if (node->restarting || node->roster.is_removed) {
         return;
     }
     if (node->boot->node_count == 1) {
@@ -40,11 +40,16 @@ void node_stand_aside(struct node *node, enum store_disk disk, const char *forma
     va_start(arguments, format);
     vsnprintf(node->disk_reason, sizeof node->disk_reason, format, arguments);
     va_end(arguments);
+    node_event(node, LOG_ERROR, EVENT_DISK, "node %u takes no part: %s",
+               (unsigned)node->boot->node_number, node->disk_reason);
+    node_withdraw(node, disk);
+}
+
+void node_withdraw(struct node *node, enum store_disk disk)
+{
     node->disk = disk;
     node->leading = false;
     world_step_down(node->world);
-    node_event(node, LOG_ERROR, EVENT_DISK, "node %u takes no part: %s",
-               (unsigned)node->boot->node_number, node->disk_reason);
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
         if (peer != node->boot->node_number) {
             peers_reset(node->peers, peer);
@@ -142,6 +147,8 @@ void node_open_disk(struct node *node)
         node_stand_aside(node, STORE_DISK_FAILED, "the disk cannot be read: %s", status_sentence(status));
     } else if (disk == STORE_DISK_BLANK) {
         adopt_blank_disk(node);
+    } else if ((disk == STORE_DISK_OK || disk == STORE_DISK_CORRUPT) && node_roster_is_lost(node)) {
+        node_await_repair(node, "neither copy of the roster verifies");
     } else if (disk == STORE_DISK_CORRUPT) {
         node_await_repair(node, why);
     } else if (disk != STORE_DISK_OK) {

@@ -239,6 +239,8 @@ void node_become_stranger(struct node *node, const char *why);
 /* Take no part any more until this node is started again, and leave the disk as it is: `format` says why. */
 void node_lacks_memory(struct node *node);
 void node_stand_aside(struct node *node, enum store_disk disk, const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* The same without an event, whatever the state was. The caller sets `disk_reason`. */
+void node_withdraw(struct node *node, enum store_disk disk);
 /* The image is what the checkpoint says: its frames are dropped, and its fixed pages read. */
 void node_begin_filling(struct node *node);
 void node_fill_step(struct node *node);

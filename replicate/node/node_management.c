@@ -329,6 +329,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
         say_peers(node, answer);
         node_conditions_say_status(node, answer);
     }
+    node_roster_report(node, answer);
     node_say(answer, "world main state %s host %d epoch %llu committed %llu digest %016llx resumed %llu reason %s", world_word(node, &world, group.majority),
         world.host ? 1 : 0, (ull)world.epoch, (ull)world.committed, (ull)world.digest, (ull)world.resumed, world.reason);
     node_say(answer, "memory used %llu of %llu", (ull)world.present_pages * ABI_PAGE_BYTES, (ull)world.memory_bytes);
@@ -672,6 +673,8 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
         node_wall_clock_step(node, &answer);
     } else if (strncmp(text, "time-suspended ", 15) == 0) {
         node_wall_clock_suspended(node, &answer, text + 15);
+    } else if (strncmp(text, "roster ", 7) == 0) {
+        node_roster_command(node, &answer, text + 7);
     } else if (strncmp(text, "ping ", 5) == 0) {
         node_say(&answer, "pong %s", text + 5);
         node_say(&answer, "ok");

@@ -24,7 +24,7 @@ static enum status accept_hello(void *context, unsigned peer, unsigned lane,
         /* Only a node that has accepted hears the answer to its own hello. */
         return STATUS_OK;
     }
-    if (node->disk != STORE_DISK_OK) {
+    if (node->disk != STORE_DISK_OK || !node_roster_accepts(node, hello)) {
         *reason = PEERS_REASON_NOT_NOW;
         return STATUS_REFUSED;
     }
@@ -39,6 +39,7 @@ static enum status accept_hello(void *context, unsigned peer, unsigned lane,
 static void peer_up(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello)
 {
     struct node *node = context;
+    node_roster_peer_up(node, peer, lane);
     if (lane == PEERS_LANE_RAFT && !node_awaits_repair(node)) {
         group_peer_up(node->group, peer, hello);
         node_choose_cipher(node);
@@ -131,6 +132,9 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane,
     }
     if (lane == PEERS_LANE_BULK && message->type == NODE_MESSAGE_WARM) {
         return node_paging_message(node, peer, message);
+    }
+    if (message->type == NODE_MESSAGE_ROSTER) {
+        return node_roster_message(node, peer, message);
     }
     return STATUS_INVALID;
 }
