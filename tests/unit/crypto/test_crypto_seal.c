@@ -311,6 +311,37 @@ static void test_seal_body_keeps_its_format(void **state)
                      uses_aegis ? 0x6ed808471afd71cd : 0x9fd5e058e5ddfe1a);
 }
 
+/* Bodies of the first key have any last byte in their nonces, also a later key's number. */
+static void test_seal_rotation_opens_older_bodies_and_hides_newer_ones(void **state)
+{
+    (void)state;
+    const struct seal_context context = seal_context_page(1, 7);
+    static struct seal_keys rings[3];
+    seal_keys_derive(&rings[0], sealing_key, cluster_id);
+    rings[0].uses_aegis = uses_aegis;
+    for (size_t at = 1; at < 3; at++) {
+        rings[at] = rings[at - 1];
+        seal_keys_rotate(&rings[at], (const uint8_t[32]){(uint8_t)at});
+    }
+    rings[2].uses_aegis = !uses_aegis;
+    for (unsigned round = 0; round < 3 * 3 * 4; round++) {
+        const unsigned writer = round % 3, reader = round / 3 % 3;
+        uint8_t used[SEAL_NONCE_BYTES], tag[SEAL_TAG_BYTES], body[32], again[32];
+        memcpy(used, nonce, sizeof used);
+        used[sizeof used - 1] = (uint8_t)(round / 9);
+        seal_body(&rings[writer], &context, used, other_key, sizeof body, body, tag);
+        assert_memory_equal(used, nonce, sizeof used - 1);
+        const struct seal_keys *keys = &rings[reader];
+        const bool opens = reader >= writer;
+        assert_int_equal(
+            seal_reproduce_body(keys, &context, used, other_key, sizeof body, tag, again), opens);
+        assert_int_equal(memcmp(again, body, sizeof body) == 0, opens);
+        assert_int_equal(seal_open_body(keys, &context, used, body, sizeof body, tag, body),
+                         opens ? STATUS_OK : STATUS_CORRUPT);
+        assert_int_equal(memcmp(body, other_key, sizeof body) == 0, opens);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +353,7 @@ int main(void)
         cmocka_unit_test(test_seal_body_for_another_context_is_corrupt),
         cmocka_unit_test(test_seal_body_of_another_cluster_is_corrupt),
         cmocka_unit_test(test_seal_body_of_the_other_cipher_opens_and_is_reproduced),
+        cmocka_unit_test(test_seal_rotation_opens_older_bodies_and_hides_newer_ones),
         cmocka_unit_test(test_seal_body_keeps_its_format),
         cmocka_unit_test(test_seal_subkeys_differ_and_are_wiped),
         cmocka_unit_test(test_seal_superblock_checks_ok),
