@@ -7,7 +7,7 @@
  * hash is the giver's, the whole only if its hashes add up to its digest and the group has held the giver for the leader.
  * Until all of it is durable the receiver's group knows nothing of it (it keeps voting). A newer manifest restarts the pull and keeps the pages
  * that match. Bounded: CATCHUP_REQUESTS_MAX requests of CATCHUP_PAGES_MAX pages outstanding; a manifest or a pull that stands still is dropped
- * after CATCHUP_IDLE_MS; serving takes at most CATCHUP_SERVE_PAGES pages a millisecond, and at most a third of the time.
+ * after CATCHUP_IDLE_MS; serving is paced by the commit latency (catchup_pace.h).
  * The list of moments comes with a checkpoint. Their images travel the same way, one at a time, from any node to one that asks; they give way to all else.
  * Called by replicate/node, from the event loop only. It calls the group, the store and peers, the node only by `installed` and `want_checkpoint`. */
 #ifndef EIDOLON_REPLICATE_CATCHUP_H
@@ -19,6 +19,7 @@
 #include "consensus/group.h"
 #include "consensus/peers.h"
 #include "include/machine.h"
+#include "replicate/catchup/catchup_pace.h"
 #include "replicate/store/store.h"
 #include "replicate/store/store_restore_points.h"
 #include "replicate/world/image.h"
@@ -28,7 +29,6 @@ struct catchup;
 enum {
     CATCHUP_PAGES_MAX = 16,        /* pages of one request and its answer: a body of 64 KiB */
     CATCHUP_REQUESTS_MAX = 4,      /* outstanding: the link is never idle for a round trip */
-    CATCHUP_SERVE_PAGES = 8,       /* read and verified by the server in one millisecond */
     CATCHUP_REQUEST_MS = 1000,     /* a request without answer is made again */
     CATCHUP_IDLE_MS = 5000,        /* a pull that asks for nothing for so long has died: pin and hold are released */
 };
@@ -53,6 +53,8 @@ struct catchup_config {
     void (*lacks_room)(void *context);
     /* Giver: a page of the checkpoint can be given neither from the disk nor from memory; the next checkpoint has it anew. */
     void (*want_checkpoint)(void *context);
+    /* Giver: what the world does meanwhile. NULL: nothing. */
+    struct catchup_load (*load)(void *context);
 };
 
 /* Everything is borrowed for ever. NO_MEMORY. */

@@ -297,12 +297,23 @@ static bool any_outstanding(const struct pull *pull)
 }
 
 /* Fill free requests with missing pages; make late ones again. */
+/* Pages that arrive faster than the disk takes them would have to be sent again. */
+static bool has_room_for_request(const struct catchup *catchup)
+{
+    uint32_t pages = CATCHUP_PAGES_MAX;
+    for (uint32_t i = 0; i < CATCHUP_REQUESTS_MAX; i++) {
+        const struct request *request = &catchup->pull.requests[i];
+        pages += request->outstanding ? request->count : 0;
+    }
+    return pages <= store_install_room(catchup->config.store);
+}
+
 static void ask(struct catchup *catchup, uint64_t now)
 {
     struct pull *pull = &catchup->pull;
     for (uint32_t i = 0; i < CATCHUP_REQUESTS_MAX; i++) {
         struct request *request = &pull->requests[i];
-        if (request->outstanding && now < request->deadline_ns) {
+        if (request->outstanding ? now < request->deadline_ns : !has_room_for_request(catchup)) {
             continue;
         }
         if (!request->outstanding) {

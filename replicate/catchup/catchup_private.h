@@ -47,7 +47,6 @@ static_assert(CATCHUP_OUTLINE <= (int)CATCHUP_MESSAGE_LAST, "types stay in their
 enum {
     CATCHUP_HASHES_MAX = 960,       /* of one message: a header of 7.7 KiB */
     CATCHUP_OUTLINES_MAX = 24,      /* asked for and not used yet: more than the store hints at */
-    CATCHUP_PACE = 3,               /* a step is followed by the next one after so many times as long: a third of the time */
     CATCHUP_MANIFEST_STEP = 4,      /* messages of a manifest at once */
     CATCHUP_FREE_TRANSFERS = 2,     /* in a row, before writers get a quota */
     CATCHUP_QUOTA_PAGES_PER_S = 256, /* that they get in any case: a slow peer does not stop them */
@@ -231,6 +230,8 @@ struct catchup {
     struct transfer transfers[MACHINE_PEERS_MAX + 1];
     uint64_t hold_until_ns;         /* 0: the log is not held */
     uint64_t serve_ns;              /* when serving goes on */
+    bool serve_waits;               /* for the disk or a link, whose event brings a tick */
+    struct catchup_pace pace;
     unsigned assembling;            /* peer whose oldest want is being read; 0: none */
     unsigned served;                /* peer that was answered last */
     struct catchup_pages answer;

@@ -23,6 +23,7 @@ static void end_transfer(struct catchup *catchup, unsigned peer)
     }
     catchup->transfers[peer].phase = TRANSFER_NONE;
     if (!any_transfer(catchup)) {
+        catchup->pace = (struct catchup_pace){0};
         store_unpin(catchup->config.store);
         if (catchup->given_moment == 0) {
             catchup->hold_until_ns = catchup_now_ns(catchup) + CATCHUP_LINGER_MS * 1000000ull;
@@ -402,6 +403,7 @@ enum status server_want(struct catchup *catchup, unsigned peer, const struct pee
         return STATUS_INVALID;
     }
     transfer->wants[transfer->want_count++] = want;
+    catchup->serve_waits = false;
     return STATUS_OK;
 }
 
@@ -501,9 +503,9 @@ static void read_ahead(struct catchup *catchup, const struct catchup_want *want,
     }
 }
 
-/* Gather the pages of the request under assembly; send the answer when it is whole. False: the queue
- * has no room, or the disk takes its time. */
-static bool assemble_step(struct catchup *catchup)
+/* Gather the pages of the request under assembly; send the answer when it is whole.
+ * That may have to wait for the disk, or for room in the queue. */
+static void assemble_step(struct catchup *catchup)
 {
     unsigned peer = catchup->assembling;
     struct store *store = catchup->config.store;
@@ -517,17 +519,17 @@ static bool assemble_step(struct catchup *catchup)
         }
         if (status == STATUS_BUSY || (status == STATUS_CORRUPT && store_repairs(store, page))) {
             read_ahead(catchup, want, at + 1);
-            return false;
+            return;
         }
         if (status != STATUS_OK && !(status == STATUS_CORRUPT && take_lost_page(catchup, page))) {
             fail_transfer(catchup, peer, status);
-            return true;
+            return;
         }
         add_to_answer(catchup);
     }
     if (!catchup_send(catchup, peer, CATCHUP_PAGES, &catchup->answer, sizeof catchup->answer, catchup->answer_body,
                       (size_t)catchup->answer.count * STORE_BLOCK_BYTES)) {
-        return false;
+        return;
     }
     transfer->pages_sent += catchup->answer.count;
     catchup->facts.pages_sent += catchup->answer.count;
@@ -538,7 +540,6 @@ static bool assemble_step(struct catchup *catchup)
     if (transfer->want_count > 0) {
         read_ahead(catchup, want, 0);
     }
-    return true;
 }
 
 /* The next peer, in turn, whose oldest request is answered. */
@@ -572,6 +573,20 @@ static void drop_idle(struct catchup *catchup, uint64_t now)
     }
 }
 
+/* Restore points keep the slowest pace: followers give them too, and cannot time commits. */
+static void schedule_step(struct catchup *catchup, uint64_t began_ns, uint32_t pages)
+{
+    const struct catchup_config *config = &catchup->config;
+    if (catchup->given_moment == 0 && any_transfer(catchup)) {
+        const struct catchup_load load =
+            config->load != NULL ? config->load(config->context) : (struct catchup_load){0};
+        catchup_pace_observe(&catchup->pace, &load, began_ns);
+    }
+    const uint64_t step_ns = replicate_step_ns(began_ns, catchup_now_ns(catchup));
+    catchup->serve_ns = began_ns + catchup_pace_interval_ns(&catchup->pace, step_ns, pages);
+    catchup->serve_waits = pages == 0;
+}
+
 void server_tick(struct catchup *catchup)
 {
     uint64_t now = catchup_now_ns(catchup);
@@ -586,7 +601,7 @@ void server_tick(struct catchup *catchup)
     if (!any_transfer(catchup) || now < catchup->serve_ns) {
         return;
     }
-    catchup->serve_ns = now + CATCHUP_PAGES_MAX * 1000000ull / CATCHUP_SERVE_PAGES;
+    const uint64_t sent_before = catchup->facts.pages_sent;
     for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         for (unsigned i = 0; i < CATCHUP_MANIFEST_STEP && manifest_step(catchup, peer); i++) {
         }
@@ -597,19 +612,19 @@ void server_tick(struct catchup *catchup)
         }
     }
     choose_request(catchup);
-    if (catchup->assembling != 0 && !assemble_step(catchup)) {
-        catchup->serve_ns = now + CATCHUP_RETRY_MS * 1000000ull;
+    if (catchup->assembling != 0) {
+        assemble_step(catchup);
     }
     peers_flush(catchup->config.peers);
-    /* Where reading and sending take long, on a slow disk or a busy machine, the world is not to wait for it all the time. */
-    uint64_t paced_ns = now + replicate_step_ns(now, catchup_now_ns(catchup)) * CATCHUP_PACE;
-    catchup->serve_ns = paced_ns > catchup->serve_ns ? paced_ns : catchup->serve_ns;
+    schedule_step(catchup, now, (uint32_t)(catchup->facts.pages_sent - sent_before));
 }
 
 uint64_t server_deadline_ns(const struct catchup *catchup)
 {
     uint64_t deadline = catchup->hold_until_ns != 0 ? catchup->hold_until_ns : UINT64_MAX;
     deadline = catchup->asker != 0 && catchup->serve_ns < deadline ? catchup->serve_ns : deadline;
+    const uint64_t step_ns =
+        catchup->serve_ns + (catchup->serve_waits ? CATCHUP_RETRY_MS * 1000000ull : 0);
     for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         const struct transfer *transfer = &catchup->transfers[peer];
         if (transfer->asked_for != 0) {
@@ -619,7 +634,7 @@ uint64_t server_deadline_ns(const struct catchup *catchup)
             continue;
         }
         bool waits = transfer->phase == TRANSFER_SERVING && transfer->want_count + transfer->outline_count == 0;
-        uint64_t due = waits ? transfer->heard_ns + CATCHUP_IDLE_MS * 1000000ull : catchup->serve_ns;
+        uint64_t due = waits ? transfer->heard_ns + CATCHUP_IDLE_MS * 1000000ull : step_ns;
         deadline = due < deadline ? due : deadline;
     }
     return deadline;

@@ -104,6 +104,13 @@ static void installed(void *context, const struct group_snapshot *snapshot)
     node_begin_filling(node);
 }
 
+static struct catchup_load current_load(void *context)
+{
+    const struct node *node = context;
+    const struct histogram *commits = &world_times(node->world)->commit;
+    return (struct catchup_load){commits->count, commits->sum_ns, world_runnable(node->world)};
+}
+
 static void lacks_memory(void *context)
 {
     node_lacks_memory(context);
@@ -240,6 +247,7 @@ static enum status create_group(struct node *node)
         .lacks_memory = lacks_memory,
         .lacks_room = lacks_room,
         .want_checkpoint = node_want_checkpoint,
+        .load = current_load,
         .context = node,
     };
     return catchup_create(&node->catchup, &catchup_config);

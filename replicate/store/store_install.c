@@ -178,9 +178,17 @@ uint32_t store_install_left(const struct store *store)
     return store->changes.missing + (all > here ? all - here : 1);
 }
 
+uint32_t store_install_room(const struct store *store)
+{
+    const struct store_batch *filling = store->writes.filling;
+    return (STORE_REQUESTS_MAX - store->writes.under_way) * STORE_BATCH_BLOCKS -
+           (filling != NULL ? filling->used : 0);
+}
+
 bool store_install_waits(const struct store *store)
 {
     return takes_pages(store) && has_room(store) &&
+           store_install_room(store) >= STORE_BATCH_BLOCKS &&
            (store->changes.missing > 0 || store->intake.awaits_outline);
 }
 

@@ -74,6 +74,8 @@ MUST_CHECK enum status store_install_page(struct store *store, const struct seal
 /* 0 only when all is compared and here; the next step then begins to replace the checkpoint. Until
  * all is compared, it is an estimate. */
 uint32_t store_install_left(const struct store *store);
+/* How many more pages the write queue takes at most. */
+uint32_t store_install_room(const struct store *store);
 /* Does it wait for the peer, rather than for this disk? */
 bool store_install_waits(const struct store *store);
 /* An outline has come: store_deadline_ns is due. */

@@ -233,9 +233,55 @@ static enum status slow_read(void *context, struct block_request *request)
     return quick_read(context, request);
 }
 
+static struct catchup_load busy_world(void *context)
+{
+    (void)context;
+    return (struct catchup_load){.is_runnable = true};
+}
+
+/* Both nodes' loops take 10 us. The follower's disk completes a request in each `disk_turns`. */
+static void run_at_full_speed(unsigned disk_turns)
+{
+    catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
+    leader->catchup->pace.doublings = CATCHUP_DOUBLINGS_MAX;
+    for (unsigned turns = 0; follower->installed_calls == 0; turns++) {
+        assert_true(turns < 100000);
+        leader->fake.now_ns += MS / 100;
+        follower->fake.now_ns += MS / 100;
+        tick(leader);
+        catchup_tick(follower->catchup);
+        if (turns % disk_turns == 0) {
+            tick(follower);
+        }
+        while (leader->peers.count > 0) {
+            assert_int_equal(deliver(leader, follower), STATUS_OK);
+        }
+        while (follower->peers.count > 0) {
+            assert_int_equal(deliver(follower, leader), STATUS_OK);
+        }
+    }
+}
+
+static void test_catchup_from_a_fast_disk_waits_for_no_timer(void **state)
+{
+    (void)state;
+    image_clear(leader->image);
+    const uint64_t began_ns = leader->fake.now_ns;
+    run_at_full_speed(1);
+    assert_in_range(leader->fake.now_ns - began_ns, 0, 600 * CATCHUP_PAGE_NS / 8);
+}
+
+static void test_catchup_to_a_slow_disk_sends_no_page_twice(void **state)
+{
+    (void)state;
+    run_at_full_speed(200);
+    assert_int_equal(leader->catchup->facts.pages_sent, follower->catchup->facts.pages_received);
+}
+
 static void test_catchup_slow_disk_takes_a_third_of_the_servers_time(void **state)
 {
     (void)state;
+    leader->catchup->config.load = busy_world;
     quick_read = leader->fake.machine.block_submit;
     leader->fake.machine.block_submit = slow_read;
     reading_ns = 0;
@@ -424,6 +470,8 @@ int main(void)
         BY_HASHES(test_catchup_manifest_that_takes_longer_than_a_silence_arrives),
         TEST(test_catchup_lost_leadership_stops_serving),
         TEST(test_catchup_yielded_pin_lets_the_next_manifest_continue),
+        TEST(test_catchup_from_a_fast_disk_waits_for_no_timer),
+        TEST(test_catchup_to_a_slow_disk_sends_no_page_twice),
         TEST(test_catchup_slow_disk_takes_a_third_of_the_servers_time),
         TEST(test_catchup_waits_for_a_silent_disk_and_goes_on),
         TEST(test_catchup_reads_no_page_that_memory_still_has),
