@@ -5,6 +5,7 @@
 #define EIDOLON_COMMAND_STATE_REGISTRY_H
 
 #include <limits.h>
+#include <stdbool.h>
 
 #include "cluster-sim/command/base/outcome.h"
 
