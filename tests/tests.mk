@@ -184,6 +184,7 @@ $(build)/asan/tests/unit/test_migration_words: $(call objects_of,asan, \
 status_judgement := \
 	cluster-sim/command/nodes/status_behind.c \
 	cluster-sim/command/nodes/status_judge.c \
+	cluster-sim/command/nodes/status_roster.c \
 	cluster-sim/command/nodes/status_store.c \
 	cluster-sim/command/base/amount.c \
 	cluster-sim/command/base/file.c

@@ -8,6 +8,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/help.h"
+#include "cluster-sim/command/nodes/roster_adopt.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/registry.h"
@@ -48,6 +49,9 @@ static enum outcome do_command(const struct command *command, int count, char **
     if (!command->looks && monitor_is_here()) {
         return monitor_refuse(&cluster);
     }
+    /* A failure is reported, but must not prevent `stop` or `destroy`. No node starts after it. */
+    const enum outcome resumed = roster_adopt_resume(&cluster);
+    (void)resumed;
     if (command->prompt && !defaults_of(&cluster)->has_prompt) {
         TRY(system_need_python(&cluster, command->name));
     }

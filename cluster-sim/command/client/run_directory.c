@@ -7,17 +7,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Disks and keys of a cluster are no part of a program that stands beside them. */
-static bool is_cluster(const char *path)
-{
-    char node[PATH_MAX];
-    return snprintf(node, sizeof node, "%s/node1/boot.conf", path) < (int)sizeof node &&
-           access(node, F_OK) == 0;
-}
+#include "cluster-sim/command/state/cluster.h"
 
+/* Disks and keys of a cluster are no part of a program that stands beside them. */
 bool run_comes_along(const char *path, const char *name, bool directory)
 {
-    return name[0] != '.' && !(directory && (strcmp(name, "__pycache__") == 0 || is_cluster(path)));
+    return name[0] != '.' &&
+           !(directory && (strcmp(name, "__pycache__") == 0 || cluster_is_directory(path)));
 }
 
 bool run_is_source(const char *path, const char *name, bool directory)

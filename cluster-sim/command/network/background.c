@@ -12,6 +12,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/host_watch.h"
+#include "cluster-sim/command/network/stack.h"
 #include "cluster-sim/command/network/switch_log.h"
 #include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/placement.h"
@@ -151,6 +152,47 @@ void background_load_network(struct background *background)
     }
 }
 
+/* --- Members --- */
+
+static void set_macs(const struct cluster *cluster)
+{
+    FOR_EACH_NODE (node, cluster->members) {
+        uint8_t mac[6];
+        cluster_node_mac(cluster, node, mac);
+        stack_set_node_mac(node, mac);
+    }
+}
+
+/* The link of a removed node is served until it has ended, and its requests have. */
+static node_set managed_nodes(const struct background *background)
+{
+    node_set nodes = background->cluster.members;
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+        const struct management_link *link = &background->links[node - 1];
+        nodes |= link->state != MANAGEMENT_DOWN || link->request_count > 0 ? node_set_of(node) : 0;
+    }
+    return nodes;
+}
+
+bool background_reload(struct background *background)
+{
+    struct cluster *cluster = &background->cluster;
+    const struct cluster before = *cluster;
+    if (!cluster_reload(cluster) || placement_of(cluster) != placement_of(&before) ||
+        (placement_of(cluster)->has_agents &&
+         background_hosts_reload(&background->hosts, cluster) != OUTCOME_OK)) {
+        *cluster = before;
+        return false;
+    }
+    set_macs(cluster);
+    /* Cut cables belong to a machine, not to its number. */
+    FOR_EACH_NODE (node, cluster_newcomers(&before, cluster) | (before.members & ~cluster->members)) {
+        switch_heal_port(&background->ethernet, node);
+    }
+    background_save_network(background);
+    return true;
+}
+
 /* --- Life --- */
 
 /* On one machine `start` asks for it; a cluster on hosts may never have been started from here. */
@@ -178,7 +220,8 @@ static enum outcome open_all(struct background *background)
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    FOR_EACH_NODE (node, background->cluster.members) {
+    set_macs(&background->cluster);
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
         management_init(&background->links[node - 1], node, background_server_answer, background);
     }
     background_server_init(background);
@@ -224,7 +267,7 @@ static void serve_hosts_round(struct background *background, struct poll_set *se
     background->wake_poll_index = poll_set_add(set, background->wake, POLLIN);
     background_server_fill(background, set);
     way_in_fill(&background->way_in, set, now_ms);
-    background_hosts_fill(&background->hosts, &background->cluster, set, now_ms);
+    background_hosts_fill(&background->hosts, set, now_ms);
     if (background->hosts.monitor) {
         wait_for_use(background, set, now_ms);
     }
@@ -233,7 +276,7 @@ static void serve_hosts_round(struct background *background, struct poll_set *se
         set->count = 0;
     }
     way_in_serve(&background->way_in, set);
-    background_hosts_serve(&background->hosts, &background->cluster, set, clock_ms());
+    background_hosts_serve(&background->hosts, set, clock_ms());
     serve_commands(background, set);
 }
 
@@ -269,7 +312,8 @@ static void serve_round(struct background *background, struct poll_set *set)
     background->wake_poll_index = poll_set_add(set, background->wake, POLLIN);
     switch_fill(&background->ethernet, set);
     background_server_fill(background, set);
-    FOR_EACH_NODE (node, background->cluster.members) {
+    const node_set managed = managed_nodes(background);
+    FOR_EACH_NODE (node, managed) {
         management_fill(&background->links[node - 1], set, now_ms);
     }
     way_in_fill(&background->way_in, set, now_ms);
@@ -285,7 +329,7 @@ static void serve_round(struct background *background, struct poll_set *set)
     gateway_serve(&background->gateway, set, count < 0);
     switch_flush(&background->ethernet);
     now_ms = clock_ms();
-    FOR_EACH_NODE (node, background->cluster.members) {
+    FOR_EACH_NODE (node, managed) {
         management_serve(&background->links[node - 1], set, now_ms);
     }
     if (poll_set_result(set, background->taps_poll_index) != 0) {
@@ -352,7 +396,7 @@ static void serve_hosts(struct background *background)
 static enum status submit_hosts(struct background *background, unsigned node, const char *line,
                                 uint64_t deadline_ms, uint64_t ticket)
 {
-    return agent_link_submit(&background->hosts.agents[node - 1], line, deadline_ms, ticket);
+    return background_hosts_submit(&background->hosts, node, line, deadline_ms, ticket);
 }
 
 static enum status submit_raw_hosts(struct background *background, unsigned node,

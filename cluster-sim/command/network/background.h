@@ -20,6 +20,7 @@
  *   manage N MS LINE              pass LINE to node N's management port, answer within MS
  *   raw N MS HEX                  send any bytes there; answered when the port has answered a ping after them
  *   rewound                       the world has gone back to a moment: end the connections that it no longer knows
+ *   reload                        read the members, hosts and keys in DIR again
  *   quit
  *
  * The nodes of a cluster on hosts have agents there (background_hosts.h): `manage` reaches those, also with a line for the agent (include/agent.h), and
@@ -90,6 +91,9 @@ struct background {
 
 /* Be the background process of the cluster in `directory` until told to quit. */
 enum outcome background_run(const char *directory);
+
+/* Follow DIR/cluster and the keys in DIR. False: they cannot be used; see switch.log. */
+MUST_CHECK bool background_reload(struct background *background);
 
 /* DIR/network: forwards and cuts. Save returns the keeper's number of it. Load takes over what is in it, as far as it is possible now. */
 uint64_t background_save_network(struct background *background);

@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cluster-sim/command/base/try.h"
@@ -38,7 +39,8 @@ static enum outcome read_keys(struct background_hosts *hosts, const struct clust
                             "from a copy: the hosts of this cluster obey no other",
                             cluster->shown, strerror(error));
     }
-    error = disk_read_boot_configuration(node_path(path, 1, "boot.conf"), &boot);
+    error = disk_read_boot_configuration(node_path(path, cluster_first_node(cluster), "boot.conf"),
+                                         &boot);
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot read %s/%s: %s", cluster->shown, path,
                             strerror(error));
@@ -48,12 +50,28 @@ static enum outcome read_keys(struct background_hosts *hosts, const struct clust
     return OUTCOME_OK;
 }
 
-enum outcome background_hosts_init(struct background_hosts *hosts, const struct cluster *cluster,
-                                   agent_link_done *done, void *context)
+static bool is_unchanged(const struct background_hosts *hosts, const struct cluster *cluster,
+                         unsigned node, const uint8_t *key)
+{
+    const struct agent_link *link = &hosts->agents[node - 1];
+    return cluster_has(cluster, node) &&
+           memcmp(hosts->identities[node - 1], key, IDENTITY_PUBLIC_BYTES) == 0 &&
+           strcmp(link->host, hosts_address_of(cluster->hosts.names[node - 1])) == 0 &&
+           strtoul(link->port, NULL, 10) == cluster_agent_port(cluster, node);
+}
+
+enum outcome background_hosts_reload(struct background_hosts *hosts, const struct cluster *cluster)
 {
     struct monitor_key keys;
     TRY(read_keys(hosts, cluster, &keys));
-    FOR_EACH_NODE (node, cluster->members) {
+    explicit_bzero(keys.seed, sizeof keys.seed);
+    FOR_EACH_NODE (node, hosts->linked) {
+        if (!is_unchanged(hosts, cluster, node, keys.identities[node - 1])) {
+            hosts->linked &= ~node_set_of(node);
+            agent_link_end(&hosts->agents[node - 1]);
+        }
+    }
+    FOR_EACH_NODE (node, cluster->members & ~hosts->linked) {
         struct owner_link_config config = {.side = OWNER_SIDE,
                                            .machine = secrets_machine(),
                                            .identity = &hosts->owner,
@@ -61,13 +79,24 @@ enum outcome background_hosts_init(struct background_hosts *hosts, const struct 
                                            .monitor = hosts->monitor};
         memcpy(config.peer_public_key, keys.identities[node - 1], sizeof config.peer_public_key);
         memcpy(config.cluster_id, cluster->id, sizeof config.cluster_id);
-        if (!agent_link_init(&hosts->agents[node - 1], &config,
-                             hosts_address_of(cluster->hosts.names[node - 1]),
-                             (uint16_t)cluster_agent_port(cluster, node), done, context)) {
+        if (!agent_link_init(
+                &hosts->agents[node - 1], &config, hosts_address_of(cluster->hosts.names[node - 1]),
+                (uint16_t)cluster_agent_port(cluster, node), hosts->done, hosts->context)) {
             return outcome_fail(OUTCOME_FAILED, "there is no memory");
         }
+        memcpy(hosts->identities[node - 1], config.peer_public_key, IDENTITY_PUBLIC_BYTES);
+        hosts->linked |= node_set_of(node);
     }
-    explicit_bzero(&keys, sizeof keys);
+    return OUTCOME_OK;
+}
+
+enum outcome background_hosts_init(struct background_hosts *hosts, const struct cluster *cluster,
+                                   agent_link_done *done, void *context)
+{
+    hosts->linked = 0;
+    hosts->done = done;
+    hosts->context = context;
+    TRY(background_hosts_reload(hosts, cluster));
     tunnel_init(&hosts->tunnel, cluster);
     return OUTCOME_OK;
 }
@@ -78,22 +107,29 @@ void background_hosts_end(struct background_hosts *hosts)
     identity_wipe(&hosts->owner);
 }
 
-void background_hosts_fill(struct background_hosts *hosts, const struct cluster *cluster,
-                           struct poll_set *set, uint64_t now_ms)
+void background_hosts_fill(struct background_hosts *hosts, struct poll_set *set, uint64_t now_ms)
 {
-    FOR_EACH_NODE (node, cluster->members) {
+    FOR_EACH_NODE (node, hosts->linked) {
         agent_link_fill(&hosts->agents[node - 1], set, now_ms);
     }
     tunnel_fill(&hosts->tunnel, set, now_ms);
 }
 
-void background_hosts_serve(struct background_hosts *hosts, const struct cluster *cluster,
-                            const struct poll_set *set, uint64_t now_ms)
+void background_hosts_serve(struct background_hosts *hosts, const struct poll_set *set,
+                            uint64_t now_ms)
 {
-    FOR_EACH_NODE (node, cluster->members) {
+    FOR_EACH_NODE (node, hosts->linked) {
         agent_link_serve(&hosts->agents[node - 1], set, now_ms);
     }
     tunnel_serve(&hosts->tunnel, set, now_ms);
+}
+
+enum status background_hosts_submit(struct background_hosts *hosts, unsigned node, const char *line,
+                                    uint64_t deadline_ms, uint64_t ticket)
+{
+    return node_set_has(hosts->linked, node)
+               ? agent_link_submit(&hosts->agents[node - 1], line, deadline_ms, ticket)
+               : STATUS_CLOSED;
 }
 
 enum status background_hosts_raw(struct background_hosts *hosts, unsigned node,
@@ -107,5 +143,5 @@ enum status background_hosts_raw(struct background_hosts *hosts, unsigned node,
     }
     (void)sodium_bin2base64(line + used, sizeof line - used, bytes, count,
                             sodium_base64_VARIANT_ORIGINAL);
-    return agent_link_submit(&hosts->agents[node - 1], line, deadline_ms, ticket);
+    return background_hosts_submit(hosts, node, line, deadline_ms, ticket);
 }

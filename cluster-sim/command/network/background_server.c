@@ -331,6 +331,8 @@ static void serve_line(struct background *background, struct background_client *
     } else if (strcmp(line, "rewound") == 0) {
         way_in_rewound(&background->way_in);
         answer_status(client, STATUS_OK, NULL);
+    } else if (strcmp(line, "reload") == 0) {
+        answer_status(client, background_reload(background) ? STATUS_OK : STATUS_IO_ERROR, NULL);
     } else if (strcmp(line, "quit") == 0) {
         background->quit = true;
         answer_status(client, STATUS_OK, NULL);

@@ -59,6 +59,13 @@ uint32_t stack_first_sequence(uint16_t local_port, uint16_t remote_port)
 
 /* --- Frames --- */
 
+static uint8_t node_macs[COMMAND_NODES_MAX][6];
+
+void stack_set_node_mac(unsigned node, const uint8_t mac[6])
+{
+    memcpy(node_macs[node - 1], mac, sizeof node_macs[0]);
+}
+
 static bool find_mac(const ip4_addr_t *address, uint8_t mac[6])
 {
     uint8_t known[4];
@@ -69,7 +76,7 @@ static bool find_mac(const ip4_addr_t *address, uint8_t mac[6])
     for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
         private_node_address(node, known);
         if (memcmp(address, known, sizeof known) == 0) {
-            private_node_mac(node, mac);
+            memcpy(mac, node_macs[node - 1], sizeof node_macs[0]);
             return true;
         }
     }

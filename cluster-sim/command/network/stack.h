@@ -34,4 +34,7 @@ void stack_tick(uint64_t now_ms);
 /* Send a datagram, which begins with its UDP header, from the gateway's address. It may be lost. */
 void stack_send_udp(const uint8_t address[4], const void *datagram, uint16_t bytes);
 
+/* Where packets for the address of `node` go. */
+void stack_set_node_mac(unsigned node, const uint8_t mac[6]);
+
 #endif

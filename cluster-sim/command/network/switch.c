@@ -236,3 +236,11 @@ void switch_heal(struct ethernet_switch *sw)
     memset(sw->cut, 0, sizeof sw->cut);
     memset(sw->isolated, 0, sizeof sw->isolated);
 }
+
+void switch_heal_port(struct ethernet_switch *sw, unsigned port)
+{
+    sw->isolated[port] = false;
+    for (unsigned other = 0; other < COMMAND_PORTS_MAX; other++) {
+        sw->cut[port][other] = sw->cut[other][port] = false;
+    }
+}

@@ -71,5 +71,6 @@ void switch_flush(struct ethernet_switch *sw);
 void switch_cut(struct ethernet_switch *sw, unsigned from, unsigned to);
 void switch_isolate(struct ethernet_switch *sw, unsigned port);
 void switch_heal(struct ethernet_switch *sw);
+void switch_heal_port(struct ethernet_switch *sw, unsigned port);
 
 #endif

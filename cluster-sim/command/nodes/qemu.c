@@ -18,6 +18,7 @@
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/log_rotation.h"
 #include "cluster-sim/command/state/placement.h"
 
@@ -92,6 +93,11 @@ static enum outcome check_files(const struct cluster *cluster, unsigned node)
 {
     char path[NODE_PATH_BYTES];
     struct stat about;
+    if (access(ROSTER_PENDING_FILE, F_OK) == 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "node %u cannot start: %s has not finished adopting a roster; see why: "
+                            "%s status %s", node, cluster->shown, command_name(), cluster->shown);
+    }
     if (stat(node_path(path, node, "disk.img"), &about) != 0) {
         if (cluster_size(cluster) == 1) {
             return outcome_fail(OUTCOME_FAILED, "node %u has no disk: %s/%s: %s; put it back, or a copy of it: the world is nowhere else", node,

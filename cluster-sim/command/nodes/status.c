@@ -135,6 +135,7 @@ static void parse_line(struct node_status *node, const char *line)
 {
     status_past_take(&node->past, line);
     status_store_take(&node->store, line);
+    status_roster_take(&node->roster, line);
     if (strncmp(line, "release ", 8) == 0) {
         snprintf(node->release, sizeof node->release, "%.*s", (int)strcspn(line + 8, " "), line + 8);
     } else if (strncmp(line, "node ", 5) == 0) {
@@ -528,11 +529,11 @@ enum outcome status_await_world(const struct cluster *cluster, struct cluster_st
     }
     for (;;) {
         status_collect(cluster, status);
-        unsigned running = 0;
+        node_set running = 0;
         FOR_EACH_NODE (node, cluster->members) {
-            running += status->nodes[node].pid != 0 || status->nodes[node].host_silent;
+            running |= status->nodes[node].pid != 0 || status->nodes[node].host_silent ? node_set_of(node) : 0;
         }
-        bool may_come = status->background_alive && running >= cluster_quorum(cluster) && strcmp(status->world_state, "stopped") != 0;
+        bool may_come = status->background_alive && node_set_is_majority(running, status_voters(cluster, status)) && strcmp(status->world_state, "stopped") != 0;
         if (status->host != 0 || status->world_answers || !may_come || clock_ms() >= wait_end_ms) {
             return status_require_world(cluster, status, what);
         }

@@ -12,6 +12,7 @@
 
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status_past.h"
+#include "cluster-sim/command/nodes/status_roster.h"
 #include "cluster-sim/command/nodes/status_store.h"
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -42,6 +43,8 @@ enum node_need {
     NEED_OWN_DISK,     /* the disk is another one, or cut short */
     NEED_REPAIR,       /* the disk is damaged */
     NEED_WORLD,        /* the disk of a cluster's only node is blank */
+    NEED_REMOVAL,      /* it is leaving */
+    NEED_KEY,          /* the roster lacks the key that it runs with */
     NODE_NEEDS,
 };
 
@@ -139,6 +142,8 @@ struct node_status {
     uint64_t move_stopped_us;
     char move_reason[STATUS_REASON_BYTES];
     char last_words[STATUS_REASON_BYTES];
+    struct roster_report roster;
+    bool is_spare;                           /* status_spares; it can be NODE_UP without a vote */
     struct node_past past;
     struct node_store store;
     struct node_kernel kernel;

@@ -72,8 +72,16 @@ static void judge_processor(const struct cluster *cluster, struct node_status *n
 static void judge_answer(const struct cluster *cluster, struct node_status *node, bool quorum)
 {
     bool kept_out = node->disk_state[0] != 0 && strcmp(node->disk_state, "ok") != 0;
-    bool joining = strcmp(node->role, "joining") == 0 || !node->voter;
+    bool joining = strcmp(node->role, "joining") == 0 ||
+                   !(node->voter || (node->is_spare && node->roster.is_ready));
     node->state = joining ? NODE_JOINING : NODE_UP;
+    if (node->roster.is_removed) {
+        node->state = NODE_JOINING;
+        node->need = NEED_KEY;
+        text_copy(node->reason, sizeof node->reason,
+                  "it has halted, as the roster lacks the key that it runs with");
+        return;
+    }
     judge_processor(cluster, node);
     if (node->need != NEED_NOTHING) {
         return;
@@ -88,7 +96,8 @@ static void judge_answer(const struct cluster *cluster, struct node_status *node
     }
     if (joining) {
         node->need = NEED_TIME;
-        (void)snprintf(node->reason, sizeof node->reason, "not a voter yet: it %s",
+        (void)snprintf(node->reason, sizeof node->reason, "not a %s yet: it %s",
+                       node->is_spare ? "spare" : "voter",
                        quorum ? "catches up with the others"
                               : "waits for a majority, then catches up");
         return;
@@ -212,11 +221,21 @@ static void complete_needs(const struct cluster *cluster, struct cluster_status 
     }
 }
 
+/* A node that is leaving needs nothing else, unless the quorum may depend on it. */
+static void judge_leaving(const struct cluster *cluster, struct cluster_status *status)
+{
+    FOR_EACH_NODE (node, status->leader != 0 ? cluster->leaving : 0) {
+        struct node_status *about = &status->nodes[node];
+        about->need = NEED_REMOVAL;
+        text_copy(about->reason, sizeof about->reason, "it is being removed");
+    }
+}
+
 static enum cluster_state judge_cluster(const struct cluster *cluster,
                                         const struct cluster_status *status)
 {
     unsigned running = 0; /* or may run, on a host that does not answer */
-    bool all_healthy = true;
+    bool all_healthy = !status_is_changing(status) && !status_members_differ(cluster, status);
     FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         running += about->pid != 0 || about->host_silent;
@@ -237,8 +256,13 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
 {
     unsigned leader = find_leader(cluster, status);
     status->leader = leader;
+    const node_set spares = status_spares(cluster, status);
     FOR_EACH_NODE (node, cluster->members) {
-        judge_node(cluster, &status->nodes[node], leader != 0 || status->world_answers);
+        struct node_status *about = &status->nodes[node];
+        about->is_spare = node_set_has(spares, node);
+        about->roster.is_ready |=
+            about->is_spare && node_set_has(status->nodes[leader].roster.ready, node);
+        judge_node(cluster, about, leader != 0 || status->world_answers);
     }
     if (leader != 0) {
         note_lost_links(cluster, status, leader);
@@ -246,6 +270,7 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
     status_judge_behind(cluster, status, leader);
     judge_world(status, leader);
     complete_needs(cluster, status);
+    judge_leaving(cluster, status);
     status->state = judge_cluster(cluster, status);
 }
 
@@ -268,12 +293,13 @@ bool status_lacks_features(const struct cluster *cluster, const struct cluster_s
 /* Those that are silent, and nodes that hear a majority, would be it. */
 bool status_is_blind(const struct cluster *cluster, const struct cluster_status *status)
 {
-    unsigned silent = 0, hearing = 0;
+    node_set silent = 0, hearing = 0;
     FOR_EACH_NODE (node, cluster->members) {
-        silent += status->nodes[node].host_silent;
-        hearing += status->nodes[node].answered && status->nodes[node].majority;
+        silent |= status->nodes[node].host_silent ? node_set_of(node) : 0;
+        hearing |=
+            status->nodes[node].answered && status->nodes[node].majority ? node_set_of(node) : 0;
     }
-    return silent > 0 && silent + hearing >= cluster_quorum(cluster) &&
+    return silent != 0 && node_set_is_majority(silent | hearing, status_voters(cluster, status)) &&
            find_leader(cluster, status) == 0;
 }
 

@@ -10,6 +10,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/accel.h"
+#include "cluster-sim/command/state/member_lines.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/swap.h"
@@ -41,10 +42,14 @@ int cluster_write(const struct cluster *cluster, const char *path)
 {
     char id[2 * CLUSTER_ID_BYTES + 1];
     format_hex(cluster->id, CLUSTER_ID_BYTES, id);
-    char text[512 + COMMAND_HOSTS_LINES_BYTES_MAX];
+    char text[512 + MEMBER_LINES_BYTES_MAX + COMMAND_HOSTS_LINES_BYTES_MAX], nodes[24] = "";
+    const bool has_roster = cluster->generation != 0;
+    if (!has_roster) {
+        (void)snprintf(nodes, sizeof nodes, "nodes %u\n", cluster_size(cluster));
+    }
     int length = snprintf(text, 512,
-                          CLUSTER_HEADING " %d\nid %s\nnodes %u\nmemory_mib %u\nworld_memory_mib %u\ndisk_mib %u\n",
-                          CLUSTER_VERSION, id, cluster_size(cluster), cluster->memory_mib, cluster->world_memory_mib,
+                          CLUSTER_HEADING " %d\nid %s\n%smemory_mib %u\nworld_memory_mib %u\ndisk_mib %u\n",
+                          CLUSTER_VERSION, id, nodes, cluster->memory_mib, cluster->world_memory_mib,
                           cluster->disk_mib);
     if (cluster->accel != ACCEL_TCG) {
         length += snprintf(text + length, 512 - (size_t)length, "accel %s\n", accel_name(cluster->accel));
@@ -65,7 +70,8 @@ int cluster_write(const struct cluster *cluster, const char *path)
         length += snprintf(text + length, 512 - (size_t)length, "program_mib %u\n",
                            cluster->program_mib);
     }
-    size_t bytes = (size_t)length + hosts_write_lines(&cluster->hosts, true, text + length);
+    size_t bytes = (size_t)length + (has_roster ? member_lines_format(cluster, text + length) : 0);
+    bytes += hosts_write_lines(&cluster->hosts, !has_roster, text + bytes);
     return file_write(path, text, bytes);
 }
 
@@ -94,7 +100,14 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
         const bool is_valid = parse_number(value, 1, COMMAND_NODES_MAX, &count);
         cluster->members = is_valid ? node_set_up_to((unsigned)count) : 0;
         *seen |= 1;
-        return is_valid;
+        return is_valid && cluster->generation == 0;
+    }
+    if (strcmp(key, "roster") == 0) {
+        *seen |= 1;
+        return cluster->members == 0 && parse_number(value, 1, UINT64_MAX, &cluster->generation);
+    }
+    if (strcmp(key, "member") == 0) {
+        return cluster->generation != 0 && member_lines_parse(cluster, value);
     }
     for (unsigned at = 0; at < sizeof numbers / sizeof numbers[0]; at++) {
         uint64_t number;
@@ -146,6 +159,33 @@ bool cluster_read(struct cluster *cluster, const char *directory)
     *cluster = (struct cluster){.lock = -1};
     return snprintf(path, sizeof path, "%s/cluster", directory) < (int)sizeof path &&
            file_read(path, text, sizeof text, NULL) == 0 && cluster_parse(cluster, text);
+}
+
+bool cluster_reload(struct cluster *cluster)
+{
+    struct cluster now;
+    if (!cluster_read(&now, ".")) {
+        return false;
+    }
+    memcpy(now.shown, cluster->shown, sizeof now.shown);
+    memcpy(now.directory, cluster->directory, sizeof now.directory);
+    memcpy(now.caller, cluster->caller, sizeof now.caller);
+    now.lock = cluster->lock;
+    now.kernel = cluster->kernel;
+    *cluster = now;
+    return true;
+}
+
+bool cluster_is_directory(const char *directory)
+{
+    char path[PATH_MAX];
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+        if (snprintf(path, sizeof path, "%s/node%u/boot.conf", directory, node) < PATH_MAX &&
+            access(path, F_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 enum outcome cluster_enter(struct cluster *cluster, const char *directory)

@@ -2,7 +2,6 @@
  *
  *   DIR/cluster            what `create` was told, one `key value` a line
  *   DIR/roster             the newest committed roster that a command has seen (roster_file.h)
- *   DIR/removed/           the disks of local nodes that were removed or replaced
  *   DIR/lock               held by a command that starts or stops processes; it contains the path of DIR (origin.h)
  *   DIR/forwards           the forwards with a chosen local port, which outlive `stop`
  *   DIR/revoked-grants     what `rewind` revokes again (verbs/objects/relay.h)
@@ -130,6 +129,12 @@ MUST_CHECK bool cluster_parse(struct cluster *cluster, char *text);
 
 /* Read the file `cluster` of `directory`, without entering it. False: it has no valid one. */
 MUST_CHECK bool cluster_read(struct cluster *cluster, const char *directory);
+
+/* Read the working directory's file `cluster` again. False: it is invalid; nothing changed. */
+MUST_CHECK bool cluster_reload(struct cluster *cluster);
+
+/* Does `directory` hold the keys of a node? */
+bool cluster_is_directory(const char *directory);
 
 /* Write the file `cluster` of `cluster` as `path`. Returns 0 or an errno value. */
 MUST_CHECK int cluster_write(const struct cluster *cluster, const char *path);

@@ -104,6 +104,7 @@ struct boot_module {
     struct boot_config config;
     struct boot_ssh ssh;
     struct boot_network network; /* left out if it is zeros */
+    struct roster roster;        /* likewise */
 };
 
 static_assert(offsetof(struct boot_module, network) == BOOT_NETWORK_OFFSET, "no gaps");
@@ -113,9 +114,10 @@ static int write_boot_module(const char *path, struct boot_module *module)
     size_t bytes = offsetof(struct boot_module, network);
     if (module->network.magic != 0) {
         module->network.checksum = boot_network_checksum(&module->network);
-        bytes = sizeof *module;
+        bytes += sizeof module->network;
     }
-    int error = file_write(path, module, bytes);
+    const struct file_part parts[] = {{module, bytes}, {&module->roster, sizeof module->roster}};
+    int error = file_write_parts(path, parts, module->roster.head.magic != 0 ? 2 : 1);
     explicit_bzero(module, sizeof *module);
     return error;
 }
@@ -132,8 +134,10 @@ static int read_boot_module(const char *path, struct boot_module *module)
     }
     if (error == 0) {
         memcpy(&module->config, content, sizeof module->config);
-        enum status ssh = boot_ssh_find(content, bytes, &module->ssh);
-        enum status network = boot_network_find(content, bytes, &module->network);
+        const size_t parts_bytes = roster_module_offset(bytes);
+        memcpy(&module->roster, content + parts_bytes, bytes - parts_bytes);
+        enum status ssh = boot_ssh_find(content, parts_bytes, &module->ssh);
+        enum status network = boot_network_find(content, parts_bytes, &module->network);
         (void)ssh; /* without: zeros */
         (void)network;
     }
@@ -203,6 +207,47 @@ int disk_copy_boot_configuration(const struct cluster *cluster, const char *from
     return error;
 }
 
+static void put_members(struct boot_config *config, const struct cluster *cluster,
+                        const struct roster_head *head)
+{
+    config->node_count = BOOT_CONFIG_NODES_MAX;
+    for (unsigned at = 0; at < BOOT_CONFIG_NODES_MAX; at++) {
+        memcpy(config->identities[at], head->nodes[at].key, sizeof config->identities[at]);
+        memcpy(config->node_macs[at], head->nodes[at].mac, sizeof config->node_macs[at]);
+        cluster_node_address(cluster, at + 1, config->node_addresses[at]);
+    }
+}
+
+int disk_write_member(const struct cluster *cluster, const struct disk_member_keys *keys,
+                      unsigned node, const char *from, const char *path)
+{
+    struct boot_module module;
+    struct boot_config *config = &module.config;
+    const int error = read_boot_module(from, &module);
+    if (error != 0) {
+        return error;
+    }
+    if (keys->is_new) {
+        put_sizes(config, cluster);
+    }
+    config->node_number = node;
+    memcpy(config->identity_seed, keys->seed, sizeof config->identity_seed);
+    put_members(config, cluster, &keys->roster->head);
+    config->checksum = hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
+    module.ssh = *keys->ssh;
+    module.roster = *keys->roster;
+    return write_boot_module(path, &module);
+}
+
+int disk_read_roster(const char *path, struct roster *roster)
+{
+    struct boot_module module;
+    const int error = read_boot_module(path, &module);
+    *roster = module.roster;
+    explicit_bzero(&module, sizeof module);
+    return error != 0 ? error : roster->head.magic == 0 ? ENOENT : 0;
+}
+
 int disk_write_history(const char *path, const struct boot_network *drawn)
 {
     struct boot_module module;
@@ -240,7 +285,7 @@ enum status disk_read_ssh(const char *path, struct boot_ssh *ssh)
     char content[COMMAND_SMALL_FILE_BYTES_MAX];
     size_t bytes;
     enum status status = file_read(path, content, sizeof content, &bytes) == 0
-                             ? boot_ssh_find(content, bytes, ssh)
+                             ? boot_ssh_find(content, roster_module_offset(bytes), ssh)
                              : STATUS_IO_ERROR;
     explicit_bzero(content, sizeof content);
     return status;
@@ -304,6 +349,8 @@ const char *disk_check_boot_configuration(const struct cluster *cluster, unsigne
             wrong = "it is damaged";
         } else if (memcmp(config.cluster_id, cluster->id, CLUSTER_ID_BYTES) != 0 || config.node_number != node) {
             wrong = "it belongs to another cluster or node";
+        } else if (sodium_is_zero(config.identity_seed, sizeof config.identity_seed)) {
+            wrong = "the node's key is not known here (`node replace` gives it a new one)";
         }
     }
     explicit_bzero(content, sizeof content);

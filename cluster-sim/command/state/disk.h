@@ -11,6 +11,7 @@
 #include "include/boot_network.h"
 #include "include/boot_ssh.h"
 #include "include/machine.h"
+#include "include/roster.h"
 
 /* The secrets and identities of a cluster while it is made. Wipe with explicit_bzero. */
 struct cluster_secrets {
@@ -51,6 +52,21 @@ MUST_CHECK int disk_write_boot_configuration(const struct cluster *cluster, cons
  * value. */
 MUST_CHECK int disk_copy_boot_configuration(const struct cluster *cluster, const char *from, const char *path, uint64_t history,
                                             uint8_t sealing_key[32]);
+
+struct disk_member_keys {
+    const struct roster *roster; /* committed */
+    const struct boot_ssh *ssh;
+    const uint8_t *seed; /* the node's; zeros: not known */
+    bool is_new;         /* it gets the cluster's sizes, and not those of `from` */
+};
+
+/* Write the boot configuration of `node` with a roster as its trailer. All else is as in `from`,
+ * that of any node. The other functions keep a trailer. Returns 0 or an errno value. */
+MUST_CHECK int disk_write_member(const struct cluster *cluster, const struct disk_member_keys *keys,
+                                 unsigned node, const char *from, const char *path);
+
+/* Read the trailer, unchecked. Returns 0 or an errno value (ENOENT: there is none). */
+MUST_CHECK int disk_read_roster(const char *path, struct roster *roster);
 
 /* Let the world of that boot configuration, which has keys for ssh, live the history of `drawn`
  * (secrets_draw_history). Returns 0 or an errno value. */

@@ -119,6 +119,10 @@ static const char *const cluster_files[] = {
     (COMPOSE_FORWARDS_FILE ".new"),
     REVOKED_GRANTS_FILE,
     (REVOKED_GRANTS_FILE ".new"),
+    ROSTER_FILE,
+    (ROSTER_FILE ".new"),
+    ROSTER_PENDING_FILE,
+    (ROSTER_PENDING_FILE ".new"),
     "isolated",
     FIXED_PORT_FILE,
     (FIXED_PORT_FILE ".new"),
@@ -139,7 +143,7 @@ static const char *const node_files[] = {
     "kernel.elf",     "kernel.elf.new", "first-disk",
     "first-disk.new", ERASED_DISK_FILE, "machine",
     "machine.new",    INSTALLING_FILE,  (INSTALLING_FILE ".new"),
-    DRAINED_FILE,     "drained.new",
+    DRAINED_FILE,     "drained.new",    REMOVED_DISK_FILE,
 };
 enum {
     CLUSTER_FILES = sizeof cluster_files / sizeof cluster_files[0],
@@ -233,7 +237,9 @@ void destroy_leftovers(const char *path)
     if (!cluster_read(&cluster, path)) {
         cluster = (struct cluster){.members = node_set_up_to(COMMAND_NODES_MAX)};
     }
-    FOR_EACH_NODE (node, cluster.members) {
+    /* Removed nodes leave their directories. */
+    FOR_EACH_NODE (node,
+                   cluster.generation != 0 ? node_set_up_to(COMMAND_NODES_MAX) : cluster.members) {
         (void)snprintf(name, sizeof name, "node%u", node);
         remove_below(directory, name, node_files, NODE_FILES, 0);
     }

@@ -14,8 +14,11 @@
 #define REVOKED_GRANTS_FILE "revoked-grants"
 #define FIXED_PORT_FILE "fixed-agent-port" /* exists: --agent-port was given */
 #define DRAINED_FILE "drained"             /* in nodeN: `host drain` has stopped the node */
-#define INSTALLING_FILE "installing"       /* in nodeN: verbs/install/machine.h */
-#define ERASED_DISK_FILE "disk.img.erased" /* in nodeN: the last disk that `lose-disk` replaced */
+#define ROSTER_FILE "roster"
+#define ROSTER_PENDING_FILE "roster.next"    /* being adopted: nodes/roster_adopt.h */
+#define REMOVED_DISK_FILE "disk.img.removed" /* in nodeN: that of the number's previous holder */
+#define INSTALLING_FILE "installing"         /* in nodeN: verbs/install/machine.h */
+#define ERASED_DISK_FILE "disk.img.erased"   /* in nodeN: the last disk that `lose-disk` replaced */
 
 /* The name of a node's bundle, the file that installs it on its host (disks/bundle.h): HOST.node,
  * in the cluster's directory. Returns `name`. */

@@ -49,7 +49,8 @@ static const char *resolve(const struct hosts *hosts, const char *host, uint8_t 
     return found ? NULL : "is not a free address in the world's subnet";
 }
 
-static void add_agent(const struct cluster *cluster, const char *host, struct metal_module *module)
+static void add_agent(const struct cluster *cluster, unsigned node, const char *host,
+                      struct metal_module *module)
 {
     const struct hosts *hosts = &cluster->hosts;
     struct boot_owner owner = {
@@ -97,7 +98,7 @@ enum outcome metal_module_make(const struct cluster *cluster, unsigned node,
         text_copy(module->why_no_agent, sizeof module->why_no_agent,
                   "the cluster was created without --hosts");
     } else {
-        add_agent(cluster, host, module);
+        add_agent(cluster, node, host, module);
     }
     return OUTCOME_OK;
 }

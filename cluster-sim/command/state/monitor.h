@@ -27,7 +27,8 @@ struct monitor_key {
 /* Is the working directory a monitor's? */
 bool monitor_is_here(void);
 
-/* Read a key file for `nodes`. Returns 0 or an errno value. The caller wipes *key. */
+/* Read a key file for `nodes`; with none, only the seed. Returns 0 or an errno value.
+ * The caller wipes *key. */
 MUST_CHECK int monitor_read(const char *path, node_set nodes, struct monitor_key *key);
 
 /* Write such a file. Returns 0 or an errno value. */

@@ -77,3 +77,15 @@ void cluster_world_mac(const struct cluster *cluster, uint8_t mac[6])
         hosts_world_mac(cluster->id, mac);
     }
 }
+
+node_set cluster_newcomers(const struct cluster *before, const struct cluster *after)
+{
+    node_set newcomers = after->members & ~before->members;
+    FOR_EACH_NODE (node, after->members & before->members) {
+        uint8_t old[6], new[6];
+        cluster_node_mac(before, node, old);
+        cluster_node_mac(after, node, new);
+        newcomers |= memcmp(old, new, sizeof old) != 0 ? node_set_of(node) : 0;
+    }
+    return newcomers;
+}

@@ -48,4 +48,7 @@ extern const uint8_t private_world_address[4];
 extern const uint8_t private_gateway_address[4];
 extern const uint8_t private_netmask[4];
 
+/* The members of `after` that `before` lacks, or has with another MAC address. */
+node_set cluster_newcomers(const struct cluster *before, const struct cluster *after);
+
 #endif

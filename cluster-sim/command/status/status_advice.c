@@ -55,6 +55,9 @@ static const struct advice advices[NODE_NEEDS] = {
     [NEED_REPAIR] = {"node @n takes no part: @r",
                      "leave @f as it is: a majority of the others repairs it", NULL},
     [NEED_WORLD] = {"node @n takes no part: @r", "put its own disk back, or a copy, as @f", NULL},
+    [NEED_REMOVAL] = {"node @n: @r; if that was interrupted: @e node remove @d @n", NULL, NULL},
+    [NEED_KEY] = {"node @n: @r", "if `keys rotate` or `node replace` was interrupted, run it again",
+                  NULL},
 };
 
 /* A cluster's only node: nobody else has what was on its disk. */
@@ -97,7 +100,7 @@ static const struct advice bare_metal_takes_part = {
     NULL,
 };
 
-/* It has a new disk, and nobody can let it in. */
+/* It has a new disk, and nobody can let it in; or it is to be a spare. */
 static const struct advice waits = {"node @n: @r", NULL, NULL};
 
 static void write_file(const struct cluster *cluster, unsigned node, FILE *to)
@@ -160,13 +163,15 @@ static void say(const struct cluster *cluster, const struct cluster_status *stat
 static bool others_have_all(const struct cluster *cluster, const struct cluster_status *status,
                             unsigned node)
 {
-    unsigned well = 0;
+    node_set well = 0;
     FOR_EACH_NODE (other, cluster->members) {
         const struct node_status *about = &status->nodes[other];
-        well += other != node && about->answered && about->state == NODE_UP &&
-                (about->need == NEED_NOTHING || about->need == NEED_FEATURES);
+        if (other != node && about->answered && about->state == NODE_UP &&
+            (about->need == NEED_NOTHING || about->need == NEED_FEATURES)) {
+            well |= node_set_of(other);
+        }
     }
-    return status->leader != 0 && well >= cluster_quorum(cluster);
+    return status->leader != 0 && node_set_is_majority(well, status_voters(cluster, status));
 }
 
 /* Another release wrote its disk: all on it is whole. */
@@ -210,7 +215,8 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
         advice = is_bare_metal ? &bare_metal_takes_part : &takes_part;
     } else if (is_bare_metal && bare_metal[need].node != NULL) {
         advice = &bare_metal[need];
-    } else if (need == NEED_TIME && status->state == CLUSTER_NO_QUORUM) {
+    } else if (need == NEED_TIME &&
+               (status->state == CLUSTER_NO_QUORUM || status->nodes[node].is_spare)) {
         advice = &waits;
     }
     say(cluster, status, node, "  ", advice->node, to);
@@ -219,6 +225,14 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
     }
     if (advice->first != NULL) {
         say(cluster, status, node, "    ", advice->first, to);
+    }
+    if (need == NEED_HOST && status->nodes[node].state == NODE_DOWN &&
+        status->nodes[status->leader].roster.is_known) {
+        if (cluster->generation != 0) {
+            say(cluster, status, node, "    ", "if it is not installed yet: @e deploy @d @h", to);
+        }
+        say(cluster, status, node, "    ", "if the machine is lost: @e node replace @d @n HOST",
+            to);
     }
     if (advice->blank != NULL && others_have_all(cluster, status, node)) {
         say(cluster, status, node, "    ", advice->blank, to);
@@ -281,10 +295,11 @@ static void say_state(const struct cluster *cluster, const struct cluster_status
         fprintf(to, "no quorum is known of: the world does not answer, and these nodes cannot be "
                     "asked:\n");
     } else if (status->state == CLUSTER_NO_QUORUM) {
+        const unsigned voters = node_set_count(status_voters(cluster, status));
         fprintf(to,
-                "no quorum: fewer than %u of %u nodes hear each other, so nothing can be committed "
+                "no quorum: fewer than %u of %u %s hear each other, so nothing can be committed "
                 "and the world waits\n",
-                cluster_quorum(cluster), node_set_count(cluster_voters(cluster)));
+                voters / 2 + 1, voters, voters == cluster_size(cluster) ? "nodes" : "voters");
     }
 }
 
@@ -314,18 +329,35 @@ static void advise_world(const struct cluster *cluster, FILE *to)
 static void advise_recovery(const struct cluster *cluster, const struct cluster_status *status,
                             FILE *to)
 {
+    const node_set voters = status_voters(cluster, status);
     unsigned lost = 0;
-    FOR_EACH_NODE (node, cluster->members) {
+    FOR_EACH_NODE (node, voters) {
         enum node_need need = status->nodes[node].need;
         lost += (need == NEED_TIME || need == NEED_REPAIR || need == NEED_HOST) &&
                 !status->nodes[node].awaits_first_disk;
     }
     if (status->state == CLUSTER_NO_QUORUM && cluster_size(cluster) > 1 &&
-        lost >= cluster_quorum(cluster)) {
+        2 * lost >= node_set_count(voters)) {
         fprintf(to,
                 "  if most of the nodes have lost their disks for good, recover the world from "
                 "what is left: %s recover %s\n",
                 command_name(), cluster->shown);
+    }
+}
+
+static void advise_roster(const struct cluster *cluster, const struct cluster_status *status,
+                          FILE *to)
+{
+    if (status_newest_roster(status)->generation > cluster->generation) {
+        fprintf(to,
+                "  this directory is older than the cluster's roster, so it may ask the wrong "
+                "nodes; an administrator makes a new one: %s monitor-key (read-only), or %s admin "
+                "add\n",
+                command_name(), command_name());
+    }
+    if (status_is_changing(status)) {
+        fprintf(to, "  the voters are changing, which ends when the new ones have caught up; if "
+                    "`node add`, `remove` or `replace` was interrupted, run it again\n");
     }
 }
 
@@ -353,6 +385,7 @@ void status_advise(const struct cluster *cluster, const struct cluster_status *s
     if (strcmp(status->world_state, "stopped") == 0) {
         advise_world(cluster, to);
     }
+    advise_roster(cluster, status, to);
     advise_nodes(cluster, status, to);
     advise_recovery(cluster, status, to);
 }

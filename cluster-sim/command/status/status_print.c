@@ -13,6 +13,7 @@
 #include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_print.h"
 #include "cluster-sim/command/status/status_kernel.h"
+#include "cluster-sim/command/status/status_members.h"
 #include "cluster-sim/command/status/status_services.h"
 #include "cluster-sim/command/status/status_storage.h"
 #include "cluster-sim/command/status/status_vlan.h"
@@ -32,7 +33,7 @@ static void print_node_row(unsigned number, const struct node_status *node, bool
         snprintf(commit, sizeof commit, "%llu", (unsigned long long)node->commit_index);
         snprintf(epoch, sizeof epoch, "%llu", (unsigned long long)node->world_epoch);
     }
-    printf("%-4u  %-7s  %-9s  %4s  %8s  %8s  %7s  %s%s%s\n", number, node_state_shown(node), node->answered ? node->role : "-", term,
+    printf("%-4u  %-7s  %-9s  %4s  %8s  %8s  %7s  %s%s%s\n", number, node_state_shown(node), !node->answered ? "-" : node->is_spare ? "spare" : node->role, term,
            commit, epoch, pid, host ? "runs the world" : "", host && node->reason[0] != 0 ? "; " : "", node->reason);
     if (node->last_words[0] != 0) {
         printf("      before its last restart it said: %s\n", node->last_words);
@@ -169,6 +170,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
         printf(": %s", status->world_reason);
     }
     printf("\n");
+    status_print_members(cluster, status);
     print_releases(cluster, status);
     status_print_watchdogs(cluster, status);
     print_time(cluster, status);
@@ -191,7 +193,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
 
 /* --- JSON --- */
 
-static void print_node_json(unsigned number, const struct node_status *node)
+static void print_node_json(const struct cluster *cluster, unsigned number, const struct node_status *node)
 {
     printf("{\"id\":%u", number);
     json_number_field("pid", (uint64_t)node->pid, node->pid != 0 && !node_is_bare_metal(node));
@@ -209,6 +211,7 @@ static void print_node_json(unsigned number, const struct node_status *node)
     printf(",\"voter\":%s,\"majority\":%s", node->voter ? "true" : "false", node->majority ? "true" : "false");
     json_string_field("last_words", node->last_words, node->answered);
     json_string_field("release", node->release, node->answered);
+    status_print_member_json(cluster, number, node);
     status_print_kernel_json(&node->kernel);
     status_print_node_vlan_json(node);
     status_past_print_node(&node->past, node->answered);
@@ -271,11 +274,12 @@ void status_print_json(const struct cluster *cluster, const struct cluster_statu
     printf(",\"nodes\":[");
     FOR_EACH_NODE (node, status->only == 0 ? cluster->members : node_set_of(status->only)) {
         printf("%s", node > cluster_first_node(cluster) && status->only == 0 ? "," : "");
-        print_node_json(node, &status->nodes[node]);
+        print_node_json(cluster, node, &status->nodes[node]);
     }
     printf("],\"worlds\":[");
     print_world_json(cluster, status);
     printf("]");
+    status_print_roster_json(cluster, status);
     status_past_print(status);
     status_conditions_print_json(cluster, status);
     printf("}\n");

@@ -6,7 +6,9 @@
 
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/member_lines.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/status/status_members.h"
 #include "cluster-sim/command/status/status_print.h"
 
 /* What samples of this cluster bear. */
@@ -93,9 +95,25 @@ static void print_conditions(const struct cluster_status *status)
     }
 }
 
+static void print_members(const struct cluster_status *status)
+{
+    metric("eidolon_roster_generation", "gauge", "How often members or keys have changed.");
+    sample("eidolon_roster_generation", 0, status_generation(about, status));
+    metric("eidolon_node_voter", "gauge", "1 if the node counts for the quorum.");
+    FOR_EACH_NODE (node, about->members) {
+        sample("eidolon_node_voter", node, node_set_has(status_voters(about, status), node));
+    }
+    metric("eidolon_node_info", "gauge", "The node's wanted role, and whether it should lead.");
+    FOR_EACH_NODE (node, about->members) {
+        begin("eidolon_node_info", node);
+        printf("\",wanted=\"%s\",lead=\"%s\"} 1\n", member_role_name(about, node),
+               member_lead_name(about, node));
+    }
+}
+
 static void print_nodes(const struct cluster_status *status)
 {
-    metric("eidolon_node_up", "gauge", "1 if the node takes part and has a vote.");
+    metric("eidolon_node_up", "gauge", "1 if the node takes part, as a voter or a spare.");
     FOR_EACH_NODE (node, about->members) {
         if (!status->nodes[node].unknown) {
             sample("eidolon_node_up", node, status->nodes[node].state == NODE_UP);
@@ -255,6 +273,7 @@ void status_print_prometheus(const struct cluster *cluster, const struct cluster
     print_state(status);
     print_conditions(status);
     print_nodes(status);
+    print_members(status);
     if (status->host != 0 && host->memory_bytes != 0) {
         metric("eidolon_world_memory_used_bytes", "gauge", "Memory that the world uses.");
         sample("eidolon_world_memory_used_bytes", 0, host->memory_used);

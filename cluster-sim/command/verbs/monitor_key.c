@@ -26,9 +26,10 @@ static enum outcome take_key(const struct cluster *cluster, bool again, struct m
     char path[NODE_PATH_BYTES];
     int error = secrets_prepare();
     if (error == 0) {
-        error = disk_read_boot_configuration(node_path(path, 1, "boot.conf"), &boot);
+        error = disk_read_boot_configuration(
+            node_path(path, cluster_first_node(cluster), "boot.conf"), &boot);
     }
-    if (error == 0 && (again || monitor_read(MONITOR_KEPT_FILE, cluster->members, key) != 0)) {
+    if (error == 0 && (again || monitor_read(MONITOR_KEPT_FILE, 0, key) != 0)) {
         error = secrets_draw_bytes(key->seed, sizeof key->seed);
     }
     if (error == 0) {

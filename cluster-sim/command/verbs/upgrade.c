@@ -224,7 +224,7 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
 
 static void report_done(const struct cluster *cluster, bool changed)
 {
-    const char *release = status.nodes[1].release;
+    const char *release = status.nodes[cluster_first_node(cluster)].release;
     if (!changed) {
         printf("nothing to do: all nodes run this kernel already, release %s\n", release);
         return;
@@ -238,7 +238,8 @@ static void report_done(const struct cluster *cluster, bool changed)
 
 static void suggest_finalize(const struct cluster *cluster)
 {
-    if (status.nodes[1].can_finalize && !status_is_finalized(cluster, &status)) {
+    if (status.nodes[cluster_first_node(cluster)].can_finalize &&
+        !status_is_finalized(cluster, &status)) {
         progress("for faster writes, once you need no release before 0.12: "
                  "%s upgrade %s --finalize",
                  command_name(), cluster->shown);

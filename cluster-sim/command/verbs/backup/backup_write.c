@@ -49,11 +49,13 @@ struct owner_files {
     char owner[BACKUP_KEY_BYTES_MAX + 1], public[BACKUP_KEY_BYTES_MAX + 1];
 };
 
-static void read_owner(struct backup_facts *facts, struct owner_files *files)
+static void read_owner(const struct cluster *cluster, struct backup_facts *facts,
+                       struct owner_files *files)
 {
     char path[NODE_PATH_BYTES];
     size_t owner = 0, public = 0;
-    if (disk_read_ssh(node_path(path, 1, "boot.conf"), &facts->ssh) == STATUS_OK &&
+    if (disk_read_ssh(node_path(path, cluster_first_node(cluster), "boot.conf"), &facts->ssh) ==
+            STATUS_OK &&
         file_read("ssh/owner", files->owner, sizeof files->owner, &owner) == 0 &&
         file_read("ssh/owner.pub", files->public, sizeof files->public, &public) == 0) {
         facts->owner_bytes = (uint32_t)owner;
@@ -73,7 +75,8 @@ static int add_directory(const struct cluster *cluster, const struct world_sourc
         return 0;
     }
     memcpy(directory.sealing_key, source->boot.sealing_key, sizeof directory.sealing_key);
-    int error = disk_read_history(node_path(path, 1, "boot.conf"), &directory.history);
+    int error = disk_read_history(node_path(path, cluster_first_node(cluster), "boot.conf"),
+                                  &directory.history);
     FOR_EACH_NODE (node, cluster->members) {
         if (error != 0) {
             break;
@@ -124,7 +127,7 @@ enum status backup_content_write(const struct cluster *cluster, struct world_sou
     static struct owner_files owner;
     struct backup_facts facts;
     describe(cluster, source, &facts);
-    read_owner(&facts, &owner);
+    read_owner(cluster, &facts, &owner);
     *error = add_directory(cluster, source, &facts, &owner);
     const struct {
         const void *data;

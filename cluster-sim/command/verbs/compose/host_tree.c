@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "include/container_edits.h"
 
 /* nftw(3) passes no context. */
@@ -137,8 +138,8 @@ static bool has(const char *directory, const char *name)
 static const char *why_left_out(const char *path, mode_t mode)
 {
     if (S_ISDIR(mode)) {
-        return has(path, "cluster") && has(path, "node1/boot.conf") ? "it is a cluster's directory"
-                                                                    : NULL;
+        return has(path, "cluster") && cluster_is_directory(path) ? "it is a cluster's directory"
+                                                                  : NULL;
     }
     return S_ISREG(mode) || S_ISLNK(mode) ? NULL : "it is a socket, a pipe or a device";
 }

@@ -362,7 +362,7 @@ static enum outcome send_monitor_key(const struct job *job)
     struct identity identity;
     char digits[2 * IDENTITY_PUBLIC_BYTES + 1];
     int error = secrets_prepare();
-    error = error != 0 ? error : monitor_read(MONITOR_KEPT_FILE, job->cluster->members, &key);
+    error = error != 0 ? error : monitor_read(MONITOR_KEPT_FILE, 0, &key);
     if (error == ENOENT) {
         return OUTCOME_OK;
     }

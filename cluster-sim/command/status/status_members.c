@@ -1,0 +1,72 @@
+#include "cluster-sim/command/status/status_members.h"
+
+#include <stdio.h>
+
+#include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/state/member_lines.h"
+#include "cluster-sim/command/state/placement.h"
+
+uint64_t status_generation(const struct cluster *cluster, const struct cluster_status *status)
+{
+    const uint64_t newest = status_newest_roster(status)->generation;
+    return newest > cluster->generation ? newest : cluster->generation;
+}
+
+static void print_set(const char *name, node_set nodes)
+{
+    FOR_EACH_NODE (node, nodes) {
+        if (node == node_set_next(nodes, 0)) {
+            printf("; %s %u", name, node);
+        } else {
+            printf(", %u", node);
+        }
+    }
+}
+
+static node_set with_lead(const struct cluster *cluster, enum roster_lead lead)
+{
+    node_set nodes = 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        nodes |= cluster->member[node - 1].lead == lead ? node_set_of(node) : 0;
+    }
+    return nodes;
+}
+
+void status_print_members(const struct cluster *cluster, const struct cluster_status *status)
+{
+    const uint64_t generation = status_generation(cluster, status);
+    const node_set voters = status_voters(cluster, status), spares = status_spares(cluster, status);
+    if (generation == 0) {
+        return;
+    }
+    printf("roster: generation %llu", (unsigned long long)generation);
+    print_set("voting", voters);
+    print_set("spare", spares);
+    print_set("joining", cluster->members & ~(voters | spares | cluster->leaving));
+    print_set("leaving", cluster->leaving);
+    print_set("preferred as leader", with_lead(cluster, ROSTER_LEAD_PREFER));
+    print_set("avoided as leader", with_lead(cluster, ROSTER_LEAD_AVOID));
+    printf("\n");
+}
+
+void status_print_roster_json(const struct cluster *cluster, const struct cluster_status *status)
+{
+    const struct roster_report *newest = status_newest_roster(status);
+    const bool is_changing = status_is_changing(status) || cluster->leaving != 0;
+    printf(",\"roster\":{\"generation\":%llu",
+           (unsigned long long)status_generation(cluster, status));
+    json_number_field("keys", newest->keys, newest->is_known);
+    json_field("changing", status->leader != 0 ? json_boolean(is_changing) : json_null());
+    printf("}");
+}
+
+void status_print_member_json(const struct cluster *cluster, unsigned number,
+                              const struct node_status *node)
+{
+    const char *host = placement_host(cluster, number);
+    json_string_field("host", host != NULL ? host : "", host != NULL);
+    json_string_field("wanted", member_role_name(cluster, number), true);
+    json_field("spare", json_boolean(node->is_spare));
+    json_string_field("lead", member_lead_name(cluster, number), true);
+    json_number_field("generation", node->roster.generation, node->roster.is_known);
+}

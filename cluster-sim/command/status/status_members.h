@@ -1,0 +1,18 @@
+/* The roster and the nodes' roles in `status`. */
+#ifndef EIDOLON_COMMAND_STATUS_MEMBERS_H
+#define EIDOLON_COMMAND_STATUS_MEMBERS_H
+
+#include "cluster-sim/command/nodes/status.h"
+
+/* The latest generation that the directory or a node has. */
+uint64_t status_generation(const struct cluster *cluster, const struct cluster_status *status);
+
+/* Prints nothing for a cluster without a roster. */
+void status_print_members(const struct cluster *cluster, const struct cluster_status *status);
+
+/* Fields of the top JSON object, and of a node's. */
+void status_print_roster_json(const struct cluster *cluster, const struct cluster_status *status);
+void status_print_member_json(const struct cluster *cluster, unsigned number,
+                              const struct node_status *node);
+
+#endif
