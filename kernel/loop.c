@@ -192,6 +192,11 @@ static void tell_arp(void *context, const struct machine_arp *packet)
     node_arp_received(context, packet);
 }
 
+static void tell_datagram(void *context, const void *data, size_t bytes)
+{
+    node_datagram_received(context, data, bytes);
+}
+
 static bool ask_majority(void *context)
 {
     return node_majority(context);
@@ -207,6 +212,7 @@ enum status loop_start(struct node *node, const struct boot_config *boot,
         .world_frame = tell_world_frame,
         .time = tell_time,
         .arp = tell_arp,
+        .datagram = tell_datagram,
         .majority = ask_majority,
     };
     events.context = node;

@@ -2,6 +2,7 @@
 
 #include "drivers/disk/disk.h"
 #include "drivers/net/links.h"
+#include "drivers/net/net.h"
 #include "drivers/net/time_server.h"
 #include "drivers/net/world_port.h"
 #include "drivers/timer.h"
@@ -106,6 +107,18 @@ static void link_reset(void *context, unsigned peer, unsigned lane)
     links_reset(peer, lane);
 }
 
+static void peers_set(void *context, const struct roster_head *roster)
+{
+    (void)context;
+    net_set_peers(roster);
+}
+
+static void datagram_send(void *context, const void *data, size_t bytes)
+{
+    (void)context;
+    net_send_datagram(data, bytes);
+}
+
 static void world_frame_send(void *context, const void *frame, size_t bytes)
 {
     (void)context;
@@ -179,6 +192,8 @@ struct machine *machine_init(const struct boot_config *boot)
         .link_send = link_send,
         .link_flush = link_flush,
         .link_reset = link_reset,
+        .peers_set = peers_set,
+        .datagram_send = datagram_send,
         .world_frame_send = world_frame_send,
         .world_console_write = world_console_write,
         .world_address_hold = world_address_hold,

@@ -96,7 +96,7 @@ $(build)/asan/tests/unit/test_intel: $(build)/asan/libdpdk.a \
 
 # The kernel's network, once for each of five nodes (tests/unit/drivers/net_stack.h).
 net_stack_objects := $(call objects_of,asan,tests/unit/drivers/net_stack.c drivers/net/net.c \
-	$(wildcard $(patsubst %,drivers/net/%.c,link* owner_* address_claim interface node_macs)))
+	$(wildcard $(patsubst %,drivers/net/%.c,link* owner_* address_claim interface node_*)))
 net_stacks := $(patsubst %,$(build)/asan/tests/unit/drivers/net_stack_%.o,1 2 3 4 5)
 $(net_stack_objects): private own_flags_asan += \
 	-isystem $(sources_dir)/lwip/src/include -I$(lwip_options_guest)
@@ -111,7 +111,8 @@ lan_objects := $(call objects_of,asan,$(addprefix tests/unit/drivers/,lan.c test
 $(lan_objects): private own_flags_asan += \
 	-isystem $(sources_dir)/lwip/src/include -I$(lwip_options_guest)
 $(lan_objects): $(inputs_guest) | $(sources_dir)/lwip.stamp
-$(addprefix $(build)/asan/tests/unit/test_owner_,port address): $(firstword $(lan_objects)) \
+$(addprefix $(build)/asan/tests/unit/test_,owner_port owner_address net_peers): \
+	$(firstword $(lan_objects)) \
 	$(net_stack_objects) $(build)/asan/liblwip.a
 
 # Both sides of the catch-up share stand-ins, which the library would give to programs that use the real modules.

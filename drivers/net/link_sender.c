@@ -16,20 +16,79 @@ static_assert(TCP_SND_QUEUELEN >= LINK_WINDOW_BYTES_MAX / LINK_SEGMENT_BYTES * B
               "lwIP takes its segments");
 static_assert(LWIP_LINK_SEGMENTS >= LINK_SEND_MEMORY_BYTES / LINK_SEGMENT_BYTES,
               "all links can be full at once");
-static_assert(MACHINE_LANES == 2, "link_sender_init divides a peer's share in two");
+static_assert(MACHINE_LANES == 2 && MACHINE_PEERS_MAX == 5, "the layout below");
 
-static uint8_t memory[LINK_SEND_MEMORY_BYTES];
+/* Each peer has a slot. Slots 0 and 1 own half of the memory each, and lend its middle to slots 2
+ * and 3. So a change never makes a working link wait for another, whose peer may be dead. The log,
+ * on lane 0, has priority over transfers of checkpoints.
+ *
+ *   wide     | owner's lane 0            | owner's lane 1                       |
+ *   narrow   | owner's lane 0 | borrower's lane 0 | its lane 1 | owner's lane 1 | */
+enum {
+    OWNERS = 2,
+    SLOTS = 2 * OWNERS,
+    HALF_BYTES = LINK_SEND_MEMORY_BYTES / OWNERS,
+};
 
-void link_sender_init(struct link_sender *sender, unsigned index, unsigned peer_count,
-                      unsigned lane)
+static const size_t wide_bytes[] = {LINK_WINDOW_BYTES_MAX, HALF_BYTES - LINK_WINDOW_BYTES_MAX};
+static const size_t narrow_bytes[] = {HALF_BYTES / 2 - LINK_BURST_BYTES, LINK_BURST_BYTES};
+
+static_assert(HALF_BYTES >= LINK_WINDOW_BYTES_MAX + LINK_BURST_BYTES, "rings hold a burst");
+static_assert(HALF_BYTES <= 2 * LINK_WINDOW_BYTES_MAX, "no ring exceeds the widest window");
+
+static uint8_t memory[OWNERS][HALF_BYTES];
+static struct link_sender *senders[SLOTS][MACHINE_LANES];
+
+static size_t share_bytes(const struct link_sender *sender)
 {
-    CHECK(index < peer_count);
-    /* The log, on lane 0, has priority over transfers of checkpoints. */
-    const size_t share = sizeof memory / peer_count;
-    const size_t first = LWIP_MIN(share - LINK_BURST_BYTES, LINK_WINDOW_BYTES_MAX);
-    sender->ring = memory + index * share + (lane == 0 ? 0 : first);
-    sender->ring_bytes = lane == 0 ? first : LWIP_MIN(share - first, LINK_WINDOW_BYTES_MAX);
+    const bool is_lent = senders[OWNERS + sender->slot % OWNERS][0] != NULL;
+    return (is_lent ? narrow_bytes : wide_bytes)[sender->lane];
+}
+
+static bool must_resize(const struct link_sender *sender)
+{
+    return sender != NULL && sender->ring_bytes != share_bytes(sender);
+}
+
+static bool must_wait(const struct link_sender *sender)
+{
+    struct link_sender *const *owner = senders[sender->slot % OWNERS];
+    return sender->slot < OWNERS ? must_resize(sender)
+                                 : must_resize(owner[0]) || must_resize(owner[1]);
+}
+
+/* A ring changes only while lwIP refers to none of it. */
+static void resize_if_empty(struct link_sender *sender)
+{
+    if (!must_resize(sender) || sender->window.acknowledged != sender->window.sent) {
+        return;
+    }
+    const size_t bytes = share_bytes(sender);
+    const size_t offset = sender->slot < OWNERS ? sender->lane * (HALF_BYTES - bytes)
+                                                : (sender->lane + 1) * narrow_bytes[0];
+    sender->ring = memory[sender->slot % OWNERS] + offset;
+    sender->ring_bytes = bytes;
+    sender->head = 0;
+    sender->window.bytes_max = bytes;
+    sender->window.bytes = LWIP_MIN(sender->window.bytes, bytes);
+}
+
+void link_sender_attach(struct link_sender *sender, unsigned lane)
+{
+    *sender = (struct link_sender){.lane = lane};
+    while (senders[sender->slot][lane] != NULL) {
+        sender->slot++;
+        CHECK(sender->slot < SLOTS);
+    }
+    senders[sender->slot][lane] = sender;
     link_sender_reset(sender);
+    resize_if_empty(senders[sender->slot % OWNERS][lane]);
+}
+
+void link_sender_detach(struct link_sender *sender)
+{
+    senders[sender->slot][sender->lane] = NULL;
+    resize_if_empty(senders[sender->slot % OWNERS][sender->lane]);
 }
 
 void link_sender_reset(struct link_sender *sender)
@@ -37,7 +96,8 @@ void link_sender_reset(struct link_sender *sender)
     sender->head = 0;
     sender->recovery = LINK_INTACT;
     sender->slow_start_ns = UINT64_MAX;
-    link_window_start(&sender->window, sender->ring_bytes);
+    link_window_start(&sender->window, share_bytes(sender));
+    resize_if_empty(sender);
 }
 
 size_t link_sender_room(const struct link_sender *sender, const struct tcp_pcb *tcp)
@@ -45,7 +105,7 @@ size_t link_sender_room(const struct link_sender *sender, const struct tcp_pcb *
     /* Two are spare, for a short segment and for the ring's end. */
     const size_t used = tcp->snd_queuelen / BUFFERS_PER_SEGMENT + 2u;
     const size_t share = sender->ring_bytes / LINK_SEGMENT_BYTES;
-    const size_t room = link_window_room(&sender->window);
+    const size_t room = must_wait(sender) ? 0 : link_window_room(&sender->window);
     return used < share ? LWIP_MIN((share - used) * tcp->mss, room) : 0;
 }
 
@@ -115,6 +175,7 @@ void link_sender_acknowledged(struct link_sender *sender, struct tcp_pcb *tcp)
 void link_sender_poll(struct link_sender *sender, struct tcp_pcb *tcp, uint64_t now_ns)
 {
     link_window_update(&sender->window, TCP_SND_BUF - tcp->snd_buf, now_ns);
+    resize_if_empty(sender);
     if (tcp_is_flag_set(tcp, TF_RTO)) {
         sender->recovery = LINK_INTACT; /* lwIP's recovery from a timeout takes over */
         sender->slow_start_ns = now_ns + LINK_REMEASURE_MS * 1000000ull;

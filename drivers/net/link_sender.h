@@ -1,6 +1,6 @@
 /* The sending half of a link: a ring of unacknowledged bytes, to which lwIP's segments refer.
  *
- * The links of a node divide LINK_SEND_MEMORY_BYTES and lwIP's segments at boot, so a peer that
+ * The links of a node divide LINK_SEND_MEMORY_BYTES and lwIP's segments, so a peer that
  * acknowledges nothing takes nothing from the others. Used by drivers/net/links.c. */
 #ifndef EIDOLON_DRIVERS_LINK_SENDER_H
 #define EIDOLON_DRIVERS_LINK_SENDER_H
@@ -13,6 +13,7 @@
 struct tcp_pcb;
 
 struct link_sender {
+    unsigned slot, lane;
     uint8_t *ring;
     size_t ring_bytes, head;
     struct link_window window;
@@ -22,9 +23,10 @@ struct link_sender {
     uint64_t slow_start_ns; /* when the last timeout is forgotten; UINT64_MAX: there is none */
 };
 
-/* Assign the ring of `lane` to peer `index` (from 0) of `peer_count`. Once. */
-void link_sender_init(struct link_sender *sender, unsigned index, unsigned peer_count,
-                      unsigned lane);
+/* Take a share of the memory, or return it after a reset. Do it for both lanes of a peer together.
+ * Other links may pause for a round trip, while their rings change size. */
+void link_sender_attach(struct link_sender *sender, unsigned lane);
+void link_sender_detach(struct link_sender *sender);
 /* Prepare for a new connection. The former one must have been aborted. */
 void link_sender_reset(struct link_sender *sender);
 /* Bytes that link_sender_write would take now. */

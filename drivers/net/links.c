@@ -21,6 +21,7 @@
 
 #include "drivers/limits.h"
 #include "drivers/net/link_sender.h"
+#include "drivers/net/node_macs.h"
 #include "drivers/nic/card.h"
 #include "drivers/platform.h"
 #include "drivers/timer.h"
@@ -44,7 +45,6 @@ struct connection {
 
 struct link {
     unsigned peer, lane;
-    bool exists;
     bool initiator;
     enum link_state state;
     bool up_told;
@@ -59,6 +59,7 @@ struct link {
 
 static const struct boot_config *boot;
 static const struct net_events *events;
+static node_set peers; /* the links of all other numbers are DOWN */
 static struct link links[MACHINE_PEERS_MAX][MACHINE_LANES];
 static struct tcp_pcb *listeners[MACHINE_LANES];
 
@@ -187,7 +188,7 @@ static void begin_attempt(struct link *link, uint64_t now_ns)
         return;
     }
     ip_addr_t address;
-    memcpy(&address, boot->node_addresses[link->peer - 1], sizeof address);
+    memcpy(&address, node_macs_ip_of(link->peer), sizeof address);
     connection_adopt(link->current, tcp);
     if (tcp_connect(tcp, &address, (u16_t)(LINK_PORT_BASE + link->lane), connection_connected) != ERR_OK) {
         connection_drop(link->current);
@@ -215,10 +216,10 @@ static err_t accept_connection(void *argument, struct tcp_pcb *tcp, err_t error)
     }
     unsigned lane = (unsigned)((struct tcp_pcb **)argument - listeners);
     struct link *link = NULL;
-    for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
+    FOR_EACH_NODE (peer, peers) {
         struct link *of_peer = link_of(peer, lane);
-        if (of_peer->exists && !of_peer->initiator &&
-            memcmp(&tcp->remote_ip, boot->node_addresses[peer - 1], sizeof boot->node_addresses[0]) == 0) {
+        if (!of_peer->initiator &&
+            memcmp(&tcp->remote_ip, node_macs_ip_of(peer), sizeof tcp->remote_ip) == 0) {
             link = of_peer;
         }
     }
@@ -256,25 +257,6 @@ void links_start(const struct boot_config *boot_config, const struct net_events 
 {
     boot = boot_config;
     events = net_events;
-    uint64_t now_ns = timer_now_ns();
-    for (unsigned peer = 1; peer <= boot->node_count; peer++) {
-        for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
-            struct link *link = link_of(peer, lane);
-            link->peer = peer;
-            link->lane = lane;
-            link->exists = peer != boot->node_number;
-            link->initiator = boot->node_number < peer;
-            link->deadline_ns = link->exists && link->initiator ? now_ns : UINT64_MAX;
-            link->current = &link->connections[0];
-            link->candidate = &link->connections[1];
-            link->connections[0].link = link;
-            link->connections[1].link = link;
-            if (link->exists) {
-                const unsigned index = link->initiator ? peer - 2 : peer - 1;
-                link_sender_init(&link->sender, index, boot->node_count - 1, lane);
-            }
-        }
-    }
     for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
         struct tcp_pcb *tcp = tcp_new();
         CHECK(tcp != NULL);
@@ -289,13 +271,40 @@ void links_start(const struct boot_config *boot_config, const struct net_events 
     }
 }
 
+void links_add(unsigned peer)
+{
+    CHECK(!node_set_has(peers, peer));
+    peers |= node_set_of(peer);
+    for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
+        struct link *link = link_of(peer, lane);
+        link->peer = peer;
+        link->lane = lane;
+        link->initiator = boot->node_number < peer;
+        link->deadline_ns = link->initiator ? timer_now_ns() : UINT64_MAX;
+        link->current = &link->connections[0];
+        link->candidate = &link->connections[1];
+        link->connections[0].link = link;
+        link->connections[1].link = link;
+        link_sender_attach(&link->sender, lane);
+    }
+}
+
+void links_remove(unsigned peer)
+{
+    CHECK(node_set_has(peers, peer));
+    peers &= ~node_set_of(peer);
+    for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
+        struct link *link = link_of(peer, lane);
+        connection_drop(link->candidate);
+        link_take_down(link, timer_now_ns());
+        link_sender_detach(&link->sender);
+    }
+}
+
 void links_stop(void)
 {
-    for (unsigned peer = 1; peer <= boot->node_count; peer++) {
-        for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
-            connection_drop(link_of(peer, lane)->current);
-            connection_drop(link_of(peer, lane)->candidate);
-        }
+    FOR_EACH_NODE (peer, peers) {
+        links_remove(peer);
     }
 }
 
@@ -379,11 +388,10 @@ static void poll_link(struct link *link, uint64_t now_ns)
 void links_poll(uint64_t now_ns)
 {
     end_half_open();
-    for (unsigned peer = 1; peer <= boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, peers) {
         for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
-            struct link *link = link_of(peer, lane);
-            if (link->exists) {
-                poll_link(link, now_ns);
+            if (node_set_has(peers, peer)) { /* an event of the first lane may have removed it */
+                poll_link(link_of(peer, lane), now_ns);
             }
         }
     }
@@ -392,12 +400,9 @@ void links_poll(uint64_t now_ns)
 uint64_t links_next_deadline_ns(void)
 {
     uint64_t deadline_ns = UINT64_MAX;
-    for (unsigned peer = 1; peer <= boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, peers) {
         for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
             const struct link *link = link_of(peer, lane);
-            if (!link->exists) {
-                continue;
-            }
             if (link->state != LINK_UP && link->deadline_ns < deadline_ns) {
                 deadline_ns = link->deadline_ns;
             }
@@ -412,7 +417,7 @@ uint64_t links_next_deadline_ns(void)
 
 static bool link_usable(const struct link *link)
 {
-    return link->exists && link->state == LINK_UP && link->up_told && !link->current->ended && link->current->tcp != NULL;
+    return link->state == LINK_UP && link->up_told && !link->current->ended && link->current->tcp != NULL;
 }
 
 size_t links_room(unsigned peer, unsigned lane)
@@ -457,7 +462,7 @@ void links_flush(unsigned peer, unsigned lane)
 void links_reset(unsigned peer, unsigned lane)
 {
     struct link *link = link_of(peer, lane);
-    if (link->exists && link->state == LINK_UP) {
+    if (link->state == LINK_UP) {
         link_take_down(link, timer_now_ns());
         card_flush();
     }

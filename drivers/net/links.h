@@ -15,8 +15,12 @@
 #include "include/boot_config.h"
 #include "include/status.h"
 
-/* Listen, and start to connect. `boot` and `events` are borrowed for ever. From net_start. */
+/* Listen, without peers yet. `boot` and `events` are borrowed for ever. From net_start. */
 void links_start(const struct boot_config *boot, const struct net_events *events);
+
+/* Begin to keep the links to `peer` up, or end them without an event. Also from an event. */
+void links_add(unsigned peer);
+void links_remove(unsigned peer);
 
 /* Reset all connections. Nothing here may be called afterwards. From net_stop. */
 void links_stop(void);

@@ -8,6 +8,7 @@
 #include "drivers/limits.h"
 #include "drivers/net/interface.h"
 #include "drivers/net/links.h"
+#include "drivers/net/node_broadcast.h"
 #include "drivers/net/node_macs.h"
 #include "drivers/net/owner_address.h"
 #include "drivers/net/owner_port.h"
@@ -29,6 +30,7 @@ static const uint64_t arp_tick_ns = ARP_TMR_INTERVAL * 1000000ull;
 static const uint64_t refusal_log_interval_ns = 1000000000;
 
 static const struct boot_config *boot;
+static struct roster_head first_roster; /* set before net_start, or without members */
 static struct netif netif;
 static uint64_t ticked_at_ns;     /* lwIP's TCP clock stands here; a multiple of tick_ns after the start */
 static uint64_t arp_ticked_at_ns;
@@ -123,8 +125,9 @@ static void run_timers(uint64_t now_ns)
 
 static bool address_is_peer(const uint8_t *address)
 {
-    for (unsigned node = 1; node <= boot->node_count; node++) {
-        if (node != boot->node_number && ethernet_same_ipv4(address, boot->node_addresses[node - 1])) {
+    const node_set peers = node_macs_peers();
+    FOR_EACH_NODE (peer, peers) {
+        if (ethernet_same_ipv4(address, node_macs_ip_of(peer))) {
             return true;
         }
     }
@@ -188,7 +191,7 @@ static bool set_peer_mac(unsigned peer)
     struct eth_addr mac;
     ip4_addr_t address;
     memcpy(&mac, node_macs_of(peer), sizeof mac);
-    memcpy(&address, boot->node_addresses[peer - 1], sizeof address);
+    memcpy(&address, node_macs_ip_of(peer), sizeof address);
     return etharp_add_static_entry(&address, &mac) == ERR_OK;
 }
 
@@ -202,7 +205,7 @@ static void receive_for_node(uint8_t *frame, size_t bytes)
         world_port_receive(frame, bytes);
     } else if (ethernet_same(destination, netif.hwaddr) ||
                ethernet_same(destination, boot->node_macs[boot->node_number - 1])) {
-        if (frame_is_for_lwip(frame, bytes)) {
+        if (!node_macs_is_from_removed(frame, bytes) && frame_is_for_lwip(frame, bytes)) {
             interface_receive(&netif, frame, bytes);
         }
     } else if (ethernet_same(destination, everyone) && ethernet_is_arp(frame, bytes) &&
@@ -221,11 +224,55 @@ static void frame_received(uint8_t *frame, size_t bytes)
     if ((is_bare_metal && owner_address_receive(frame, bytes)) || node_events == NULL) {
         return;
     }
+    size_t data_bytes;
+    const uint8_t *data = node_broadcast_parse(boot->cluster_id, frame, bytes, &data_bytes);
+    if (data != NULL) {
+        node_events->datagram(node_events->context, data, data_bytes);
+        return;
+    }
     const unsigned moved = learns_macs ? node_macs_learn(frame, bytes, timer_now_ns()) : 0;
     if (moved != 0) {
         (void)set_peer_mac(moved); /* its entry exists */
     }
     receive_for_node(frame, bytes);
+}
+
+/* -- peers -- */
+
+/* False: the address of one is outside this node's network. */
+static bool add_peers(node_set added)
+{
+    bool are_reachable = true;
+    FOR_EACH_NODE (peer, added) {
+        are_reachable &= set_peer_mac(peer);
+        links_add(peer);
+    }
+    mac_announcement_ns = uses_nic_mac && node_macs_peers() != 0 ? 0 : UINT64_MAX;
+    return are_reachable;
+}
+
+void net_set_peers(const struct roster_head *roster)
+{
+    if (node_events == NULL) {
+        first_roster = *roster;
+        return;
+    }
+    const node_set kept = node_macs_kept_by(roster);
+    FOR_EACH_NODE (peer, node_macs_peers() & ~kept) {
+        links_remove(peer); /* first, so that the resets go to the old MAC address */
+    }
+    node_macs_set_roster(roster);
+    awaits_peers = awaits_peers && node_macs_peers() != 0;
+    if (!add_peers(node_macs_peers() & ~kept)) {
+        platform_log(LOG_ERROR, "net: a new node's address is outside this node's network");
+    }
+}
+
+void net_send_datagram(const void *data, size_t bytes)
+{
+    if (node_events != NULL) {
+        node_broadcast_send(boot->cluster_id, data, bytes);
+    }
 }
 
 /* -- the loop -- */
@@ -299,16 +346,16 @@ enum status net_start(const struct boot_config *boot_config, const struct boot_n
     const uint8_t *own = boot->node_addresses[boot->node_number - 1];
     interface_add(&netif, own, boot->netmask, boot->gateway);
     netif_set_up(&netif);
-    for (unsigned node = 1; node <= boot->node_count; node++) {
-        if (node != boot->node_number && !set_peer_mac(node)) {
-            return STATUS_INVALID;
-        }
+    if (roster_members(&first_roster) != 0) {
+        node_macs_set_roster(&first_roster);
+    }
+    links_start(boot, events);
+    if (!add_peers(node_macs_peers())) {
+        return STATUS_INVALID;
     }
     node_events = events;
-    awaits_peers = boot->node_count > 1;
-    mac_announcement_ns = uses_nic_mac && awaits_peers ? 0 : UINT64_MAX;
+    awaits_peers = node_macs_peers() != 0;
     world_port_start(boot, network, events);
-    links_start(boot, events);
     time_server_start(events->time, events->context);
     platform_log(LOG_INFO, "net: node %u at %u.%u.%u.%u, packets of %u bytes", boot->node_number, own[0], own[1], own[2], own[3], card_mtu());
     return STATUS_OK;
@@ -332,7 +379,7 @@ static void poll_for_node(uint64_t now_ns)
     time_server_tick(now_ns);
     if (now_ns >= mac_announcement_ns) {
         mac_announcement_ns = now_ns + NODE_MAC_ANNOUNCE_MS * 1000000ull;
-        (void)etharp_gratuitous(&netif);
+        node_macs_announce();
     }
 }
 

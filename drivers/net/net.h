@@ -30,6 +30,8 @@ struct net_events {
     void (*time)(void *context, const struct machine_time *time);
     /* An ARP packet has arrived, for whomever it is. */
     void (*arp)(void *context, const struct machine_arp *packet);
+    /* A broadcast that names this cluster; borrowed for the call. */
+    void (*datagram)(void *context, const void *data, size_t bytes);
     /* Was a majority heard within the election timeout? Asked before the world's address is answered for. */
     bool (*majority)(void *context);
 };
@@ -43,6 +45,11 @@ enum status net_open(const struct boot_config *boot, const struct boot_network *
  * NOT_FOUND, UNSUPPORTED, INVALID, IO_ERROR: the card, as card_start says. */
 enum status net_start(const struct boot_config *boot, const struct boot_network *network,
                       const struct net_events *events) MUST_CHECK;
+
+/* peers_set and datagram_send of struct machine. Both may be called from an event, and while no
+ * node runs: the roster then waits for net_start, and the datagram is dropped. */
+void net_set_peers(const struct roster_head *roster);
+void net_send_datagram(const void *data, size_t bytes);
 
 /* Undo net_start until the next boot: reset the links, release the world's address, and ignore all
  * frames but those for the owner address. Not from within net_poll. */
