@@ -25,8 +25,8 @@ enum {
     BOOT_RAM_RANGES_MAX = 32,
     /* The information of a Multiboot2 loader: GRUB's is some 2 KiB, most of it the memory map. */
     BOOT_TABLE_BYTES_MAX = 64 * 1024,
-    /* The boot configuration and what stands behind it: some 500 bytes now. */
-    BOOT_MODULE_BYTES_MAX = 4096,
+    /* The boot configuration and what follows it: up to 1 KiB, and a roster of 8. */
+    BOOT_MODULE_BYTES_MAX = 12288,
     /* The C library's heap: what libraries ask for while they start, and raft's small messages. */
     LIBRARY_HEAP_BYTES = 16 * 1024 * 1024,
     /* A log line as handed over by the seam (include/machine.h), and the same with time and level before it. */

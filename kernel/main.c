@@ -127,6 +127,7 @@ struct boot {
     const struct boot_ssh *ssh;         /* NULL: nothing */
     const struct boot_network *network; /* NULL: nothing */
     const struct boot_owner_module *with_agent; /* all of it; NULL: there is no built-in agent */
+    const void *roster;                 /* NULL: the module has none */
 };
 
 /* Something stands there, and this kernel cannot use it. */
@@ -147,6 +148,8 @@ static struct boot parse_boot_module(const void *bytes, size_t count)
     if (boot_config_check(bytes, count, reason) != STATUS_OK) {
         fail(reason);
     }
+    const size_t whole = count;
+    count = roster_module_offset(whole);
     memcpy(&module.config, bytes, sizeof module.config);
     bool has_ssh = is_usable(boot_ssh_find(bytes, count, &module.ssh), "keys for ssh");
     bool has_network =
@@ -166,6 +169,7 @@ static struct boot parse_boot_module(const void *bytes, size_t count)
         .ssh = has_ssh ? &module.ssh : NULL,
         .network = has_network ? &module.network : NULL,
         .with_agent = has_agent ? &module : NULL,
+        .roster = count < whole ? (const uint8_t *)bytes + count : NULL,
     };
 }
 
@@ -258,6 +262,18 @@ static void create_pool(struct machine *machine)
                machine->pages_max >> 8);
 }
 
+static void set_roster(struct node *node, const void *roster)
+{
+    const char *refusal = node_set_roster(node, roster);
+    if (refusal != NULL) {
+        char sentence[EPITAPH_TEXT_BYTES_MAX];
+        snprintf(sentence, sizeof sentence,
+                 "boot: the boot configuration's roster is unusable: %s; install the node again",
+                 refusal);
+        fail(sentence);
+    }
+}
+
 static struct node *create_node(const struct boot *given)
 {
     const struct boot_config *boot = given->config;
@@ -277,8 +293,13 @@ static struct node *create_node(const struct boot *given)
     node_features_set(node, cpu_features_read());
     node_set_ssh(node, given->ssh);
     node_set_network(node, given->network);
-    node_set_first(node, read_boot_first(boot));
-    log_format(LOG_INFO, "boot: node %u of %u, release %s, %zu MiB of memory left", boot->node_number, boot->node_count, RELEASE_TEXT,
+    if (given->roster != NULL) { /* the cluster has run, so this is no first start */
+        set_roster(node, given->roster);
+    } else {
+        node_set_first(node, read_boot_first(boot));
+    }
+    log_format(LOG_INFO, "boot: node %u of %u, release %s, %zu MiB of memory left", boot->node_number,
+               node_set_count(roster_members(node_roster_head(node))), RELEASE_TEXT,
                memory_left() >> 20);
     return node;
 }

@@ -30,7 +30,8 @@ static const uint64_t arp_tick_ns = ARP_TMR_INTERVAL * 1000000ull;
 static const uint64_t refusal_log_interval_ns = 1000000000;
 
 static const struct boot_config *boot;
-static struct roster_head first_roster; /* set before net_start, or without members */
+static struct roster_head first_roster; /* set before net_start */
+static bool has_first_roster;
 static struct netif netif;
 static uint64_t ticked_at_ns;     /* lwIP's TCP clock stands here; a multiple of tick_ns after the start */
 static uint64_t arp_ticked_at_ns;
@@ -255,6 +256,7 @@ void net_set_peers(const struct roster_head *roster)
 {
     if (node_events == NULL) {
         first_roster = *roster;
+        has_first_roster = true;
         return;
     }
     const node_set kept = node_macs_kept_by(roster);
@@ -346,7 +348,7 @@ enum status net_start(const struct boot_config *boot_config, const struct boot_n
     const uint8_t *own = boot->node_addresses[boot->node_number - 1];
     interface_add(&netif, own, boot->netmask, boot->gateway);
     netif_set_up(&netif);
-    if (roster_members(&first_roster) != 0) {
+    if (has_first_roster) {
         node_macs_set_roster(&first_roster);
     }
     links_start(boot, events);

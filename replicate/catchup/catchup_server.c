@@ -202,6 +202,7 @@ enum status server_ask(struct catchup *catchup, unsigned peer, const struct peer
     const struct peers_hello *hello = peers_hello_of(catchup->config.peers, peer, PEERS_LANE_BULK);
     if (ask.moment == 0 && facts.role == GROUP_LEADER && hello != NULL) {
         catchup_send_snapshot(catchup, hello->raft_id);
+        catchup->config.want_checkpoint(catchup->config.context); /* this one may be too old */
     } else {
         const bool is_repeated = peer == catchup->last_asker && ask.moment == catchup->given_moment;
         catchup->queued_moments[peer] = is_repeated ? 0 : ask.moment;

@@ -71,7 +71,7 @@ bool keeper_delays(const struct node *node, const struct group_entry *entry)
 
 /* Others have gone back, or will: a checkpoint of the leader stands behind that. A leader can take
  * none, so it lets the others lead in turn. */
-static void ask_for_rescue(struct node *node)
+void keeper_ask_for_rescue(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
     unsigned leader = node_leader(node), self = node->boot->node_number;
@@ -85,8 +85,8 @@ static void ask_for_rescue(struct node *node)
         }
         return;
     }
-    for (unsigned tried = 0; tried < node->boot->node_count; tried++) {
-        keeper->rescuer = keeper->rescuer % node->boot->node_count + 1;
+    for (unsigned tried = 0; tried < MACHINE_PEERS_MAX; tried++) {
+        keeper->rescuer = keeper->rescuer % MACHINE_PEERS_MAX + 1;
         if (keeper->rescuer != self && peers_is_up(node->peers, keeper->rescuer, PEERS_LANE_RAFT) &&
             group_give_way(node->group, keeper->rescuer) == STATUS_OK) {
             return;
@@ -96,7 +96,7 @@ static void ask_for_rescue(struct node *node)
 
 static void lack(struct node *node, uint32_t number)
 {
-    if (node->boot->node_count == 1) {
+    if (node_is_sole_voter(node)) {
         node_stand_aside(
             node, STORE_DISK_CORRUPT,
             "the world is to be rewound to restore point %u, which cannot be read any more",
@@ -242,7 +242,7 @@ void keeper_tick(struct node *node)
         keeper->keeping = 0;
     }
     if (keeper->back == BACK_LACKING) {
-        ask_for_rescue(node);
+        keeper_ask_for_rescue(node);
     }
     store_upkeep_step(node->store);
     node->checkpoint_wanted |= keeper->list_index > store_checkpoint(node->store)->raft_index;

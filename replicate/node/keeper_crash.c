@@ -23,7 +23,7 @@ static void report_replaced(struct node *node)
 static int64_t result_of(const struct node *node, uint32_t number)
 {
     const unsigned holders = keeper_holders(node, number);
-    if (holders > node->boot->node_count / 2) {
+    if (keeper_most_hold(node, number)) {
         return number;
     }
     return holders == 0 && node->keeper.unkept == number ? -ABI_EIO : -ABI_EAGAIN;

@@ -25,14 +25,13 @@ static uint32_t find_offer(const struct node *node, uint32_t place, struct keepe
 {
     const struct moment_list *list = store_moments(node->store);
     const uint32_t urgent = node->keeper.fetch.urgent;
-    const unsigned count = node->boot->node_count;
     const unsigned leader = node_leader(node);
     uint32_t found = 0;
     for (uint32_t row = list->count; row-- > 0;) {
         const uint32_t moment = list->moments[row].number;
         const bool is_wanted = urgent != 0 ? moment == urgent : is_missing(node, moment);
-        for (unsigned behind = 0; is_wanted && behind < count; behind++) {
-            const unsigned peer = (leader + behind) % count + 1;
+        for (unsigned behind = 0; is_wanted && behind < MACHINE_PEERS_MAX; behind++) {
+            const unsigned peer = (leader + behind) % MACHINE_PEERS_MAX + 1;
             if (keeper_node_holds(node, peer, moment) && found++ == place) {
                 *out = (struct keeper_offer){.peer = peer, .moment = moment};
             }
@@ -63,7 +62,7 @@ static void start_over(struct keeper_fetch *fetch)
 
 static uint32_t missing_rewind_target(const struct node *node)
 {
-    for (unsigned number = 1; number <= node->boot->node_count; number++) {
+    FOR_EACH_NODE (number, node_members(node)) {
         const uint32_t target = node->keeper.targets[number];
         if (target != 0 && is_missing(node, target)) {
             return target;

@@ -36,11 +36,6 @@ static struct world_time time_of(const struct node *node)
     return time;
 }
 
-static bool most_hold(const struct node *node, uint32_t number)
-{
-    return keeper_holders(node, number) > node->boot->node_count / 2;
-}
-
 static void end_request(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
@@ -214,7 +209,7 @@ static void check_step(struct node *node)
         fail(node, STATUS_REFUSED, "no node that runs has this restore point on its disk");
         return;
     }
-    if (!most_hold(node, number) || !store_moment_held(node->store, number)) {
+    if (!keeper_most_hold(node, number) || !store_moment_held(node->store, number)) {
         store_moment_unload(node->store, &keeper->request);
         return; /* they take it from each other */
     }
@@ -249,7 +244,8 @@ static void back_step(struct node *node)
         fail(node, STATUS_NO_SPACE, "the host's disk could not keep the present");
         return;
     }
-    if (!most_hold(node, request->number) || !store_moment_held(node->store, request->number)) {
+    if (!keeper_most_hold(node, request->number) ||
+        !store_moment_held(node->store, request->number)) {
         end_request(node); /* a node was lost: the client's retry starts over */
         return;
     }

@@ -21,7 +21,7 @@ static void say_restore_point(const struct node *node, const struct node_answer 
                               const struct moment *moment)
 {
     char nodes[2 * MACHINE_PEERS_MAX + 1] = ",-", *at = nodes;
-    for (unsigned number = 1; number <= node->boot->node_count; number++) {
+    FOR_EACH_NODE (number, node_members(node)) {
         if (keeper_node_holds(node, number, moment->number)) {
             *at++ = ',';
             *at++ = (char)('0' + number);
@@ -134,7 +134,7 @@ static void command_keep(struct node *node, const struct node_answer *answer,
         ask(node, answer, request, "kept 0");
     } else if (moment_list_find(&keeper->list, number) == NULL) {
         node_fail(answer, STATUS_NOT_FOUND, "the restore point was kept, and is dropped already");
-    } else if (holders > node->boot->node_count / 2) {
+    } else if (keeper_most_hold(node, number)) {
         node_say(answer, "kept 1 number %u", (unsigned)number);
         node_say(answer, "ok");
     } else if (holders == 0 && keeper->unkept == number) {

@@ -31,10 +31,31 @@ bool keeper_node_holds(const struct node *node, unsigned number, uint32_t moment
 unsigned keeper_holders(const struct node *node, uint32_t moment)
 {
     unsigned holders = 0;
-    for (unsigned number = 1; number <= node->boot->node_count; number++) {
+    FOR_EACH_NODE (number, node_members(node)) {
         holders += keeper_node_holds(node, number, moment);
     }
     return holders;
+}
+
+bool keeper_most_hold(const struct node *node, uint32_t moment)
+{
+    unsigned holders = 0;
+    FOR_EACH_NODE (voter, node_voters(node)) {
+        holders += keeper_node_holds(node, voter, moment);
+    }
+    return holders >= node_quorum(node);
+}
+
+bool keeper_node_holds_all(const struct node *node, unsigned number)
+{
+    const struct moment_list *list = &node->keeper.list;
+    for (uint32_t row = 0; row < list->count; row++) {
+        const uint32_t moment = list->moments[row].number;
+        if (!keeper_node_holds(node, number, moment) && keeper_holders(node, moment) > 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool keeper_disk_plain(const struct node *node)
@@ -47,18 +68,17 @@ bool keeper_all_plain(const struct node *node)
 {
     const struct keeper *keeper = &node->keeper;
     bool plain = keeper_disk_plain(node);
-    for (unsigned peer = 1; peer <= node->boot->node_count && keeper->speaks; peer++) {
+    FOR_EACH_NODE (peer, keeper->speaks ? node_peers(node) : 0) {
         uint64_t index = keeper->reports[peer].plain_index;
-        plain = plain && (peer == node->boot->node_number || is_older(node, peer) ||
-                          (index != 0 && index >= keeper->list_index));
+        plain = plain && (is_older(node, peer) || (index != 0 && index >= keeper->list_index));
     }
     return plain;
 }
 
 unsigned keeper_older_node(const struct node *node)
 {
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number && is_older(node, peer)) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (is_older(node, peer)) {
             return peer;
         }
     }
@@ -130,9 +150,8 @@ static void note_own(struct node *node)
 static void report(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (!keeper->told[peer] && peer != node->boot->node_number &&
-            knows_restore_points(node, peer)) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (!keeper->told[peer] && knows_restore_points(node, peer)) {
             keeper->told[peer] =
                 peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_MOMENTS,
                            (const uint8_t *)&keeper->own, sizeof keeper->own, NULL, 0) == STATUS_OK;

@@ -167,8 +167,8 @@ bool keeper_is_lost(const struct node *node, const struct moment *moment)
         moment_list_find(store_moments(node->store), moment->number) == NULL) {
         return false;
     }
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number && !keeper->heard[peer]) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (!keeper->heard[peer]) {
             return false;
         }
     }

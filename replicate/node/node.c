@@ -148,10 +148,8 @@ static bool room(void *context, uint32_t entries, size_t bytes)
 static uint32_t epoch_pages(void *context)
 {
     const struct node *node = context;
-    uint32_t all = node_finalized(node) ? node->release.capabilities : 0;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        all &= peer != node->boot->node_number ? node->last_capabilities[peer] : all;
-    }
+    const uint32_t all =
+        node_finalized(node) ? node_common_capabilities(node, ABSENT_AS_LAST_OR_NONE) : 0;
     if ((all & CAPABILITY_WIDE_EPOCHS) != 0) {
         return EPOCH_PAGES_WIDE;
     }
@@ -181,15 +179,15 @@ static void describe(void *context, struct abi_status *out)
     struct group_facts facts;
     group_facts(node->group, &facts);
     out->node = node->boot->node_number;
-    out->node_count = node->boot->node_count;
+    out->node_count = 0;
     out->term = facts.term;
-    for (unsigned number = 1; number <= node->boot->node_count; number++) {
+    FOR_EACH_NODE (number, node_members(node)) {
         bool self = number == node->boot->node_number;
         struct group_member_facts member = {.raft_id = facts.raft_id, .role = facts.voter ? DISK_ROLE_VOTER : DISK_ROLE_STANDBY};
         if (!self) {
             group_member(node->group, number, &member);
         }
-        out->nodes[number - 1] = (struct abi_node_status){
+        out->nodes[out->node_count++] = (struct abi_node_status){
             .number = number,
             .up = self || heard_lately(node, &member),
             .voter = member.raft_id != 0 && member.role == DISK_ROLE_VOTER,
@@ -311,6 +309,7 @@ enum status node_create(struct node **out, const struct machine *machine, const 
     }
     node->machine = machine;
     node->boot = boot;
+    node->members = node_set_up_to(boot->node_count);
     node->started_ns = machine->now_ns(machine->context);
     node->release = release_hello_own();
     node->release.capabilities |= CAPABILITY_OUTAGES;
@@ -418,8 +417,8 @@ static void resume_world(struct node *node)
     world_facts(node->world, &facts);
     node_log(node, LOG_INFO, "this node hosts the world from epoch %llu on", (unsigned long long)facts.epoch);
     node_events_resumed(node);
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number && peers_is_up(node->peers, peer, PEERS_LANE_RAFT)) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (peers_is_up(node->peers, peer, PEERS_LANE_RAFT)) {
             enum status status = peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_RESUMED, NULL, 0, NULL, 0);
             (void)status; /* it only ends a measurement: a lost one shows there as unknown */
         }

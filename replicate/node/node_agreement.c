@@ -22,14 +22,17 @@ void node_agreement_applied(struct node *node, bool contradicts)
     node->contradiction_checks = facts.checks;
 }
 
-/* Bits of the other voters that are connected. */
-static uint32_t connected_voters(const struct node *node)
+/* The connected voters. A spare may lag, so its silence means nothing; but its report counts. */
+static node_set witnesses(const struct node *node)
 {
-    uint32_t up = 0;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+    node_set up = 0;
+    FOR_EACH_NODE (peer, node_peers(node)) {
         struct group_member_facts member;
         group_member(node->group, peer, &member);
-        up |= peer != node->boot->node_number && member.link && member.role == DISK_ROLE_VOTER && member.raft_id != 0 ? 1u << peer : 0;
+        const bool counts = member.role == DISK_ROLE_VOTER ||
+                            (node_set_has(node->agreement.contradicting, peer) &&
+                             !node_set_has(node_wanted_voters(node), peer));
+        up |= member.link && member.raft_id != 0 && counts ? node_set_of(peer) : 0;
     }
     return up;
 }
@@ -55,14 +58,14 @@ static void report(struct node *node)
 static void judge(struct node *node)
 {
     uint32_t wrong = 0;
-    switch (agreement_judge(&node->agreement, connected_voters(node), node_now_ns(node), &wrong)) {
+    switch (agreement_judge(&node->agreement, witnesses(node), node_now_ns(node), &wrong)) {
     case AGREEMENT_NONE:
         break;
     case AGREEMENT_HOST_WRONG:
         node_restart(node, "the other nodes have another image of the world than this host, and the log is on their side: it is read anew");
         break;
     case AGREEMENT_OTHERS_WRONG:
-        for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+        FOR_EACH_NODE (peer, node_peers(node)) {
             if ((wrong & 1u << peer) != 0) {
                 node_log(node, LOG_WARNING, "node %u has another image of the world than all others", peer);
                 enum status status = peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_ALONE, NULL, 0, NULL, 0);

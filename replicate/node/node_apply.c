@@ -52,13 +52,31 @@ static void give_up_on(struct node *node, const struct group_entry *entry, enum 
     }
 }
 
-/* Only a node whose RAM was reduced since the epoch was written. */
+/* The epoch was written before this node was added, or before its RAM was reduced. The leader
+ * writes no more of that size. True: a checkpoint will take this node past it. */
+static bool awaits_checkpoint(struct node *node)
+{
+    if (node->roster.head.generation == 0 || node_leader(node) == node->boot->node_number) {
+        return false;
+    }
+    group_stuck(node->group);
+    keeper_ask_for_rescue(node);
+    return true;
+}
+
 static void lacks_room_for_epoch(struct node *node, const struct group_entry *entry)
 {
     node_stand_aside(node, STORE_DISK_FOREIGN,
                      "epoch %llu of the log is too large for this node's RAM: give the node 512 MiB "
                      "of memory until its next checkpoint",
                      (unsigned long long)entry->epoch);
+}
+
+/* Has it frames for ordinary epochs, but not for the largest? */
+static bool is_too_small(const struct node *node)
+{
+    const uint32_t room = image_room_max(world_image(node->world));
+    return room >= DIRTY_PAGES_MAX && room < EPOCH_PAGES_WIDE;
 }
 
 /* BUSY: the epoch stays assembled, and its last part is to be offered again. */
@@ -69,6 +87,9 @@ static enum status apply_epoch(struct node *node, const struct group_entry *entr
     node->repair.is_applying = false;
     if (status == STATUS_BUSY || status == STATUS_FULL) {
         node->assembly_reads = status == STATUS_BUSY;
+        return STATUS_BUSY;
+    }
+    if (status == STATUS_NO_MEMORY && is_too_small(node) && awaits_checkpoint(node)) {
         return STATUS_BUSY;
     }
     histogram_add(&node->open_times, node->assembly_open_ns);
@@ -90,7 +111,7 @@ static enum status apply_epoch(struct node *node, const struct group_entry *entr
     case STATUS_NO_MEMORY:
         if (image_room_max(world_image(node->world)) < DIRTY_PAGES_MAX) {
             node_paging_lacks_frames(node);
-        } else if (image_room_max(world_image(node->world)) < EPOCH_PAGES_WIDE) {
+        } else if (is_too_small(node)) {
             lacks_room_for_epoch(node, entry);
         } else {
             node_restart(node, "no frame was left for a page of the world");
@@ -138,6 +159,9 @@ static enum status apply_part(struct node *node, const struct group_entry *entry
         return STATUS_OK;
     }
     if (node->assembly_bytes + entry->bytes > DELTA_BYTES_FOR(world_epoch_pages_max(node->world))) {
+        if (awaits_checkpoint(node)) {
+            return STATUS_BUSY;
+        }
         lacks_room_for_epoch(node, entry);
         return STATUS_OK;
     }

@@ -41,11 +41,11 @@ static void note_answer(struct arp_target *target, const uint8_t *mac)
     target->is_awaited = false;
 }
 
-static bool is_own_mac(const struct boot_config *boot, const uint8_t *mac)
+static bool is_own_mac(const struct node *node, const uint8_t *mac)
 {
-    bool is_own = memcmp(mac, boot->world_mac, MAC_BYTES) == 0;
-    for (unsigned at = 0; at < boot->node_count; at++) {
-        is_own |= memcmp(mac, boot->node_macs[at], MAC_BYTES) == 0;
+    bool is_own = memcmp(mac, node->boot->world_mac, MAC_BYTES) == 0;
+    FOR_EACH_NODE (number, node_members(node)) {
+        is_own |= memcmp(mac, node->roster.head.nodes[number - 1].mac, MAC_BYTES) == 0;
     }
     return is_own;
 }
@@ -62,7 +62,7 @@ void node_arp_received(struct node *node, const struct machine_arp *packet)
 {
     const uint8_t *address = packet->address, *mac = packet->mac;
     struct node_arp *arp = &node->arp;
-    if (arp->network == NULL || is_own_mac(node->boot, mac)) {
+    if (arp->network == NULL || is_own_mac(node, mac)) {
         return;
     }
     /* The gateway's broadcasts do not show that it hears this node. */

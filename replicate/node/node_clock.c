@@ -64,6 +64,7 @@ static uint64_t own_ns(const struct node *node, uint64_t now_ns)
 
 static void note_own(struct node *node, uint64_t now_ns)
 {
+    node->clock.clocks.ignored = ~node_voters(node);
     clocks_own(&node->clock.clocks, node->boot->node_number, own_ns(node, now_ns),
                node_clock_source(node), now_ns);
 }
@@ -128,7 +129,7 @@ static bool real_time(struct node *node, const struct world_time *time, uint64_t
                       uint64_t *out)
 {
     struct node_clock *clock = &node->clock;
-    if (clocks_real(&clock->clocks, node->boot->node_count / 2 + 1, time->wall_ns, now_ns, out)) {
+    if (clocks_real(&clock->clocks, node_quorum(node), time->wall_ns, now_ns, out)) {
         clock->agreed = true;
         return true;
     }
@@ -160,8 +161,7 @@ static void report(struct node *node, unsigned peer)
     struct node_clock *clock = &node->clock;
     uint64_t now_ns = node_now_ns(node);
     struct world_time time;
-    if (peer == node->boot->node_number ||
-        (node_peer_capabilities(node, peer) & CAPABILITY_CLOCKS) == 0) {
+    if ((node_peer_capabilities(node, peer) & CAPABILITY_CLOCKS) == 0) {
         return;
     }
     world_time(node->world, now_ns, &time);
@@ -187,7 +187,7 @@ static void report(struct node *node, unsigned peer)
 
 void node_clock_tell_all(struct node *node)
 {
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
         report(node, peer);
     }
 }

@@ -19,7 +19,7 @@ void node_become_stranger(struct node *node, const char *why)
     if (node->restarting || node->roster.is_removed) {
         return;
     }
-    if (node->boot->node_count == 1) {
+    if (node_is_sole_voter(node) && !node_awaits_repair(node)) {
         /* There is nobody to join: what is left of the disk stays as it is. */
         node_stand_aside(node, STORE_DISK_CORRUPT, "%s: a cluster of one node has no other copy of its world", why);
         return;
@@ -50,10 +50,8 @@ void node_withdraw(struct node *node, enum store_disk disk)
     node->disk = disk;
     node->leading = false;
     world_step_down(node->world);
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number) {
-            peers_reset(node->peers, peer);
-        }
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        peers_reset(node->peers, peer);
     }
 }
 
@@ -65,7 +63,7 @@ void node_lacks_memory(struct node *node)
 
 void node_await_repair(struct node *node, const char *damage)
 {
-    if (node->boot->node_count == 1) {
+    if (node_peers(node) == 0) {
         node_stand_aside(node, STORE_DISK_CORRUPT, "%s: the disk is corrupt, and a cluster of one node has no other copy of its world", damage);
         return;
     }
@@ -101,7 +99,7 @@ bool node_awaits_repair(const struct node *node)
 
 static void adopt_blank_disk(struct node *node)
 {
-    if (node->boot->node_count == 1) {
+    if (node_peers(node) == 0) {
         node_stand_aside(node, STORE_DISK_BLANK, "the disk is blank: a cluster of one node has its world on its own disk alone");
         return;
     }

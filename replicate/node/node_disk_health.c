@@ -41,10 +41,10 @@ uint64_t node_disk_others_ns(const struct node *node)
 {
     uint64_t sorted[MACHINE_PEERS_MAX];
     unsigned count = 0;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
         const struct node_disk_report *report = &node->disk_reports[peer];
-        if (peer == node->boot->node_number || !node_disk_reported(node, peer) ||
-            report->health != DISK_HEALTH_OK || report->median_ns == 0) {
+        if (!node_disk_reported(node, peer) || report->health != DISK_HEALTH_OK ||
+            report->median_ns == 0) {
             continue;
         }
         sorted_insert(sorted, count++, report->median_ns);
@@ -59,9 +59,8 @@ static void report(struct node *node)
         .median_ns = disk_watch_median_ns(&node->disk_watch),
     };
     node->disk_told_ns = node_now_ns(node);
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number &&
-            (node_peer_capabilities(node, peer) & CAPABILITY_DISK_HEALTH) != 0) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if ((node_peer_capabilities(node, peer) & CAPABILITY_DISK_HEALTH) != 0) {
             enum status status =
                 peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_DISK_HEALTH, &message,
                            sizeof message, NULL, 0);

@@ -19,7 +19,7 @@ static uint64_t time_of_day(const struct node *node, int64_t *wrong_ns)
 {
     uint64_t now_ns = node_now_ns(node), agreed_ns;
     uint64_t own_ns = node_clock_own_ns(node);
-    unsigned most = node->boot->node_count / 2 + 1;
+    unsigned most = node_quorum(node);
     bool known = clocks_real(&node->clock.clocks, most, own_ns, now_ns, &agreed_ns);
     if (wrong_ns != NULL) {
         *wrong_ns = known && own_ns != 0 ? (int64_t)(own_ns - agreed_ns) : 0;
@@ -117,10 +117,13 @@ static void report_of_peer(struct node *node, unsigned peer,
 static void look_at_peers(struct node *node, const struct group_facts *facts)
 {
     struct node_events *events = &node->events;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+    const unsigned self = node->boot->node_number;
+    FOR_EACH_NODE (peer, node_members(node)) {
         struct group_member_facts member;
         group_member(node->group, peer, &member);
-        bool lost = peer != node->boot->node_number && is_lost(node, &member);
+        /* Installing a new node can take any time. */
+        const bool is_awaited = events->is_new[peer] && member.heard_ns == 0;
+        bool lost = peer != self && !is_awaited && is_lost(node, &member);
         if (lost != events->lost[peer] && facts->majority) {
             if (node->leading) {
                 report_of_peer(node, peer, &member);
@@ -129,9 +132,12 @@ static void look_at_peers(struct node *node, const struct group_facts *facts)
         }
         bool votes = member.raft_id != 0 && member.role == DISK_ROLE_VOTER;
         if (node->leading && votes && events->joining[peer]) {
-            node_event(node, LOG_INFO, EVENT_DISK, "node %u has all data again, and votes", peer);
+            node_event(node, LOG_INFO, EVENT_DISK, "node %u has all data%s, and votes", peer,
+                       events->is_new[peer] ? "" : " again");
         }
-        events->joining[peer] = member.raft_id != 0 && !votes;
+        events->joining[peer] =
+            member.raft_id != 0 && !votes && node_set_has(node_wanted_voters(node), peer);
+        events->is_new[peer] &= !votes || is_awaited;
     }
 }
 

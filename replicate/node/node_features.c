@@ -58,8 +58,8 @@ static bool awaits_writer(const struct node *node)
     const struct world_record *record = world_committed_record(node->world);
     const unsigned writer = record->host_node;
     return is_checked(node, record) && read_features(record->registers) == 0 &&
-           writer != node->boot->node_number && writer >= 1 && writer <= node->boot->node_count &&
-           node->features.peers[writer].features == 0 && !node->features.is_older[writer] &&
+           node_set_has(node_peers(node), writer) && node->features.peers[writer].features == 0 &&
+           !node->features.is_older[writer] &&
            node_now_ns(node) < node->started_ns + WRITER_WAIT_MS * MS_NS;
 }
 
@@ -94,10 +94,8 @@ static void report(struct node *node, unsigned peer)
 static void set_accepting(struct node *node, uint64_t until_ns)
 {
     node->features.accept_until_ns = until_ns;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number) {
-            report(node, peer);
-        }
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        report(node, peer);
     }
 }
 

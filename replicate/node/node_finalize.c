@@ -10,8 +10,8 @@ bool node_finalized(const struct node *node)
 void node_choose_cipher(struct node *node)
 {
     bool is_allowed = node_finalized(node);
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number && peers_is_up(node->peers, peer, PEERS_LANE_RAFT)) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (peers_is_up(node->peers, peer, PEERS_LANE_RAFT)) {
             is_allowed &= (node_peer_capabilities(node, peer) & CAPABILITY_AES) != 0;
         }
     }
@@ -25,10 +25,8 @@ static enum status finalize(struct node *node)
     if (status != STATUS_OK) {
         return status;
     }
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number) {
-            peers_reset(node->peers, peer);
-        }
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        peers_reset(node->peers, peer);
     }
     node_choose_cipher(node);
     node_log(node, LOG_INFO, "the disk is finalized: releases before 0.12 cannot use it");

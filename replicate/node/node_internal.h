@@ -21,6 +21,7 @@
 #include "replicate/node/node_health.h"
 #include "replicate/node/node_links.h"
 #include "replicate/node/node_locks.h"
+#include "replicate/node/node_members.h"
 #include "replicate/node/node_outage.h"
 #include "replicate/node/node_paging.h"
 #include "replicate/node/node_placement.h"
@@ -129,6 +130,7 @@ struct node_events {
     uint64_t detections;                 /* of silent leaders, when that was so */
     bool lost[MACHINE_PEERS_MAX + 1];    /* by node number */
     bool joining[MACHINE_PEERS_MAX + 1]; /* without a vote yet */
+    bool is_new[MACHINE_PEERS_MAX + 1];  /* added since this node started */
     bool majority_seen, alone;
     uint64_t majority_ns;                /* when one was heard last */
     bool world_stopped;
@@ -183,6 +185,7 @@ struct node {
     uint64_t checkpoint_retry_ns;
 
     struct node_roster roster;
+    node_set members;                 /* of that */
     struct node_locks locks;
     struct node_paging paging;
     struct keeper keeper;
@@ -219,7 +222,7 @@ uint64_t node_now_ns(const struct node *node);
 unsigned node_leader(const struct node *node);
 /* node_peers.c */
 struct peers_events node_peers_events(struct node *node);
-/* The capabilities that every node of the cluster has now; none while one of them is away (consensus/release_hello.h). What is new is used only if it is
+/* The capabilities that every node of the cluster has now; none while a voter is away (consensus/release_hello.h). What is new is used only if it is
  * among them, and asked for anew each time. */
 uint32_t node_capabilities(const struct node *node);
 /* Those of one peer; none while it is not linked. */
@@ -303,6 +306,8 @@ void node_events_tick(struct node *node);
 struct group_ops node_group_ops(struct node *node);
 /* node_move.c */
 int64_t node_move_request(struct node *node, uint64_t target);
+/* Why the roster keeps the world from node `target`, which is any number. NULL: it does not. */
+const char *node_move_refusal(const struct node *node, uint64_t target);
 void node_move_tick(struct node *node);
 void node_move_lost(struct node *node);
 void node_move_resumed(struct node *node, unsigned peer);

@@ -36,10 +36,11 @@ static uint64_t round_trip_ns(const struct node_link *link)
 
 uint64_t node_links_majority_ns(const struct node *node)
 {
-    const uint32_t needed = node->boot->node_count / 2;
+    const uint32_t needed = node_quorum(node) - 1;
+    const node_set voters = node_voters(node);
     uint64_t sorted[MACHINE_PEERS_MAX];
     uint32_t count = 0;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, voters) {
         if (node_links_report(node, peer) != NULL && node->links.peers[peer].sample_count > 0) {
             sorted_insert(sorted, count++, round_trip_ns(&node->links.peers[peer]));
         }
@@ -56,8 +57,7 @@ bool node_links_flaps(const struct node *node, unsigned peer)
 
 static bool sends_reports(const struct node *node, unsigned peer)
 {
-    return peer != node->boot->node_number &&
-           (node_peer_capabilities(node, peer) & CAPABILITY_LINK_REPORTS) != 0;
+    return (node_peer_capabilities(node, peer) & CAPABILITY_LINK_REPORTS) != 0;
 }
 
 static void send_message(struct node *node, unsigned peer, uint8_t type,
@@ -135,7 +135,7 @@ static void report_flapping(struct node *node)
     const unsigned self = node->boot->node_number;
     char peers[sizeof " and 1" * MACHINE_PEERS_MAX];
     size_t used = 0;
-    for (unsigned peer = self + 1; peer <= node->boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, node_peers(node) & ~node_set_up_to(self)) {
         if (node_links_flaps(node, peer)) {
             used += (size_t)snprintf(peers + used, sizeof peers - used, "%s%u",
                                      used > 0 ? " and " : "", peer);
@@ -166,13 +166,22 @@ static void count_outages(struct node *node, unsigned peer, uint64_t now_ns)
     }
 }
 
+void node_links_forget(struct node *node, unsigned peer)
+{
+    const bool flapped = node_links_flaps(node, peer);
+    node->links.peers[peer] = (struct node_link){0};
+    if (flapped && node->boot->node_number < peer) {
+        report_flapping(node);
+    }
+}
+
 void node_links_tick(struct node *node)
 {
     struct node_links *links = &node->links;
     const uint64_t now_ns = node_now_ns(node);
     const bool is_due = now_ns - links->reported_ns >= LINK_REPORT_MS * MS_NS ||
                         own_flags(node) != links->reported_flags;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
         if (links->peers[peer].report_ns != 0) {
             count_outages(node, peer, now_ns);
         }

@@ -63,6 +63,8 @@ uint64_t node_links_majority_ns(const struct node *node);
 bool node_links_flaps(const struct node *node, unsigned peer);
 
 void node_links_peer_up(struct node *node, unsigned peer);
+/* The number is free now, or has another holder. */
+void node_links_forget(struct node *node, unsigned peer);
 /* INVALID: it has the wrong size. */
 MUST_CHECK enum status node_links_message(struct node *node, unsigned peer,
                                           const struct peers_message *message);

@@ -207,10 +207,7 @@ static void say_behind(const struct node *node, const struct node_answer *answer
 static void say_peers(const struct node *node, const struct node_answer *answer)
 {
     uint64_t now = node_now_ns(node);
-    for (unsigned number = 1; number <= node->boot->node_count; number++) {
-        if (number == node->boot->node_number) {
-            continue;
-        }
+    FOR_EACH_NODE (number, node_peers(node)) {
         struct group_member_facts member;
         group_member(node->group, number, &member);
         uint64_t heard_ms = member.heard_ns == 0 ? 4294967295u : (now - member.heard_ns) / 1000000u;
@@ -558,7 +555,7 @@ static void command_move(struct node *node, const struct node_answer *answer, co
         node_say(answer, "ok");
         break;
     case -ABI_EINVAL:
-        node_fail(answer, STATUS_INVALID, "there is no such node");
+        node_fail(answer, STATUS_INVALID, node_move_refusal(node, target));
         break;
     case -ABI_ENOENT:
         node_fail(answer, STATUS_NOT_FOUND, "that node is down or not connected");

@@ -21,9 +21,22 @@ static void fail(struct node *node, const char *reason)
     world_pause(node->world, false);
 }
 
+const char *node_move_refusal(const struct node *node, uint64_t target)
+{
+    if (target > MACHINE_PEERS_MAX || !node_set_has(node_members(node), (unsigned)target)) {
+        return "there is no such node";
+    }
+    if (node_set_has(node_wanted_voters(node), (unsigned)target)) {
+        return NULL;
+    }
+    return node->roster.head.nodes[target - 1].role == ROSTER_LEAVING
+               ? "that node is leaving the cluster"
+               : "that node is a spare, and only a voter can run the world";
+}
+
 int64_t node_move_request(struct node *node, uint64_t target)
 {
-    if (target < 1 || target > node->boot->node_count) {
+    if (node_move_refusal(node, target) != NULL) {
         return -ABI_EINVAL;
     }
     bool under_way = node->move.state == MOVE_APPROACHING || node->move.state == MOVE_DRAINING || node->move.state == MOVE_TRANSFERRING;
@@ -186,8 +199,8 @@ bool node_leave(struct node *node)
         return false;
     }
     /* The node behind the one that was tried last comes first. */
-    for (unsigned behind = 0; world_hosting(node->world) && behind < node->boot->node_count; behind++) {
-        unsigned target = (node->move.target + behind) % node->boot->node_count + 1;
+    for (unsigned behind = 0; world_hosting(node->world) && behind < MACHINE_PEERS_MAX; behind++) {
+        unsigned target = (node->move.target + behind) % MACHINE_PEERS_MAX + 1;
         if (target != node->boot->node_number && node_move_request(node, target) == 0) {
             return false;
         }

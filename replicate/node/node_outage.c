@@ -28,8 +28,8 @@ void node_outage_tick(struct node *node)
     }
     node->outage.reported_ns = shared_ns;
     const unsigned leader = node_leader(node);
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number && peer != leader) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (peer != leader) {
             node_outage_report(node, peer);
         }
     }

@@ -122,7 +122,7 @@ static void report_warm(struct node *node)
     if (paging->reported_sums[0] != sum && store_list(node)) {
         paging->reported_sums[0] = sum;
     }
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
         if (paging->reported_sums[peer] != sum && send_list(node, peer, paging->warm_count)) {
             paging->reported_sums[peer] = sum;
         }

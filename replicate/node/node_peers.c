@@ -148,11 +148,7 @@ uint32_t node_peer_capabilities(const struct node *node, unsigned peer)
 
 uint32_t node_capabilities(const struct node *node)
 {
-    uint32_t all = node->release.capabilities;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        all &= peer != node->boot->node_number ? node_peer_capabilities(node, peer) : all;
-    }
-    return all;
+    return node_common_capabilities(node, ABSENT_HAS_NONE);
 }
 
 struct peers_events node_peers_events(struct node *node)

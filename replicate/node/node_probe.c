@@ -221,8 +221,8 @@ static void run_echo(struct node *node)
         node->probe.state = late ? PROBE_FAILED : PROBE_RUNNING;
         return;
     }
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number && peers_is_up(node->peers, peer, PEERS_LANE_RAFT)) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (peers_is_up(node->peers, peer, PEERS_LANE_RAFT)) {
             send_messages(node, peer);
             return;
         }

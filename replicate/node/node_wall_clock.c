@@ -26,11 +26,12 @@ static uint64_t read_wall_ns(const struct node *node)
     return time.wall_ns;
 }
 
-/* Do most nodes have about this time, from `source` or a better one? */
+/* Do most voters have about this time, from `source` or a better one? */
 static bool most_agree(const struct node *node, enum clock_source source, uint64_t time_ns)
 {
-    return clocks_count_near(&node->clock.clocks, source, time_ns, STEP_NS_MAX, node_now_ns(node)) >
-           node->boot->node_count / 2;
+    const uint64_t now_ns = node_now_ns(node);
+    return clocks_count_near(&node->clock.clocks, source, time_ns, STEP_NS_MAX, now_ns) >=
+           node_quorum(node);
 }
 
 /* -- steering -- */
@@ -127,8 +128,7 @@ static enum status find_agreed_time(const struct node *node, uint64_t wall_ns, u
     const uint64_t now_ns = node_now_ns(node), age_ns = now_ns - node->clock.wall.named_ns;
     const bool has_server = node->clock.server_port != 0;
     if (age_ns >= 2 * CLOCK_REPORT_MS * MS_NS &&
-        clocks_real(&node->clock.clocks, node->boot->node_count / 2 + 1, wall_ns, now_ns,
-                    real_ns) &&
+        clocks_real(&node->clock.clocks, node_quorum(node), wall_ns, now_ns, real_ns) &&
         most_agree(node, has_server ? CLOCK_SOURCE_SERVER : CLOCK_SOURCE_HARDWARE, *real_ns)) {
         return STATUS_OK;
     }

@@ -68,23 +68,11 @@ void node_world_wait_for_room(struct node *node)
     world_wait_for_room(node->world);
 }
 
-/* A peer that is down counts as it was. */
-static bool is_known_to_lack(const struct node *node, uint32_t capability)
-{
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        const uint32_t known = node->last_capabilities[peer];
-        if (known != 0 && (known & capability) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool node_world_call(struct node *node, uint64_t number, const uint64_t arguments[4],
                      uint64_t *result)
 {
     if (number == ABI_CALL_OUTAGE_LIMIT && !world_outage_is_limited(node->world) &&
-        is_known_to_lack(node, CAPABILITY_OUTAGES)) {
+        (node_common_capabilities(node, ABSENT_AS_LAST_OR_ALL) & CAPABILITY_OUTAGES) == 0) {
         *result = (uint64_t)-ABI_ENOSYS; /* as the leader, that peer would ignore the limit */
         return true;
     }

@@ -41,7 +41,7 @@ static enum status filter(struct node *node, uint32_t page, enum status status)
         return STATUS_BUSY;
     }
     node->repair.gives_way |= (node->leading && node->repair.has_doubts) ||
-                              (node->repair.is_applying && node->boot->node_count > 1);
+                              (node->repair.is_applying && !node_is_sole_voter(node));
     return wants_rejoin(node) ? STATUS_BUSY : status;
 }
 
@@ -304,7 +304,7 @@ static void ask_peers(struct node *node, uint64_t now_ns)
 {
     struct repair *repair = &node->repair;
     const struct store_damage *damage = &repair->damage;
-    const uint32_t peers = ((2u << node->boot->node_count) - 2) & ~(1u << node->boot->node_number);
+    const node_set peers = node_peers(node);
     struct repair_message message = {
         .page = damage->page,
         .check = damage->level > 0 ? damage->level : damage->sums.check,
@@ -323,8 +323,8 @@ static void ask_peers(struct node *node, uint64_t now_ns)
         return;
     }
     repair->ask_ns = now_ns + ASK_MS * MS;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if ((peers >> peer & 1) != 0 && peers_is_up(node->peers, peer, PEERS_LANE_BULK) &&
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (peers_is_up(node->peers, peer, PEERS_LANE_BULK) &&
             (node_peer_capabilities(node, peer) & CAPABILITY_PAGING) != 0) {
             send_to(node, peer, NODE_MESSAGE_REPAIR, &message, NULL);
         }
@@ -361,6 +361,17 @@ void repair_peer_up(struct node *node)
     node->repair.has_doubts = node->repair.gives_way = false;
     node->repair.ask_ns = 0;
     node->repair.have_pages = 0;
+}
+
+void repair_forget_peer(struct node *node, unsigned peer)
+{
+    struct repair *repair = &node->repair;
+    const node_set others = ~node_set_of(peer);
+    repair->denied &= others;
+    repair->have_none &= others;
+    repair->have_damage &= others;
+    repair->requests[peer].is_open = false;
+    repair_peer_up(node); /* a doubt may have been about that peer */
 }
 
 /* --- Writing off --- */
@@ -417,7 +428,7 @@ static void write_off_step(struct node *node)
 static bool others_suffice(const struct node *node)
 {
     unsigned staying = 0, intact = 0;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
         struct group_member_facts member;
         group_member(node->group, peer, &member);
         const struct peers_hello *hello =
@@ -429,7 +440,7 @@ static bool others_suffice(const struct node *node)
             intact += !has_damage;
         }
     }
-    return staying > node->boot->node_count / 2 && intact > 0;
+    return staying >= node_quorum(node) && intact > 0;
 }
 
 /* A peer with another version of the block can run the world, and give it to a blank node. */
@@ -438,9 +449,8 @@ static void pass_leadership(struct node *node)
     struct repair *repair = &node->repair;
     struct group_facts facts;
     group_facts(node->group, &facts);
-    for (unsigned tried = 0; tried < node->boot->node_count && facts.role == GROUP_LEADER;
-         tried++) {
-        const unsigned peer = repair->successor = repair->successor % node->boot->node_count + 1;
+    for (unsigned tried = 0; tried < MACHINE_PEERS_MAX && facts.role == GROUP_LEADER; tried++) {
+        const unsigned peer = repair->successor = repair->successor % MACHINE_PEERS_MAX + 1;
         if (peer != node->boot->node_number && (repair->have_damage >> peer & 1) == 0 &&
             peers_is_up(node->peers, peer, PEERS_LANE_RAFT) &&
             (node->leading ? node_move_request(node, peer) == 0
@@ -526,7 +536,7 @@ void repair_tick(struct node *node)
         write_off_step(node);
     }
     report_rebuilt(node, facts);
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
         if (node->repair.requests[peer].is_open) {
             answer_peer(node, peer);
         }
@@ -545,7 +555,7 @@ uint64_t repair_deadline_ns(const struct node *node)
     struct store_damage damage;
     bool waits = store_damage_next(node->store, &damage) || wants_rejoin(node) ||
                  repair->write_off == WRITE_OFF_RUNS;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+    FOR_EACH_NODE (peer, node_peers(node)) {
         waits |= repair->requests[peer].is_open;
     }
     if (waits || (repair->scrubs_fast && repair->scrub_waits)) {

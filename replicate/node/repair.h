@@ -80,6 +80,8 @@ uint64_t repair_deadline_ns(const struct node *node);
 bool repair_save_discard(struct node *node);
 /* The second lane to a peer is up: it may have what was lost. */
 void repair_peer_up(struct node *node);
+/* The number is free now, or has another holder. */
+void repair_forget_peer(struct node *node, unsigned peer);
 /* Handle a peer's repair request or reply. Fails with INVALID or CORRUPT. */
 MUST_CHECK enum status repair_message(struct node *node, unsigned peer,
                                       const struct peers_message *message);

@@ -63,6 +63,7 @@ bool clock_note_valid(const struct clock_note *note)
 
 void clocks_init(struct clocks *clocks)
 {
+    clocks->ignored = 0;
     for (unsigned peer = 0; peer <= MACHINE_PEERS_MAX; peer++) {
         clocks_forget(clocks, peer);
     }
@@ -108,7 +109,7 @@ static unsigned collect(const struct clocks *clocks, enum clock_source source, u
                         uint64_t *times)
 {
     unsigned count = 0;
-    for (unsigned node = 1; node <= MACHINE_PEERS_MAX; node++) {
+    FOR_EACH_NODE (node, node_set_up_to(MACHINE_PEERS_MAX) & ~clocks->ignored) {
         uint64_t age_ns = now_ns - clocks->peers[node].told_ns;
         if (clocks->peers[node].source >= source && age_ns <= (uint64_t)CLOCK_SILENT_MS * MS) {
             sorted_insert(times, count++, clocks->peers[node].real_ns + age_ns);

@@ -25,6 +25,7 @@
 #include <stdint.h>
 
 #include "include/machine.h"
+#include "include/node_set.h"
 
 enum {
     /* The maximum drift between two counters: the calibration accuracy of drivers/timer.c. */
@@ -90,6 +91,7 @@ struct clocks {
         uint64_t told_ns;
         enum clock_source source;
     } peers[MACHINE_PEERS_MAX + 1]; /* by node number; our own lead is 0 */
+    node_set ignored;               /* their real time does not count, as they do not vote */
 };
 
 /* All unknown. */

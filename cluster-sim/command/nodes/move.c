@@ -166,16 +166,24 @@ static enum outcome move_world_by_force(const struct cluster *cluster, unsigned 
     return move(cluster, node, false);
 }
 
+/* The owner's choice holds even if the node is far from the others, or is not preferred. */
+static enum status request_stay(unsigned node)
+{
+    return background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d stay",
+                              node, COMMAND_MANAGEMENT_DEADLINE_MS);
+}
+
 static enum outcome run_move(struct cluster *cluster, const struct arguments *arguments)
 {
     unsigned node;
     TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
+    if (cluster->generation != 0) {
+        TRY(status_await_world(cluster, &status, "move", 0));
+        (void)request_stay(node); /* an avoided node would pass the world on at once */
+    }
     TRY(arguments_has(arguments, &force_option) ? move_world_by_force(cluster, node)
                                                 : move(cluster, node, false));
-    /* The owner's choice holds even if the node is far from the others. */
-    const enum status result =
-        background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d stay", node,
-                           COMMAND_MANAGEMENT_DEADLINE_MS);
+    const enum status result = request_stay(node);
     if (result != STATUS_OK && result != STATUS_INVALID) { /* older releases stay unasked */
         progress("warning: the world may leave node %u again: %s; repeat the command", node,
                  call.sentence);
