@@ -108,6 +108,8 @@ struct keeper {
 };
 
 /* -- keeper_apply.c: every node -- */
+/* This node cannot apply the next entry: ask for a checkpoint behind it, if that is due. */
+void keeper_ask_for_rescue(struct node *node);
 /* Reload the list from the checkpoint, when the image is reloaded. */
 void keeper_restart(struct node *node);
 /* Apply a committed entry of MOMENT_LIST_WORLD. BUSY: retry. CORRUPT: decryption failed. INVALID,

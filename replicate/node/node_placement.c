@@ -208,12 +208,13 @@ void node_placement_review(struct node *node)
     if (!world_hosting(node->world) || now_ns < placement->retry_ns) {
         return;
     }
-    const unsigned target = node_best_target(node);
+    const unsigned best = node_best_target(node), successor = group_successor(node->group);
+    const unsigned target = best != 0 ? best : successor;
     if (target == 0) {
         return;
     }
     const char *advantage = advantage_of(node, target);
-    if (group_successor(node->group) != 0) {
+    if (successor != 0) {
         (void)hand_over(node, target, LOG_INFO, "remains a voter");
     } else if (advantage != NULL) {
         if (hand_over(node, target, LOG_WARNING, advantage) &&
