@@ -2,6 +2,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "include/hash64.h"
 #include "include/management.h"
 #include "replicate/node/node_roster_private.h"
 

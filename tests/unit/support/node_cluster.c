@@ -197,6 +197,11 @@ void nodes_power_on(struct nodes_node *node)
         return;
     }
     node_set_first(node->node, node->nodes->first);
+    if (node->nodes->ssh != NULL) {
+        node_set_ssh(node->node, node->nodes->ssh);
+    }
+    const char *refusal = node->trailer != NULL ? node_set_roster(node->node, node->trailer) : NULL;
+    CHECK(refusal == NULL);
     node_start(node->node);
 }
 

@@ -26,6 +26,7 @@ struct nodes_node {
     unsigned number;
     struct fake_machine fake;
     struct boot_config boot;
+    const struct roster *trailer;     /* of its boot module; NULL: none */
     struct node *node;                /* NULL: off */
     bool restart_asked;
     unsigned restarts, restart_in;    /* turns until it boots again */
@@ -42,6 +43,7 @@ struct nodes {
     bool asleep;                      /* the program waits, until its node starts again */
     uint64_t digests[NODES_EPOCHS_MAX];
     const struct boot_first *first;   /* given to each node that is powered on; NULL: none */
+    const struct boot_ssh *ssh;       /* likewise */
     uint64_t committed;               /* the highest epoch that a host called committed */
 };
 
