@@ -66,7 +66,7 @@ static void check_leader(struct sim_node *node, const struct group_facts *facts)
     }
     const bool was_led = *leader != 0;
     /* A lone node leads before its term is durable. If that is lost, nobody has heard of the term. */
-    if (sim->node_count > 1 || vote_durable(node->node->group->vote)) {
+    if (!group_is_sole_voter(node->node->group) || vote_durable(node->node->group->vote)) {
         *leader = facts->raft_id;
     }
     if (node->was_leader && node->checked_term == facts->term) {
@@ -242,6 +242,9 @@ static void note_moments(struct sim_node *node, const struct group_facts *group)
 void sim_check_node(struct sim_node *node)
 {
     struct sim *sim = node->sim;
+    if (sim->rosters.are_used) {
+        sim_check_roster(node);
+    }
     if (!sim_serving(node)) {
         return;
     }

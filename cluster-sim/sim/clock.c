@@ -71,7 +71,8 @@ static void hardware_event(struct sim *sim, void *context, uint64_t argument)
     if (sim->healed) {
         return;
     }
-    struct sim_node *node = &sim->nodes[1 + sim_below(sim, (sim->node_count - 1) / 2)];
+    const unsigned minority = sim->rosters.are_used ? 1 : (sim->node_count - 1) / 2;
+    struct sim_node *node = &sim->nodes[1 + sim_below(sim, minority)];
     int64_t hours = (int64_t)sim_below(sim, 200000) - 100000;
     node->wall_off_ns = hours * 3600 * (int64_t)SIM_SECOND;
     sim_note(sim, node->number, "FAULT its hardware clock is set %" PRId64 " h ahead", hours);
@@ -85,7 +86,8 @@ void sim_clocks_start(struct sim *sim)
         node->drift_ppm = (int64_t)sim_below(sim, 2 * DRIFT_PPM + 1) - DRIFT_PPM;
         node->wall_off_ns = (int64_t)(sim_below(sim, HARDWARE_MS * SIM_MS));
     }
-    if (sim->faults != 0 && sim->node_count > 1) {
+    if (sim->faults != 0 &&
+        (sim->rosters.are_used ? sim->rosters.keeps_three : sim->node_count > 1)) {
         sim_at(sim, sim_below(sim, HARDWARE_FAULT_SECONDS * SIM_SECOND), hardware_event, NULL, 0);
     }
 }

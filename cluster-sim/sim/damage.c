@@ -15,11 +15,13 @@
 
 enum { RETURN_RETRY_MS = 100 };
 
+/* A spare counts, too. */
 static bool voter_for_certain(const struct group *group, uint64_t raft_id)
 {
     for (uint32_t i = 0; i < group->member_count; i++) {
         if (group->members[i].raft_id == raft_id) {
-            return group->members[i].role == DISK_ROLE_VOTER;
+            return group->members[i].role == DISK_ROLE_VOTER ||
+                   !node_set_has(group_wanted_voters(group), raft_id_node(raft_id));
         }
     }
     return false;
@@ -28,7 +30,7 @@ static bool voter_for_certain(const struct group *group, uint64_t raft_id)
 /* Is `node` a voter for certain, by what every one of the undamaged has applied? */
 static bool all_call_it_voter(struct sim *sim, const struct sim_node *node)
 {
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         const struct sim_node *other = &sim->nodes[i];
         if ((other == node || !other->damaged) && (!sim_serving(other) || !voter_for_certain(other->node->group, node->node->group->raft_id))) {
             return false;
@@ -41,7 +43,7 @@ static bool all_call_it_voter(struct sim *sim, const struct sim_node *node)
 static bool all_greeted(struct sim *sim, const struct sim_node *node)
 {
     uint64_t life = vote_lives(node->node->group->vote)[0];
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         const struct sim_node *other = &sim->nodes[i];
         if (other != node && (!other->damaged || sim_alive(other)) && (!sim_serving(other) || other->node->group->peers[node->number].life != life)) {
             return false;
@@ -53,10 +55,12 @@ static bool all_greeted(struct sim *sim, const struct sim_node *node)
 static bool may_damage(struct sim *sim, const struct sim_node *victim)
 {
     unsigned damaged = 1;
-    if (victim->damaged || victim->known_id == 0) {
+    if (victim->damaged || victim->known_id == 0 ||
+        !node_set_has(sim_members(sim), victim->number) ||
+        (sim->rosters.are_used && !sim_rosters_allow_damage(sim))) {
         return false;
     }
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         const struct sim_node *node = &sim->nodes[i];
         if (node == victim) {
             continue;
@@ -74,7 +78,7 @@ static bool may_damage(struct sim *sim, const struct sim_node *victim)
 static bool others_have_all(struct sim *sim, const struct sim_node *victim)
 {
     uint64_t term = 0, leader_term = 0;
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         const struct sim_node *node = &sim->nodes[i];
         bool serving = node != victim && sim_serving(node);
         if (node == victim || (node->damaged && !serving)) {
@@ -156,7 +160,7 @@ static void ban(struct sim *sim, uint64_t raft_id)
     if (raft_id != 0 && sim->ban_count < SIM_BANNED_MAX) {
         struct sim_ban *ban = &sim->bans[sim->ban_count++];
         ban->raft_id = raft_id;
-        for (unsigned i = 1; i <= sim->node_count; i++) {
+        FOR_EACH_NODE (i, sim_members(sim)) {
             ban->witnesses[i] = sim->nodes[i].known_id;
         }
     }
@@ -363,7 +367,7 @@ static bool evidence_durable(const struct sim_node *node, uint64_t raft_id, uint
 /* Have all others durable evidence of a later boot than that which the older disk will show? */
 static bool evidence_everywhere(struct sim *sim, const struct sim_node *victim, uint64_t raft_id, uint64_t shows_boot)
 {
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         const struct sim_node *node = &sim->nodes[i];
         if (node != victim && (!sim_serving(node) || !evidence_durable(node, raft_id, shows_boot))) {
             return false;
@@ -386,7 +390,8 @@ static void start_again_event(struct sim *sim, void *context, uint64_t left)
 
 static bool put_older_back(struct sim *sim, struct sim_node *node)
 {
-    bool from_create = sim_chance(sim, 30);
+    /* The old disk of a sole voter needs nobody to lead, so nobody can refuse it in time. */
+    bool from_create = sim_chance(sim, 30) && sim->first_count > 1;
     uint64_t created_id = raft_id_make(node->number, node->disk.created.incarnation);
     uint64_t raft_id = from_create ? created_id : node->disk.older_id;
     uint64_t shows_boot = from_create ? 1 : node->disk.older_boot + 1;

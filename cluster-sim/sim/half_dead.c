@@ -86,11 +86,15 @@ static bool others_are_well(struct sim *sim, const struct sim_node *host)
 {
     struct group_facts facts;
     group_facts(host->node->group, &facts);
-    for (unsigned a = 1; a <= sim->node_count; a++) {
+    const node_set voters = group_voters(host->node->group);
+    if (node_set_count(voters) < 3 || !group_roster_reached(host->node->group)) {
+        return false;
+    }
+    FOR_EACH_NODE (a, voters) {
         if (a != host->number && !is_well(sim, &sim->nodes[a], facts.commit_index)) {
             return false;
         }
-        for (unsigned b = a + 1; b <= sim->node_count; b++) {
+        FOR_EACH_NODE (b, voters & ~node_set_up_to(a)) {
             if (!linked(sim, a, b)) {
                 return false;
             }

@@ -22,7 +22,7 @@ static const struct scenario {
     const char *name, *faults;
     uint64_t interval_ms;
     unsigned pause_ms;
-    bool heavy, late_rot, programs, moments, defects;
+    bool heavy, late_rot, programs, moments, defects, rosters;
     bool plain; /* what a user's node would write: see struct sim */
     void (*script)(struct sim *sim); /* injects its own faults; NULL: none */
     void (*prepare)(struct sim *sim); /* see struct sim */
@@ -57,6 +57,15 @@ static const struct scenario {
     {.name = "lan", .faults = "all", .prepare = sim_lan_prepare},
     {.name = "aged", .faults = "none", .pause_ms = 10000, .script = sim_aged_run,
      .prepare = sim_aged_prepare},
+    {.name = "rosters", .faults = "all", .interval_ms = 1200, .pause_ms = 4000, .rosters = true,
+     .script = sim_rosters_run},
+    {.name = "rosters-moments", .faults = "all", .interval_ms = 2000, .pause_ms = 3000,
+     .rosters = true, .moments = true, .script = sim_rosters_run},
+    {.name = "rosters-disks", .interval_ms = 700, .pause_ms = 4000, .rosters = true,
+     .faults = "disk-loss,rot,lying-flush,old-disk,disk-error,full-disk,crash,loss",
+     .script = sim_rosters_run},
+    {.name = "rosters-aimed", .faults = "none", .pause_ms = 4000, .rosters = true,
+     .script = sim_rosters_run},
     {.name = "calm", .faults = "none", .interval_ms = 1000, .pause_ms = 2000},
     {.name = "plain", .faults = "none", .interval_ms = 1000, .pause_ms = 2000, .plain = true},
     {.name = "long-log", .faults = "power,crash,slow-disk", .interval_ms = 20000, .pause_ms = 5, .plain = true},
@@ -96,7 +105,7 @@ static void print_usage(FILE *to)
     fprintf(to, "\nfaults, separated by commas: crash cut one-way flap freeze disk-loss power loss move disk-error full-disk rot lying-flush slow-disk\n"
                     "  old-disk alter clock aimed hung-disk all none flip (not in all)\n--trace -: to standard error\n"
                     "exit codes: 0 held, 1 usage, 2 liveness, 3 the code crashed, 11 GATE, 12 ONE-STORY, 13 NO-TEAR, 14 DURABLE, 15 NO-AMNESIA,\n"
-                    "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD, 22 TIME, 23 SLOTS\n");
+                    "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD, 22 TIME, 23 SLOTS, 24 ROSTER\n");
 }
 
 static int usage(const char *what)
@@ -123,7 +132,8 @@ void sim_create(struct sim *into, uint64_t seed, unsigned nodes, uint64_t second
 {
     into->seed = seed;
     into->random = seed * 0x2545f4914f6cdd1dull + 1;
-    into->node_count = nodes;
+    into->first_count = nodes;
+    into->node_count = into->rosters.are_used ? SIM_NODES_MAX : nodes;
     into->end_ns = seconds * SIM_SECOND;
     static const uint64_t fill_steps_ms[] = {0, 1, 4, 4, 20, 50};
     into->fill_step_ns = fill_steps_ms[hash64_fold(seed, into->random) % (sizeof fill_steps_ms / sizeof fill_steps_ms[0])] * SIM_MS;
@@ -131,10 +141,10 @@ void sim_create(struct sim *into, uint64_t seed, unsigned nodes, uint64_t second
     const bool has_passes = into->paging.pass_pages != 0; /* its script decides what happens */
     into->term_newest = 1; /* of the disks of the day of `create` */
     uint64_t incarnations[SIM_NODES_MAX + 1];
-    for (unsigned i = 1; i <= nodes; i++) {
+    for (unsigned i = 1; i <= into->node_count; i++) {
         incarnations[i] = sim_random(into) >> 8 | 1;
     }
-    for (unsigned i = 1; i <= nodes; i++) {
+    for (unsigned i = 1; i <= into->node_count; i++) {
         sim_node_create(into, i);
         sim_disk_create(&into->nodes[i], incarnations);
     }
@@ -158,6 +168,9 @@ void sim_create(struct sim *into, uint64_t seed, unsigned nodes, uint64_t second
     into->heavy = into->heavy || (!has_passes && sim_chance(into, RARE_PERCENT));
     into->pause_ms = into->pause_ms != 0 ? into->pause_ms : pause_ms;
     into->fault_interval_ms = into->fault_interval_ms != 0 ? into->fault_interval_ms : interval_ms;
+    if (into->rosters.are_used) {
+        sim_rosters_start(into);
+    }
     sim_clocks_start(into);
     for (unsigned i = 1; i <= nodes; i++) {
         sim_boot(&into->nodes[i]);
@@ -205,6 +218,7 @@ void sim_destroy(struct sim *run)
     for (unsigned i = 0; i < SIM_TRACE_LINES; i++) {
         free(run->lines[i]);
     }
+    free(run->rosters.checksums);
     free(run->heap);
     free(run->history);
     free(run->past.kept);
@@ -292,6 +306,7 @@ static int run_seed(const struct options *options, uint64_t seed)
     sim.late_rot = scenario->late_rot;
     sim.programs = scenario->programs;
     sim.defects = scenario->defects;
+    sim.rosters.are_used = scenario->rosters;
     sim.plain = scenario->plain;
     sim.moments = scenario->moments;
     sim.prepare = scenario->prepare == NULL && options->small_pools ? sim_roaming_prepare : scenario->prepare;
@@ -313,6 +328,9 @@ static int run_seed(const struct options *options, uint64_t seed)
                (double)sim.now_ns / 1e9, (unsigned long long)sim.events, (unsigned long long)sim.released, (double)sim.now_ns / 1e9 / took,
                (unsigned long long)sim.trace_hash);
         sim_print_faults(&sim);
+        if (sim.rosters.are_used) {
+            sim_rosters_print(&sim);
+        }
         if (sim.moments) {
             printf(", %llu rewinds", (unsigned long long)sim.past.rewinds);
         }

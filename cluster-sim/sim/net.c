@@ -63,6 +63,14 @@ static void end_link(struct sim *sim, struct sim_link *link)
     empty_pipe(&link->pipes[1]);
 }
 
+/* Does the driver of `node` take frames from `peer`? */
+static bool knows_mac(const struct sim_node *node, const struct sim_node *peer)
+{
+    const uint8_t *known = node->member.peer_macs[peer->number - 1];
+    return peer->member.is_stolen ? known[0] != 0
+                                  : memcmp(known, peer->boot.node_macs[peer->number - 1], 6) == 0;
+}
+
 static void connect_event(struct sim *sim, void *context, uint64_t argument)
 {
     struct link_event event = *(struct link_event *)context;
@@ -74,7 +82,7 @@ static void connect_event(struct sim *sim, void *context, uint64_t argument)
     }
     struct sim_node *a = &sim->nodes[event.from], *b = &sim->nodes[event.to];
     link->connecting = false;
-    if (!sim_alive(a) || !sim_alive(b)) {
+    if (!sim_alive(a) || !sim_alive(b) || !knows_mac(a, b) || !knows_mac(b, a)) {
         return;
     }
     if (!path_open(sim, event.from, event.to) || a->frozen_until_ns > sim->now_ns || b->frozen_until_ns > sim->now_ns) {
@@ -337,8 +345,61 @@ static void link_reset(void *context, unsigned peer, unsigned lane)
     }
 }
 
+static void peers_set(void *context, const struct roster_head *roster)
+{
+    struct sim_node *node = context;
+    FOR_EACH_NODE (peer, node_set_up_to(SIM_NODES_MAX) & ~node_set_of(node->number)) {
+        const struct roster_node *entry = &roster->nodes[peer - 1];
+        if (memcmp(node->member.peer_macs[peer - 1], entry->mac, sizeof entry->mac) != 0) {
+            memcpy(node->member.peer_macs[peer - 1], entry->mac, sizeof entry->mac);
+            for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
+                link_reset(node, peer, lane);
+                connect_later(node->sim, node->number, peer, lane, 2 * SIM_MS);
+            }
+        }
+    }
+}
+
+static void datagram_event(struct sim *sim, void *context, uint64_t to)
+{
+    struct sim_segment *datagram = context;
+    struct sim_node *node = &sim->nodes[to];
+    if (sim_alive(node) && node->frozen_until_ns <= sim->now_ns && !node->member.is_stolen) {
+        node_datagram_received(node->node, datagram->data, datagram->bytes);
+        sim_wake(node, 3000);
+    }
+    free(datagram);
+}
+
+/* Datagrams overtake each other, and may be lost or altered. */
+static void datagram_send(void *context, const void *data, size_t bytes)
+{
+    struct sim_node *node = context;
+    struct sim *sim = node->sim;
+    const bool loses = !sim->healed && (sim->faults & 1u << SIM_FAULT_LOSS) != 0;
+    CHECK(bytes <= MACHINE_DATAGRAM_BYTES_MAX);
+    FOR_EACH_NODE (to, node_set_up_to(sim->node_count) & ~node_set_of(node->number)) {
+        if (sim->cut[node->number][to] || (loses && sim_chance(sim, 3))) {
+            continue;
+        }
+        struct sim_segment *datagram = malloc(sizeof *datagram + bytes);
+        CHECK(datagram != NULL);
+        datagram->bytes = bytes;
+        memcpy(datagram->data, data, bytes);
+        if (sim->alter_until_ns > sim->now_ns && sim_chance(sim, 10)) {
+            datagram->data[sim_below(sim, bytes)] ^= 1;
+        }
+        sim_at(sim, 50000 + sim_below(sim, 300000), datagram_event, datagram, to);
+    }
+}
+
 void sim_net_attach(struct sim_node *node)
 {
+    memcpy(node->member.peer_macs, node->boot.node_macs, sizeof node->member.peer_macs);
+    if (node->sim->rosters.are_used) {
+        node->machine.peers_set = peers_set;
+        node->machine.datagram_send = datagram_send;
+    }
     node->machine.link_room = link_room;
     node->machine.link_send = link_send;
     node->machine.link_flush = link_flush;

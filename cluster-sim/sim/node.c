@@ -149,7 +149,7 @@ void sim_boot_later(struct sim_node *node, uint64_t delay_ns)
 static void look_after(struct sim_node *node)
 {
     bool failed = node->node->disk == STORE_DISK_OK && node->node->group->disk_failed;
-    if (node_awaits_repair(node->node) && node->damaged) {
+    if (node_is_removed(node->node) || (node_awaits_repair(node->node) && node->damaged)) {
         return; /* there is nothing that an operator could do for it */
     }
     if (node->node->disk != STORE_DISK_OK || failed) {
@@ -165,7 +165,7 @@ static void look_after(struct sim_node *node)
 static void check_restart(struct sim_node *node)
 {
     bool image = strstr(node->restart_why, "digest") != NULL || strstr(node->restart_why, "hash") != NULL || strstr(node->restart_why, "comes next") != NULL;
-    if (!node->damaged) {
+    if (!node->damaged && (image || !node->member.is_new) && !node_is_removed(node->node)) {
         sim_fail(node->sim, SIM_EXIT_INVARIANT + (image ? SIM_ONE_STORY : SIM_DURABLE), "%s node %u, whose disk is whole, starts anew: %s",
                  image ? "ONE-STORY" : "DURABLE", node->number, node->restart_why);
     }
@@ -224,6 +224,10 @@ void sim_boot(struct sim_node *node)
     struct sim *sim = node->sim;
     char reason[REASON_BYTES_MAX] = "";
     CHECK(node->node == NULL);
+    if (node->member.is_absent) {
+        return;
+    }
+    sim_roster_refresh(node);
     node->life++;
     node->restart_asked = false;
     node->holds_address = false;
@@ -254,6 +258,7 @@ void sim_boot(struct sim_node *node)
     CHECK(status == STATUS_OK);
     raft_heap_bound(SIM_NODES_MAX * (size_t)RAFT_HEAP_BYTES_MAX); /* the heap of a process is that of all its nodes */
     sim_lan_attach(node);
+    sim_roster_attach(node);
     node_start(node->node);
     if (node->rots_at != 0) {
         sim_disk_flip(node, node->rots_at);
@@ -362,7 +367,7 @@ void sim_node_create(struct sim *sim, unsigned number)
         .version = BOOT_CONFIG_VERSION,
         .bytes = sizeof *boot,
         .node_number = number,
-        .node_count = sim->node_count,
+        .node_count = sim->first_count,
         .world_memory_bytes = sim->world_bytes,
         .world_program = sim->paging.small_pools ? BOOT_WORLD_LINUX : BOOT_WORLD_PYTHON,
         .heartbeat_ms = 50,
@@ -371,7 +376,9 @@ void sim_node_create(struct sim *sim, unsigned number)
         .cluster_id = {9},
         .identity_seed = {(uint8_t)number},
     };
-    for (unsigned i = 0; i < sim->node_count; i++) {
+    for (unsigned i = 0; i < sim->first_count; i++) {
+        boot->node_macs[i][0] = 2;
+        boot->node_macs[i][5] = (uint8_t)(i + 1);
         struct identity identity;
         const uint8_t seed[32] = {(uint8_t)(i + 1)};
         identity_from_seed(&identity, seed);

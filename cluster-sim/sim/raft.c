@@ -48,7 +48,7 @@ static void check_term(struct sim_node *node)
             sim_fail(sim, SIM_EXIT_INVARIANT + SIM_RAFT, "RAFT node %u is in term %llu, for which nobody was a candidate", node->number, (unsigned long long)term);
         }
     }
-    if (own && term != node->checked_term && sim->node_count > 1) {
+    if (own && term != node->checked_term && !group_is_sole_voter(group)) {
         uint64_t now = sim_node_time(node);
         if (node->candidate_ns != 0 && !heard_since(node, node->candidate_ns)) {
             sim_fail(sim, SIM_EXIT_INVARIANT + SIM_RAFT, "RAFT node %u raises its term to %llu, though nobody has answered since it did so before", node->number,

@@ -207,7 +207,7 @@ bool sim_moments_ask(struct sim *sim)
 static bool all_hold(struct sim *sim, uint32_t number)
 {
     bool all = true;
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         const struct sim_node *node = &sim->nodes[i];
         all = all && sim_serving(node) && !node->damaged &&
               store_moment_held(node->node->store, number);
@@ -223,8 +223,9 @@ static void disturb_event(struct sim *sim, void *context, uint64_t number)
     if (sim->healed) {
         return;
     }
-    if (sim->node_count > 1 && all_hold(sim, (uint32_t)number) && !node->node->leading &&
-        sim_chance(sim, 50)) {
+    if (sim->node_count > 1 && node_set_has(sim_members(sim), node->number) &&
+        (!sim->rosters.are_used || sim_rosters_allow_damage(sim)) &&
+        all_hold(sim, (uint32_t)number) && !node->node->leading && sim_chance(sim, 50)) {
         sim_note(sim, node->number, "FAULT it does without moment %u", (unsigned)number);
         store_moment_forget(node->node->store, (uint32_t)number);
         node = sim_chance(sim, 50) ? sim_host(sim) : NULL;
@@ -298,7 +299,7 @@ bool sim_lacks_moments(const struct sim_node *node)
 bool sim_moments_settled(struct sim *sim)
 {
     bool settled = !sim->past.asks;
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         settled = settled && (disks_are_harmed(sim) || !sim_lacks_moments(&sim->nodes[i]));
     }
     return settled;
@@ -317,12 +318,13 @@ static void read_restore_point(struct sim_node *node, uint32_t number)
 
 void sim_check_all_moments(struct sim *sim)
 {
-    const struct moment_list *first = store_moments(sim->nodes[1].node->store);
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    const unsigned lowest = node_set_next(sim_members(sim), 0);
+    const struct moment_list *first = store_moments(sim->nodes[lowest].node->store);
+    FOR_EACH_NODE (i, sim_members(sim)) {
         struct sim_node *node = &sim->nodes[i];
         const struct moment_list *list = store_moments(node->node->store);
         if (memcmp(list, first, sizeof *list) != 0) {
-            fail(node, SIM_ONE_STORY, "its disk has another list of moments than node 1");
+            fail(node, SIM_ONE_STORY, "its disk has another list of moments than the first node");
         }
         if (list->count > 0 && !disks_are_harmed(sim) && store_idle(node->node->store)) {
             read_restore_point(node, list->moments[0].number);

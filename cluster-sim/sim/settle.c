@@ -17,7 +17,7 @@ static bool needs_snapshot(const struct sim_node *node)
 bool sim_check_settled(struct sim *sim)
 {
     uint64_t committed = 0;
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         struct sim_node *node = &sim->nodes[i];
         struct group_facts group;
         struct world_facts world;
@@ -26,12 +26,14 @@ bool sim_check_settled(struct sim *sim)
         }
         group_facts(node->node->group, &group);
         world_facts(node->node->world, &world);
-        if (!group.voter || world.committed == 0 || node->node->group->member_count != sim->node_count) {
+        if (group.role == GROUP_JOINING || world.committed == 0 ||
+            (!group.voter && !sim->rosters.are_used) ||
+            node->node->group->member_count != node_set_count(sim_members(sim))) {
             return false;
         }
         committed = world.committed > committed ? world.committed : committed;
     }
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         struct world_facts world;
         world_facts(sim->nodes[i].node->world, &world);
         if (world.committed + 64 < committed || needs_snapshot(&sim->nodes[i])) {
@@ -61,16 +63,16 @@ static struct standing standing_of(struct sim_node *node)
 
 static void check_equal(struct sim *sim)
 {
-    struct standing first = standing_of(&sim->nodes[1]);
-    for (unsigned i = 1; i <= sim->node_count && sim->failed == 0; i++) {
+    struct standing first = standing_of(&sim->nodes[node_set_next(sim_members(sim), 0)]);
+    FOR_EACH_NODE (i, sim->failed == 0 ? sim_members(sim) : 0) {
         struct standing other = standing_of(&sim->nodes[i]);
         struct sim_state state;
         if (other.epoch != first.epoch || other.commit_index != first.commit_index || other.last_index != first.last_index) {
-            sim_fail(sim, SIM_EXIT_LIVENESS, "LIVENESS quiet, node 1 is at epoch %llu, entry %llu of %llu, node %u at epoch %llu, entry %llu of %llu",
+            sim_fail(sim, SIM_EXIT_LIVENESS, "LIVENESS quiet, the first node is at epoch %llu, entry %llu of %llu, node %u at epoch %llu, entry %llu of %llu",
                      (unsigned long long)first.epoch, (unsigned long long)first.commit_index, (unsigned long long)first.last_index, i,
                      (unsigned long long)other.epoch, (unsigned long long)other.commit_index, (unsigned long long)other.last_index);
         } else if (other.digest != first.digest) {
-            sim_fail(sim, SIM_EXIT_INVARIANT + SIM_ONE_STORY, "ONE-STORY quiet, nodes 1 and %u differ at epoch %llu", i, (unsigned long long)first.epoch);
+            sim_fail(sim, SIM_EXIT_INVARIANT + SIM_ONE_STORY, "ONE-STORY quiet, the first node and node %u differ at epoch %llu", i, (unsigned long long)first.epoch);
         } else if (sim_world_state(&sim->nodes[i], &state) && state.sequence < sim->released) {
             sim_fail(sim, SIM_EXIT_INVARIANT + SIM_DURABLE, "DURABLE quiet, node %u has not all that the outside saw", i);
         }
@@ -82,7 +84,7 @@ static void check_equal(struct sim *sim)
 static bool flip_unfound(const struct sim *sim)
 {
     bool unfound = false;
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         unfound |= sim->nodes[i].flipped_life == sim->nodes[i].life;
     }
     return unfound;
@@ -91,7 +93,7 @@ static bool flip_unfound(const struct sim *sim)
 /* The first node that still works in the background. 0: none. */
 static unsigned node_in_upkeep(const struct sim *sim)
 {
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         const struct sim_node *node = &sim->nodes[i];
         if (sim_serving(node) && (store_upkeep_deadline_ns(node->node->store) != UINT64_MAX ||
                                   sim_lacks_moments(node))) {
@@ -125,7 +127,7 @@ static bool has_fast_heartbeats(const struct sim_node *node)
 static void await_slow_heartbeats(struct sim *sim)
 {
     const uint64_t limit_ns = sim->now_ns + TIMERS_QUIET_MS_LEADER * SIM_MS;
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         const struct sim_node *node = &sim->nodes[i];
         while (sim->failed == 0 && sim->now_ns < limit_ns && sim_serving(node) &&
                has_fast_heartbeats(node)) {
@@ -138,13 +140,13 @@ void sim_check_quiet(struct sim *sim)
 {
     struct standing before[SIM_NODES_MAX + 1];
     sim->quiet = true;
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         sim->nodes[i].node->keeper.every_ms = UINT32_MAX; /* the last moment of a world at rest may be due at any time */
     }
     const uint64_t last_commits_ns = CALM_FLUSHES * sim->nodes[1].site.flush_ns;
     sim_run_until(sim, sim->now_ns + CALM_SECONDS * SIM_SECOND + last_commits_ns);
     await_upkeep(sim);
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         if (sim->failed == 0 && !sim_serving(&sim->nodes[i])) {
             sim_fail(sim, SIM_EXIT_LIVENESS, "LIVENESS node %u left without a fault", i);
         }
@@ -152,7 +154,7 @@ void sim_check_quiet(struct sim *sim)
     if (sim->failed != 0) {
         return;
     }
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         before[i] = standing_of(&sim->nodes[i]);
     }
     check_equal(sim);
@@ -162,11 +164,11 @@ void sim_check_quiet(struct sim *sim)
         return;
     }
     await_slow_heartbeats(sim);
-    for (unsigned i = 1; i <= sim->node_count; i++) {
+    FOR_EACH_NODE (i, sim_members(sim)) {
         before[i].turns = sim->nodes[i].turns;
     }
     sim_run_until(sim, sim->now_ns + IDLE_SECONDS * SIM_SECOND);
-    for (unsigned i = 1; i <= sim->node_count && sim->failed == 0; i++) {
+    FOR_EACH_NODE (i, sim->failed == 0 ? sim_members(sim) : 0) {
         struct standing after = standing_of(&sim->nodes[i]);
         if (after.epoch != before[i].epoch || after.last_index != before[i].last_index) {
             sim_fail(sim, SIM_EXIT_INVARIANT + SIM_IDLE, "IDLE node %u went from epoch %llu, entry %llu to epoch %llu, entry %llu while nobody did anything", i,

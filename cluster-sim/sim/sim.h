@@ -5,7 +5,8 @@
  * options and runs; core.c time, events, the trace; node.c a node's life; disk.c, net.c models of the machine; world.c the
  * program in the world; client.c its clients outside and what they remember; fault.c, damage.c, aim.c, half_dead.c what goes wrong and when;
  * check.c, clock.c, raft.c, promise.c, settle.c the invariants; restore_points.c the world's past;
- * failover.c, stalls.c the speed and the accuracy of failure detection; paging.h lists the files for paging. */
+ * failover.c, stalls.c the speed and the accuracy of failure detection; paging.h lists the files for paging,
+ * rosters.h those for changing members. */
 #ifndef EIDOLON_CLUSTER_SIM_SIM_H
 #define EIDOLON_CLUSTER_SIM_SIM_H
 
@@ -15,6 +16,7 @@
 
 #include "cluster-sim/sim/lan.h"
 #include "cluster-sim/sim/paging.h"
+#include "cluster-sim/sim/rosters.h"
 #include "include/boot_config.h"
 #include "include/disk_format.h"
 #include "include/machine.h"
@@ -37,7 +39,7 @@ enum {
 #define SIM_SECOND 1000000000ull
 
 /* Exit codes; 10 + k is invariant k. */
-enum sim_invariant { SIM_GATE = 1, SIM_ONE_STORY, SIM_NO_TEAR, SIM_DURABLE, SIM_NO_AMNESIA, SIM_BOUND, SIM_VERIFY, SIM_IDLE, SIM_RAFT, SIM_LINEARIZABLE, SIM_HEARD, SIM_TIME, SIM_SLOTS };
+enum sim_invariant { SIM_GATE = 1, SIM_ONE_STORY, SIM_NO_TEAR, SIM_DURABLE, SIM_NO_AMNESIA, SIM_BOUND, SIM_VERIFY, SIM_IDLE, SIM_RAFT, SIM_LINEARIZABLE, SIM_HEARD, SIM_TIME, SIM_SLOTS, SIM_ROSTER };
 enum { SIM_EXIT_OK = 0, SIM_EXIT_USAGE = 1, SIM_EXIT_LIVENESS = 2, SIM_EXIT_CRASH = 3, SIM_EXIT_INVARIANT = 10 };
 
 /* What can go wrong; a run enables a set of these bits. */
@@ -181,6 +183,7 @@ struct sim_node {
     uint8_t **frames;
     uint8_t *rights;
     struct sim_site site;
+    struct sim_member member;
     struct sim_pool pool;
     struct sim_survey survey;
     struct spaces *spaces;           /* of its present life; NULL: the scenario has none */
@@ -260,6 +263,8 @@ struct sim_event {
 struct sim {
     uint64_t seed, random, now_ns, end_ns, event_order, trace_hash, events;
     unsigned node_count, faults;
+    unsigned first_count;            /* installed at first; below node_count only with rosters */
+    struct sim_rosters rosters;
     uint64_t disk_bytes;             /* of each node */
     uint64_t world_bytes;
     void (*prepare)(struct sim *sim); /* chooses `world_bytes` and `paging`; NULL: the world fits */
