@@ -145,6 +145,7 @@ struct group {
     uint64_t unreadable_index;      /* an entry that our disk cannot give to a follower any more; 0: none */
 
     uint64_t leader_heard_ns;
+    uint64_t leader_commit; /* as the leader last sent it; our own ends with our log */
     uint64_t detected_heard_ns;     /* leader_heard_ns when this node stood for election last */
     uint64_t detections, detection_ns; /* as group_facts */
     struct membership membership;

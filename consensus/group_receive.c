@@ -252,6 +252,7 @@ static enum status receive_append(struct group *group, const struct message *mes
     }
     if (append->front.term >= term) {
         group_leader_heard(group, append);
+        group->leader_commit = append->commit;
     }
     library->type = RAFT_APPEND_ENTRIES;
     library->append_entries = (struct raft_append_entries){

@@ -131,7 +131,9 @@ node_set group_replaced_voters(const struct group *group)
 
 node_set group_up_to_date(const struct group *group)
 {
-    if (membership_find(group, group->raft_id) == NULL) {
+    const bool lags = !group_is_leader(group) &&
+                      group->applied_index + GROUP_HOST_LAG_ENTRIES < group->leader_commit;
+    if (lags || membership_find(group, group->raft_id) == NULL) {
         return 0;
     }
     node_set nodes = node_set_of(own_number(group));

@@ -46,8 +46,7 @@ void node_restart(struct node *node, const char *why)
     node->machine->restart(node->machine->context, why);
 }
 
-/* Is there anything left to do in this life? */
-static bool takes_part(const struct node *node)
+bool node_takes_part(const struct node *node)
 {
     return !node->restarting && node->disk == STORE_DISK_OK;
 }
@@ -433,7 +432,7 @@ void node_tick(struct node *node)
         peers_tick(node->peers, node_now_ns(node));
         peers_flush(node->peers);
     }
-    if (!takes_part(node)) {
+    if (!node_takes_part(node)) {
         return;
     }
     if (node->assembly_reads) { /* a read may have ended */
@@ -441,26 +440,26 @@ void node_tick(struct node *node)
         group_offer_again(node->group);
     }
     group_tick(node->group);
-    if (takes_part(node)) {
+    if (node_takes_part(node)) {
         peers_tick(node->peers, node_now_ns(node));
         catchup_tick(node->catchup);
     }
-    if (takes_part(node)) {
+    if (node_takes_part(node)) {
         node_arp_tick(node);
         repair_tick(node);
     }
-    if (takes_part(node) && node->filling) {
+    if (node_takes_part(node) && node->filling) {
         node_fill_step(node);
     }
-    if (takes_part(node) && !node->filling) {
+    if (node_takes_part(node) && !node->filling) {
         node_paging_tick(node);
     }
-    if (takes_part(node) && node->leading && !node->filling && !world_hosting(node->world) &&
+    if (node_takes_part(node) && node->leading && !node->filling && !world_hosting(node->world) &&
         node_features_allow_resume(node) && node_arp_is_claimed(node) &&
         node_locks_allow_resume(node)) {
         resume_world(node);
     }
-    if (takes_part(node)) {
+    if (node_takes_part(node)) {
         node_roster_submit_tick(node);
         keeper_tick(node);
         world_tick(node->world);
@@ -475,13 +474,13 @@ void node_tick(struct node *node)
         node_keep_tick(node);
         keeper_peers_tick(node);
     }
-    if (takes_part(node)) {
+    if (node_takes_part(node)) {
         node_clock_tick(node);
         node_outage_tick(node);
         node_agreement_tick(node);
         node_events_tick(node);
     }
-    if (takes_part(node)) {
+    if (node_takes_part(node)) {
         node_probe_tick(node);
         peers_flush(node->peers);
     }
@@ -497,7 +496,7 @@ static uint64_t parts_deadline_ns(const struct node *node)
     if (node_awaits_repair(node)) {
         return peers_deadline_ns(node->peers);
     }
-    if (!takes_part(node)) {
+    if (!node_takes_part(node)) {
         return node_disk_retry_deadline_ns(node);
     }
     if (node->filling && !node->fill_waits) {
@@ -550,7 +549,7 @@ bool node_world_runnable(const struct node *node)
 
 bool node_dry_run_begin(struct node *node)
 {
-    return takes_part(node) && !node->filling && !node->leading &&
+    return node_takes_part(node) && !node->filling && !node->leading &&
            node->boot->heartbeat_ms > DRY_RUN_MS && group_can_pause(node->group) &&
            dry_run_begin(node->world);
 }

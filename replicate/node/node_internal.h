@@ -217,6 +217,8 @@ struct node {
 
 void node_log(const struct node *node, enum log_level level, const char *format, ...) __attribute__((format(printf, 3, 4)));
 void node_restart(struct node *node, const char *why);
+/* False: it is restarting, has halted, or cannot use its disk. */
+bool node_takes_part(const struct node *node);
 uint64_t node_now_ns(const struct node *node);
 /* The number of the node that leads the group, as far as is known here; 0: none. */
 unsigned node_leader(const struct node *node);

@@ -127,14 +127,20 @@ void node_roster_command(struct node *node, const struct node_answer *answer, co
 
 /* --- Status --- */
 
-/* Up to date, and in their wanted roles. */
+/* Up to date, with all restore points, and in their wanted roles. */
 static node_set ready_nodes(const struct node *node)
 {
     if (!node_majority(node) || group_disk_failed(node->group)) {
         return 0;
     }
     const node_set misplaced = group_voters(node->group) ^ group_wanted_voters(node->group);
-    return group_ready(node->group) & roster_staying(&node->roster.head) & ~misplaced;
+    node_set ready = group_ready(node->group) & roster_staying(&node->roster.head) & ~misplaced;
+    FOR_EACH_NODE (number, ready) {
+        if (!keeper_node_holds_all(node, number)) {
+            ready &= ~node_set_of(number);
+        }
+    }
+    return ready;
 }
 
 static const char *actual_role(const struct node *node, unsigned number)

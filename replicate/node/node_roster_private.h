@@ -33,11 +33,6 @@ struct roster_message {
     uint8_t tag[SEAL_TAG_BYTES]; /* seal_members of the body */
 };
 
-static inline bool node_takes_part(const struct node *node)
-{
-    return !node->restarting && node->disk == STORE_DISK_OK;
-}
-
 /* Check, store, pass on and use a committed roster that is not in `scratch`. False: it is refused.
  * The node may have halted in either case. */
 bool node_roster_adopt(struct node *node, const struct roster *roster);

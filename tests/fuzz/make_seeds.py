@@ -16,6 +16,9 @@ def boot_config(node, count, mib, heartbeat, election):
     return struct.pack("<QII16sIIQII", 0, 1, 368, b"cluster", node, count, mib << 20, heartbeat, election) + bytes(312)
 
 
+seed("roster", "answer-and-assembly", [2, 0, 1, 16, 1, 0, 3, 0, 8, 1, 3, 8, 8, 64, 4, 0, 48])
+seed("management", "roster", [63],
+     b"roster put 8190 AAA=\nroster get 0\nroster submit 1 2\nroster suspend-spare 9\n")
 seed("bundle", "with_world", [20],
      b"eidolon-node 1\nnode 2\npart cluster 1\npart boot.conf 520\npart first-disk 8\n"
      b"part first-world 4104\npart kernel.elf 1\nchecksum " + b"0" * 32 + b"\n\nc",

@@ -216,6 +216,7 @@ static void test_roster_and_older_releases_exclude_each_other(void **state)
 static void test_roster_grows_one_node_to_three_and_shrinks_to_another(void **state)
 {
     (void)state;
+    RUN_UNTIL(strstr(ask(leader(), "moments keep 1 before"), "kept 1 number 1") != NULL);
     set_member(2, ROSTER_VOTER, 2);
     set_member(3, ROSTER_VOTER, 3);
     add_key();
@@ -226,6 +227,7 @@ static void test_roster_grows_one_node_to_three_and_shrinks_to_another(void **st
     install(&nodes->node[3], 3);
     assert_false(is_ready(&nodes->node[3]));
     RUN_UNTIL(status_has(leader(), "settled 1") && is_ready(&nodes->node[3]));
+    assert_true(keeper_node_holds(nodes->node[3].node, 3, 1));
     set_member(1, ROSTER_LEAVING, 1);
     set_member(2, ROSTER_LEAVING, 2);
     commit();
