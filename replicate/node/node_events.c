@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "consensus/group_roster.h"
 #include "include/event.h"
 #include "include/release.h"
 #include "replicate/node/node_internal.h"
@@ -139,6 +140,14 @@ static void look_at_peers(struct node *node, const struct group_facts *facts)
             member.raft_id != 0 && !votes && node_set_has(node_wanted_voters(node), peer);
         events->is_new[peer] &= !votes || is_awaited;
     }
+    const node_set replaced = group_replaced_voters(node->group);
+    FOR_EACH_NODE (peer, node->leading ? replaced & ~events->replaced : 0) {
+        node_event(node, LOG_WARNING, EVENT_NODE,
+                   "a spare votes in place of node %u, which was silent for %u s; node %u is a "
+                   "spare now",
+                   peer, (unsigned)node->roster.head.spare_after_s, peer);
+    }
+    events->replaced = replaced;
 }
 
 static void look_at_majority(struct node *node, const struct group_facts *facts)

@@ -130,6 +130,7 @@ struct node_events {
     uint64_t detections;                 /* of silent leaders, when that was so */
     bool lost[MACHINE_PEERS_MAX + 1];    /* by node number */
     bool joining[MACHINE_PEERS_MAX + 1]; /* without a vote yet */
+    node_set replaced;                   /* group_replaced_voters */
     bool is_new[MACHINE_PEERS_MAX + 1];  /* added since this node started */
     bool majority_seen, alone;
     uint64_t majority_ns;                /* when one was heard last */
