@@ -18,6 +18,7 @@
 
 static struct builtin_agent *agent;
 static struct owner_server *server;
+static struct identity identity;
 static struct node *running_node;
 static uint64_t retry_ns = UINT64_MAX; /* the next boot after a failure */
 
@@ -65,6 +66,19 @@ static void set_monitor(void *context, const uint8_t *key)
     owner_server_set_monitor(server, key);
 }
 
+static void set_keys(void *context, const uint8_t seed[32], const struct owner_keys *owners)
+{
+    (void)context;
+    identity_from_seed(&identity, seed);
+    owner_server_set_owners(server, owners);
+}
+
+static const struct roster *roster(void *context)
+{
+    (void)context;
+    return node_roster(running_node);
+}
+
 static void manage(void *context, const char *line, size_t bytes, node_answer_fn *answer,
                    void *user)
 {
@@ -105,7 +119,8 @@ static void postpone_retry(void)
 static bool take_request(void *context, const struct owner_request *request)
 {
     (void)context;
-    if (retry_ns != UINT64_MAX && !agent_monitor_may_ask(request->line)) {
+    if (retry_ns != UINT64_MAX && !agent_monitor_may_ask(request->line) &&
+        !agent_guest_may_ask(request->line)) {
         postpone_retry();
     }
     builtin_agent_request(agent, request->ticket, request->line, request->data,
@@ -155,6 +170,8 @@ void kernel_agent_create(const struct disk_layout *layout, const void **module, 
         .store_bytes = store_bytes,
         .reply = reply,
         .set_monitor = set_monitor,
+        .set_keys = set_keys,
+        .roster = roster,
         .manage = manage,
         .stop_node = stop_node,
         .reboot = reboot,
@@ -173,7 +190,6 @@ void kernel_agent_create(const struct disk_layout *layout, const void **module, 
 void kernel_agent_listen(const struct boot_owner_module *module)
 {
     static const struct loop_agent in_loop = {.poll = poll_agent, .sync = sync_journal};
-    static struct identity identity;
     struct owner_server_config config = {
         .link = {.side = NODE_SIDE,
                  .machine = machine_services(),
@@ -182,10 +198,9 @@ void kernel_agent_listen(const struct boot_owner_module *module)
         .strangers_max = AGENT_STRANGERS_MAX,
         .owners_max = AGENT_OWNERS_MAX,
         .monitors_max = AGENT_MONITORS_MAX,
+        .admits_guests = true,
         .asked = take_request,
     };
-    identity_from_seed(&identity, module->config.identity_seed);
-    memcpy(config.link.peer_public_key, module->ssh.owner_key, sizeof module->ssh.owner_key);
     memcpy(config.link.cluster_id, module->config.cluster_id, sizeof config.link.cluster_id);
     void *memory = memory_reserve_raw(owner_port_memory_bytes(&config), 64);
     if (memory == NULL) {
@@ -194,6 +209,7 @@ void kernel_agent_listen(const struct boot_owner_module *module)
     owner_address_start(&module->owner);
     server = owner_port_start(memory, &config, module->owner.port);
     owner_server_set_monitor(server, builtin_agent_monitor(agent));
+    builtin_agent_admit(agent);
     loop_set_agent(&in_loop);
 }
 

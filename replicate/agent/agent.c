@@ -7,12 +7,14 @@
 #include "include/event.h"
 #include "replicate/agent/bundle.h"
 #include "replicate/agent/record.h"
+#include "replicate/agent/roster.h"
 #include "replicate/agent/watchdog_record.h"
 
 enum status builtin_agent_create(const struct builtin_platform *platform, const void *module,
                                  size_t bytes, struct builtin_agent **out)
 {
-    if (bytes > BUILTIN_MODULE_BYTES_MAX) {
+    const size_t parts_bytes = roster_module_offset(bytes);
+    if (parts_bytes > BUILTIN_MODULE_BYTES_MAX) {
         return STATUS_INVALID;
     }
     struct builtin_agent *agent = platform->reserve(platform->context, sizeof *agent, 64);
@@ -24,14 +26,17 @@ enum status builtin_agent_create(const struct builtin_platform *platform, const 
     agent->platform = platform;
     agent->queue.buffer = buffer;
     agent->has_state = platform->layout.state.bytes >= BUILTIN_STATE_USED_BYTES;
-    agent->booted.bytes = bytes;
-    memcpy(agent->booted.data, module, bytes);
+    agent->booted.bytes = parts_bytes;
+    memcpy(agent->booted.data, module, parts_bytes);
     builtin_record_derive_key(agent, &agent->booted);
     if (builtin_settings_load(agent, &agent->booted) != STATUS_OK ||
         builtin_journal_load(agent) != STATUS_OK || builtin_bundle_init(agent) != STATUS_OK) {
         return STATUS_NO_MEMORY;
     }
+    builtin_roster_start(agent, parts_bytes < bytes ? (const uint8_t *)module + parts_bytes : NULL);
     agent->booted = agent->settings.module;
+    memcpy(agent->booted_full.data, agent->booted.data, sizeof agent->booted.data);
+    agent->booted_full.roster = agent->roster.newest;
     builtin_slots_start(agent);
     builtin_watchdog_record(agent);
     *out = agent;
@@ -40,8 +45,9 @@ enum status builtin_agent_create(const struct builtin_platform *platform, const 
 
 const void *builtin_agent_module(const struct builtin_agent *agent, size_t *bytes)
 {
-    *bytes = agent->booted.bytes;
-    return agent->booted.data;
+    const struct builtin_full_module *full = &agent->booted_full;
+    *bytes = full->roster.head.generation != 0 ? sizeof *full : agent->booted.bytes;
+    return full;
 }
 
 const uint8_t *builtin_agent_monitor(const struct builtin_agent *agent)
@@ -80,6 +86,7 @@ static uint64_t earlier(uint64_t a, uint64_t b)
 uint64_t builtin_agent_poll(struct builtin_agent *agent)
 {
     uint64_t due_ns = builtin_queue_poll(agent);
+    due_ns = earlier(due_ns, builtin_roster_poll(agent));
     due_ns = earlier(due_ns, builtin_slots_poll(agent));
     due_ns = earlier(due_ns, poll_reboot(agent));
     return earlier(due_ns, builtin_journal_poll(agent));

@@ -22,6 +22,9 @@ const void *builtin_agent_module(const struct builtin_agent *agent, size_t *byte
 /* The monitor's public key, or NULL. Later changes go to the platform's `set_monitor`. */
 const uint8_t *builtin_agent_monitor(const struct builtin_agent *agent);
 
+/* Call the platform's `set_keys`, as the agent does after each change. */
+void builtin_agent_admit(const struct builtin_agent *agent);
+
 /* Whether this boot is to run the node. If so, report the result by one of the next two. A failure
  * is not stored: the next boot tries again. */
 bool builtin_agent_wants_node(const struct builtin_agent *agent);

@@ -4,6 +4,7 @@
 #include "replicate/agent/arguments.h"
 #include "replicate/agent/bundle_reader.h"
 #include "replicate/agent/erase.h"
+#include "replicate/agent/member.h"
 
 enum { BATCH_BYTES = sizeof(struct builtin_batch) };
 
@@ -104,6 +105,7 @@ static void forget_staged(struct builtin_agent *agent, struct builtin_request *r
     }
     struct builtin_settings *settings = builtin_settings_edit(agent);
     memset(&settings->bundle, 0, sizeof settings->bundle);
+    memset(&agent->writer.rosters->staged, 0, ROSTER_BYTES);
     builtin_settings_save(agent, request, next);
 }
 
@@ -261,7 +263,8 @@ static void verify_next(struct builtin_agent *agent, struct builtin_request *req
     struct builtin_staged_bundle *staged = &builtin_settings_edit(agent)->bundle;
     staged->state = BUILTIN_BUNDLE_STAGED;
     staged->staging = bundle->upload;
-    memcpy(staged->module, bundle->reader.module, sizeof bundle->reader.module);
+    memcpy(staged->module, bundle->reader.module, BOOT_OWNER_OFFSET);
+    memcpy(&agent->writer.rosters->staged, bundle->reader.module + BOOT_OWNER_OFFSET, ROSTER_BYTES);
     end_upload(bundle);
     builtin_settings_save(agent, request, builtin_reply_ok);
 }
@@ -290,6 +293,25 @@ static void stage_superblocks(struct builtin_agent *agent, struct builtin_reques
     batch_write(agent, flush_upload);
 }
 
+/* Returns NULL, or why the upload's trailer, or its lack of one, is refused. */
+static const char *check_roster(struct builtin_agent *agent)
+{
+    const uint8_t *module = agent->bundle->reader.module;
+    struct roster *offered = &agent->roster.offered;
+    struct boot_owner_module parts = {0};
+    const char *refusal = NULL;
+    memcpy(&parts, module, BOOT_OWNER_OFFSET);
+    memcpy(offered, module + BOOT_OWNER_OFFSET, sizeof *offered);
+    if (!sodium_is_zero(module + BOOT_OWNER_OFFSET, ROSTER_BYTES) &&
+        !member_trusts(&parts, NULL, offered)) {
+        refusal = "its roster is damaged, or of a later release";
+    } else if (member_trusts(&parts, offered, &agent->roster.newest)) {
+        refusal = "the node has a later roster; `eidolon status` updates the directory";
+    }
+    sodium_memzero(&parts, sizeof parts);
+    return refusal;
+}
+
 void builtin_bundle_done(struct builtin_agent *agent, struct builtin_request *request)
 {
     struct builtin_bundle *bundle = agent->bundle;
@@ -302,6 +324,9 @@ void builtin_bundle_done(struct builtin_agent *agent, struct builtin_request *re
     }
     request->on_error = fail_staging;
     const uint64_t store_bytes = bundle_reader_finish(&bundle->reader, agent->settings.module.data);
+    if (bundle->reader.error == NULL) {
+        bundle->reader.error = check_roster(agent);
+    }
     if (bundle->reader.error != NULL) {
         refuse_content(agent, request);
     } else if (store_bytes > 0) {
@@ -423,6 +448,7 @@ void builtin_bundle_take(struct builtin_agent *agent, struct builtin_request *re
     struct builtin_settings *settings = builtin_settings_edit(agent);
     settings->bundle.state = BUILTIN_BUNDLE_COPYING;
     memcpy(settings->module.data, settings->bundle.module, BOOT_OWNER_OFFSET);
+    agent->writer.rosters->current = agent->writer.rosters->staged;
     /* NO-AMNESIA: the owner records that the node has this disk before it starts the node. */
     strcpy(settings->stopped, "it has got a new disk, and waits for `eidolon start`");
     builtin_settings_save(agent, request, reply_and_copy);

@@ -8,7 +8,7 @@ void bundle_reader_begin(struct bundle_reader *reader, const uint8_t *data, size
     const uint64_t *parts = reader->header.part_bytes;
     memset(reader, 0, sizeof *reader);
     if (!bundle_header_parse(data, bytes, &reader->header) ||
-        parts[BUNDLE_BOOT_CONFIGURATION] != sizeof reader->module ||
+        roster_module_offset(parts[BUNDLE_BOOT_CONFIGURATION]) != BOOT_OWNER_OFFSET ||
         parts[BUNDLE_FIRST_DISK] > sizeof reader->superblocks ||
         parts[BUNDLE_FIRST_WORLD] % sizeof reader->block != 0) {
         reader->error = "it is damaged, or of a later release";

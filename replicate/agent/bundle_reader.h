@@ -6,6 +6,7 @@
 #include <sodium.h>
 
 #include "include/boot_owner.h"
+#include "include/roster.h"
 #include "replicate/agent/bundle_format.h"
 
 enum { BUNDLE_SUPERBLOCKS = DISK_VOTE_BLOCK_FIRST };
@@ -18,7 +19,7 @@ struct bundle_reader {
     uint64_t part_done;  /* bytes */
     uint64_t next_block; /* above all so far */
     const char *error;   /* NULL: none so far */
-    uint8_t module[BOOT_OWNER_OFFSET];
+    uint8_t module[BOOT_OWNER_OFFSET + ROSTER_BYTES]; /* zeros in place of a missing trailer */
     uint8_t superblocks[BUNDLE_SUPERBLOCKS * DISK_BLOCK_BYTES]; /* zeros: a blank disk */
     struct first_world_block block;
 };

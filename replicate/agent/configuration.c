@@ -1,9 +1,12 @@
-/* Serves the requests about the effective boot module's VLAN, time server and keys. */
+/* Serves the requests about the effective boot module's network, time server and keys. */
 #include <stdio.h>
 #include <string.h>
 
 #include "include/management.h"
+#include "replicate/agent/bundle.h"
 #include "replicate/agent/handlers.h"
+#include "replicate/agent/member.h"
+#include "replicate/agent/roster.h"
 
 void builtin_update_checksum(struct boot_config *config)
 {
@@ -86,4 +89,58 @@ void builtin_serve_set_time_server(struct builtin_agent *agent, struct builtin_r
     memcpy(config->time_server_port, &port, sizeof config->time_server_port);
     builtin_update_checksum(config);
     builtin_settings_save(agent, request, apply_time_server);
+}
+
+static struct agent_settings settings_of(const struct builtin_agent *agent)
+{
+    const struct agent_settings booted = member_settings(&agent->booted.parts);
+    struct agent_settings settings = member_settings(&agent->settings.module.parts);
+    settings.disk_mib = agent->settings.module.parts.owner.disk_mib;
+    settings.needs_restart =
+        agent->node == BUILTIN_NODE_RUNNING && !member_has_same_network(&settings, &booted);
+    return settings;
+}
+
+void builtin_serve_settings(struct builtin_agent *agent, struct builtin_request *request)
+{
+    const struct agent_settings settings = settings_of(agent);
+    builtin_add_base64(agent, &settings, sizeof settings);
+    builtin_reply_ok(agent, request);
+}
+
+/* The agent shares the world's subnet and gateway. False: its address does not fit them. */
+static bool follow_network(struct boot_owner_module *module)
+{
+    struct boot_owner *owner = &module->owner;
+    memcpy(owner->netmask, module->network.world_netmask, sizeof owner->netmask);
+    memcpy(owner->gateway, module->network.world_gateway, sizeof owner->gateway);
+    owner->checksum = boot_owner_checksum(owner);
+    const uint32_t own = vlan_number_of(owner->address);
+    const uint32_t world = vlan_number_of(module->config.world_address);
+    return own != world && own != vlan_number_of(owner->gateway) &&
+           ((own ^ world) & vlan_number_of(owner->netmask)) == 0;
+}
+
+void builtin_serve_configure(struct builtin_agent *agent, struct builtin_request *request)
+{
+    const struct agent_settings now = settings_of(agent);
+    struct builtin_settings *draft = builtin_settings_edit(agent);
+    uint32_t memory_mib;
+    const char *why;
+    const enum status status = member_configure(request->arguments, &now, &draft->module.parts,
+                                                draft->next_seed, &memory_mib, &why);
+    if (status != STATUS_OK) {
+        builtin_reply_error(agent, request, status, "%s", why);
+    } else if (builtin_bundle_waits(agent)) {
+        builtin_reply_error(agent, request, STATUS_BUSY,
+                            "a bundle is staged; run `eidolon start` first");
+    } else if (memory_mib != 0) {
+        builtin_reply_error(agent, request, STATUS_REFUSED,
+                            "a bare-metal node uses all of its machine's memory");
+    } else if (!follow_network(&draft->module.parts)) {
+        builtin_reply_error(agent, request, STATUS_REFUSED,
+                            "the machine's own address must be a free one in the world's subnet");
+    } else {
+        builtin_roster_save(agent, request);
+    }
 }

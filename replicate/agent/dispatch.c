@@ -4,6 +4,7 @@
 #include "replicate/agent/bundle.h"
 #include "replicate/agent/erase.h"
 #include "replicate/agent/handlers.h"
+#include "replicate/agent/roster.h"
 
 #define PREFIX "agent "
 
@@ -11,6 +12,7 @@ enum {
     QUEUED = 1 << 0,    /* it waits, uses the disk or changes something */
     ARGUMENTS = 1 << 1, /* words may follow its name */
     DATA = 1 << 2,      /* it may carry binary data */
+    GUEST = 1 << 3,     /* anybody may send it, so it must not fill the queue */
 };
 
 /* The first match counts. A name may have several words. */
@@ -45,6 +47,11 @@ static const struct handler {
     {"set-vlan", builtin_serve_set_vlan, QUEUED | ARGUMENTS},
     {"check-vlan", builtin_serve_check_vlan, ARGUMENTS},
     {"has-keys", builtin_serve_has_keys, ARGUMENTS},
+    {"settings", builtin_serve_settings, 0},
+    {"configure", builtin_serve_configure, QUEUED | ARGUMENTS},
+    {"roster", builtin_roster_get, 0},
+    {"roster keep", builtin_roster_keep, QUEUED | DATA | GUEST},
+    {"roster propose", builtin_roster_propose, QUEUED | DATA | GUEST},
     {"set-time-server", builtin_serve_set_time_server, QUEUED | ARGUMENTS},
 };
 
@@ -81,9 +88,10 @@ void builtin_agent_request(struct builtin_agent *agent, uint64_t ticket, const c
         builtin_reply_error(agent, &request, STATUS_INVALID, "the request has too much data");
     } else if (!(handler->flags & QUEUED)) {
         handler->first(agent, &request);
-    } else if (!builtin_queue_add(agent, &request, data, handler->first)) {
+    } else if (((handler->flags & GUEST) && agent->queue.count >= OWNER_REQUESTS_MAX) ||
+               !builtin_queue_add(agent, &request, data, handler->first)) {
         builtin_reply_error(agent, &request, STATUS_FULL,
-                            "%d requests are waiting for the node's disk; try again later",
-                            BUILTIN_QUEUE_MAX);
+                            "%u requests are waiting for the node's disk; try again later",
+                            agent->queue.count);
     }
 }

@@ -10,12 +10,13 @@
 #include "include/release.h"
 #include "replicate/agent/bundle.h"
 #include "replicate/agent/handlers.h"
+#include "replicate/agent/member.h"
 #include "replicate/agent/watchdog_record.h"
 
 bool builtin_agent_wants_node(const struct builtin_agent *agent)
 {
     return agent->node != BUILTIN_NODE_FAILED && agent->settings.stopped[0] == '\0' &&
-           !builtin_bundle_waits(agent);
+           !builtin_bundle_waits(agent) && !agent->roster.is_removed;
 }
 
 void builtin_agent_node_started(struct builtin_agent *agent)
@@ -54,6 +55,9 @@ static const char *explain_state(const struct builtin_agent *agent)
 {
     if (agent->reboot_why != NULL) {
         return "its machine is rebooting";
+    }
+    if (agent->roster.is_removed) {
+        return MEMBER_REMOVED;
     }
     if (agent->absence[0] != '\0') {
         return agent->absence;
@@ -100,6 +104,8 @@ void builtin_serve_start(struct builtin_agent *agent, struct builtin_request *re
     } else if (builtin_bundle_waits(agent)) {
         builtin_reply_error(agent, request, STATUS_BUSY,
                             "a bundle is staged there; `eidolon start` installs or drops it");
+    } else if (agent->roster.is_removed) {
+        builtin_reply_error(agent, request, STATUS_REFUSED, MEMBER_REMOVED);
     } else if (agent->settings.stopped[0] == '\0') {
         start(agent, request);
     } else {

@@ -8,6 +8,9 @@
 #include "include/disk_layout.h"
 #include "include/machine.h"
 
+struct owner_keys;
+struct roster;
+
 struct builtin_platform {
     void *context; /* passed to every function */
 
@@ -37,7 +40,11 @@ struct builtin_platform {
     void (*reply)(void *context, uint64_t ticket, const char *text, const void *data, size_t bytes);
     /* Replace the monitor's public key, and close the previous one's connections. NULL: none. */
     void (*set_monitor)(void *context, const uint8_t *key);
+    /* Replace the server's identity and its owners, and close the connections of former ones. */
+    void (*set_keys)(void *context, const uint8_t seed[32], const struct owner_keys *owners);
 
+    /* node_roster of the running node. */
+    const struct roster *(*roster)(void *context);
     /* node_management_line of the running node. `line` is printable, and within the bound. */
     void (*manage)(void *context, const char *line, size_t bytes,
                    void (*answer)(void *user, const char *text), void *user);

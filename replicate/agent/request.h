@@ -45,10 +45,11 @@ struct builtin_queue {
     struct block_request io;
 };
 
-/* Private to settings.c. */
+/* The draft of the settings. The rest is private to settings.c. */
 struct builtin_settings_writer {
     struct builtin_settings draft;
     uint8_t *record;
+    struct builtin_rosters *rosters; /* of the draft; they follow `record` */
     unsigned copy;     /* to be written next: the other one is intact */
     uint64_t sequence; /* the highest that may be on the disk */
     builtin_step *next, *on_error;
@@ -59,6 +60,14 @@ enum { BUILTIN_ERASE_EXTENTS = 4 };
 struct builtin_eraser {
     struct disk_extent extents[BUILTIN_ERASE_EXTENTS];
     builtin_step *next;
+};
+
+/* See roster.h. */
+struct builtin_roster {
+    struct roster newest, offered;
+    uint8_t proposer[32];
+    bool is_removed;
+    uint64_t due_ns; /* of the next attempt to store it */
 };
 
 enum builtin_node_state { BUILTIN_NODE_STOPPED, BUILTIN_NODE_RUNNING, BUILTIN_NODE_FAILED };
@@ -75,6 +84,9 @@ struct builtin_agent {
     const char *reboot_why;              /* NULL: no reboot is pending */
     uint64_t reboot_asked_ns;
 
+    struct builtin_rosters rosters;         /* as on the disk */
+    struct builtin_full_module booted_full; /* `booted` with its trailer */
+    struct builtin_roster roster;
     struct builtin_queue queue;
     struct builtin_settings_writer writer;
     struct builtin_journal journal;

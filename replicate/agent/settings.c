@@ -3,18 +3,26 @@
  * 1. A save writes and flushes one copy, and then the other. So a power cut leaves the old settings
  *    or the new ones, and later damage to one copy does not bring the old ones back.
  * 2. The copy that is written first is never the only intact one.
- * 3. Copies that differ at boot are written again. */
+ * 3. Copies that differ at boot are written again.
+ * 4. A copy is intact only with the rosters that follow it. */
 #include <sodium.h>
 #include <string.h>
 
 #include "include/boot_owner.h"
 #include "include/event.h"
 #include "replicate/agent/record.h"
+#include "replicate/agent/roster.h"
 #include "replicate/node/node.h"
 
 static uint64_t offset_of(unsigned copy)
 {
     return (uint64_t)copy * BUILTIN_SETTINGS_SPACING;
+}
+
+static uint64_t hash_of(const struct builtin_rosters *rosters)
+{
+    const bool has_any = rosters->current.head.generation + rosters->staged.head.generation != 0;
+    return has_any ? hash64(BUILTIN_RECORD_MAGIC, rosters, sizeof *rosters) | 1 : 0;
 }
 
 /* --- Loading --- */
@@ -47,6 +55,21 @@ static bool is_valid(const struct builtin_settings *settings, const struct disk_
            settings->monitor.revoked_count <= AGENT_REVOKED_KEYS_MAX;
 }
 
+static enum status read_rosters(struct builtin_agent *agent, unsigned copy)
+{
+    const struct builtin_platform *platform = agent->platform;
+    struct builtin_settings_writer *writer = &agent->writer;
+    const uint64_t offset =
+        platform->layout.state.offset + offset_of(copy) + BUILTIN_SETTINGS_RECORD_BYTES;
+    memset(writer->rosters, 0, sizeof *writer->rosters);
+    if (writer->draft.rosters_hash != 0 &&
+        platform->block_read(platform->context, offset, writer->rosters, sizeof *writer->rosters) !=
+            STATUS_OK) {
+        return STATUS_IO_ERROR;
+    }
+    return hash_of(writer->rosters) == writer->draft.rosters_hash ? STATUS_OK : STATUS_CORRUPT;
+}
+
 /* Read a copy into the draft. EMPTY, CORRUPT, IO_ERROR. */
 static enum status read_copy(struct builtin_agent *agent, unsigned copy)
 {
@@ -58,8 +81,11 @@ static enum status read_copy(struct builtin_agent *agent, unsigned copy)
     }
     const enum status status = builtin_record_decrypt(agent, offset_of(copy), writer->record,
                                                       &writer->draft, sizeof writer->draft);
-    return status == STATUS_OK && !is_valid(&writer->draft, &platform->layout.data) ? STATUS_CORRUPT
-                                                                                    : status;
+    if (status != STATUS_OK) {
+        return status;
+    }
+    return is_valid(&writer->draft, &platform->layout.data) ? read_rosters(agent, copy)
+                                                            : STATUS_CORRUPT;
 }
 
 static void repair(struct builtin_agent *agent, struct builtin_request *request)
@@ -79,6 +105,7 @@ static void read_copies(struct builtin_agent *agent)
         sequences[copy] = found[copy] == STATUS_OK ? writer->draft.sequence : 0;
         if (sequences[copy] > writer->sequence) {
             agent->settings = writer->draft;
+            agent->rosters = *writer->rosters;
             writer->sequence = sequences[copy];
             writer->copy = !copy;
         }
@@ -107,10 +134,11 @@ enum status builtin_settings_load(struct builtin_agent *agent, const struct buil
     struct builtin_settings *settings = &agent->settings;
     uint8_t hash[sizeof settings->loaded_hash];
     agent->writer.record = agent->platform->reserve(
-        agent->platform->context, BUILTIN_SETTINGS_RECORD_BYTES, MACHINE_BLOCK_BYTES);
+        agent->platform->context, BUILTIN_SETTINGS_RECORD_BYTES + sizeof agent->rosters, MACHINE_BLOCK_BYTES);
     if (agent->writer.record == NULL) {
         return STATUS_NO_MEMORY;
     }
+    agent->writer.rosters = (void *)(agent->writer.record + BUILTIN_SETTINGS_RECORD_BYTES);
     if (agent->has_state) {
         read_copies(agent);
     }
@@ -151,6 +179,7 @@ bool builtin_require_state(struct builtin_agent *agent, struct builtin_request *
 struct builtin_settings *builtin_settings_edit(struct builtin_agent *agent)
 {
     agent->writer.draft = agent->settings;
+    *agent->writer.rosters = agent->rosters;
     return &agent->writer.draft;
 }
 
@@ -172,9 +201,10 @@ static void write_copy(struct builtin_agent *agent, builtin_step *next)
 {
     struct builtin_settings_writer *writer = &agent->writer;
     const uint64_t offset = offset_of(writer->copy);
+    const size_t roster_bytes = writer->draft.rosters_hash != 0 ? sizeof *writer->rosters : 0;
     builtin_record_encrypt(agent, offset, &writer->draft, sizeof writer->draft, writer->record);
     builtin_write(agent, agent->platform->layout.state.offset + offset, writer->record,
-                  BUILTIN_SETTINGS_RECORD_BYTES, next);
+                  BUILTIN_SETTINGS_RECORD_BYTES + roster_bytes, next);
 }
 
 static void flush_second(struct builtin_agent *agent, struct builtin_request *request)
@@ -186,6 +216,8 @@ static void flush_second(struct builtin_agent *agent, struct builtin_request *re
 static void write_second(struct builtin_agent *agent, struct builtin_request *request)
 {
     agent->settings = agent->writer.draft;
+    agent->rosters = *agent->writer.rosters;
+    builtin_roster_update(agent);
     agent->writer.copy ^= 1;
     request->on_error = finish_with_one_copy;
     write_copy(agent, flush_second);
@@ -208,6 +240,7 @@ void builtin_settings_save(struct builtin_agent *agent, struct builtin_request *
         writer->next = next;
         writer->on_error = request->on_error;
         writer->draft.sequence = ++writer->sequence;
+        writer->draft.rosters_hash = hash_of(writer->rosters);
         write_copy(agent, flush_first);
     }
 }

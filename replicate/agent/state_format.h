@@ -9,9 +9,10 @@
 #include <assert.h>
 
 #include "include/agent_rules.h"
-#include "include/boot_config.h"
+#include "include/boot_owner.h"
 #include "include/disk_layout.h"
 #include "include/machine.h"
+#include "include/roster.h"
 
 #define BUILTIN_RECORD_MAGIC 0x3154415453444945ull /* "EIDSTAT1" */
 
@@ -40,6 +41,7 @@ struct builtin_module {
     union {
         uint8_t data[BUILTIN_MODULE_BYTES_MAX];
         struct boot_config config; /* its first record */
+        struct boot_owner_module parts;
     };
 };
 
@@ -77,7 +79,23 @@ struct builtin_settings {
     char watchdog[15]; /* the device that watchdog_record.h observes */
     uint8_t watchdog_has_fired;
     struct builtin_staged_bundle bundle;
-    uint8_t reserved[3768];
+    uint64_t rosters_hash; /* odd; 0: no struct builtin_rosters follows this record */
+    uint8_t next_seed[32]; /* include/agent_settings.h */
+    uint8_t reserved[3728];
+};
+
+/* The trailers of `module` and of the staged bundle, or zeros. They need no encryption. */
+struct builtin_rosters {
+    struct roster current, staged;
+};
+
+/* A boot module with a trailer. GRUB loads whole sectors, so the parts are padded. */
+struct builtin_full_module {
+    union {
+        uint8_t data[BUILTIN_MODULE_BYTES_MAX];
+        struct boot_owner_module parts;
+    };
+    struct roster roster;
 };
 
 /* A part of a ring's text, from a multiple of BUILTIN_CHUNK_BYTES up to `end`. */

@@ -7,6 +7,7 @@
 #include <sys/pidfd.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/host_watch.h"
@@ -58,6 +59,7 @@ static void start_later(struct agent *agent, uint64_t now_ms)
 static void start(struct agent *agent)
 {
     agent->started_ms = clock_ms();
+    unlink(NODE_DIRECTORY_CHANGED);
     /* One that is slow to open its sockets runs, too: a second one would find its disk taken. */
     if (host_wire_join(&agent->wire, &agent->cluster, agent->node) == OUTCOME_OK &&
         qemu_start_on_wire(&agent->cluster, agent->node, agent->wire.netdev, agent->wire.mtu) !=
@@ -128,6 +130,7 @@ static void serve_round(struct agent *agent, struct poll_set *set)
         host_wire_tend(&agent->wire);
         agent_report_events(agent);
         host_watch_tend(&host, &agent->link);
+        agent_member_tend(agent);
         disk_cache_tend(node_set_of(agent->node), now_ms, &uncache_ms);
         agent->next_look_ms = now_ms + HOST_WATCH_MS;
     }
@@ -185,7 +188,9 @@ enum outcome agent_run(struct agent *agent)
         progress("node %u runs already; this agent looks after it now", agent->node);
     }
     agent->wanted = agent->process >= 0 || access(node_path(path, agent->node, "note"), F_OK) != 0;
-    if (!agent->wanted) {
+    if (agent->member.is_removed) {
+        agent->wanted = false;
+    } else if (!agent->wanted) {
         qemu_explain_absence(agent->node, path, sizeof path);
         progress("node %u stays down (%s) until `eidolon node start DIR %u`", agent->node, path,
                  agent->node);

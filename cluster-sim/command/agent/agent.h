@@ -17,6 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster-sim/command/agent/agent_member.h"
 #include "cluster-sim/command/agent/host_wire.h"
 #include "cluster-sim/command/agent/owner_listener.h"
 #include "cluster-sim/command/network/management.h"
@@ -46,6 +47,7 @@ struct agent {
     uint64_t next_look_ms;   /* when to check the tap device and the log */
     uint64_t reported_bytes; /* log offset up to which events were reported */
     struct agent_leave leave;
+    struct agent_member member;
 };
 
 /* Make termination signals stop the node first. Call before agent_run. */

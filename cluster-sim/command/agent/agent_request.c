@@ -125,7 +125,9 @@ static void answer_status(struct agent *agent, uint64_t ticket)
     uint64_t backup_ms = status_past_backup_ms(agent->node);
     pid_t pid = 0;
     bool runs = qemu_running(agent->node, &pid);
-    if (!runs) {
+    if (agent->member.is_removed) {
+        text_copy(reason, sizeof reason, MEMBER_REMOVED);
+    } else if (!runs) {
         qemu_explain_absence(agent->node, reason, sizeof reason);
     }
     if (backup_ms != 0) {
@@ -150,6 +152,10 @@ static void answer_start(struct agent *agent, uint64_t ticket)
 {
     if (node_directory_waits()) {
         answer(agent, ticket, "error BUSY another world waits there; `eidolon start` settles it\n");
+        return;
+    }
+    if (agent->member.is_removed) {
+        answer(agent, ticket, "error REFUSED " MEMBER_REMOVED "\n");
         return;
     }
     agent_want(agent);
@@ -210,6 +216,7 @@ static const char *answer_sizes(struct agent *agent, const char *text, bool sets
     static struct cluster sizes;
     char more;
     sizes = agent->cluster;
+    sizes.member[agent->node - 1].memory_mib = 0;
     if (sscanf(text, "%9u %9u %9u %9u%c", &sizes.world_memory_mib, &sizes.program_mib,
                &sizes.memory_mib, &sizes.disk_mib, &more) != 4 ||
         sizes.world_memory_mib < agent->cluster.world_memory_mib ||
@@ -368,7 +375,7 @@ static bool asked(void *context, const struct owner_request *request)
         answer(agent, ticket, agent_take_bundle(agent, what + 7, request));
     } else if (strncmp(what, "raw ", 4) == 0) {
         pass_raw(agent, ticket, what + 4, deadline_ms);
-    } else {
+    } else if (!agent_member_serve(agent, request)) {
         answer(agent, ticket, "error INVALID this release's agent does not know that request\n");
     }
     return true;
@@ -381,6 +388,8 @@ void agent_node_answered(void *context, unsigned node, uint64_t ticket, enum sta
     (void)node;
     if (ticket == AGENT_LEAVE_TICKET) {
         agent_leave_answered(agent, status, text);
+    } else if (ticket == AGENT_ROSTER_TICKET) {
+        agent_member_answered(agent, status, text);
     } else if (status == STATUS_OK) {
         answer(agent, ticket, text);
     } else if (status == STATUS_TIMED_OUT) {
@@ -394,49 +403,30 @@ void agent_node_answered(void *context, unsigned node, uint64_t ticket, enum sta
 
 /* --- The door --- */
 
-static void entropy(void *context, void *buffer, size_t bytes)
-{
-    (void)context;
-    if (secrets_draw_bytes(buffer, bytes) != 0) {
-        abort();
-    }
-}
-
 enum outcome agent_listen(struct agent *agent)
 {
-    static const struct machine machine = {.entropy = entropy};
-    static struct identity identity;
-    struct owner_link_config config = {.side = NODE_SIDE,
-                                       .machine = &machine,
-                                       .identity = &identity,
-                                       .node = (uint8_t)agent->node};
-    char path[NODE_PATH_BYTES], content[COMMAND_SMALL_FILE_BYTES_MAX];
-    struct boot_config boot;
-    struct boot_ssh ssh;
-    size_t bytes = 0;
-    node_path(path, agent->node, "boot.conf");
+    struct owner_server_config server = {.link = {.side = NODE_SIDE,
+                                                  .machine = secrets_machine(),
+                                                  .identity = &agent->member.identity,
+                                                  .node = (uint8_t)agent->node},
+                                         .admits_guests = true,
+                                         .context = agent,
+                                         .asked = asked};
+    const uint16_t port = (uint16_t)cluster_agent_port(&agent->cluster, agent->node);
+    memcpy(server.link.cluster_id, agent->cluster.id, sizeof agent->cluster.id);
     int error = secrets_prepare();
-    error = error != 0 ? error : file_read(path, content, sizeof content, &bytes);
-    if (error == 0 && (bytes < sizeof boot || boot_ssh_find(content, bytes, &ssh) != STATUS_OK)) {
-        error = EINVAL;
-    }
+    error = error != 0 ? error : owner_listener_open(&agent->listener, &server, NULL, port, NULL);
     if (error == 0) {
-        memcpy(&boot, content, sizeof boot);
-        identity_from_seed(&identity, boot.identity_seed);
-        memcpy(config.peer_public_key, ssh.owner_key, sizeof config.peer_public_key);
-        memcpy(config.cluster_id, agent->cluster.id, sizeof config.cluster_id);
-        explicit_bzero(&boot, sizeof boot);
-        explicit_bzero(&ssh, sizeof ssh);
-        const struct owner_server_config server = {
-            .link = config, .context = agent, .asked = asked};
-        error =
-            owner_listener_open(&agent->listener, &server, NULL,
-                                (uint16_t)cluster_agent_port(&agent->cluster, agent->node), NULL);
-        if (error == 0) {
-            read_monitor(agent);
+        read_monitor(agent);
+        error = agent_member_update(agent);
+        if (error != 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "cannot use %s/node%u/boot.conf: %s; install the node again from "
+                                "its bundle, which keeps its disk",
+                                agent->cluster.shown, agent->node,
+                                error == EINVAL ? "it is damaged" : strerror(error));
         }
     }
-    explicit_bzero(content, sizeof content);
     if (error == EADDRINUSE) {
         return outcome_fail(OUTCOME_FAILED,
                             "port %u of this host is taken, perhaps by the node of another "

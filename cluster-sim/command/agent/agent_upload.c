@@ -92,7 +92,8 @@ const char *agent_take_bundle(struct agent *agent, const char *text,
         return idle ? "ok\n" : "error BUSY the node runs\n";
     }
     if (strcmp(text, "take") == 0) {
-        return node_directory_take(&agent->cluster, agent->node) == OUTCOME_OK
+        return node_directory_take(&agent->cluster, agent->node) == OUTCOME_OK &&
+                       agent_member_update(agent) == 0
                    ? "ok\n"
                    : "error IO_ERROR the host cannot put it in place; its log says why\n";
     }

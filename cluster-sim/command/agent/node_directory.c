@@ -107,6 +107,9 @@ static void remove_files(unsigned node, bool all)
     unlink(node_path(path, node, "boot.conf.before"));
     (void)snprintf(path, sizeof path, "node%u", node);
     rmdir(path);
+    unlink(NODE_DIRECTORY_SEED);
+    unlink(NODE_DIRECTORY_SEED ".new");
+    unlink(NODE_DIRECTORY_CHANGED);
     unlink(NODE_DIRECTORY_MONITOR);
     unlink(NODE_DIRECTORY_REVOKED);
     if (all) {
@@ -207,6 +210,19 @@ static int keep_boot_configuration(const struct bundle *bundle)
     return error;
 }
 
+static enum outcome require_current_roster(const struct cluster *cluster,
+                                           const struct bundle *bundle)
+{
+    if (!stale_bundle_has_older_roster(bundle)) {
+        return OUTCOME_OK;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "the bundle is out of date: node %u on this host has a later roster of "
+                        "nodes and keys; nothing was changed; `%s status DIR` updates the bundles; "
+                        "to run the node as it is, name %s in place of the bundle",
+                        bundle->node, command_name(), cluster->shown);
+}
+
 /* The directory exists: check that it is this node's, and update it from `bundle`. */
 static enum outcome update(struct cluster *cluster, const struct bundle *bundle, bool force,
                            bool *changed)
@@ -224,6 +240,7 @@ static enum outcome update(struct cluster *cluster, const struct bundle *bundle,
         same(bundle, BUNDLE_KERNEL, "kernel.elf")) {
         return OUTCOME_OK;
     }
+    TRY(require_current_roster(cluster, bundle));
     const char *difference = force ? NULL : stale_bundle_difference(cluster, bundle);
     if (difference != NULL) {
         return outcome_fail(OUTCOME_FAILED,
@@ -416,6 +433,7 @@ enum outcome node_directory_keep(const struct cluster *cluster, unsigned node)
         (bundle.node != node || memcmp(bundle.cluster.id, cluster->id, sizeof cluster->id) != 0)) {
         outcome = outcome_fail(OUTCOME_FAILED, "what came is the bundle of another node");
     }
+    outcome = outcome == OUTCOME_OK ? require_current_roster(cluster, &bundle) : outcome;
     node_directory_drop(node);
     if (outcome == OUTCOME_OK) {
         int error = build_next(&bundle);

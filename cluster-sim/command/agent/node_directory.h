@@ -6,6 +6,8 @@
  *   monitor.pub             the public key for read-only access (monitor.h), or `none`
  *   monitor.revoked         the keys that it has replaced
  *   nodeN/boot.conf.before  the configuration that the last bundle replaced
+ *   seed.next               an identity that waits for its roster (include/agent_settings.h)
+ *   changed                 exists if `agent configure` has changed the node since its start
  *   bundle.part             a bundle that the owner is uploading
  *   next                    that bundle's files, staged to replace these
  *
@@ -45,6 +47,8 @@ MUST_CHECK enum outcome node_directory_hold(const struct cluster *cluster, unsig
  * them. FAILED: reported. */
 #define NODE_DIRECTORY_PART "bundle.part"
 #define NODE_DIRECTORY_NEXT "next"
+#define NODE_DIRECTORY_SEED "seed.next"
+#define NODE_DIRECTORY_CHANGED "changed"
 #define NODE_DIRECTORY_MONITOR "monitor.pub"
 #define NODE_DIRECTORY_REVOKED "monitor.revoked"
 MUST_CHECK enum outcome node_directory_keep(const struct cluster *cluster, unsigned node);

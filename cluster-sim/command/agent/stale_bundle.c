@@ -7,7 +7,9 @@
 #include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/node_module.h"
 #include "include/hash64.h"
+#include "replicate/agent/member.h"
 
 /* False: it is missing or damaged. */
 static bool read_boot(const char *path, struct boot_config *boot)
@@ -42,14 +44,16 @@ static bool replaces_lost_node(const struct bundle *bundle, const struct boot_co
            bundle->parts[BUNDLE_FIRST_DISK].data[0] == 0;
 }
 
-static bool has_older_sizes(const struct cluster *installed, const struct cluster *offered)
+static bool has_older_sizes(const struct cluster *installed, const struct cluster *offered, unsigned node)
 {
     if (offered->world_memory_mib != installed->world_memory_mib ||
         offered->disk_mib != installed->disk_mib) {
         return offered->world_memory_mib < installed->world_memory_mib ||
                offered->disk_mib < installed->disk_mib;
     }
-    return offered->memory_mib != installed->memory_mib ||
+    /* A node's own memory is in the roster, which is not older. */
+    const bool has_own_memory = offered->member[node - 1].memory_mib != 0;
+    return (!has_own_memory && offered->memory_mib != installed->memory_mib) ||
            offered->program_mib != installed->program_mib;
 }
 
@@ -77,7 +81,10 @@ static const char *compare(const struct cluster *installed, const struct boot_co
     if (boot != NULL && !has_same_key(boot, offered)) {
         return replaces_lost_node(bundle, offered, boot) ? NULL : "other keys (`recover`)";
     }
-    if (has_older_sizes(installed, &bundle->cluster) ||
+    if (boot == NULL && bundle->cluster.generation > installed->generation) {
+        return NULL; /* a new node in place of an erased one */
+    }
+    if (has_older_sizes(installed, &bundle->cluster, bundle->node) ||
         (boot != NULL && offered->world_memory_bytes < boot->world_memory_bytes)) {
         return "other sizes (`resize`)";
     }
@@ -87,16 +94,40 @@ static const char *compare(const struct cluster *installed, const struct boot_co
     return has_other_kernel(bundle) ? "another kernel (`upgrade`)" : NULL;
 }
 
+static struct node_module own, other;
+
+/* False: the installed one is missing or damaged. */
+static bool read_modules(const struct bundle *bundle)
+{
+    if (node_module_parse(bundle->parts[BUNDLE_BOOT_CONFIGURATION].data,
+                          bundle->parts[BUNDLE_BOOT_CONFIGURATION].bytes, &other) != 0) {
+        memset(&other, 0, sizeof other);
+    }
+    return node_module_read(bundle->node, &own) == 0;
+}
+
+static void wipe_modules(void)
+{
+    explicit_bzero(&own, sizeof own);
+    explicit_bzero(&other, sizeof other);
+}
+
 const char *stale_bundle_difference(const struct cluster *installed, const struct bundle *bundle)
 {
-    char path[NODE_PATH_BYTES];
-    struct boot_config boot, offered = {0};
-    const size_t bytes = bundle->parts[BUNDLE_BOOT_CONFIGURATION].bytes;
-    memcpy(&offered, bundle->parts[BUNDLE_BOOT_CONFIGURATION].data,
-           bytes < sizeof offered ? bytes : sizeof offered);
-    const bool has_boot = read_boot(node_path(path, bundle->node, "boot.conf"), &boot);
-    const char *difference = compare(installed, has_boot ? &boot : NULL, bundle, &offered);
-    explicit_bzero(&boot, sizeof boot);
-    explicit_bzero(&offered, sizeof offered);
+    const bool has_boot = read_modules(bundle);
+    const char *difference =
+        has_boot && has_same_key(&own.parts.config, &other.parts.config) &&
+                other.parts.network.revision < own.parts.network.revision
+            ? "another network (`network set`)"
+            : compare(installed, has_boot ? &own.parts.config : NULL, bundle, &other.parts.config);
+    wipe_modules();
     return difference;
+}
+
+bool stale_bundle_has_older_roster(const struct bundle *bundle)
+{
+    const bool is_older = read_modules(bundle) && secrets_prepare() == 0 &&
+                          member_trusts(&other.parts, &other.roster, &own.roster);
+    wipe_modules();
+    return is_older;
 }

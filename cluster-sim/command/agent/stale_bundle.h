@@ -7,7 +7,7 @@
  *   sizes  it has a larger world or disk, which only grow: a `resize` was interrupted
  *   keys   it has a new identity and a blank first disk: `recover` assumed that this host was lost
  *
- * This needs no counter in the bundle, so it holds for the bundles of all releases. */
+ * That holds for the bundles of all releases. The roster and the network have counters. */
 #ifndef EIDOLON_COMMAND_STALE_BUNDLE_H
 #define EIDOLON_COMMAND_STALE_BUNDLE_H
 
@@ -16,5 +16,8 @@
 /* What `bundle` would take back, as words for a message; NULL: nothing. Works in the node's
  * directory, whose settings are `installed`. A file that is missing there may be replaced. */
 const char *stale_bundle_difference(const struct cluster *installed, const struct bundle *bundle);
+
+/* Would it undo a committed roster? Not even --force may. */
+bool stale_bundle_has_older_roster(const struct bundle *bundle);
 
 #endif

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -30,6 +31,7 @@ static enum outcome start_all(const struct cluster *cluster,
                               const volatile sig_atomic_t *interrupted)
 {
     unsigned silent;
+    TRY(node_settings_require_address(cluster, cluster->members));
     progress("starting the nodes on their hosts");
     TRY(agents_start_all(cluster, interrupted, &silent));
     bool known = silent < cluster_size(cluster);
@@ -81,6 +83,7 @@ static enum outcome halt_present(struct cluster *cluster, const char *note,
 static enum outcome start(struct cluster *cluster, unsigned node)
 {
     TRY(background_process_need(cluster));
+    TRY(node_settings_require_address(cluster, node_set_of(node)));
     return agents_start_node(cluster, node);
 }
 
@@ -249,6 +252,8 @@ const struct node_ops node_ops_hosts = {
     .open_disk = open_disk,
     .resize = resize,
     .check_sizes = agents_check_sizes,
+    .read_settings = node_settings_ask,
+    .configure = node_settings_send,
     .find_kernel = find_kernel,
     .give_kernel = give_kernel,
     .replace_all = replace_all,

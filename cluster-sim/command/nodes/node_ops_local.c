@@ -19,6 +19,7 @@
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/world_source.h"
@@ -369,6 +370,8 @@ const struct node_ops node_ops_local = {
     .open_disk = open_disk,
     .resize = resize,
     .check_sizes = check_sizes,
+    .read_settings = node_settings_read,
+    .configure = node_settings_compare,
     .find_kernel = find_kernel,
     .give_kernel = give_kernel,
     .replace_all = replace_all,

@@ -108,7 +108,7 @@ static const char *const cluster_files[] = {
     "kernel.next.new",
     "kernel.spare",
     "kernel.spare.new",
-    "upgrade.lock",
+    "upgrade.lock", RESIZING_FILE, RESIZING_FILE ".new",
     "first-world",
     SYSTEM_FILE,
     SETTINGS_FILE,

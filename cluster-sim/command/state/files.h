@@ -4,6 +4,7 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
+#define RESIZING_FILE "resizing" /* exists while DIR/cluster has sizes that nodes may lack */
 #define SYSTEM_FILE "system.tar"
 #define SETTINGS_FILE "system.settings" /* in the cluster's directory */
 /* A tar that sets a cloned world's hostname. `start` unpacks it there, then deletes it. */

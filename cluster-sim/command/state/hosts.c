@@ -236,7 +236,7 @@ static enum outcome parse_addresses(const struct hosts_options *options, struct 
                             "another address of the same network, or none",
                             options->gateway, options->world_address);
     }
-    for (unsigned at = 0; at < hosts->count; at++) {
+    for (unsigned at = 0; at < COMMAND_NODES_MAX; at++) {
         uint8_t address[4];
         if (parse_address(hosts_address_of(hosts->names[at]), address) &&
             memcmp(address, hosts->world_address, sizeof address) == 0) {
@@ -305,6 +305,77 @@ enum outcome hosts_parse(const struct hosts_options *options, struct hosts *host
         TRY(parse_numbers(options, &found));
         TRY(hosts_parse_vlan(&found, options->vlan != NULL ? options->vlan : "none"));
     }
+    *hosts = found;
+    return OUTCOME_OK;
+}
+
+/* --- Changes of the network --- */
+
+static void format_address(char text[ADDRESS_TEXT_BYTES], const uint8_t address[4])
+{
+    if (number_of(address) == 0 || inet_ntop(AF_INET, address, text, ADDRESS_TEXT_BYTES) == NULL) {
+        text_copy(text, ADDRESS_TEXT_BYTES, "none");
+    }
+}
+
+struct hosts_network_text hosts_network_text(const struct hosts *hosts)
+{
+    struct hosts_network_text text = {.mtu = "auto"};
+    char address[ADDRESS_TEXT_BYTES];
+    format_address(address, hosts->world_address);
+    (void)snprintf(text.world_address, sizeof text.world_address, "%s/%u", address,
+                   (uint8_t)hosts->world_prefix);
+    format_address(text.gateway, hosts->gateway);
+    format_address(text.resolver, hosts->resolver);
+    if (hosts->mtu != 0) {
+        (void)snprintf(text.mtu, sizeof text.mtu, "%u", hosts->mtu);
+    }
+    return text;
+}
+
+bool hosts_take_network(struct hosts *hosts, const uint8_t address[4],
+                        const struct boot_network *network)
+{
+    struct hosts found = *hosts;
+    char vlan[VLAN_TEXT_BYTES];
+    memcpy(found.world_address, address, sizeof found.world_address);
+    found.world_prefix = (unsigned)__builtin_popcount(number_of(network->world_netmask));
+    memcpy(found.gateway, network->world_gateway, sizeof found.gateway);
+    memcpy(found.resolver, network->world_resolver, sizeof found.resolver);
+    found.mtu = network->packet_bytes_max[0] | (unsigned)network->packet_bytes_max[1] << 8;
+    found.node_macs_only = network->node_macs_only != 0;
+    found.vlan = network->vlan;
+    const struct hosts_network_text text = hosts_network_text(&found);
+    const struct boot_network own = hosts_boot_network(hosts);
+    if (memcmp(network, &own, offsetof(struct boot_network, world_netmask)) != 0 ||
+        network->ssh_only == 0 || !hosts_take_line(&found, "world_address", text.world_address) ||
+        (number_of(found.gateway) != 0 && !hosts_take_line(&found, "gateway", text.gateway)) ||
+        (number_of(found.resolver) != 0 && !hosts_take_line(&found, "resolver", text.resolver)) ||
+        (found.mtu != 0 && !hosts_take_line(&found, "mtu", text.mtu)) ||
+        !hosts_take_line(&found, "vlan", hosts_vlan_text(&found, vlan))) {
+        return false;
+    }
+    *hosts = found;
+    return true;
+}
+
+enum outcome hosts_change_network(struct hosts *hosts, const struct hosts_options *options)
+{
+    const struct hosts_network_text now = hosts_network_text(hosts);
+    const char *mtu = options->mtu != NULL ? options->mtu : now.mtu;
+    const struct hosts_options all = {
+        .world_address = options->world_address != NULL ? options->world_address : now.world_address,
+        .gateway = options->gateway != NULL ? options->gateway : now.gateway,
+        .resolver = options->resolver != NULL ? options->resolver : now.resolver,
+        .mtu = strcmp(mtu, "auto") != 0 ? mtu : NULL,
+    };
+    struct hosts found = *hosts;
+    char vlan[VLAN_TEXT_BYTES];
+    memset(found.gateway, 0, sizeof found.gateway);
+    TRY(parse_addresses(&all, &found));
+    TRY(parse_numbers(&all, &found));
+    TRY(hosts_parse_vlan(&found, hosts_vlan_text(hosts, vlan)));
+    found.agent_port = hosts->agent_port;
     *hosts = found;
     return OUTCOME_OK;
 }

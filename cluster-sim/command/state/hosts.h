@@ -86,4 +86,18 @@ const char *hosts_node_directory(const uint8_t *cluster_id, unsigned node,
 /* The network part of the nodes' boot configuration; all zeros for a local cluster. */
 struct boot_network hosts_boot_network(const struct hosts *hosts);
 
+/* The reverse, with the world's address. False: they are invalid, and *hosts is unchanged. */
+MUST_CHECK bool hosts_take_network(struct hosts *hosts, const uint8_t address[4],
+                                   const struct boot_network *network);
+
+/* Change the address, gateway, resolver and MTU that `options` has. USAGE: reported. */
+MUST_CHECK enum outcome hosts_change_network(struct hosts *hosts,
+                                             const struct hosts_options *options);
+
+/* Those four as the values of options. */
+struct hosts_network_text {
+    char world_address[24], gateway[16], resolver[16], mtu[12];
+};
+struct hosts_network_text hosts_network_text(const struct hosts *hosts);
+
 #endif

@@ -10,12 +10,14 @@
 #include "cluster-sim/command/state/placement.h"
 
 /* Returns NULL, or what is wrong with the file. */
-static const char *read_file(const char *path, struct metal_module *module)
+static const char *read_file(const char *path, struct metal_module *module, struct roster *roster)
 {
     char content[COMMAND_SMALL_FILE_BYTES_MAX];
     size_t bytes = 0;
     const int error = file_read(path, content, sizeof content, &bytes);
-    module->bytes = bytes < BOOT_OWNER_OFFSET ? bytes : BOOT_OWNER_OFFSET;
+    const size_t offset = roster_module_offset(bytes);
+    memcpy(roster, content + offset, bytes - offset);
+    module->bytes = offset < BOOT_OWNER_OFFSET ? offset : BOOT_OWNER_OFFSET;
     memcpy(&module->content, content, module->bytes);
     explicit_bzero(content, sizeof content);
     return error == 0 ? NULL : strerror(error);
@@ -78,11 +80,12 @@ enum outcome metal_module_make(const struct cluster *cluster, unsigned node,
 {
     char path[NODE_PATH_BYTES];
     const char *host = placement_host(cluster, node);
+    struct roster roster = {0};
     *module = (struct metal_module){0};
     const char *wrong =
         disk_check_boot_configuration(cluster, node, node_path(path, node, "boot.conf"));
     if (wrong == NULL) {
-        wrong = read_file(path, module);
+        wrong = read_file(path, module, &roster);
     }
     if (wrong == NULL && host != NULL && !is_complete(module)) {
         wrong = "it is damaged";
@@ -99,6 +102,12 @@ enum outcome metal_module_make(const struct cluster *cluster, unsigned node,
                   "the cluster was created without --hosts");
     } else {
         add_agent(cluster, node, host, module);
+    }
+    if (roster.head.generation != 0) {
+        const size_t offset =
+            module->has_agent ? offsetof(struct builtin_full_module, roster) : module->bytes;
+        memcpy(module->data + offset, &roster, sizeof roster);
+        module->bytes = offset + sizeof roster;
     }
     return OUTCOME_OK;
 }

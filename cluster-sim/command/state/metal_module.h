@@ -1,5 +1,5 @@
 /* The boot module of a bare-metal node: its boot.conf, followed by the address of its built-in
- * agent (include/boot_owner.h). Used by `image` and `deploy`. */
+ * agent (include/boot_owner.h), and its roster. Used by `image` and `deploy`. */
 #ifndef EIDOLON_COMMAND_STATE_METAL_MODULE_H
 #define EIDOLON_COMMAND_STATE_METAL_MODULE_H
 
@@ -7,12 +7,15 @@
 #include <stddef.h>
 
 #include "cluster-sim/command/state/cluster.h"
-#include "include/boot_owner.h"
+#include "replicate/agent/state_format.h"
 
 /* It holds the cluster's keys: wipe it with explicit_bzero. */
 struct metal_module {
-    struct boot_owner_module content;
-    size_t bytes; /* of `content` that are used: all if `has_agent` */
+    union {
+        struct boot_owner_module content;
+        uint8_t data[sizeof(struct builtin_full_module)];
+    };
+    size_t bytes; /* of `data` that are used */
     bool has_agent;
     char why_no_agent[COMMAND_HOST_NAME_BYTES_MAX + 160]; /* a clause, unless `has_agent` */
 };

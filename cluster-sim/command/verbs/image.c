@@ -124,7 +124,7 @@ static enum outcome write_node(struct cluster *cluster, const struct arguments *
         .shown = arguments_option(arguments, &iso_option),
         .script = script,
         .kernel = kernel,
-        .modules = {{"node.conf", &module.content, 0},
+        .modules = {{"node.conf", module.data, 0},
                     {has_first ? "first" : NULL, &first, sizeof first}},
     };
     TRY(set_target(cluster, &medium, target));

@@ -20,7 +20,7 @@ static enum outcome install(char **words, int image)
     TRY(cluster_enter(&cluster, words[1]));
     TRY(metal_module_make(&cluster, bundle.node, &module));
     const struct installed_disk_plan plan = {&bundle,
-                                             &module.content,
+                                             module.data,
                                              module.bytes,
                                              (uint64_t)lseek(image, 0, SEEK_END),
                                              (uint32_t)strtoul(words[4], NULL, 10),

@@ -232,6 +232,20 @@ static void set_monitor(void *context, const uint8_t *key)
     ((struct fake_agent *)context)->has_monitor = key != NULL;
 }
 
+static void set_keys(void *context, const uint8_t seed[32], const struct owner_keys *owners)
+{
+    struct fake_agent *fake = context;
+    memcpy(fake->seed, seed, sizeof fake->seed);
+    fake->owners = *owners;
+}
+
+static const struct roster *roster(void *context)
+{
+    const struct fake_agent *fake = context;
+    CHECK(fake->node_runs);
+    return fake->node_roster;
+}
+
 static void manage(void *context, const char *line, size_t bytes,
                    void (*answer)(void *user, const char *text), void *user)
 {
@@ -317,6 +331,8 @@ void fake_agent_init(struct fake_agent *fake, bool is_installed, uint64_t data_b
         .store_bytes = store_bytes,
         .reply = reply,
         .set_monitor = set_monitor,
+        .set_keys = set_keys,
+        .roster = roster,
         .manage = manage,
         .stop_node = stop_node,
         .reboot = reboot,
@@ -357,9 +373,15 @@ void fake_agent_boot(struct fake_agent *fake)
     struct boot_owner owner = fake->module.owner;
     release_agent(fake);
     fake->has_rebooted = false;
-    const enum status status =
-        builtin_agent_create(&fake->platform, &fake->module, sizeof fake->module, &fake->agent);
+    struct builtin_full_module full = {0};
+    full.parts = fake->module;
+    if (fake->trailer != NULL) {
+        full.roster = *fake->trailer;
+    }
+    const size_t bytes = fake->trailer != NULL ? sizeof full : sizeof full.parts;
+    const enum status status = builtin_agent_create(&fake->platform, &full, bytes, &fake->agent);
     CHECK(status == STATUS_OK);
+    builtin_agent_admit(fake->agent);
     (void)boot_owner_find(fake->agent->booted.data, fake->agent->booted.bytes, &owner);
     fake->store_bytes = (uint64_t)owner.disk_mib * MIB;
     if (fake->store_bytes > fake->platform.layout.data.bytes) {

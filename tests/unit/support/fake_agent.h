@@ -16,6 +16,7 @@
 #ifndef EIDOLON_TESTS_FAKE_AGENT_H
 #define EIDOLON_TESTS_FAKE_AGENT_H
 
+#include "crypto/owner_server.h"
 #include "include/boot_owner.h"
 #include "replicate/agent/request.h"
 
@@ -27,6 +28,10 @@ struct fake_agent {
     struct builtin_agent *agent;
     /* The loader's: node 1 of 3, a world of 32 MiB at 192.168.1.50/24, a store of 128 MiB. */
     struct boot_owner_module module;
+    const struct roster *trailer;     /* of that module; NULL: none */
+    const struct roster *node_roster; /* likewise */
+    struct owner_keys owners;         /* the server's */
+    uint8_t seed[32];
     uint64_t now_ns, wall_clock_ns;
 
     uint8_t *disk; /* as reads see it */

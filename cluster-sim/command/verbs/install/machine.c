@@ -204,7 +204,7 @@ static enum outcome build_image(struct job *job, const struct disk_info *disk)
     TRY(bundle_read(bundle, &job->bundle));
     const struct installed_disk_plan plan = {
         .bundle = &job->bundle,
-        .module = &job->module.content,
+        .module = job->module.data,
         .module_bytes = job->module.bytes,
         .disk_bytes = disk->bytes,
         .sector_bytes = disk->sector_bytes,

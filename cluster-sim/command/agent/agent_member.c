@@ -1,0 +1,286 @@
+#include "cluster-sim/command/agent/agent_member.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/agent/agent.h"
+#include "cluster-sim/command/agent/node_directory.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/sizes.h"
+
+enum {
+    BASE64 = sodium_base64_VARIANT_ORIGINAL,
+    POLL_OFFSET = ROSTER_BYTES - 1, /* gives the generation, and hardly any data */
+};
+
+/* --- The roster in force --- */
+
+static void admit(struct agent *agent)
+{
+    struct agent_member *member = &agent->member;
+    struct roster_head head;
+    member_head(&member->module.parts, &member->module.roster, &head);
+    const struct owner_keys owners = member_owners(&head, member->proposer);
+    owner_server_set_owners(agent->listener.server, &owners);
+}
+
+static bool follow(struct node_module *module)
+{
+    char seed[IDENTITY_SEED_BYTES + 2] = {0};
+    if (file_read(NODE_DIRECTORY_SEED, seed, sizeof seed, NULL) != 0) {
+        memset(seed, 0, sizeof seed);
+    }
+    const bool is_member = member_follow(&module->parts.config, &module->roster, (uint8_t *)seed);
+    explicit_bzero(seed, sizeof seed);
+    return is_member;
+}
+
+static void act(struct agent *agent, bool is_removed)
+{
+    struct agent_member *member = &agent->member;
+    char path[NODE_PATH_BYTES];
+    uint8_t before[IDENTITY_PUBLIC_BYTES];
+    memcpy(before, member->identity.public_key, sizeof before);
+    identity_from_seed(&member->identity, member->module.parts.config.identity_seed);
+    const bool is_renewed = !sodium_is_zero(before, sizeof before) &&
+                            memcmp(before, member->identity.public_key, sizeof before) != 0;
+    if (is_removed == member->is_removed && !is_renewed) {
+        return;
+    }
+    const char *what = is_removed ? "stays down: " MEMBER_REMOVED : "has new keys";
+    const enum event_level level = is_removed ? EVENT_WARNING : EVENT_INFO;
+    member->is_removed = is_removed;
+    agent_say(level, "node %u %s", agent->node, what);
+    event_note(agent->node, level, EVENT_STOP, "node %u %s", agent->node, what);
+    const bool is_wanted = agent->wanted || access(node_path(path, agent->node, "note"), F_OK) != 0;
+    if (agent_end(agent, SIGTERM, NULL) == OUTCOME_OK && !is_removed && is_wanted) {
+        agent_want(agent);
+    }
+}
+
+int agent_member_update(struct agent *agent)
+{
+    static struct node_module stored, next;
+    struct agent_member *member = &agent->member;
+    int error = node_module_read(agent->node, &stored);
+    /* Without its roster, a damaged file would admit a revoked owner. */
+    if (error == 0 &&
+        (stored.parts.ssh.magic == 0 ||
+         (!sodium_is_zero((const uint8_t *)&stored.roster, ROSTER_BYTES) &&
+          !member_trusts(&stored.parts, NULL, &stored.roster)))) {
+        error = EINVAL;
+    }
+    if (error == 0) {
+        next = stored;
+        if (member_trusts(&next.parts, &next.roster, &member->module.roster)) {
+            next.roster = member->module.roster;
+        }
+        const bool is_member = follow(&next);
+        error = memcmp(&next, &stored, sizeof next) == 0 ? 0 : node_module_write(&next);
+        if (error == 0) {
+            member->module = next;
+            act(agent, !is_member);
+        }
+    }
+    member->is_unstored = error != 0;
+    admit(agent);
+    explicit_bzero(&stored, sizeof stored);
+    explicit_bzero(&next, sizeof next);
+    return error;
+}
+
+static void take(struct agent *agent, const struct roster *offered)
+{
+    struct agent_member *member = &agent->member;
+    if (!member_trusts(&member->module.parts, &member->module.roster, offered)) {
+        return;
+    }
+    member->module.roster = *offered;
+    memset(member->proposer, 0, sizeof member->proposer);
+    const int error = agent_member_update(agent);
+    if (error != 0) {
+        agent_say(EVENT_ERROR, "cannot store the roster in node%u/boot.conf: %s; trying again",
+                  agent->node, strerror(error));
+    }
+}
+
+/* --- Downloading it from the node --- */
+
+static void ask(struct agent *agent, size_t offset)
+{
+    char line[40];
+    (void)snprintf(line, sizeof line, "roster get %zu", offset);
+    agent->member.offset = offset;
+    agent->member.is_asking =
+        management_submit(&agent->link, line, clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS,
+                          AGENT_ROSTER_TICKET) == STATUS_OK;
+}
+
+void agent_member_tend(struct agent *agent)
+{
+    if (agent->member.is_unstored && agent_member_update(agent) == 0) {
+        agent_say(EVENT_INFO, "node%u/boot.conf is up to date again", agent->node);
+    }
+    if (!agent->member.is_asking && agent->link.state == MANAGEMENT_READY) {
+        ask(agent, POLL_OFFSET);
+    }
+}
+
+/* A roster that changes during the download fails its check, and the next poll repeats it. */
+void agent_member_answered(struct agent *agent, enum status status, const char *text)
+{
+    static const char heading[] = "roster generation ", key[] = "\ndata ";
+    struct agent_member *member = &agent->member;
+    size_t end = member->offset, bytes;
+    member->is_asking = false;
+    if (status != STATUS_OK || strncmp(text, heading, strlen(heading)) != 0 ||
+        strtoull(text + strlen(heading), NULL, 10) <= member->module.roster.head.generation) {
+        return;
+    }
+    if (member->offset == POLL_OFFSET) {
+        ask(agent, 0);
+        return;
+    }
+    while ((text = strstr(text, key)) != NULL) {
+        text += strlen(key);
+        if (sodium_base642bin((uint8_t *)&member->download + end, ROSTER_BYTES - end, text,
+                              strcspn(text, "\n"), NULL, &bytes, NULL, BASE64) != 0) {
+            return;
+        }
+        end += bytes;
+    }
+    if (end == ROSTER_BYTES) {
+        take(agent, &member->download);
+    } else if (end > member->offset) {
+        ask(agent, end);
+    }
+}
+
+/* --- Requests. Each function returns the reply. --- */
+
+static char reply[512];
+
+static const char *refuse(enum status status, const char *why)
+{
+    (void)snprintf(reply, sizeof reply, "error %s %s\n", status_name(status), why);
+    return reply;
+}
+
+static const char *fail_files(void)
+{
+    return refuse(STATUS_IO_ERROR, "the node's boot.conf is damaged, or the host's disk is full");
+}
+
+static const char *serve_offer(struct agent *agent, const struct owner_request *request,
+                               bool is_proposal)
+{
+    static struct roster offered;
+    struct agent_member *member = &agent->member;
+    struct roster_head head;
+    member_head(&member->module.parts, &member->module.roster, &head);
+    const char *refusal =
+        member_check_offer(&head, request->data, request->data_bytes, is_proposal, &offered);
+    if (refusal != NULL) {
+        return refuse(STATUS_REFUSED, refusal);
+    }
+    if (is_proposal) {
+        memcpy(member->proposer, offered.signer, sizeof member->proposer);
+        admit(agent);
+        return "ok\n";
+    }
+    take(agent, &offered);
+    return member->is_unstored ? fail_files() : "ok\n";
+}
+
+static struct agent_settings settings_of(const struct agent *agent)
+{
+    struct agent_settings settings = member_settings(&agent->member.module.parts);
+    settings.disk_mib = agent->cluster.disk_mib;
+    settings.memory_mib = cluster_node_memory_mib(&agent->cluster, agent->node);
+    settings.needs_restart = agent->process >= 0 && access(NODE_DIRECTORY_CHANGED, F_OK) == 0;
+    return settings;
+}
+
+static const char *serve_settings(const struct agent *agent)
+{
+    const struct agent_settings settings = settings_of(agent);
+    char text[2 * sizeof settings];
+    sodium_bin2base64(text, sizeof text, (const uint8_t *)&settings, sizeof settings, BASE64);
+    (void)snprintf(reply, sizeof reply, "data %s\nok\n", text);
+    return reply;
+}
+
+static const char *store_settings(struct agent *agent, struct node_module *module,
+                                  uint32_t memory_mib)
+{
+    static struct cluster changed;
+    const struct agent_settings now = settings_of(agent), wanted = member_settings(&module->parts);
+    if (memory_mib == now.memory_mib && member_has_same_network(&now, &wanted)) {
+        return NULL;
+    }
+    changed = agent->cluster;
+    changed.memory_mib = memory_mib;
+    changed.member[agent->node - 1].memory_mib = 0;
+    if (!hosts_take_network(&changed.hosts, wanted.world_address, &wanted.network) ||
+        (memory_mib != now.memory_mib && sizes_check(&changed) != OUTCOME_OK)) {
+        return refuse(STATUS_REFUSED, "the node cannot run with that network or memory");
+    }
+    if (file_write(NODE_DIRECTORY_CHANGED, "", 0) != 0 || cluster_write(&changed, "cluster") != 0) {
+        return fail_files();
+    }
+    agent->cluster = changed;
+    return node_module_write(module) == 0 ? NULL : fail_files();
+}
+
+static const char *serve_configure(struct agent *agent, const char *base64)
+{
+    if (node_directory_waits()) {
+        return refuse(STATUS_BUSY, "a bundle is staged; run `eidolon start` first");
+    }
+    const struct agent_settings now = settings_of(agent);
+    struct node_module module = agent->member.module;
+    uint8_t seed[IDENTITY_SEED_BYTES] = {0};
+    uint32_t memory_mib;
+    const char *why;
+    const enum status status =
+        member_configure(base64, &now, &module.parts, seed, &memory_mib, &why);
+    const char *failure =
+        status == STATUS_OK ? store_settings(agent, &module, memory_mib) : refuse(status, why);
+    if (failure == NULL && ((!sodium_is_zero(seed, sizeof seed) &&
+                             file_write(NODE_DIRECTORY_SEED, seed, sizeof seed) != 0) ||
+                            agent_member_update(agent) != 0)) {
+        failure = fail_files();
+    }
+    explicit_bzero(&module, sizeof module);
+    explicit_bzero(seed, sizeof seed);
+    return failure != NULL ? failure : "ok\n";
+}
+
+bool agent_member_serve(struct agent *agent, const struct owner_request *request)
+{
+    static const char configure[] = "agent configure ";
+    const struct roster *roster = &agent->member.module.roster;
+    const char *line = request->line, *text;
+    size_t data_bytes = 0;
+    if (strcmp(line, "agent roster") == 0) {
+        data_bytes = roster->head.generation != 0 ? sizeof *roster : 0;
+        text = data_bytes != 0 ? "ok\n" : refuse(STATUS_NOT_FOUND, "the node has no roster");
+    } else if (strcmp(line, "agent roster keep") == 0) {
+        text = serve_offer(agent, request, false);
+    } else if (strcmp(line, "agent roster propose") == 0) {
+        text = serve_offer(agent, request, true);
+    } else if (strcmp(line, "agent settings") == 0) {
+        text = agent_member_update(agent) == 0 ? serve_settings(agent) : fail_files();
+    } else if (strncmp(line, configure, strlen(configure)) == 0) {
+        text = agent_member_update(agent) == 0 ? serve_configure(agent, line + strlen(configure))
+                                               : fail_files();
+    } else {
+        return false;
+    }
+    owner_server_answer_data(agent->listener.server, request->ticket, text, roster, data_bytes);
+    return true;
+}

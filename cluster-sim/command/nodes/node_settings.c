@@ -1,0 +1,308 @@
+#include "cluster-sim/command/nodes/node_settings.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/disks/grow.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/monitor.h"
+#include "cluster-sim/command/state/node_module.h"
+#include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/sizes.h"
+#include "replicate/agent/member.h"
+
+enum { BASE64 = sodium_base64_VARIANT_ORIGINAL };
+
+static struct background_call calls[COMMAND_NODES_MAX];
+
+/* --- By the agent --- */
+
+static bool decode(const struct background_call *call, struct agent_settings *settings)
+{
+    static const char key[] = "data ";
+    const char *text = call->text + strlen(key);
+    size_t bytes = 0;
+    return call->status == STATUS_OK && strncmp(call->text, key, strlen(key)) == 0 &&
+           sodium_base642bin((uint8_t *)settings, sizeof *settings, text, strcspn(text, "\n"), NULL,
+                             &bytes, NULL, BASE64) == 0 &&
+           bytes == sizeof *settings;
+}
+
+static enum outcome request(const struct cluster *cluster, unsigned node, const char *verb,
+                            const char *argument)
+{
+    TRY(background_process_need(cluster));
+    const enum status status =
+        background_request(calls, COMMAND_AGENT_END_MS + COMMAND_AGENT_MARGIN_MS,
+                           "manage %u %d agent %s%s", node, COMMAND_AGENT_END_MS, verb, argument);
+    if (status == STATUS_INVALID) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the agent of node %u is older than release 0.15; on bare metal: %s "
+                            "upgrade %s; on a host, install this release, then as root: systemctl "
+                            "restart 'eidolon-*'",
+                            node, command_name(), cluster->shown);
+    }
+    return status == STATUS_OK
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "cannot %s the settings of node %u: %s",
+                              argument[0] != 0 ? "change" : "read", node, calls->sentence);
+}
+
+enum outcome node_settings_ask(const struct cluster *cluster, unsigned node,
+                               struct agent_settings *settings)
+{
+    TRY(request(cluster, node, "settings", ""));
+    return decode(calls, settings)
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "node %u has settings of another format; use its agent's release",
+                              node);
+}
+
+enum outcome node_settings_send(const struct cluster *cluster, unsigned node,
+                                const struct agent_change *change)
+{
+    char text[2 * sizeof *change];
+    sodium_bin2base64(text, sizeof text, (const uint8_t *)change, sizeof *change, BASE64);
+    const enum outcome outcome = request(cluster, node, "configure ", text);
+    explicit_bzero(text, sizeof text);
+    return outcome;
+}
+
+/* --- By the directory --- */
+
+static int read_files(const struct cluster *cluster, unsigned node, struct agent_settings *settings)
+{
+    struct node_module module;
+    int error = secrets_prepare();
+    error = error != 0 ? error : node_module_read(node, &module);
+    if (error == 0) {
+        *settings = member_settings(&module.parts);
+        settings->disk_mib = cluster->disk_mib;
+        settings->memory_mib = cluster_node_memory_mib(cluster, node);
+    }
+    explicit_bzero(&module, sizeof module);
+    return error;
+}
+
+enum outcome node_settings_read(const struct cluster *cluster, unsigned node,
+                                struct agent_settings *settings)
+{
+    const int error = read_files(cluster, node, settings);
+    return error == 0 ? OUTCOME_OK
+                      : outcome_fail(OUTCOME_FAILED,
+                                     "cannot read %s/node%u/boot.conf: %s; restore it from a copy",
+                                     cluster->shown, node,
+                                     error == EINVAL ? "it is damaged" : strerror(error));
+}
+
+enum outcome node_settings_compare(const struct cluster *cluster, unsigned node,
+                                   const struct agent_change *change)
+{
+    struct agent_settings now;
+    TRY(node_settings_read(cluster, node, &now));
+    return memcmp(&now, &change->read, sizeof now) == 0
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "another command has changed node %u; run this one again", node);
+}
+
+/* --- All nodes --- */
+
+static void note_newest(struct settings_survey *survey, const struct agent_settings *settings)
+{
+    if (settings->network.revision >= survey->newest.network.revision) {
+        survey->newest = *settings;
+    }
+}
+
+void node_settings_survey(const struct cluster *cluster, node_set nodes,
+                          struct settings_survey *survey)
+{
+    uint64_t oldest = UINT64_MAX;
+    unsigned count = 0;
+    *survey = (struct settings_survey){0};
+    FOR_EACH_NODE (node, cluster->members) {
+        struct agent_settings own;
+        if (read_files(cluster, node, &own) == 0) {
+            note_newest(survey, &own);
+            oldest = own.network.revision < oldest ? own.network.revision : oldest;
+        }
+    }
+    FOR_EACH_NODE (node, nodes) {
+        char line[64];
+        (void)snprintf(line, sizeof line, "manage %u %d agent settings", node,
+                       COMMAND_MANAGEMENT_DEADLINE_MS);
+        background_call_start(&calls[count++], line);
+    }
+    background_calls_wait(calls, count,
+                          clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
+    count = 0;
+    FOR_EACH_NODE (node, nodes) {
+        if (decode(&calls[count++], &survey->of[node])) {
+            survey->answered |= node_set_of(node);
+            note_newest(survey, &survey->of[node]);
+        }
+    }
+    survey->directory_lags = oldest < survey->newest.network.revision;
+}
+
+node_set node_settings_reachable(const struct cluster *cluster, const struct cluster_status *status)
+{
+    node_set nodes = 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        const struct node_status *about = &status->nodes[node];
+        nodes |= about->host_silent || about->bundle_waits ? 0 : node_set_of(node);
+    }
+    return nodes;
+}
+
+enum outcome node_settings_require_address(const struct cluster *cluster, node_set nodes)
+{
+    struct settings_survey survey;
+    node_settings_survey(cluster, 0, &survey);
+    if (survey.newest.network.revision != 0) {
+        node_settings_survey(cluster, nodes, &survey);
+    }
+    FOR_EACH_NODE (node, survey.answered) {
+        const struct boot_network *own = &survey.of[node].network, *newest = &survey.newest.network;
+        if (own->revision < newest->revision && own->history != newest->history) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "node %u has missed a change of the world's address, so nothing "
+                                "was started; finish it: %s network set %s",
+                                node, command_name(), cluster->shown);
+        }
+    }
+    return OUTCOME_OK;
+}
+
+/* --- Updating the directory --- */
+
+static int write_bundle(const struct cluster *cluster, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    return bundle_write(cluster, node, node_path(path, node, "kernel.elf"));
+}
+
+static int write_network(unsigned node, const struct agent_settings *settings)
+{
+    struct node_module module;
+    int error = node_module_read(node, &module);
+    module.parts.network = settings->network;
+    memcpy(module.parts.config.world_address, settings->world_address,
+           sizeof settings->world_address);
+    error = error != 0 ? error : node_module_write(&module);
+    explicit_bzero(&module, sizeof module);
+    return error;
+}
+
+enum outcome node_settings_keep_network(struct cluster *cluster,
+                                        const struct agent_settings *settings)
+{
+    char path[NODE_PATH_BYTES];
+    const bool moves = memcmp(cluster->hosts.world_address, settings->world_address,
+                              sizeof settings->world_address) != 0;
+    if (!hosts_take_network(&cluster->hosts, settings->world_address, &settings->network)) {
+        return outcome_fail(OUTCOME_FAILED, "a node reports an invalid network; %s is unchanged",
+                            cluster->shown);
+    }
+    /* It connects to the address that it started with. */
+    if (moves && !background_process_end()) {
+        return outcome_fail(OUTCOME_FAILED, "the background process of %s does not end",
+                            cluster->shown);
+    }
+    int error = cluster_write(cluster, "cluster");
+    TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, "cluster", error));
+    FOR_EACH_NODE (node, cluster->members) {
+        error = write_network(node, settings);
+        error = error != 0 ? error : write_bundle(cluster, node);
+        TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, node_path(path, node, ""), error));
+    }
+    return moves ? background_process_restart(cluster) : OUTCOME_OK;
+}
+
+/* Do most nodes, and all that answer, have the same sizes, which could follow those of `cluster`? */
+static bool find_new_sizes(const struct cluster *cluster, const struct settings_survey *survey,
+                           struct cluster *sizes)
+{
+    const struct agent_settings *first = &survey->of[node_set_next(survey->answered, 0)];
+    unsigned memory_mib = 0;
+    bool agree = node_set_is_majority(survey->answered, cluster->members);
+    FOR_EACH_NODE (node, survey->answered) {
+        const struct agent_settings *own = &survey->of[node];
+        agree &= memcmp(own, first, offsetof(struct agent_settings, needs_restart)) == 0;
+        if (own->memory_mib != 0 && cluster->member[node - 1].memory_mib == 0) {
+            agree &= memory_mib == 0 || memory_mib == own->memory_mib;
+            memory_mib = own->memory_mib;
+        }
+    }
+    *sizes = *cluster;
+    sizes->world_memory_mib = first->world_mib;
+    sizes->program_mib = first->program_mib;
+    sizes->disk_mib = first->disk_mib;
+    sizes->memory_mib = memory_mib != 0 ? memory_mib : sizes->memory_mib;
+    if (!agree || first->world_mib < cluster->world_memory_mib ||
+        first->disk_mib < cluster->disk_mib || memcmp(sizes, cluster, sizeof *sizes) == 0) {
+        return false;
+    }
+    if (memory_mib == 0 && sizes->memory_mib < sizes_memory_mib_least(sizes)) {
+        sizes->memory_mib = sizes_memory_mib_least(sizes);
+    }
+    return access(RESIZING_FILE, F_OK) != 0 && sizes_check(sizes) == OUTCOME_OK;
+}
+
+/* DIR/cluster comes last, so the next refresh repeats an interrupted one. */
+static enum outcome keep_sizes(struct cluster *cluster, const struct cluster *sizes)
+{
+    int error = 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        error = error != 0 ? error : grow_boot_configuration(sizes, node);
+        error = error != 0 ? error : write_bundle(sizes, node);
+    }
+    error = error != 0 ? error : cluster_write(sizes, "cluster");
+    TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, "cluster", error));
+    *cluster = *sizes;
+    return OUTCOME_OK;
+}
+
+void node_settings_refresh(struct cluster *cluster, const struct cluster_status *status)
+{
+    static struct cluster sizes, latest;
+    struct settings_survey survey;
+    if (!placement_of(cluster)->has_agents || monitor_is_here()) {
+        return;
+    }
+    node_settings_survey(cluster, node_settings_reachable(cluster, status), &survey);
+    const bool has_new_sizes = find_new_sizes(cluster, &survey, &sizes);
+    if (!has_new_sizes && !survey.directory_lags) {
+        return;
+    }
+    /* The holder of rolling_lock updates the directory itself. */
+    const int lock = open("upgrade.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (lock < 0) {
+        return;
+    }
+    if (flock(lock, LOCK_EX | LOCK_NB) == 0 && cluster_read(&latest, ".") &&
+        latest.generation == cluster->generation) {
+        if (has_new_sizes && keep_sizes(cluster, &sizes) == OUTCOME_OK) {
+            progress("%s had other sizes than its nodes, and now has theirs; only `resize` changes "
+                     "them",
+                     cluster->shown);
+        }
+        if (survey.directory_lags &&
+            node_settings_keep_network(cluster, &survey.newest) == OUTCOME_OK) {
+            progress("%s had an older network than its nodes, and now has theirs", cluster->shown);
+        }
+    }
+    close(lock);
+}

@@ -1,0 +1,46 @@
+/* The nodes' settings (include/agent_settings.h), and their copy in the cluster's directory, in
+ * which all functions work. Those with an outcome report their failures. */
+#ifndef EIDOLON_COMMAND_NODES_NODE_SETTINGS_H
+#define EIDOLON_COMMAND_NODES_NODE_SETTINGS_H
+
+#include "cluster-sim/command/nodes/status.h"
+#include "include/agent_settings.h"
+
+/* For struct node_ops: by the node's agent, and by the files in the directory. */
+MUST_CHECK enum outcome node_settings_ask(const struct cluster *cluster, unsigned node,
+                                          struct agent_settings *settings);
+MUST_CHECK enum outcome node_settings_send(const struct cluster *cluster, unsigned node,
+                                           const struct agent_change *change);
+MUST_CHECK enum outcome node_settings_read(const struct cluster *cluster, unsigned node,
+                                           struct agent_settings *settings);
+MUST_CHECK enum outcome node_settings_compare(const struct cluster *cluster, unsigned node,
+                                              const struct agent_change *change);
+
+struct settings_survey {
+    node_set answered;
+    struct agent_settings of[COMMAND_NODES_MAX + 1];
+    struct agent_settings newest; /* by the network's revision, including the directory's */
+    bool directory_lags;          /* a boot.conf here has a lower revision */
+};
+
+/* Ask the agents of `nodes` at once. Silent and older ones are left out. */
+void node_settings_survey(const struct cluster *cluster, node_set nodes,
+                          struct settings_survey *survey);
+
+/* The nodes whose agents have answered for `status`, and have no staged bundle. */
+node_set node_settings_reachable(const struct cluster *cluster,
+                                 const struct cluster_status *status);
+
+/* Give *cluster and all files of the directory the address and network of `settings`. */
+MUST_CHECK enum outcome node_settings_keep_network(struct cluster *cluster,
+                                                   const struct agent_settings *settings);
+
+/* Refuse to start `nodes` if one has missed a change of the world's address. */
+MUST_CHECK enum outcome node_settings_require_address(const struct cluster *cluster,
+                                                      node_set nodes);
+
+/* Take over what `resize` and `network set` have changed from another copy of the directory.
+ * Prints what it does, and any failure. */
+void node_settings_refresh(struct cluster *cluster, const struct cluster_status *status);
+
+#endif

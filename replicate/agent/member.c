@@ -1,0 +1,185 @@
+#include "replicate/agent/member.h"
+
+#include <sodium.h>
+
+enum { KEY_BYTES = 32 };
+
+static_assert(ROSTER_ADMINS_MAX + 1 <= OWNER_KEYS_MAX, "all administrators, and a proposer");
+
+static void derive_key(const uint8_t seed[KEY_BYTES], uint8_t key[KEY_BYTES])
+{
+    struct identity identity;
+    identity_from_seed(&identity, seed);
+    memcpy(key, identity.public_key, KEY_BYTES);
+    identity_wipe(&identity);
+}
+
+static void update_checksum(struct boot_config *config)
+{
+    config->checksum = hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
+}
+
+/* --- Rosters --- */
+
+void member_head(const struct boot_owner_module *module, const struct roster *roster,
+                 struct roster_head *head)
+{
+    if (roster->head.generation == 0) {
+        roster_initial(head, &module->config, module->ssh.owner_key);
+    } else {
+        *head = roster->head;
+    }
+}
+
+bool member_trusts(const struct boot_owner_module *module, const struct roster *roster,
+                   const struct roster *offered)
+{
+    struct roster_head first;
+    if (offered->head.generation <= (roster != NULL ? roster->head.generation : 0)) {
+        return false;
+    }
+    roster_initial(&first, &module->config, NULL);
+    return roster_check(offered, &first) == NULL;
+}
+
+const char *member_check_offer(const struct roster_head *head, const void *data, size_t bytes,
+                               bool is_proposal, struct roster *offered)
+{
+    if (bytes != sizeof *offered) {
+        return "the request's data is not a roster";
+    }
+    memcpy(offered, data, bytes);
+    if (is_proposal) {
+        return roster_check_next(offered, head);
+    }
+    return offered->head.generation > head->generation ? roster_check_later(offered, head)
+                                                       : roster_check(offered, head);
+}
+
+static bool is_seed_of(const uint8_t seed[KEY_BYTES], const struct roster_node *node)
+{
+    uint8_t key[KEY_BYTES];
+    derive_key(seed, key);
+    return memcmp(key, node->key, sizeof key) == 0;
+}
+
+bool member_follow(struct boot_config *config, const struct roster *roster,
+                   const uint8_t next_seed[32])
+{
+    if (roster->head.generation == 0) {
+        return true;
+    }
+    const struct roster_node *own = &roster->head.nodes[config->node_number - 1];
+    if (!is_seed_of(config->identity_seed, own)) {
+        if (sodium_is_zero(next_seed, KEY_BYTES) || !is_seed_of(next_seed, own)) {
+            return false;
+        }
+        memcpy(config->identity_seed, next_seed, KEY_BYTES);
+    }
+    config->node_count = ROSTER_NODES_MAX;
+    for (uint8_t at = 0; at < ROSTER_NODES_MAX; at++) {
+        const struct roster_node *node = &roster->head.nodes[at];
+        memcpy(config->identities[at], node->key, sizeof node->key);
+        memcpy(config->node_macs[at], node->mac, sizeof node->mac);
+        /* Nodes have consecutive addresses. */
+        memmove(config->node_addresses[at], config->node_addresses[0], 4);
+        config->node_addresses[at][3] += at;
+    }
+    update_checksum(config);
+    return true;
+}
+
+struct owner_keys member_owners(const struct roster_head *head, const uint8_t proposer[32])
+{
+    struct owner_keys keys = {0};
+    for (unsigned at = 0; at < ROSTER_ADMINS_MAX; at++) {
+        if (head->admins[at].name[0] != '\0') {
+            memcpy(keys.of[keys.count++], head->admins[at].key, KEY_BYTES);
+        }
+    }
+    if (!sodium_is_zero(proposer, KEY_BYTES)) {
+        memcpy(keys.of[keys.count++], proposer, KEY_BYTES);
+    }
+    return keys;
+}
+
+/* --- Settings --- */
+
+struct agent_settings member_settings(const struct boot_owner_module *module)
+{
+    struct agent_settings settings = {
+        .world_mib = (uint32_t)(module->config.world_memory_bytes >> 20),
+        .program_mib = boot_config_program_mib(&module->config),
+        .network = module->network,
+    };
+    derive_key(module->config.identity_seed, settings.key);
+    memcpy(settings.world_address, module->config.world_address, sizeof settings.world_address);
+    return settings;
+}
+
+bool member_has_same_network(const struct agent_settings *one, const struct agent_settings *other)
+{
+    return memcmp(one->world_address, other->world_address, sizeof one->world_address) == 0 &&
+           memcmp(&one->network, &other->network, offsetof(struct boot_network, checksum)) == 0;
+}
+
+static bool is_valid_network(const struct agent_settings *wanted, const struct boot_network *now)
+{
+    const struct boot_network *network = &wanted->network;
+    const uint32_t host_bits = ~vlan_number_of(network->world_netmask);
+    const uint32_t world = vlan_number_of(wanted->world_address);
+    const uint32_t gateway = vlan_number_of(network->world_gateway);
+    return memcmp(network, now, offsetof(struct boot_network, world_netmask)) == 0 &&
+           network->ssh_only == now->ssh_only && network->node_macs_only == now->node_macs_only &&
+           memcmp(&network->vlan, &now->vlan, sizeof now->vlan) == 0 &&
+           (host_bits & (host_bits + 1)) == 0 && host_bits >> 24 == 0 && (world & host_bits) != 0 &&
+           (world & host_bits) != host_bits &&
+           (gateway == 0 || (gateway != world && ((gateway ^ world) & ~host_bits) == 0));
+}
+
+static enum status check_change(struct agent_change *change, const struct agent_settings *now,
+                                const char **why)
+{
+    const struct agent_settings *wanted = &change->wanted;
+    const bool changes_network = !member_has_same_network(wanted, now);
+    change->read.needs_restart = change->wanted.needs_restart = now->needs_restart;
+    if (memcmp(&change->read, now, sizeof *now) != 0 ||
+        (changes_network && wanted->network.revision <= now->network.revision)) {
+        *why = "another command has changed the node's settings; run this one again";
+        return STATUS_STALE;
+    }
+    if (memcmp(wanted, now, offsetof(struct agent_settings, memory_mib)) != 0 ||
+        (changes_network && !is_valid_network(wanted, &now->network))) {
+        *why = "the node cannot have these settings";
+        return STATUS_REFUSED;
+    }
+    return STATUS_OK;
+}
+
+enum status member_configure(const char *base64, const struct agent_settings *now,
+                             struct boot_owner_module *module, uint8_t next_seed[32],
+                             uint32_t *memory_mib, const char **why)
+{
+    struct agent_change change;
+    const struct agent_settings *wanted = &change.wanted;
+    size_t bytes = 0;
+    enum status status = STATUS_INVALID;
+    *why = "the argument is not a change of settings";
+    if (sodium_base642bin((uint8_t *)&change, sizeof change, base64, strlen(base64), NULL, &bytes,
+                          NULL, sodium_base64_VARIANT_ORIGINAL) == 0 &&
+        bytes == sizeof change) {
+        status = check_change(&change, now, why);
+    }
+    if (status == STATUS_OK) {
+        *memory_mib = wanted->memory_mib;
+        memcpy(module->config.world_address, wanted->world_address, sizeof wanted->world_address);
+        update_checksum(&module->config);
+        module->network = wanted->network;
+        module->network.checksum = boot_network_checksum(&module->network);
+        if (!sodium_is_zero(wanted->next_seed, KEY_BYTES)) {
+            memcpy(next_seed, wanted->next_seed, KEY_BYTES);
+        }
+    }
+    sodium_memzero(&change, sizeof change);
+    return status;
+}
