@@ -109,6 +109,9 @@
  *                 (tell each node; 0..3600, 0 ends it) for so long, or until its next boot, this node
  *                 as the leader gives no silent voter's place to a spare
  *
+ *   arp ADDRESS   (since release 0.15) send an ARP probe. A line `holder MAC` names the machine that
+ *                 answered the previous one, if that was for the same address
+ *
  *   time-server ADDRESS:PORT | none
  *                 ask this one for the time (IPv4), until this node's next boot
  *   time-step     (leader only; since release 0.10) set the world's wall clock to the time of most

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/nodes/roster_adopt.h"
 #include "cluster-sim/command/state/defaults.h"
+#include "cluster-sim/command/state/hand_edit.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/registry.h"
 #include "cluster-sim/command/table.h"
@@ -52,6 +53,7 @@ static enum outcome do_command(const struct command *command, int count, char **
     /* A failure is reported, but must not prevent `stop` or `destroy`. No node starts after it. */
     const enum outcome resumed = roster_adopt_resume(&cluster);
     (void)resumed;
+    TRY(hand_edit_check_command(&cluster, command->name));
     if (command->prompt && !defaults_of(&cluster)->has_prompt) {
         TRY(system_need_python(&cluster, command->name));
     }

@@ -1,5 +1,6 @@
 #include "replicate/node/node_arp.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "replicate/node/node_internal.h"
@@ -64,6 +65,9 @@ void node_arp_received(struct node *node, const struct machine_arp *packet)
     struct node_arp *arp = &node->arp;
     if (arp->network == NULL || is_own_mac(node, mac)) {
         return;
+    }
+    if (memcmp(address, arp->asked_address, ADDRESS_BYTES) == 0) {
+        note_answer(&arp->asked, mac);
     }
     /* The gateway's broadcasts do not show that it hears this node. */
     if (arp->has_gateway && packet->is_for_node &&
@@ -167,6 +171,35 @@ static void watch_address(struct node *node)
     }
     arp->is_claimed |= arp->has_conflict && arp->gateway_state == GATEWAY_OK &&
                        memcmp(arp->rival.mac, arp->gateway.mac, MAC_BYTES) == 0;
+}
+
+void node_arp_command(struct node *node, const struct node_answer *answer, const char *text)
+{
+    struct node_arp *arp = &node->arp;
+    uint8_t address[ADDRESS_BYTES];
+    for (unsigned at = 0; at < ADDRESS_BYTES; at++) {
+        char *end;
+        const unsigned long number = strtoul(text, &end, 10);
+        if (*text < '0' || *text > '9' || number > UINT8_MAX || *end != "..."[at]) {
+            node_fail(answer, STATUS_INVALID, "arp takes an IPv4 address");
+            return;
+        }
+        address[at] = (uint8_t)number;
+        text = end + 1;
+    }
+    if (arp->network == NULL) {
+        node_fail(answer, STATUS_REFUSED, "this node is on a private network");
+        return;
+    }
+    const uint8_t *mac = arp->asked.mac;
+    if (arp->asked.answers > 0 && memcmp(address, arp->asked_address, sizeof address) == 0) {
+        node_say(answer, "holder %02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2], mac[3],
+                 mac[4], mac[5]);
+    }
+    arp->asked = (struct arp_target){.is_awaited = true};
+    memcpy(arp->asked_address, address, sizeof address);
+    node->machine->arp_probe(node->machine->context, address, NULL);
+    node_say(answer, "ok");
 }
 
 void node_arp_tick(struct node *node)

@@ -19,6 +19,7 @@
 
 struct boot_network;
 struct node;
+struct node_answer;
 
 /* After this many unanswered probes in a row, the target counts as absent. */
 enum { ARP_MISSES = 3 };
@@ -39,7 +40,8 @@ struct arp_target {
 
 struct node_arp {
     const struct boot_network *network; /* NULL: nothing is probed */
-    struct arp_target gateway, rival;
+    struct arp_target gateway, rival, asked;
+    uint8_t asked_address[4];
     enum gateway_state gateway_state;
     bool has_gateway, gateway_was_heard, peer_hears_gateway;
     bool is_claimed, has_conflict;
@@ -50,6 +52,9 @@ struct node_arp {
 void node_arp_set_network(struct node *node, const struct boot_network *network);
 /* May the world use its address? */
 bool node_arp_is_claimed(const struct node *node);
+
+/* The management command `arp`. */
+void node_arp_command(struct node *node, const struct node_answer *answer, const char *text);
 
 void node_arp_tick(struct node *node);
 uint64_t node_arp_deadline_ns(const struct node *node);

@@ -664,6 +664,8 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
         command_dirty_age(node, &answer, text + 10);
     } else if (strncmp(text, "keep-checkpoint ", 16) == 0 && part) {
         command_keep_checkpoint(node, &answer, text + 16);
+    } else if (strncmp(text, "arp ", 4) == 0) {
+        node_arp_command(node, &answer, text + 4);
     } else if (strncmp(text, "time-server ", 12) == 0) {
         command_time_server(node, &answer, text + 12);
     } else if (strcmp(text, "time-step") == 0 && part) {

@@ -3,12 +3,14 @@
  * has nothing to compare with, and those of release 0.8 and earlier do not compare. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/sizes.h"
@@ -55,6 +57,43 @@ static bool has_other_keys(unsigned node)
     return disk_read_key_digest(node, line + strlen(line)) == 0 && ask(node, line) == STATUS_STALE;
 }
 
+/* `sends_bundles`: they would apply an unfinished change to all nodes at once. */
+static enum outcome require_settings(const struct cluster *cluster,
+                                     const struct cluster_status *status, const char *what,
+                                     bool sends_bundles)
+{
+    struct settings_survey survey;
+    node_settings_survey(cluster, node_settings_reachable(cluster, status), &survey);
+    if (survey.directory_lags && strcmp(what, "network set") != 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s refused: the directory %s is out of date: the nodes have another "
+                            "network (`network set`); nothing was changed; update it: %s status %s",
+                            what, cluster->shown, command_name(), cluster->shown);
+    }
+    if (!sends_bundles) {
+        return OUTCOME_OK;
+    }
+    if (survey.lagging != 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s refused: a change of the network is unfinished; first: %s network "
+                            "set %s",
+                            what, command_name(), cluster->shown);
+    }
+    bool is_edited = survey.answered != 0 && access(RESIZING_FILE, F_OK) != 0;
+    FOR_EACH_NODE (node, survey.answered) {
+        const struct agent_settings *own = &survey.of[node];
+        is_edited &= own->disk_mib != cluster->disk_mib ||
+                     (own->memory_mib != 0 && cluster->member[node - 1].memory_mib == 0 &&
+                      own->memory_mib != cluster->memory_mib);
+    }
+    return !is_edited ? OUTCOME_OK
+                      : outcome_fail(OUTCOME_FAILED,
+                                     "%s refused: no node has the `memory_mib` and `disk_mib` of "
+                                     "%s/cluster; to change them: %s resize %s --memory %u --disk %u",
+                                     what, cluster->shown, command_name(), cluster->shown,
+                                     cluster->memory_mib, cluster->disk_mib);
+}
+
 enum outcome agents_require_current(const struct cluster *cluster,
                                     const struct cluster_status *status, const char *what,
                                     bool sends_kept_kernel)
@@ -69,7 +108,7 @@ enum outcome agents_require_current(const struct cluster *cluster,
         if (has_other_keys(node)) {
             difference = "other keys (`recover`)";
         } else if (has_other_sizes(cluster, node, strcmp(about->disk_state, "ok") == 0)) {
-            difference = "other sizes (`resize`)";
+            difference = "other sizes (`resize`; `status` fetches them)";
         } else if (sends_kept_kernel && about->answered &&
                    !kernel_may_be_release(node_path(kernel, node, "kernel.elf"), about->release)) {
             difference = "another kernel (`upgrade`)";
@@ -98,5 +137,5 @@ enum outcome agents_require_current(const struct cluster *cluster,
                 difference, node, node, hosts_node_directory(cluster->id, node, directory));
         }
     }
-    return OUTCOME_OK;
+    return require_settings(cluster, status, what, sends_kept_kernel);
 }

@@ -154,7 +154,14 @@ void node_settings_survey(const struct cluster *cluster, node_set nodes,
             note_newest(survey, &survey->of[node]);
         }
     }
-    survey->directory_lags = oldest < survey->newest.network.revision;
+    const uint64_t newest = survey->newest.network.revision;
+    survey->directory_lags = oldest < newest;
+    FOR_EACH_NODE (node, survey->answered) {
+        const struct agent_settings *own = &survey->of[node];
+        if (own->network.revision < newest || (newest != 0 && own->needs_restart)) {
+            survey->lagging |= node_set_of(node);
+        }
+    }
 }
 
 node_set node_settings_reachable(const struct cluster *cluster, const struct cluster_status *status)
@@ -283,6 +290,11 @@ void node_settings_refresh(struct cluster *cluster, const struct cluster_status 
         return;
     }
     node_settings_survey(cluster, node_settings_reachable(cluster, status), &survey);
+    if (survey.lagging != 0) {
+        progress("node %u does not use the latest network yet; unless that command is still "
+                 "running: %s network set %s",
+                 node_set_next(survey.lagging, 0), command_name(), cluster->shown);
+    }
     const bool has_new_sizes = find_new_sizes(cluster, &survey, &sizes);
     if (!has_new_sizes && !survey.directory_lags) {
         return;

@@ -20,6 +20,7 @@ struct settings_survey {
     node_set answered;
     struct agent_settings of[COMMAND_NODES_MAX + 1];
     struct agent_settings newest; /* by the network's revision, including the directory's */
+    node_set lagging;             /* with a lower revision, or not yet restarted */
     bool directory_lags;          /* a boot.conf here has a lower revision */
 };
 

@@ -309,7 +309,7 @@ enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status 
         return OUTCOME_FAILED;
     }
     status_collect(cluster, status);
-    if (status->state == CLUSTER_STOPPED) {
+    if (status->state == CLUSTER_STOPPED && stopped != NULL) {
         return outcome_fail(OUTCOME_NO_QUORUM, "the cluster in %s is stopped; %s: %s start %s",
                             cluster->shown, stopped, command_name(), cluster->shown);
     }

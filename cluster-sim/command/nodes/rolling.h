@@ -31,7 +31,8 @@ struct rolling {
 
 /* Take rolling_lock, defer SIGINT and SIGTERM to between two nodes, and collect `status`.
  * NO_QUORUM: the cluster is stopped; `stopped` is the explanation. FAILED: another change is
- * running, space is short, or hosts are unreachable. All are reported. */
+ * running, space is short, or hosts are unreachable. All are reported.
+ * If `stopped` is NULL, a stopped cluster is accepted. */
 MUST_CHECK enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status *status,
                                       const char *verb, const char *stopped);
 

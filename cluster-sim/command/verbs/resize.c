@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,6 +16,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/world_tree.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
 
@@ -261,6 +263,7 @@ static enum outcome resize(struct cluster *cluster, const char *options)
                             options);
     }
     if (outcome == OUTCOME_OK) {
+        unlink(RESIZING_FILE);
         advise_media(cluster);
     }
     if (outcome == OUTCOME_OK && is_unresponsive) {
@@ -327,7 +330,8 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     TRY(rolling_begin(cluster, &status, "resize", "it grows while it runs"));
     TRY(check(cluster, &larger));
     TRY(check_machines(&larger, request->memory_mib != RESIZE_KEEP));
-    int error = cluster_write(&larger, "cluster");
+    int error = file_write(RESIZING_FILE, "", 0);
+    error = error != 0 ? error : cluster_write(&larger, "cluster");
     return error == 0 ? resize(&larger, options)
                       : outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
                                      strerror(error));

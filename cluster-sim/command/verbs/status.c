@@ -4,6 +4,7 @@
 #include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/client/status_ask.h"
+#include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -30,6 +31,7 @@ static enum outcome command_status(struct cluster *cluster, const struct argumen
                    : node_status_print(cluster, here, json);
     }
     status_collect(cluster, &status);
+    node_settings_refresh(cluster, &status);
     status_conditions_judge(&status);
     if (status.world_answers && !monitor_is_here() && defaults_of(cluster)->has_prompt) {
         status_world_ask(cluster, &status);
