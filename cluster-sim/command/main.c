@@ -9,9 +9,11 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/nodes/roster_adopt.h"
+#include "cluster-sim/command/nodes/roster_client.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/hand_edit.h"
 #include "cluster-sim/command/state/monitor.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/registry.h"
 #include "cluster-sim/command/table.h"
 #include "include/check.h"
@@ -54,6 +56,11 @@ static enum outcome do_command(const struct command *command, int count, char **
     const enum outcome resumed = roster_adopt_resume(&cluster);
     (void)resumed;
     TRY(hand_edit_check_command(&cluster, command->name));
+    if (command->refresh == REFRESH_ALWAYS ||
+        (command->refresh == REFRESH_HOSTS && placement_of(&cluster)->has_agents)) {
+        const enum outcome refreshed = roster_client_update(&cluster);
+        TRY(command->refresh == REFRESH_ALWAYS ? refreshed : OUTCOME_OK);
+    }
     if (command->prompt && !defaults_of(&cluster)->has_prompt) {
         TRY(system_need_python(&cluster, command->name));
     }

@@ -47,6 +47,7 @@ static const struct command cmd_start = {
                "a node makes progress, and 60 seconds more.",
     .options = {&timeout_option},
     .example = "start demo --timeout 120",
+    .refresh = REFRESH_HOSTS,
     .deadline = &timeout_option,
     .with = run_start,
 };
@@ -165,6 +166,7 @@ static const struct command cmd_node_stop = {
     .summary = "shut a node down gracefully",
     .details = "If it runs the world, the world moves to another node first.",
     .example = "node stop demo 2",
+    .refresh = REFRESH_HOSTS,
     .on_node = lifecycle_node_stop,
 };
 
@@ -173,6 +175,7 @@ static const struct command cmd_node_start = {
     .form = "DIR NODE",
     .summary = "boot a node that is down",
     .example = "node start demo 2",
+    .refresh = REFRESH_HOSTS,
     .on_node = lifecycle_node_start,
 };
 
@@ -182,6 +185,7 @@ static const struct command cmd_node_kill = {
     .summary = "kill a node, as in a power failure",
     .details = "If it is the leader, a failover follows.",
     .example = "node kill demo 1",
+    .refresh = REFRESH_HOSTS,
     .on_node = lifecycle_node_kill,
 };
 
@@ -198,6 +202,7 @@ static const struct command cmd_recover = {
                "connections end. It is refused while a majority of the nodes have their disks.",
     .options = {&yes_option},
     .example = "recover demo",
+    .refresh = REFRESH_ALWAYS,
     .with = run_recover,
 };
 
@@ -208,6 +213,7 @@ static const struct command cmd_stop = {
     .details = "Files and running programs are kept, and resume at the next `start`. Port forwards "
                "end; those with a chosen local port return then.",
     .example = "stop demo",
+    .refresh = REFRESH_HOSTS,
     .on_cluster = lifecycle_stop,
 };
 
@@ -262,6 +268,7 @@ extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_
     cmd_node_install, cmd_node_run, cmd_node_uninstall, cmd_fault_cut, cmd_fault_isolate,
     cmd_fault_heal, cmd_log, cmd_image, cmd_backup, cmd_restore, cmd_capture, cmd_port, cmd_destroy,
     cmd_demo;
+extern const struct command cmd_node_add, cmd_node_remove, cmd_node_replace, cmd_node_set;
 extern const struct command cmd_object_upgrade, cmd_object_export, cmd_object_import;
 
 extern const struct command cmd_object_grant, cmd_object_revoke, cmd_object_link, cmd_object_unlink,
@@ -281,6 +288,7 @@ const struct command *const commands[] = {
     &cmd_upgrade, &cmd_resize, &cmd_scrub,
     &cmd_world_reboot, &cmd_world_isolation, &cmd_world_acknowledge, &cmd_world_reset,
     &cmd_world_renew, &cmd_node_stop, &cmd_node_start, &cmd_node_kill, &cmd_node_lose_disk,
+    &cmd_node_add, &cmd_node_remove, &cmd_node_replace, &cmd_node_set,
     &cmd_node_manage, &cmd_node_install, &cmd_node_run, &cmd_node_uninstall, &cmd_fault_cut,
     &cmd_fault_isolate, &cmd_fault_heal, &cmd_log, &cmd_image, &cmd_check,
     &cmd_backup, &cmd_restore,

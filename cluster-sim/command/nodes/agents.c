@@ -111,6 +111,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         struct node_status *about = &status->nodes[node];
         const struct background_call *call = &calls[node - 1];
         about->host_silent = call->status != STATUS_OK;
+        about->host_refuses = call->status == STATUS_REFUSED;
         about->kernel = (struct node_kernel){0};
         about->awaits_first_disk = false;
         if (about->host_silent) {

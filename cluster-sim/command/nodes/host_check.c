@@ -11,16 +11,16 @@
 enum { OLD_RELEASE = 97, NO_BRIDGE = 98, NO_MEMORY = 99, HAS_NODE = 100 /* plus its number */ };
 
 #define KNOWS_ROSTERS "\"$eidolon\" help node add >/dev/null 2>&1 || exit 97; "
-#define HAS_NODE_N                                                                \
+#define HAS_NODE_N                                                               \
     "{ $as test -e " HOSTS_NODE_DIRECTORIES "/$name$n/node$n/boot.conf || test " \
     "-e /etc/systemd/system/eidolon-$name$n.service; }"
 
-static const char check_script[] = HOST_SHELL_BEGIN
-    "name=%s; command -v qemu-system-x86_64 >/dev/null || exit 92; " KNOWS_ROSTERS
-    "test -d /sys/class/net/%s/bridge || exit 98; "
-    "read label kib unit </proc/meminfo; test $((kib / 1024)) -gt %u || exit 99; "
-    "for n in 1 2 3 4 5; do test $n != %u && " HAS_NODE_N " && exit 10$n; done; "
-    "exit 0" HOST_SHELL_END;
+static const char check_script[] =
+    HOST_SHELL_BEGIN "name=%s; command -v qemu-system-x86_64 >/dev/null || exit 92; " KNOWS_ROSTERS
+                     "test -d /sys/class/net/%s/bridge || exit 98; "
+                     "read label kib unit </proc/meminfo; test $((kib / 1024)) -gt %u || exit 99; "
+                     "for n in 1 2 3 4 5; do test $n != %u && " HAS_NODE_N " && exit 10$n; done; "
+                     "exit 0" HOST_SHELL_END;
 
 static const char content_script[] = HOST_SHELL_BEGIN
     "name=%s; n=%u; " HAS_NODE_N " && exit 0; " KNOWS_ROSTERS "exit 95" HOST_SHELL_END;

@@ -198,5 +198,6 @@ const struct command cmd_move = {
     .details = "NODE is a node's number. Connections stay open.",
     .options = {&force_option},
     .example = "move demo 2",
+    .refresh = REFRESH_HOSTS,
     .with = run_move,
 };

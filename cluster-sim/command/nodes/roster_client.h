@@ -2,17 +2,22 @@
  *
  * Only a committed roster enters DIR, so a command that dies leaves at worst a stale directory,
  * which the next one refreshes. Works in the cluster's directory. The caller must not hold
- * cluster_lock. Each function updates *cluster, leaves a current *status, and reports failures. */
+ * cluster_lock. An adoption updates *cluster and *status. Failures are reported. */
 #ifndef EIDOLON_COMMAND_NODES_ROSTER_CLIENT_H
 #define EIDOLON_COMMAND_NODES_ROSTER_CLIENT_H
 
 #include "cluster-sim/command/nodes/status.h"
 #include "crypto/roster.h"
 
+struct owner_client;
+
 /* As status_collect, but first adopt a later roster if a node has one. Needs no quorum.
  * FAILED: there is one, and DIR cannot take it; *status is valid all the same. */
 MUST_CHECK enum outcome roster_client_refresh(struct cluster *cluster,
                                               struct cluster_status *status);
+
+/* The same for a command that needs no status. Does nothing before any node was installed. */
+MUST_CHECK enum outcome roster_client_update(struct cluster *cluster);
 
 /* Why no roster can be committed now, as a clause with advice. NULL: one can. Reports nothing. */
 const char *roster_client_obstacle(const struct cluster *cluster,
@@ -34,5 +39,9 @@ MUST_CHECK enum outcome roster_client_commit(struct cluster *cluster, struct clu
 MUST_CHECK enum outcome roster_client_submit(const struct cluster *cluster,
                                              struct cluster_status *status,
                                              const struct roster *roster);
+
+/* Ask `node` through this connected client, as DIR has an outdated name for its host. It is
+ * borrowed until a call with NULL. */
+void roster_client_route(unsigned node, struct owner_client *client);
 
 #endif

@@ -91,6 +91,7 @@ struct node_status {
     enum node_need need;
     pid_t pid;                               /* 0: no QEMU */
     bool host_silent;                        /* of a cluster on hosts: the agent did not answer, so no one knows whether QEMU runs */
+    bool host_refuses;                       /* ... as its key or ours is not the expected one */
     bool never_seen;                         /* ... nor did any agent ever tell of the node */
     bool bundle_waits;                       /* on its host: `recover` or `world renew` has not finished */
     uint64_t bundle_left_mib;                /* that its built-in agent still has to copy */

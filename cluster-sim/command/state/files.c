@@ -125,6 +125,8 @@ static const char *const cluster_files[] = {
     (ROSTER_FILE ".new"),
     ROSTER_PENDING_FILE,
     (ROSTER_PENDING_FILE ".new"),
+    NODE_CHANGE_FILE,
+    (NODE_CHANGE_FILE ".new"),
     "isolated",
     FIXED_PORT_FILE,
     (FIXED_PORT_FILE ".new"),
@@ -225,6 +227,19 @@ static void remove_below(int directory, const char *name, const char *const *fil
     }
     close(below);
     unlinkat(directory, name, AT_REMOVEDIR);
+}
+
+void files_remove_node(unsigned node)
+{
+    static const char *const disks[] = {"disk.img", ERASED_DISK_FILE, REMOVED_DISK_FILE};
+    char path[NODE_PATH_BYTES];
+    for (size_t at = 0; at < sizeof disks / sizeof disks[0]; at++) {
+        if (access(node_path(path, node, disks[at]), F_OK) == 0) {
+            return;
+        }
+    }
+    (void)snprintf(path, sizeof path, "node%u", node);
+    remove_below(AT_FDCWD, path, node_files, NODE_FILES, 0);
 }
 
 /* The file `cluster` goes last: until then the rest can be found and removed again. */

@@ -18,6 +18,7 @@
 #define ROSTER_FILE "roster"
 #define ROSTER_PENDING_FILE "roster.next"    /* being adopted: nodes/roster_adopt.h */
 #define REMOVED_DISK_FILE "disk.img.removed" /* in nodeN: that of the number's previous holder */
+#define NODE_CHANGE_FILE "node-change"     /* verbs/members/journal.h */
 #define INSTALLING_FILE "installing"         /* in nodeN: verbs/install/machine.h */
 #define ERASED_DISK_FILE "disk.img.erased"   /* in nodeN: the last disk that `lose-disk` replaced */
 
@@ -43,6 +44,9 @@ MUST_CHECK enum outcome destroy_files(const struct cluster *cluster);
 
 /* The same for the directory of an incomplete cluster, which has no processes. */
 void destroy_leftovers(const char *path);
+
+/* Remove nodeN of a former member from the working directory, unless it has a disk image. */
+void files_remove_node(unsigned node);
 
 /* Report that `path` in the directory cannot be written, for the errno value. Returns FAILED. */
 MUST_CHECK enum outcome files_fail_write(const struct cluster *cluster, const char *path,

@@ -32,8 +32,7 @@ static bool is_complete(const struct metal_module *module)
     return has_ssh && boot_network_find(&module->content, module->bytes, &network) == STATUS_OK;
 }
 
-/* Returns NULL, or why `host` gives no address. */
-static const char *resolve(const struct hosts *hosts, const char *host, uint8_t address[4])
+const char *metal_module_resolve(const struct hosts *hosts, const char *host, uint8_t address[4])
 {
     const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
     struct addrinfo *list;
@@ -62,7 +61,7 @@ static void add_agent(const struct cluster *cluster, unsigned node, const char *
         .disk_mib = cluster->disk_mib,
         .port = (uint16_t)cluster_agent_port(cluster, node),
     };
-    const char *why = resolve(hosts, host, owner.address);
+    const char *why = metal_module_resolve(hosts, host, owner.address);
     if (why != NULL) {
         (void)snprintf(module->why_no_agent, sizeof module->why_no_agent, "%s %s", host, why);
         return;

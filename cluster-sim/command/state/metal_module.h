@@ -25,4 +25,7 @@ struct metal_module {
 MUST_CHECK enum outcome metal_module_make(const struct cluster *cluster, unsigned node,
                                           struct metal_module *module);
 
+/* The address of an agent named `host`. Returns NULL, or why it has none, to follow the name. */
+const char *metal_module_resolve(const struct hosts *hosts, const char *host, uint8_t address[4]);
+
 #endif

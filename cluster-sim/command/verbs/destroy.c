@@ -10,7 +10,6 @@
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
-#include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
@@ -18,73 +17,11 @@
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/verbs/install/uninstall.h"
 
 static const struct command_option leave_hosts_option = {
     "--leave-hosts", .help = "delete DIR even if some hosts keep their nodes; those that answer "
                              "are still erased, unless DIR is such a copy"};
-
-/* The inserted names come from hosts.h and have no shell metacharacters. A node that was installed
- * with --folder has its service, but its files are elsewhere. */
-static const char script[] =
-    HOST_SHELL_BEGIN "folder=%s; "
-                     "if ! $as test -e $folder; then "
-                     "test -e /etc/systemd/system/eidolon-%s.service && exit 96; exit 95; fi; "
-                     "$as \"$eidolon\" node uninstall $folder --erase" HOST_SHELL_END;
-enum { ELSEWHERE = 96, SCRIPT_BYTES = sizeof script + 2 * HOSTS_NODE_DIRECTORY_BYTES };
-
-/* False: the host still has the node; said, with what to do there. */
-static bool take_node_away(const struct cluster *cluster, unsigned node)
-{
-    const char *host = cluster->hosts.names[node - 1];
-    char directory[HOSTS_NODE_DIRECTORY_BYTES], name[HOSTS_NODE_NAME_BYTES], line[SCRIPT_BYTES];
-    hosts_node_directory(cluster->id, node, directory);
-    (void)snprintf(line, sizeof line, script, directory, hosts_node_name(cluster->id, node, name));
-    progress("%s: node %u", host, node);
-    int end = host_shell_run(host, line, "/dev/null");
-    if (end == OUTCOME_OK) {
-        return true;
-    }
-    if (end == HOST_SHELL_NO_NODE) {
-        progress("%s has no node of this cluster", host);
-        return true;
-    }
-    enum outcome said = host_shell_explain(host, end);
-    (void)said;
-    progress(
-        "%s still has node %u, with its service, its disk and its keys; as root there: eidolon "
-        "node uninstall %s --erase",
-        host, node, end == ELSEWHERE ? "FOLDER" : directory);
-    return false;
-}
-
-/* The same for a node with a built-in agent. */
-static bool erase_machine(const struct cluster *cluster, unsigned node,
-                          const struct node_status *about)
-{
-    const char *address = hosts_address_of(cluster->hosts.names[node - 1]);
-    if (about->machine == MACHINE_ERASED) {
-        return true;
-    }
-    if (agents_send_to_node(cluster, node, "stop") != OUTCOME_OK ||
-        agents_send_to_node(cluster, node, "erase") != OUTCOME_OK) {
-        if (!about->host_silent && about->pid == 0 && !about->bundle_waits &&
-            about->machine == MACHINE_MEDIUM && !bundle_node_is_known(node)) {
-            progress("%s was never seen with data; erase its boot medium, which has the keys",
-                     address);
-            return true;
-        }
-        progress("%s may still have node %u, with its data and its keys; switch it on, or erase "
-                 "its disk by other means",
-                 address, node);
-        return false;
-    }
-    machine_kind_remember(node, MACHINE_ERASED);
-    progress("%s: node %u is erased; %s", address, node,
-             about->machine == MACHINE_MEDIUM
-                 ? "switch the machine off, and erase its boot medium, which still has the keys"
-                 : "the machine can be installed again");
-    return true;
-}
 
 /* The nodes belong to the original, which is still in use. */
 static enum outcome spare_hosts(const struct cluster *cluster, const char *original, bool leave)
@@ -138,8 +75,9 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
     }
     FOR_EACH_NODE (node, cluster->members) {
         left += node_is_bare_metal(&status.nodes[node])
-                    ? !erase_machine(cluster, node, &status.nodes[node])
-                    : bundle_node_is_known(node) && !take_node_away(cluster, node);
+                    ? !uninstall_machine(cluster, node, &status.nodes[node])
+                    : bundle_node_is_known(node) &&
+                          !uninstall_hosted(cluster, node, cluster->hosts.names[node - 1]);
     }
     if (left == 0 || leave) {
         return OUTCOME_OK;
@@ -181,5 +119,6 @@ const struct command cmd_destroy = {
                "DIR that is out of date, or whose original is on this machine, removes no nodes.",
     .options = {&leave_hosts_option},
     .example = "destroy demo",
+    .refresh = REFRESH_HOSTS,
     .with = destroy_command,
 };

@@ -154,6 +154,7 @@ const struct command cmd_image = {
                "instead, and contains the cluster's keys.",
     .options = {&iso_option, &generic_option, &netboot_option},
     .example = "image --generic --iso eidolon.iso",
+    .refresh = REFRESH_ALWAYS,
     .alone = write_installer,
     .with = write_node,
 };

@@ -47,5 +47,6 @@ const struct command cmd_node_lose_disk = {
         "has the world, the old disk is kept beside the new one, as disk.img.erased; a bare-metal "
         "node refuses instead.",
     .example = "node lose-disk demo 1",
+    .refresh = REFRESH_HOSTS,
     .on_node = lose_disk_command,
 };

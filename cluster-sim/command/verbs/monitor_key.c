@@ -115,5 +115,6 @@ const struct command cmd_monitor_key = {
         "`log`, and for nothing else. Without FOLDER, only sends the key to the hosts again.",
     .options = {&new_option},
     .example = "monitor-key demo demo-monitor",
+    .refresh = REFRESH_ALWAYS,
     .with = monitor_command,
 };

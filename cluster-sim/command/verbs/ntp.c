@@ -232,5 +232,6 @@ const struct command cmd_ntp = {
     .details = "ADDRESS is IPV4[:PORT]. Nodes on Linux hosts use their hosts' clocks instead.",
     .options = {&step_option},
     .example = "ntp demo 192.168.1.1",
+    .refresh = REFRESH_HOSTS,
     .with = run_ntp,
 };

@@ -132,5 +132,6 @@ const struct command cmd_world_reboot = {
         "read, and then exits with 3. If it is interrupted, run it again.",
     .options = {&force_option, &cold_option},
     .example = "world reboot demo",
+    .refresh = REFRESH_HOSTS,
     .with = command_world_reboot,
 };

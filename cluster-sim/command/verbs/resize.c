@@ -356,5 +356,6 @@ const struct command cmd_resize = {
                "shrink. Give at least one option. If it is interrupted, run it again.",
     .options = {&size_option, &memory_option, &world_memory_option, &disk_option},
     .example = "resize demo --size 16G",
+    .refresh = REFRESH_ALWAYS,
     .with = run_resize,
 };

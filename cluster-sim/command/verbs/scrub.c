@@ -14,6 +14,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/verbs/scrub.h"
 
 enum { LOOK_MS = 200, STALL_MS = 120000 };
 
@@ -142,13 +143,12 @@ static void name_lost_files(const struct cluster *cluster)
     }
 }
 
-/* DEGRADED: a node did not finish, or could not repair a block. Every failure is reported. */
-static enum outcome scrub_cluster(const struct cluster *cluster)
+enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes)
 {
     static struct cluster_status status;
     struct pass passes[COMMAND_NODES_MAX + 1] = {0};
     TRY(status_await_world(cluster, &status, "scrub", 0));
-    FOR_EACH_NODE (node, cluster->members) {
+    FOR_EACH_NODE (node, nodes) {
         passes[node] = begin_pass(cluster, node, &status.nodes[node]);
     }
     struct progress_meter meter = progress_begin("scrubbing", 0);
@@ -158,7 +158,7 @@ static enum outcome scrub_cluster(const struct cluster *cluster)
         status_collect(cluster, &status);
         running = failed = 0;
         meter.bytes = meter.bytes_done = 0;
-        FOR_EACH_NODE (node, cluster->members) {
+        FOR_EACH_NODE (node, nodes) {
             struct pass *pass = &passes[node];
             if (pass->state == PASS_RUNNING) {
                 follow_pass(pass, node, &status.nodes[node]);
@@ -174,7 +174,7 @@ static enum outcome scrub_cluster(const struct cluster *cluster)
         progress_add(&meter, 0);
     } while (running > 0);
     uint64_t lost = 0;
-    FOR_EACH_NODE (node, cluster->members) {
+    FOR_EACH_NODE (node, nodes) {
         lost += status.nodes[node].store.damaged;
     }
     if (lost > 0) {
@@ -184,7 +184,12 @@ static enum outcome scrub_cluster(const struct cluster *cluster)
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_DEGRADED,
                               "%u of %u disks are not known to be whole; look at: %s events %s",
-                              failed, cluster_size(cluster), command_name(), cluster->shown);
+                              failed, node_set_count(nodes), command_name(), cluster->shown);
+}
+
+static enum outcome scrub_cluster(const struct cluster *cluster)
+{
+    return scrub_nodes(cluster, cluster->members);
 }
 
 const struct command cmd_scrub = {
@@ -195,5 +200,6 @@ const struct command cmd_scrub = {
                "a copy from another node. The world keeps running. Nodes also do this by "
                "themselves, slowly, every two weeks.",
     .example = "scrub demo",
+    .refresh = REFRESH_HOSTS,
     .ask_cluster = scrub_cluster,
 };

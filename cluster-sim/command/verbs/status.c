@@ -5,6 +5,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/client/status_ask.h"
 #include "cluster-sim/command/nodes/node_settings.h"
+#include "cluster-sim/command/nodes/roster_client.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -30,7 +31,7 @@ static enum outcome command_status(struct cluster *cluster, const struct argumen
                    ? node_identity_refuse(cluster, here)
                    : node_status_print(cluster, here, json);
     }
-    status_collect(cluster, &status);
+    const enum outcome refreshed = roster_client_refresh(cluster, &status);
     node_settings_refresh(cluster, &status);
     status_conditions_judge(&status);
     if (status.world_answers && !monitor_is_here() && defaults_of(cluster)->has_prompt) {
@@ -51,7 +52,7 @@ static enum outcome command_status(struct cluster *cluster, const struct argumen
     } else {
         status_print_table(cluster, &status);
     }
-    return status_outcome(&status);
+    return status.state == CLUSTER_OK ? refreshed : status_outcome(&status);
 }
 
 const struct command cmd_status = {

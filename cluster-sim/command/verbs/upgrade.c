@@ -395,5 +395,6 @@ const struct command cmd_upgrade = {
                "the new package there first.",
     .options = {&to_option, &finalize_option},
     .example = "upgrade demo",
+    .refresh = REFRESH_ALWAYS,
     .with = run_upgrade,
 };

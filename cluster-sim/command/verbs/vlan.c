@@ -158,5 +158,6 @@ const struct command cmd_vlan = {
         "and the desktop are not reachable from it. A change restarts one node at a time, while "
         "the world runs, and ends the connections on the VLAN. If it is interrupted, run it again.",
     .example = "vlan demo 20:192.168.20.5/24",
+    .refresh = REFRESH_ALWAYS,
     .with = run_vlan,
 };

@@ -322,5 +322,6 @@ const struct command cmd_backup = {
                "disk has. " HELP_RESTORE_POINT,
     .options = {&at_option, &passphrase_file_option},
     .example = "backup demo monday.save",
+    .refresh = REFRESH_ALWAYS,
     .with = run_backup,
 };

@@ -14,25 +14,24 @@
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/first_disk.h"
 #include "cluster-sim/command/nodes/kernel.h"
-#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/metal_module.h"
-#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/first_start.h"
+#include "cluster-sim/command/verbs/install/inherit.h"
 #include "cluster-sim/command/verbs/install/target.h"
 #include "cluster-sim/command/verbs/install/transfer.h"
 
 enum {
     HEARD_MS = 2000, /* a peer that heard the node this recently proves that it runs */
     POLL_MS = 250,
-    CATCH_UP_MS = 120000, /* a large world takes longer, and needs no command to wait for it */
 };
 
 struct job {
-    const struct cluster *cluster;
-    const struct machine_options *options;
+    struct cluster *cluster;
+    const struct install_options *options;
+    machine_hook *before_write;
     unsigned node;
     const char *host;
     struct cluster_status status;
@@ -158,20 +157,6 @@ static enum outcome refuse_risks(const struct job *job, const struct disk_info *
 
 /* --- What to install --- */
 
-/* The node may have missed an upgrade. */
-static enum outcome update_kernel(const struct job *job, const char *kept)
-{
-    char current[PATH_MAX];
-    FOR_EACH_NODE (other, job->cluster->members) {
-        if (job->status.nodes[other].answered && !job->status.nodes[other].kernel.is_trial &&
-            node_ops(job->cluster)->find_kernel(&job->status, other, current)) {
-            return kernel_same(current, kept) ? OUTCOME_OK
-                                              : kernel_keep(job->cluster, current, kept);
-        }
-    }
-    return OUTCOME_OK;
-}
-
 static enum outcome make_module(struct job *job)
 {
     TRY(metal_module_make(job->cluster, job->node, &job->module));
@@ -187,7 +172,8 @@ static enum outcome build_image(struct job *job, const struct disk_info *disk)
 {
     const struct cluster *cluster = job->cluster;
     char kernel[NODE_PATH_BYTES], bundle[COMMAND_HOST_NAME_BYTES_MAX + 8];
-    TRY(update_kernel(job, node_path(kernel, job->node, "kernel.elf")));
+    TRY(inherit_kernel(cluster, &job->status, job->node));
+    node_path(kernel, job->node, "kernel.elf");
     if (!kernel_has_text(kernel, "installer verify ")) {
         return outcome_fail(OUTCOME_FAILED,
                             "the kernel %s/%s is missing, or too old to boot from an installed "
@@ -253,7 +239,7 @@ static enum outcome reopen(const struct job *job, const struct disk_info *disk, 
 
 static enum outcome write_new_disk(struct job *job, const struct disk_info **written)
 {
-    const struct machine_options *options = job->options;
+    const struct install_options *options = job->options;
     const struct disk_info *disk;
     uint8_t token[TRANSFER_TOKEN_BYTES];
     TRY(target_choose_disk(&job->machine, options->disk, options->erase, &disk));
@@ -263,6 +249,9 @@ static enum outcome write_new_disk(struct job *job, const struct disk_info **wri
         TRY(refuse_risks(job, disk));
     }
     target_compare_processors(&job->machine, job->cluster, &job->status);
+    if (job->before_write != NULL) {
+        TRY(job->before_write(job->cluster, &job->status, job->node));
+    }
     TRY(build_image(job, disk));
     if (secrets_draw_bytes(token, sizeof token) != 0) {
         return outcome_fail(OUTCOME_FAILED, "the system has no random number generator");
@@ -304,7 +293,7 @@ static enum outcome resume_disk(struct job *job, const struct disk_info **finish
 
 static enum outcome install_and_reboot(struct job *job)
 {
-    const struct machine_options *options = job->options;
+    const struct install_options *options = job->options;
     const struct disk_info *disk = NULL;
     TRY(refuse_if_running(job));
     if (!options->force) {
@@ -355,60 +344,6 @@ static enum outcome await_agent(struct job *job)
     }
 }
 
-static enum outcome send_monitor_key(const struct job *job)
-{
-    static struct background_call call;
-    struct monitor_key key;
-    struct identity identity;
-    char digits[2 * IDENTITY_PUBLIC_BYTES + 1];
-    int error = secrets_prepare();
-    error = error != 0 ? error : monitor_read(MONITOR_KEPT_FILE, 0, &key);
-    if (error == ENOENT) {
-        return OUTCOME_OK;
-    }
-    if (error == 0) {
-        identity_from_seed(&identity, key.seed);
-        format_hex(identity.public_key, sizeof identity.public_key, digits);
-        identity_wipe(&identity);
-    }
-    explicit_bzero(&key, sizeof key);
-    /* The new node is last: only the others know whether the key was revoked. */
-    enum status status = STATUS_IO_ERROR;
-    for (unsigned at = 0; at < COMMAND_NODES_MAX && error == 0 && status != STATUS_STALE; at++) {
-        const unsigned node = (job->node + at) % COMMAND_NODES_MAX + 1;
-        if (cluster_has(job->cluster, node) && !job->status.nodes[node].host_silent) {
-            status = background_request(
-                &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                "manage %u %d agent monitor %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, digits);
-        }
-    }
-    return status == STATUS_OK
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_DEGRADED,
-                              "node %u is installed, but lacks the read-only key: %s; send it: %s "
-                              "monitor-key %s",
-                              job->node, error != 0 ? strerror(error) : call.sentence,
-                              command_name(), job->cluster->shown);
-}
-
-/* Until a new member votes, the cluster has no more redundancy than without it. */
-static void await_vote(struct job *job)
-{
-    const uint64_t deadline_ms = clock_ms() + CATCH_UP_MS;
-    do {
-        if (progress_is_due()) {
-            progress("node %u is receiving the world", job->node);
-        }
-        sleep_ms(POLL_MS);
-        status_collect(job->cluster, &job->status);
-    } while (!job->status.nodes[job->node].voter && clock_ms() < deadline_ms);
-    if (!job->status.nodes[job->node].voter) {
-        progress("warning: node %u does not vote yet; stop no other node until this says ok: %s "
-                 "status %s",
-                 job->node, command_name(), job->cluster->shown);
-    }
-}
-
 static enum outcome run_job(struct job *job)
 {
     const struct node_status *about = &job->status.nodes[job->node];
@@ -425,25 +360,64 @@ static enum outcome run_job(struct job *job)
         TRY(install_and_reboot(job));
         TRY(await_agent(job));
     }
-    const enum outcome outcome = send_monitor_key(job);
+    const enum outcome outcome = inherit_monitor_key(job->cluster, &job->status, job->node);
     (void)unlink(job->commit_path);
     if (about->pid == 0) {
         return outcome_fail(OUTCOME_DEGRADED, "node %u is installed, but does not run: %s",
                             job->node, about->absence);
     }
-    if (job->status.leader != 0) {
-        await_vote(job);
-    }
-    progress("node %u runs at %s; when all nodes are installed: %s start %s", job->node, job->host,
-             command_name(), job->cluster->shown);
     return outcome;
 }
 
-enum outcome machine_install(const struct cluster *cluster, unsigned node,
-                             const struct machine_options *options)
+static enum outcome check_target(const struct cluster *cluster, const struct cluster_status *status,
+                                 unsigned node, const struct install_options *options,
+                                 struct owner_client *client)
+{
+    static struct installer_machine machine;
+    const struct disk_info *disk;
+    TRY(installer_describe(client, &machine));
+    TRY(target_choose_disk(&machine, options->disk, options->erase, &disk));
+    TRY(target_check(&machine, disk, cluster, node));
+    if (target_holds_node(disk, cluster, 0) && status->nodes[status->leader].past.lost_points > 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "disk %s may hold the only copy of a restore point; use another disk",
+                            disk->serial);
+    }
+    return disk->health != DISK_HEALTH_FAILING
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "disk %s reports that it is failing; replace it",
+                              disk->serial);
+}
+
+enum outcome machine_check(const struct cluster *cluster, const struct cluster_status *status,
+                           unsigned node, const char *host, const struct install_options *options)
+{
+    struct owner_client *client = NULL;
+    uint8_t address[4];
+    host = hosts_address_of(host);
+    const char *why = metal_module_resolve(&cluster->hosts, host, address);
+    if (why != NULL) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a bare-metal node takes HOST as its address, and %s %s", host, why);
+    }
+    TRY(installed_disk_check_tools());
+    enum outcome outcome = installer_connect(options->address != NULL ? options->address : host,
+                                             options->code, &client);
+    if (outcome == OUTCOME_OK) {
+        outcome = check_target(cluster, status, node, options, client);
+    } else if (options->address == NULL) {
+        progress("if its screen shows another address, add --address ADDRESS");
+    }
+    owner_client_free(client);
+    return outcome;
+}
+
+enum outcome machine_install(struct cluster *cluster, unsigned node,
+                             const struct install_options *options, machine_hook *before_write)
 {
     static struct job job;
     job.cluster = cluster;
+    job.before_write = before_write;
     job.options = options;
     job.node = node;
     job.host = placement_host(cluster, node);

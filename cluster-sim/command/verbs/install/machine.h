@@ -15,17 +15,23 @@
 #ifndef EIDOLON_COMMAND_INSTALL_MACHINE_H
 #define EIDOLON_COMMAND_INSTALL_MACHINE_H
 
-#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/verbs/install/options.h"
 
-/* The options of `deploy`. All but `code` may be NULL. */
-struct machine_options {
-    const char *code, *address, *disk, *erase;
-    bool force;
-};
+/* Could `node`, which need not be a member yet, be installed there with the address `host`?
+ * Changes nothing. USAGE, FAILED: reported. */
+MUST_CHECK enum outcome machine_check(const struct cluster *cluster,
+                                      const struct cluster_status *status, unsigned node,
+                                      const char *host, const struct install_options *options);
 
-/* Returns when the node answers and, if the cluster has a quorum, has had time to catch up.
+/* Called after all checks, before step 1. It may change the node's keys, and reports failures. */
+typedef enum outcome machine_hook(struct cluster *cluster, struct cluster_status *status,
+                                  unsigned node);
+
+/* Returns when the node answers. `options` has a code; `before_write` may be NULL.
  * DEGRADED, TIMED_OUT: it is installed, but does not run or answer. All failures are reported. */
-MUST_CHECK enum outcome machine_install(const struct cluster *cluster, unsigned node,
-                                        const struct machine_options *options);
+MUST_CHECK enum outcome machine_install(struct cluster *cluster, unsigned node,
+                                        const struct install_options *options,
+                                        machine_hook *before_write);
 
 #endif
