@@ -34,7 +34,12 @@ void builtin_roster_start(struct builtin_agent *agent, const void *trailer)
     (void)take(agent, &agent->rosters.current);
     if (trailer != NULL) {
         memcpy(&roster->offered, trailer, sizeof roster->offered);
-        (void)take(agent, &roster->offered);
+        if (!take(agent, &roster->offered) && roster->newest.head.generation == 0 &&
+            memcmp(agent->settings.module.config.sealing_key, agent->booted.config.sealing_key,
+                   sizeof agent->booted.config.sealing_key) == 0) {
+            builtin_agent_node_failed(agent, "the roster in its boot configuration is damaged; "
+                                             "install the node again, or boot a new ISO");
+        }
     }
     roster->is_removed =
         !member_follow(&agent->settings.module.config, &roster->newest, agent->settings.next_seed);

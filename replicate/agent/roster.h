@@ -8,7 +8,7 @@
 
 #include "replicate/agent/request.h"
 
-/* After the settings are loaded. `trailer`: that of the loader's module, or NULL. */
+/* After the settings are loaded, while `booted` is the loader's module. `trailer` may be NULL. */
 void builtin_roster_start(struct builtin_agent *agent, const void *trailer);
 
 /* After each change of the settings. */

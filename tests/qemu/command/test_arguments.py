@@ -125,6 +125,8 @@ ARGUMENTS = {
     "forward remove": MAPPING,
     "forward": MAPPING,
     "move": {**NODE, "--force": "processor unless_it_is_forced"},
+    "network set": {option: f"DIR {option} none => for a cluster on hosts"
+                    for option in ("--world-address", "--gateway", "--resolver", "--mtu")},
     "vlan": {"SETTING": "DIR 20:192.168.20.5/24 => for a cluster on hosts"},
     "ntp": {"ADDRESS": "DIR somewhere => somewhere", "--step": "upgrade_clock steps_it_back"},
     "upgrade": {"--to": "DIR --to missing => missing",

@@ -408,6 +408,13 @@ class HostsWithoutRoot(lab.TestCase):
     def test_forward_of_udp_is_refused_with_the_worlds_address(self):
         self.assertExit(self.plant.try_command("forward", "53/udp"), FAILED, "192.0.2.100:53")
 
+    @covers("network set")
+    def test_network_that_is_invalid_is_refused(self):
+        for option, value in (("--world-address", "192.0.2.0/24"), ("--gateway", "10.1.0.1"),
+                              ("--resolver", "dns"), ("--mtu", "100")):
+            self.assertExit(lab.eidolon("network", "set", self.plant.directory, option, value),
+                            lab.USAGE, option, value)
+
     @covers("vlan")
     def test_vlan_that_is_invalid_or_for_a_stopped_cluster_changes_nothing(self):
         for setting, why in {"20": "as in 20:", "20:10.1.0.5": "prefix", "20:10.1.0.0/24": "free",

@@ -312,9 +312,61 @@ static void test_owner_server_flood_from_many_addresses_admits_a_known_owner(voi
     check_login_during_flood(1);
 }
 
+static bool is_served(struct rig_client *client, const char *line, size_t bytes)
+{
+    const unsigned before = accepted;
+    assert_int_equal(try_ask(client, line, bytes, false), STATUS_OK);
+    rig_settle();
+    return accepted > before;
+}
+
+static void test_owner_server_revoked_key_loses_its_connections(void **state)
+{
+    (void)state;
+    struct owner_keys keys = {.count = 2};
+    memcpy(keys.of[0], rig.keys[RIG_STRANGER].public_key, IDENTITY_PUBLIC_BYTES);
+    memcpy(keys.of[1], rig.keys[RIG_OWNER].public_key, IDENTITY_PUBLIC_BYTES);
+    owner_server_set_owners(rig.server, &keys);
+    struct rig_client *kept = log_in(RIG_STRANGER), *revoked = log_in(RIG_OWNER);
+    struct rig_client *monitor = log_in(RIG_MONITOR), *shaking = rig_connect(RIG_OWNER, HOME);
+    owner_server_poll(rig.server, rig.now_ns);
+    keys.count = 1;
+    owner_server_set_owners(rig.server, &keys);
+    assert_false(revoked->open || shaking->open);
+    assert_true(is_served(kept, "agent stop", 0) && is_served(monitor, "status", 0));
+    revoked = rig_connect(RIG_OWNER, HOME);
+    rig_settle();
+    assert_false(owner_link_is_up(revoked->link));
+}
+
+static void test_owner_server_guest_gets_one_small_request_about_rosters(void **state)
+{
+    (void)state;
+    assert_false(is_served(log_in(RIG_GUEST), "status", 0));
+    assert_false(is_served(log_in(RIG_GUEST), "agent roster keep", 16384));
+    struct rig_client *guest = log_in(RIG_GUEST);
+    assert_true(is_served(guest, "agent roster keep", 8192));
+    assert_false(is_served(guest, "agent roster", 0) || guest->open);
+}
+
+static void test_owner_server_guests_expire_and_evict_no_owner(void **state)
+{
+    (void)state;
+    struct rig_client *owner = log_in(RIG_OWNER), *guest = NULL;
+    for (unsigned count = 0; count < RIG_CLIENTS; count++) {
+        guest = log_in(RIG_GUEST);
+    }
+    rig.now_ns += OWNER_SERVER_HANDSHAKE_MS * MS_NS;
+    assert_true(is_served(owner, "agent stop", 0));
+    assert_false(guest->open);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_owner_server_revoked_key_loses_its_connections, set_up),
+        cmocka_unit_test_setup(test_owner_server_guest_gets_one_small_request_about_rosters, set_up),
+        cmocka_unit_test_setup(test_owner_server_guests_expire_and_evict_no_owner, set_up),
         cmocka_unit_test_setup(test_owner_server_data_of_any_size_arrives_in_both_directions,
                                set_up),
         cmocka_unit_test_setup(test_owner_server_data_is_encrypted_and_authenticated, set_up),

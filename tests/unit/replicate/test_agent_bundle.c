@@ -10,6 +10,7 @@
 
 #include "crypto/seal.h"
 #include "replicate/agent/bundle_format.h"
+#include "tests/unit/replicate/agent_rosters.h"
 #include "tests/unit/support/fake_agent.h"
 
 #define NEW_KEY "the key after a recovery"
@@ -34,6 +35,7 @@ static uint8_t *store;
 
 static struct {
     struct boot_owner_module module;
+    struct roster roster;
     uint8_t head[2 * BLOCK];
     struct first_world_block world[BLOCKS];
     size_t blocks;
@@ -56,13 +58,15 @@ static void make_head(uint64_t store_bytes)
 static void pack(void)
 {
     struct boot_config *config = &bundle.module.config;
-    const void *parts[] = {"cluster", &bundle.module, bundle.head, bundle.world, "kernel"};
-    const size_t sizes[] = {7, BOOT_OWNER_OFFSET, sizeof bundle.head,
+    uint8_t module[BOOT_OWNER_OFFSET + ROSTER_BYTES];
+    const void *parts[] = {"cluster", module, bundle.head, bundle.world, "kernel"};
+    const size_t sizes[] = {7, bundle.roster.head.generation != 0 ? sizeof module : BOOT_OWNER_OFFSET, sizeof bundle.head,
                             bundle.blocks * sizeof bundle.world[0], 6};
     char *start = (char *)bundle.file, *at = stpcpy(start, "eidolon-node 1\nnode 1\n"), digits[33];
     crypto_generichash_state state;
     uint8_t sum[BUNDLE_CHECKSUM_BYTES];
     config->checksum = hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
+    memcpy(mempcpy(module, &bundle.module, BOOT_OWNER_OFFSET), &bundle.roster, ROSTER_BYTES);
     for (unsigned part = 0; part < BUNDLE_PARTS; part++) {
         if (sizes[part] > 0) {
             at += sprintf(at, "part %s %zu\n", bundle_part_names[part], sizes[part]);
@@ -84,6 +88,7 @@ static void pack(void)
 static void make_bundle(void)
 {
     bundle.module = fake.module;
+    bundle.roster.head.generation = 0;
     strcpy((char *)bundle.module.config.sealing_key, NEW_KEY);
     make_head(STORE_BYTES);
     bundle.blocks = BLOCKS;
@@ -429,9 +434,39 @@ static void test_erase_power_cut_keeps_the_partition_table_while_there_are_keys(
     assert_true(is_filled(fake.disk + layout->state.offset, DISK_STATE_BYTES + MIB, 0));
 }
 
+static const char *upload_with_roster(const struct boot_config *config, uint64_t generation)
+{
+    bundle.roster = make_roster(config, generation, "the identity seed", "ann", "ann");
+    pack();
+    return upload();
+}
+
+static void test_agent_bundle_brings_its_roster_unless_that_is_older(void **state)
+{
+    (void)state;
+    begin(true, DATA_BYTES);
+    assert_non_null(strstr(upload_with_roster(&fake.module.config, 2), "roster is damaged"));
+    assert_reply(upload_with_roster(&bundle.module.config, 2), "ok");
+    reboot(FAKE_AGENT_DROP_ALL);
+    assert_reply(ask("agent roster"), "error NOT_FOUND");
+    take();
+    reboot(FAKE_AGENT_DROP_ALL);
+    assert_reply(ask("agent roster"), "ok");
+    assert_non_null(strstr(upload_with_roster(&bundle.module.config, 1), "later roster"));
+    assert_non_null(strstr(upload_with_roster(&bundle.module.config, 0), "later roster"));
+
+    strcpy((char *)bundle.module.config.sealing_key, "another recovery");
+    make_head(STORE_BYTES);
+    assert_reply(upload_with_roster(&bundle.module.config, 0), "ok");
+    take();
+    assert_reply(ask("agent roster"), "error NOT_FOUND");
+    assert_memory_equal(fake.owners.of[0], bundle.module.ssh.owner_key, 32);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_agent_bundle_brings_its_roster_unless_that_is_older),
         cmocka_unit_test(test_bundle_taken_replaces_store_and_keys_without_exposing_them),
         cmocka_unit_test(test_bundle_in_base64_with_full_batches_is_taken),
         cmocka_unit_test(test_bundle_dropped_changes_nothing),

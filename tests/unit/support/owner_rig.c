@@ -90,6 +90,7 @@ void rig_reset(bool (*asked)(void *context, const struct owner_request *request)
         .strangers_max = RIG_STRANGERS,
         .owners_max = RIG_OWNERS,
         .monitors_max = RIG_MONITORS,
+        .admits_guests = true,
         .transport = {NULL, read_client, write_client, close_client},
         .asked = asked,
     };
@@ -120,6 +121,9 @@ struct rig_client *rig_connect(enum rig_key key, uint64_t source)
     struct owner_link_config config = {
         .machine = &machine, .identity = &rig.keys[key], .node = 1, .monitor = key == RIG_MONITOR};
     memcpy(config.peer_public_key, rig.keys[RIG_NODE].public_key, IDENTITY_PUBLIC_BYTES);
+    if (key == RIG_GUEST) {
+        owner_link_make_guest(&config, &rig.keys[key]);
+    }
     int at = 0;
     while (rig.clients[at].open) {
         at++;

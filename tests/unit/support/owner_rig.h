@@ -6,7 +6,7 @@
 #include "crypto/owner_server.h"
 
 enum { RIG_STRANGERS = 4, RIG_OWNERS = 2, RIG_MONITORS = 1, RIG_CLIENTS = 8 };
-enum rig_key { RIG_OWNER, RIG_MONITOR, RIG_STRANGER, RIG_NODE, RIG_KEYS };
+enum rig_key { RIG_OWNER, RIG_MONITOR, RIG_STRANGER, RIG_NODE, RIG_KEYS, RIG_GUEST = RIG_KEYS };
 
 struct rig_client {
     bool open; /* the server has not closed it */
@@ -22,7 +22,7 @@ struct rig_client {
 
 struct owner_rig {
     struct owner_server *server;
-    struct identity keys[RIG_KEYS];
+    struct identity keys[RIG_GUEST + 1];
     struct rig_client clients[RIG_CLIENTS];
     uint64_t now_ns;
     size_t read_bytes;
