@@ -75,6 +75,9 @@ static enum status take_directory(struct backup_content *content)
     }
     memcpy(&content->directory, at, sizeof content->directory);
     content->lines = at + sizeof content->directory;
+    if (bytes == sizeof content->directory + strlen(content->lines) + 1 + sizeof content->roster) {
+        memcpy(&content->roster, at + bytes - sizeof content->roster, sizeof content->roster);
+    }
     return STATUS_OK;
 }
 

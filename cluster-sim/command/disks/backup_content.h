@@ -4,6 +4,7 @@
  * 2. struct world_record of the last epoch
  * 3. DIR/ssh/owner (owner_bytes). For a cluster on hosts this ends with a NUL and directory_bytes
  *    more: struct backup_directory, then the text of DIR/cluster. Release 0.2 stops at the NUL.
+ *    With a roster, a NUL and its struct roster_head follow that text.
  * 4. DIR/ssh/owner.pub (public_bytes)
  * 5. page_count times struct backup_page, in ascending order
  * 6. the content of each of these pages, 4096 bytes
@@ -20,6 +21,7 @@
 
 #include "include/boot_config.h"
 #include "include/boot_ssh.h"
+#include "include/roster.h"
 #include "include/status.h"
 #include "replicate/world/world_record.h"
 
@@ -77,8 +79,9 @@ struct backup_content {
     struct world_record record;
     char owner[BACKUP_KEY_BYTES_MAX + 1], public[BACKUP_KEY_BYTES_MAX + 1]; /* C strings */
     struct backup_directory directory;
-    const char *lines; /* the text of DIR/cluster; NULL: not included */
-    uint64_t *pages;   /* a bit for each page that follows; 32 KiB for a GiB, if touched */
+    const char *lines;         /* the text of DIR/cluster; NULL: not included */
+    struct roster_head roster; /* unchecked; zeros: not included */
+    uint64_t *pages;           /* a bit for each page that follows; 32 KiB for a GiB, if touched */
     uint32_t next_page, end_page;
 };
 

@@ -184,7 +184,8 @@ static enum status apply_log(struct replay *replay, struct log *log)
          index++) {
         struct log_view view;
         status = log_read(log, index, scratch, &view);
-        if (status != STATUS_OK || view.type != LOG_COMMAND) {
+        if (status != STATUS_OK || view.type != LOG_COMMAND ||
+            view.entry.world == GROUP_ROSTER_WORLD) {
             continue;
         }
         if (view.entry.type == GROUP_ENTRY_RESET) {

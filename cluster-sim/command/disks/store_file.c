@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/disks/key_ring.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/abi.h"
 #include "include/check.h"
@@ -232,6 +233,9 @@ static enum status create(struct store_file **out, const struct store_source *so
         .pages_max = pages_max,
     };
     seal_keys_derive(&file->keys, boot->sealing_key, boot->cluster_id);
+    for (unsigned at = 1; source->ring != NULL && at < source->ring->count; at++) {
+        seal_keys_rotate(&file->keys, source->ring->keys[at]);
+    }
     struct store_config config = {
         .machine = &file->machine,
         .keys = &file->keys,
@@ -412,6 +416,14 @@ void store_file_head(const struct store_file *file, unsigned node, uint64_t inca
     memset(head, 0, STORE_FILE_HEAD_BYTES);
     memcpy(head, &superblock, sizeof superblock);
     memcpy(head + DISK_BLOCK_BYTES, &superblock, sizeof superblock);
+}
+
+struct disk_superblock store_file_newer_superblock(const uint8_t head[STORE_FILE_HEAD_BYTES])
+{
+    struct disk_superblock both[2];
+    memcpy(&both[0], head, sizeof both[0]);
+    memcpy(&both[1], head + DISK_BLOCK_BYTES, sizeof both[1]);
+    return both[both[1].sequence > both[0].sequence];
 }
 
 int store_file_finish(const struct store_file *file, unsigned image, unsigned node,

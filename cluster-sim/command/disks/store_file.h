@@ -13,6 +13,7 @@
 #include "include/disk_format.h"
 #include "replicate/store/store_restore_points.h"
 
+struct key_ring;
 struct store_file;
 
 /* Where the blocks of a disk come from: `bytes` bytes from `offset` on. IO_ERROR: a bad sector.
@@ -21,6 +22,7 @@ struct store_source {
     enum status (*read)(void *context, uint64_t offset, void *buffer, size_t bytes);
     void *context;
     uint64_t disk_bytes;
+    const struct key_ring *ring; /* copied by store_file_read; NULL: only the first key */
 };
 
 /* Open the store on `source` for reading, with its node's boot configuration. The node may be
@@ -79,7 +81,11 @@ enum { STORE_FILE_HEAD_BYTES = 2 * DISK_BLOCK_BYTES };
 void store_file_head(const struct store_file *file, unsigned node, uint64_t incarnation,
                      uint8_t head[STORE_FILE_HEAD_BYTES]);
 
-/* Write those superblocks to disk file number `image`, and sync it. Returns 0 or an errno value. */
+/* The later of the two superblocks, unverified. */
+struct disk_superblock store_file_newer_superblock(const uint8_t head[STORE_FILE_HEAD_BYTES]);
+
+/* Write the superblocks of `node` to disk file number `image`, and sync it.
+ * Returns 0 or an errno value. */
 MUST_CHECK int store_file_finish(const struct store_file *file, unsigned image, unsigned node,
                                  uint64_t incarnation);
 

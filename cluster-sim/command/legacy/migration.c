@@ -9,6 +9,7 @@
 
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/legacy/carry/carry.h"
 #include "cluster-sim/command/legacy/carry/new_world.h"
 #include "cluster-sim/command/legacy/migration_cluster.h"
@@ -281,10 +282,22 @@ static enum outcome check_hosts(const struct cluster *cluster)
     return outcome == OUTCOME_OK ? agents_drop_bundles(cluster) : outcome;
 }
 
+/* The kept world and the new one would both answer to its keys. */
+static enum outcome refuse_roster(const struct cluster *cluster)
+{
+    return cluster->generation == 0
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "`world renew` does not work once a cluster's nodes or keys have "
+                              "changed; restore a backup of %s as a new cluster, and renew that",
+                              cluster->shown);
+}
+
 static enum outcome check(const struct cluster *cluster, const struct wish *wish)
 {
     struct cluster new = *cluster;
     new.world_program = BOOT_WORLD_LINUX;
+    TRY(refuse_roster(cluster));
     /* A swap that ended before its journal was written has left only these. */
     if (access(MIGRATION_KEPT "/cluster", F_OK) != 0) {
         (void)unlink(MIGRATION_KEPT "/isolated");
@@ -403,6 +416,7 @@ enum outcome migration_back(struct cluster *cluster)
         return outcome_fail(OUTCOME_FAILED, "%s has no older world: there is no %s/" MIGRATION_KEPT,
                             cluster->shown, cluster->shown);
     }
+    TRY(refuse_roster(cluster));
     int lock;
     enum outcome outcome = inner_cluster_tidy(cluster, false);
     outcome = outcome == OUTCOME_OK ? files_require_room(cluster, "world renew") : outcome;

@@ -214,7 +214,7 @@ static enum status request_sizes(const struct cluster *cluster, unsigned node, c
 {
     char line[80];
     (void)snprintf(line, sizeof line, "agent %s %u %u %u %u", verb, cluster->world_memory_mib,
-                   cluster->program_mib, cluster->memory_mib, cluster->disk_mib);
+                   cluster->program_mib, cluster_node_memory_mib(cluster, node), cluster->disk_mib);
     return request(node, line, COMMAND_AGENT_END_MS);
 }
 

@@ -15,11 +15,8 @@ enum { FIRST_INDEX = 1 }; /* of Raft, on a first disk; any leader appends an ent
 static bool read_first_disk(unsigned node, struct disk_superblock *superblock)
 {
     char path[NODE_PATH_BYTES], head[STORE_FILE_HEAD_BYTES + 1] = "";
-    struct disk_superblock second;
     const int error = file_read(node_path(path, node, "first-disk"), head, sizeof head, NULL);
-    memcpy(superblock, head, sizeof *superblock);
-    memcpy(&second, head + DISK_BLOCK_BYTES, sizeof second);
-    *superblock = second.sequence > superblock->sequence ? second : *superblock;
+    *superblock = store_file_newer_superblock((const uint8_t *)head);
     return error == 0;
 }
 
@@ -83,7 +80,7 @@ bool first_disk_is_awaited(const struct cluster *cluster, unsigned node)
         bundle_node_was_seen(cluster, node);
     }
     /* A damaged store may be the only copy, unless `recover` has just read its world. */
-    const bool is_survivor = first.member_count < cluster_size(cluster);
+    const bool is_survivor = first.member_count == 1 && cluster_size(cluster) > 1;
     return !is_member && (builtin_store_is_empty(head) || is_survivor);
 }
 

@@ -80,6 +80,11 @@ bool kernel_lacks_vlan(const char *kernel)
     return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "vlan setting ");
 }
 
+bool kernel_lacks_roster(const char *kernel)
+{
+    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "roster generation ");
+}
+
 void kernel_hash(const char *kernel, char hash[KERNEL_HASH_TEXT_BYTES])
 {
     struct content content = {0};

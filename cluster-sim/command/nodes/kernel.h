@@ -50,6 +50,9 @@ MUST_CHECK bool kernel_named_can_finalize(void);
 /* Is it a kernel of ours that ignores the VLAN, as up to release 0.12? */
 MUST_CHECK bool kernel_lacks_vlan(const char *kernel);
 
+/* Is it a kernel of ours that knows no roster, as before release 0.15? */
+MUST_CHECK bool kernel_lacks_roster(const char *kernel);
+
 /* The hash by which an installed node names it; `unreadable`, which none reports, on failure. */
 void kernel_hash(const char *kernel, char hash[KERNEL_HASH_TEXT_BYTES]);
 MUST_CHECK bool kernel_has_hash(const char *kernel, const char *hash);

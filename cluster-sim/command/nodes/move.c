@@ -117,6 +117,11 @@ static enum outcome move(const struct cluster *cluster, unsigned node, bool acce
                             node, node_state_name(status.nodes[node].state),
                             status.nodes[node].reason);
     }
+    if (status.nodes[node].is_spare || node_set_has(cluster->leaving, node)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world cannot move to node %u: it is %s; choose a voter", node,
+                            status.nodes[node].is_spare ? "a spare" : "being removed");
+    }
     if (status.nodes[node].missing_features[0] != 0) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "the world cannot move to node %u: its processor lacks %s, which the "

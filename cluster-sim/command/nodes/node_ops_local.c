@@ -68,7 +68,9 @@ static enum outcome start_nodes(const struct cluster *cluster,
     enum outcome outcome = OUTCOME_OK;
     unsigned failed = 0;
     bool for_all = false;
-    const unsigned tolerated = cluster_size(cluster) - cluster_quorum(cluster);
+    /* With a roster, only the nodes know who votes. */
+    const unsigned needed = cluster->generation != 0 ? 1 : cluster_quorum(cluster);
+    const unsigned tolerated = cluster_size(cluster) - needed;
     FOR_EACH_NODE (node, cluster->members) {
         if (*interrupted || for_all || failed > tolerated) {
             break;
@@ -202,7 +204,10 @@ static void survey(const struct cluster *cluster, struct cluster_status *status)
         status->nodes[node].pid = qemu_running(node, &pid) ? pid : 0;
         status->nodes[node].space = host_space_measure(node);
     }
-    status->backup_ms = status_past_backup_ms(1);
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+        const uint64_t backup_ms = status_past_backup_ms(node);
+        status->backup_ms = backup_ms > status->backup_ms ? backup_ms : status->backup_ms;
+    }
 }
 
 static enum outcome prepare_request(const struct cluster *cluster, unsigned node)
@@ -262,8 +267,7 @@ static enum outcome list_events(const struct cluster *cluster, struct event_list
 
 static void note_backup(const struct cluster *cluster)
 {
-    (void)cluster;
-    status_past_note_backup(1);
+    status_past_note_backup(cluster_first_node(cluster));
 }
 
 /* --- Files --- */

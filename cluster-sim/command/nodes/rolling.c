@@ -18,14 +18,18 @@
 #include "cluster-sim/command/nodes/move.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
+#include "include/roster.h"
 
 enum {
     STARTS_MAX =
         2, /* of a node that ends before it was well: the first end may be somebody's kill */
     MOVES_MAX = 3,
     LOOK_MS = 100,
+    SUSPEND_S = AGENTS_BOOT_S + COMMAND_UPGRADE_NODE_MS / 1000, /* the longest restart */
     SILENCE_MS = 5000, /* then print what is being waited for */
 };
+
+static_assert(SUSPEND_S <= MANAGEMENT_SUSPEND_SPARE_S_MAX, "nodes accept it");
 
 static volatile sig_atomic_t interrupted;
 
@@ -77,7 +81,7 @@ static bool is_healthy(const struct rolling *rolling)
 /* Another node that can run the world; 0: there is none. */
 static unsigned find_heir(const struct rolling *rolling, unsigned node)
 {
-    FOR_EACH_NODE (heir, rolling->cluster->members) {
+    FOR_EACH_NODE (heir, status_voters(rolling->cluster, rolling->status)) {
         if (heir != node && rolling->status->nodes[heir].need != NEED_FEATURES) {
             return heir;
         }
@@ -85,7 +89,37 @@ static unsigned find_heir(const struct rolling *rolling, unsigned node)
     return 0;
 }
 
+static bool can_switch_over(const struct rolling *rolling, unsigned node)
+{
+    return find_heir(rolling, node) != 0 && strcmp(rolling->status->world_state, "stopped") != 0;
+}
+
+/* Then the world may return to a leader that it has left. So that one hands it over as it stops. */
+static bool has_preferences(const struct cluster *cluster)
+{
+    bool has_any = false;
+    FOR_EACH_NODE (node, cluster->members) {
+        has_any |= cluster->member[node - 1].lead != ROSTER_LEAD_ANY;
+    }
+    return has_any;
+}
+
 /* --- One step --- */
+
+/* A node that misses this may let a spare vote, which is needless but safe. */
+static void suspend_spares(const struct cluster *cluster, unsigned seconds)
+{
+    static struct background_call calls[COMMAND_NODES_MAX];
+    const node_set nodes = cluster->spares != 0 ? cluster->members : 0;
+    FOR_EACH_NODE (node, nodes) {
+        char request[64];
+        (void)snprintf(request, sizeof request, "manage %u %d roster suspend-spare %u", node,
+                       COMMAND_STATUS_DEADLINE_MS, seconds);
+        background_call_start(&calls[node - 1], request);
+    }
+    background_calls_wait_nodes(calls, nodes,
+                                clock_ms() + COMMAND_STATUS_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
+}
 
 static enum outcome fail_interrupted(const struct rolling *rolling)
 {
@@ -152,9 +186,11 @@ static enum outcome restart(struct rolling *rolling, unsigned node, bool planned
         }
     }
     progress("node %u restarts%s", node,
-             cluster_size(rolling->cluster) == 1 || (node == rolling->status->host && planned)
+             cluster_size(rolling->cluster) == 1 ||
+                     (node == rolling->status->host && planned && !can_switch_over(rolling, node))
                  ? "; the world is paused until it is back"
                  : "");
+    suspend_spares(rolling->cluster, SUSPEND_S);
     TRY(lifecycle_node_stop(rolling->cluster, node));
     return start_node(rolling, node, planned);
 }
@@ -257,7 +293,18 @@ static enum outcome move_away(struct rolling *rolling, unsigned node)
     return outcome == OUTCOME_OK || ++rolling->moves < MOVES_MAX ? OUTCOME_OK : outcome;
 }
 
-enum outcome rolling_run(struct rolling *rolling)
+/* Such a node never becomes healthy. */
+static enum outcome refuse_leaving(const struct cluster *cluster, const char *verb)
+{
+    const unsigned node = node_set_next(cluster->leaving, 0);
+    return node == 0 ? OUTCOME_OK
+                     : outcome_fail(OUTCOME_FAILED,
+                                    "%s refused: node %u is being removed; finish that first: %s "
+                                    "node remove %s %u",
+                                    verb, node, command_name(), cluster->shown, node);
+}
+
+static enum outcome change_all(struct rolling *rolling)
 {
     for (;;) {
         TRY(await_healthy(rolling));
@@ -268,11 +315,20 @@ enum outcome rolling_run(struct rolling *rolling)
         if (interrupted) {
             return fail_interrupted(rolling);
         }
-        TRY(node == rolling->status->host && find_heir(rolling, node) != 0 &&
-                    strcmp(rolling->status->world_state, "stopped") != 0
+        TRY(node == rolling->status->host && can_switch_over(rolling, node) &&
+                    !has_preferences(rolling->cluster)
                 ? move_away(rolling, node)
                 : restart(rolling, node, true));
     }
+}
+
+enum outcome rolling_run(struct rolling *rolling)
+{
+    const struct cluster *cluster = rolling->cluster;
+    TRY(refuse_leaving(cluster, rolling->verb));
+    const enum outcome outcome = change_all(rolling);
+    suspend_spares(cluster, 0);
+    return outcome;
 }
 
 /* --- Alone --- */
@@ -296,7 +352,7 @@ enum outcome rolling_lock(const struct cluster *cluster)
     return error == EWOULDBLOCK
                ? outcome_fail(OUTCOME_FAILED,
                               "another upgrade or resize of %s is in progress, or a cold reboot "
-                              "or an import of objects, or a change of its VLAN",
+                              "or an import of objects, or a change of its VLAN, nodes or keys",
                               cluster->shown)
                : outcome_fail(OUTCOME_FAILED, "cannot lock %s/upgrade.lock: %s", cluster->shown,
                               strerror(error));
@@ -320,6 +376,7 @@ enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status 
                             verb, command_name(), cluster->shown);
     }
     TRY(rolling_lock(cluster));
+    TRY(refuse_leaving(cluster, verb));
     TRY(files_require_room(cluster, verb));
     if (placement_of(cluster)->has_agents) {
         TRY(agents_require_current(cluster, status, verb, false));

@@ -39,6 +39,19 @@ static enum outcome replace_disk(const struct cluster *cluster, unsigned node)
     return written(cluster, path, disk_write_blank(cluster, path));
 }
 
+/* Its boot configuration is written after its disk, so an outdated DIR/cluster costs no disk. */
+static bool is_prepared(const struct cluster *cluster, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    struct boot_config boot;
+    const bool has_mac =
+        disk_read_boot_configuration(node_path(path, node, "boot.conf"), &boot) == 0 &&
+        memcmp(boot.node_macs[node - 1], cluster->member[node - 1].mac, sizeof boot.node_macs[0]) ==
+            0;
+    explicit_bzero(&boot, sizeof boot);
+    return has_mac;
+}
+
 static enum outcome prepare_newcomer(const struct cluster *cluster, unsigned node)
 {
     static const char *const stale[] = {"first-disk", "note", MACHINE_KIND_FILE, INSTALLING_FILE,
@@ -117,7 +130,7 @@ static enum outcome write_all(struct cluster *cluster, const struct roster *rost
                 file_write(ROSTER_PENDING_FILE, roster, sizeof *roster)));
     const node_set newcomers = cluster_newcomers(cluster, &next);
     FOR_EACH_NODE (node, newcomers) {
-        TRY(prepare_newcomer(&next, node));
+        TRY(is_prepared(&next, node) ? OUTCOME_OK : prepare_newcomer(&next, node));
     }
     TRY(written(cluster, "node*/boot.conf",
                 roster_file_write_nodes(&next, roster, draft, newcomers)));

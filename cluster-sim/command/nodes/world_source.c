@@ -35,7 +35,12 @@ static enum status open_disk(struct world_source *source, const struct cluster *
         return STATUS_IO_ERROR;
     }
     enum status status = node_ops(cluster)->open_disk(cluster, source, node, &disk, reason);
+    if (status == STATUS_OK && !key_ring_read(&source->ring, &disk, &source->boot)) {
+        text_copy(reason, REASON_BYTES_MAX, "no key in this directory decrypts its roster");
+        return STATUS_IO_ERROR;
+    }
     if (status == STATUS_OK) {
+        disk.ring = &source->ring;
         status = store_file_read(&source->file, &disk, &source->boot, reason);
     }
     if (status == STATUS_OK) {
@@ -405,8 +410,11 @@ enum status world_source_of_survivor(struct world_source *out, const struct clus
         status = count_voters(all, best, survivors, &voter_logs);
     }
     status = status == STATUS_OK ? take_best(out, cluster, all, present, survivors) : status;
-    /* Whoever knows most among a majority has all that was ever committed. */
-    out->may_be_behind = (logs < cluster_quorum(cluster) && voter_logs <= survivors->voters / 2) ||
+    /* Whoever knows most among a majority has all that was ever committed. Once members
+     * change, only the log says whose disks count. */
+    const bool is_fixed = cluster->generation == 0 && out->ring.on_disk.head.generation == 0;
+    const bool has_most_logs = is_fixed && logs >= cluster_quorum(cluster);
+    out->may_be_behind = (!has_most_logs && voter_logs <= survivors->voters / 2) ||
                          knows_more(&most, &all[survivors->node].knowledge);
     out->term = most.term;
     FOR_EACH_NODE (node, cluster->members) {

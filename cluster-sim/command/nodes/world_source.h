@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/disks/backup_content.h"
+#include "cluster-sim/command/disks/key_ring.h"
 #include "cluster-sim/command/disks/page_view.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/nodes/host_disk.h"
@@ -21,6 +22,7 @@
 
 struct world_source {
     struct boot_config boot; /* of the node that it comes from; secret */
+    struct key_ring ring;
     struct world_record record;
     uint64_t digest;
     uint64_t term;             /* stopped cluster: the Raft term of the last entry on disk */

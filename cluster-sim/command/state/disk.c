@@ -153,6 +153,17 @@ static void put_sizes(struct boot_config *config, const struct cluster *cluster)
     }
 }
 
+static void put_members(struct boot_config *config, const struct cluster *cluster,
+                        const struct roster_head *head)
+{
+    config->node_count = BOOT_CONFIG_NODES_MAX;
+    for (unsigned at = 0; at < BOOT_CONFIG_NODES_MAX; at++) {
+        memcpy(config->identities[at], head->nodes[at].key, sizeof config->identities[at]);
+        memcpy(config->node_macs[at], head->nodes[at].mac, sizeof config->node_macs[at]);
+        cluster_node_address(cluster, at + 1, config->node_addresses[at]);
+    }
+}
+
 int disk_write_boot_configuration(const struct cluster *cluster, const struct cluster_secrets *secrets, unsigned node, const char *path)
 {
     struct boot_config config = {
@@ -182,8 +193,14 @@ int disk_write_boot_configuration(const struct cluster *cluster, const struct cl
     memcpy(config.gateway, private_gateway_address, sizeof config.gateway);
     cluster_world_address(cluster, config.world_address);
     cluster_world_mac(cluster, config.world_mac);
+    if (secrets->roster != NULL) {
+        put_members(&config, cluster, &secrets->roster->head);
+    }
     config.checksum = hash64(BOOT_CONFIG_MAGIC, &config, offsetof(struct boot_config, checksum));
     struct boot_module module = {.config = config, .ssh = secrets->ssh, .network = secrets->network};
+    if (secrets->roster != NULL) {
+        module.roster = *secrets->roster;
+    }
     explicit_bzero(&config, sizeof config);
     return write_boot_module(path, &module);
 }
@@ -205,17 +222,6 @@ int disk_copy_boot_configuration(const struct cluster *cluster, const char *from
     }
     explicit_bzero(&module, sizeof module);
     return error;
-}
-
-static void put_members(struct boot_config *config, const struct cluster *cluster,
-                        const struct roster_head *head)
-{
-    config->node_count = BOOT_CONFIG_NODES_MAX;
-    for (unsigned at = 0; at < BOOT_CONFIG_NODES_MAX; at++) {
-        memcpy(config->identities[at], head->nodes[at].key, sizeof config->identities[at]);
-        memcpy(config->node_macs[at], head->nodes[at].mac, sizeof config->node_macs[at]);
-        cluster_node_address(cluster, at + 1, config->node_addresses[at]);
-    }
 }
 
 int disk_write_member(const struct cluster *cluster, const struct disk_member_keys *keys,
@@ -371,7 +377,12 @@ int disk_write_blank(const struct cluster *cluster, const char *path)
 static void first_block(const struct cluster *cluster, const struct cluster_secrets *secrets, unsigned node, uint8_t block[DISK_BLOCK_BYTES])
 {
     struct disk_superblock superblock = disk_superblock_first((uint64_t)cluster->disk_mib << 20, (uint64_t)cluster->world_memory_mib << 20, node,
-                                                              secrets->incarnations, cluster_size(cluster));
+                                                              secrets->incarnations, 0);
+    FOR_EACH_NODE (member, cluster->members) {
+        superblock.members[superblock.member_count++] = (struct disk_member){
+            .raft_id = raft_id_make(member, secrets->incarnations[member - 1]),
+            .role = DISK_ROLE_VOTER};
+    }
     superblock.version = disk_version(secrets->is_finalized, false);
     struct seal_keys keys;
     seal_keys_derive(&keys, secrets->sealing_key, cluster->id);

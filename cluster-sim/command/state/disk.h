@@ -26,6 +26,7 @@ struct cluster_secrets {
     struct boot_ssh ssh;            /* ssh_keys.h */
     struct boot_network network;    /* zeros: nodes and world share a network of their own */
     struct time_server time_server;
+    const struct roster *roster;    /* the trailer (roster_file_found); NULL: none */
 };
 
 /* The system's entropy as a machine, for crypto/; nothing else of it is there. */

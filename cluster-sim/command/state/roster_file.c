@@ -10,6 +10,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/member_settings.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
 int roster_file_read(const char *path, struct roster *out)
@@ -282,4 +283,27 @@ int roster_file_write_nodes(const struct cluster *cluster, const struct roster *
     }
     explicit_bzero(&ssh, sizeof ssh);
     return error;
+}
+
+enum outcome roster_file_found(struct cluster *cluster, struct cluster_secrets *secrets,
+                               struct roster_draft *draft, struct roster *out)
+{
+    struct boot_config boot = {.node_count = 0};
+    struct roster_head initial, *head = &draft->head;
+    memcpy(boot.sealing_key, secrets->sealing_key, sizeof boot.sealing_key);
+    roster_initial(&initial, &boot, NULL);
+    explicit_bzero(&boot, sizeof boot);
+    memcpy(head->cluster_id, cluster->id, sizeof head->cluster_id);
+    memcpy(head->lineage, initial.lineage, sizeof head->lineage);
+    memcpy(draft->secrets.keys[0], secrets->sealing_key, sizeof secrets->sealing_key);
+    memcpy(draft->secrets.ssh_host_seed, secrets->ssh.host_seed, sizeof secrets->ssh.host_seed);
+    FOR_EACH_NODE (node, roster_members(head)) {
+        memcpy(head->nodes[node - 1].key, secrets->identities[node - 1], IDENTITY_PUBLIC_BYTES);
+        memcpy(draft->seeds.of[node - 1], secrets->identity_seeds[node - 1], IDENTITY_SEED_BYTES);
+        cluster_node_mac(cluster, node, head->nodes[node - 1].mac);
+    }
+    head->generation++;
+    TRY(roster_file_sign(cluster, draft, out));
+    secrets->roster = out;
+    return roster_file_apply(cluster, draft);
 }

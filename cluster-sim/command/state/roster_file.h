@@ -35,4 +35,11 @@ MUST_CHECK enum outcome roster_file_apply(struct cluster *cluster,
 MUST_CHECK int roster_file_write_nodes(const struct cluster *cluster, const struct roster *roster,
                                        const struct roster_draft *draft, node_set newcomers);
 
+struct cluster_secrets;
+
+/* Make the roster that new disks begin with, without a commit. It follows *draft, but has the first
+ * key and the nodes' keys of *secrets. Updates *cluster and *draft; secrets->roster becomes `out`. */
+MUST_CHECK enum outcome roster_file_found(struct cluster *cluster, struct cluster_secrets *secrets,
+                                          struct roster_draft *draft, struct roster *out);
+
 #endif

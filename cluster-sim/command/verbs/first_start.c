@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/state/files.h"
 #include "include/disk_format.h"
 
@@ -33,14 +34,6 @@ static bool never_started(const uint8_t head[HEAD_BLOCKS * DISK_BLOCK_BYTES])
     return true;
 }
 
-static struct disk_superblock newer_superblock(const uint8_t head[HEAD_BLOCKS * DISK_BLOCK_BYTES])
-{
-    struct disk_superblock both[2];
-    memcpy(&both[0], head, sizeof both[0]);
-    memcpy(&both[1], head + DISK_BLOCK_BYTES, sizeof both[1]);
-    return both[both[1].sequence > both[0].sequence];
-}
-
 /* A world from `create` is reproducible: `start` gives a fresh one the same files. A restored one
  * has no settings in its directory, and a migrated or recovered one has a later term. */
 static bool has_nothing_to_lose(const struct disk_superblock *superblock)
@@ -67,10 +60,10 @@ bool first_start_read(const struct cluster *cluster, unsigned node, struct boot_
     for (unsigned at = 0; at < sizeof names / sizeof names[0] && !found; at++) {
         found = read_head(node_path(path, node, names[at]), head);
     }
-    const struct disk_superblock superblock = newer_superblock(head);
-    if (!found || !never_started(head) || superblock.magic != DISK_MAGIC ||
-        !has_nothing_to_lose(&superblock) || superblock.node_number != node ||
-        superblock.member_count != cluster_size(cluster) ||
+    const struct disk_superblock superblock = store_file_newer_superblock(head);
+    if (!found || cluster->generation != 0 || !never_started(head) ||
+        superblock.magic != DISK_MAGIC || !has_nothing_to_lose(&superblock) ||
+        superblock.node_number != node || superblock.member_count != cluster_size(cluster) ||
         memcmp(superblock.cluster_id, cluster->id, sizeof superblock.cluster_id) != 0) {
         return false;
     }

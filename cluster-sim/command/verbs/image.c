@@ -82,18 +82,16 @@ static enum outcome write_installer(const struct arguments *arguments)
     return OUTCOME_OK;
 }
 
-static void write_node_script(const struct cluster *cluster, unsigned node, bool has_first,
-                              char text[SCRIPT_BYTES_MAX])
+static void write_node_script(unsigned node, bool has_first, char text[SCRIPT_BYTES_MAX])
 {
-    const int bytes =
-        snprintf(text, SCRIPT_BYTES_MAX,
-                 BOOT_MEDIUM_PREAMBLE "set timeout=%d\n"
-                                      "echo 'Eidolon: node %u of %u'\n"
-                                      "menuentry 'node %u' {\n"
-                                      "    multiboot2 /boot/kernel.elf\n"
-                                      "    module2 /boot/node.conf\n"
-                                      "}\n",
-                 has_first ? FIRST_START_WAIT_S : 0, node, cluster_size(cluster), node);
+    const int bytes = snprintf(text, SCRIPT_BYTES_MAX,
+                               BOOT_MEDIUM_PREAMBLE "set timeout=%d\n"
+                                                    "echo 'Eidolon: node %u'\n"
+                                                    "menuentry 'node %u' {\n"
+                                                    "    multiboot2 /boot/kernel.elf\n"
+                                                    "    module2 /boot/node.conf\n"
+                                                    "}\n",
+                               has_first ? FIRST_START_WAIT_S : 0, node, node);
     if (has_first) {
         (void)snprintf(text + bytes, SCRIPT_BYTES_MAX - (size_t)bytes,
                        "echo 'It starts in %d seconds.'\n"
@@ -119,7 +117,7 @@ static enum outcome write_node(struct cluster *cluster, const struct arguments *
     }
     TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &node));
     const bool has_first = first_start_read(cluster, node, &first);
-    write_node_script(cluster, node, has_first, script);
+    write_node_script(node, has_first, script);
     struct boot_medium medium = {
         .shown = arguments_option(arguments, &iso_option),
         .script = script,

@@ -176,7 +176,7 @@ static enum outcome ask_server_again(const struct cluster *cluster)
 {
     struct time_server server = {0};
     char text[TEXT_BYTES] = "none";
-    enum outcome outcome = visit(1, NULL, text);
+    enum outcome outcome = visit(cluster_first_node(cluster), NULL, text);
     outcome = outcome == OUTCOME_OK ? time_server_parse(text, &server) : outcome;
     FOR_EACH_NODE (node, cluster->members) {
         if (server.port == 0) {

@@ -167,7 +167,7 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
                             "this world runs the code of an older release, which cannot use more "
                             "memory; make a new cluster with --world-memory, and bring its files");
     }
-    if (cluster_size(cluster) == 1 &&
+    if (cluster_quorum(cluster) == 1 &&
         !grow_keeps_disk(bytes_of(cluster->disk_mib), bytes_of(larger->disk_mib))) {
         return outcome_fail(OUTCOME_FAILED,
                             "a disk of %u MiB cannot grow, and no other node has the world while "
@@ -295,6 +295,24 @@ static enum outcome plan(struct cluster *sizes, const struct resize_request *req
                : sizes_check(sizes);
 }
 
+static enum outcome check_own_memory(const struct cluster *sizes)
+{
+    const unsigned least = sizes_memory_mib_least(sizes);
+    FOR_EACH_NODE (node, sizes->members) {
+        const unsigned own = sizes->member[node - 1].memory_mib;
+        if (own != 0 && own < least) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "node %u has its own memory size, %u MiB, which is too small for "
+                                "that; first: %s node set %s %u --memory %u",
+                                node, own, command_name(), sizes->shown, node, least);
+        }
+        if (own != 0) {
+            progress("node %u keeps its own memory size, %u MiB", node, own);
+        }
+    }
+    return OUTCOME_OK;
+}
+
 static void add_option(char options[OPTIONS_BYTES], const char *name, unsigned mib)
 {
     const size_t used = strlen(options);
@@ -327,6 +345,7 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     }
     larger = *cluster;
     TRY(plan(&larger, request));
+    TRY(check_own_memory(&larger));
     TRY(rolling_begin(cluster, &status, "resize", "it grows while it runs"));
     TRY(check(cluster, &larger));
     TRY(check_machines(&larger, request->memory_mib != RESIZE_KEEP));

@@ -97,20 +97,26 @@ static enum outcome check_world_may_come(const struct cluster *cluster,
     if (status_needs_new_world(cluster, status)) {
         return OUTCOME_NOT_FOUND;
     }
-    unsigned able = 0;
+    node_set able = 0;
+    bool may_know_more = false; /* who votes, once it answers */
     FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
-        able += about->host_silent || (about->pid != 0 && (about->disk_state[0] == 0 ||
-                                                           strcmp(about->disk_state, "ok") == 0));
+        if (about->host_silent || (about->pid != 0 && (about->disk_state[0] == 0 ||
+                                                       strcmp(about->disk_state, "ok") == 0))) {
+            able |= node_set_of(node);
+            may_know_more |= cluster->generation != 0 && about->pid != 0 && !about->answered;
+        }
     }
-    if (able >= cluster_quorum(cluster)) {
+    const node_set voters = status_voters(cluster, status);
+    if (node_set_is_majority(able, voters) || may_know_more) {
         return OUTCOME_OK;
     }
     report_nodes(cluster, status);
     return outcome_fail(OUTCOME_NO_QUORUM,
                         "the world cannot start: only %u of %u nodes can take part, which is no "
                         "quorum; what to do: %s status %s",
-                        able, cluster_size(cluster), command_name(), cluster->shown);
+                        node_set_count(able & voters), node_set_count(voters), command_name(),
+                        cluster->shown);
 }
 
 /* Has any node got further? Prints where they are, now and then. */
@@ -208,7 +214,9 @@ static void wait_for_images(const struct cluster *cluster)
         bool fills = false;
         status_collect(cluster, &status);
         FOR_EACH_NODE (node, cluster->members) {
-            fills = fills || strcmp(status.nodes[node].world_state, "filling") == 0;
+            const struct node_status *about = &status.nodes[node];
+            fills = fills || strcmp(about->world_state, "filling") == 0 ||
+                    (about->is_spare && about->need == NEED_TIME);
         }
         if (!fills) {
             return;

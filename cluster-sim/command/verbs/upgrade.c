@@ -104,9 +104,16 @@ static bool fits(const struct cluster *cluster, const char *kernel, char reason[
     return sizes_fit_unpaged(cluster, reason) || !kernel_lacks_paging(kernel);
 }
 
+static bool lacks_roster(const struct cluster *cluster, const char *kernel)
+{
+    return (cluster->generation != 0 || status_newest_roster(&status)->generation != 0) &&
+           kernel_lacks_roster(kernel);
+}
+
 static bool is_ruled_out(const struct cluster *cluster, const char *kernel)
 {
-    return status_is_finalized(cluster, &status) && kernel_lacks_finalize(kernel);
+    return (status_is_finalized(cluster, &status) && kernel_lacks_finalize(kernel)) ||
+           lacks_roster(cluster, kernel);
 }
 
 /* Keep what the nodes run that do not have the new kernel yet: the way back. */
@@ -269,6 +276,13 @@ static void report_old_background(const struct cluster *cluster)
 static enum outcome check_fit(const struct cluster *cluster)
 {
     char reason[REASON_BYTES_MAX];
+    if (lacks_roster(cluster, KERNEL_NEXT)) {
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "upgrade refused: the cluster's nodes or keys have changed, so releases "
+            "before 0.15 cannot read its disks; nothing was changed; to use that "
+            "release, restore a backup with it");
+    }
     if (is_ruled_out(cluster, KERNEL_NEXT)) {
         return outcome_fail(OUTCOME_FAILED,
                             "upgrade refused: the cluster is finalized, so releases before 0.12 "

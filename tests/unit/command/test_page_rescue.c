@@ -55,7 +55,7 @@ static enum status read_disk(void *context, uint64_t offset, void *buffer, size_
 
 static struct store_file *open_disk(unsigned number)
 {
-    const struct store_source source = {read_disk, &disks[number], NODES_DISK_BYTES};
+    const struct store_source source = {read_disk, &disks[number], NODES_DISK_BYTES, NULL};
     struct store_file *file = NULL;
     char reason[REASON_BYTES_MAX];
     return !disks[number].is_gone &&

@@ -53,7 +53,7 @@ struct finding {
 
 static struct finding read_world(struct nodes_node *node)
 {
-    const struct store_source source = {read_disk, node, NODES_DISK_BYTES};
+    const struct store_source source = {read_disk, node, NODES_DISK_BYTES, NULL};
     struct store_file *file;
     struct disk_knowledge knowledge;
     struct world_record record;

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/roster_file.h"
 #include "include/release.h"
 
 static void describe(const struct cluster *cluster, const struct world_source *source,
@@ -63,6 +64,21 @@ static void read_owner(const struct cluster *cluster, struct backup_facts *facts
     }
 }
 
+/* There is no room for all of the roster, but its head authenticates the one that an agent has. */
+static int add_roster_head(const struct cluster *cluster, char *lines, size_t room, size_t *bytes)
+{
+    struct roster_head head;
+    if (*bytes + 1 + sizeof head > room) {
+        return EFBIG;
+    }
+    if (roster_file_head(cluster, &head) != OUTCOME_OK) {
+        return EINVAL;
+    }
+    memcpy(lines + *bytes + 1, &head, sizeof head);
+    *bytes += 1 + sizeof head;
+    return 0;
+}
+
 /* Append what restore_directory.h needs to the owner's key. */
 static int add_directory(const struct cluster *cluster, const struct world_source *source,
                          struct backup_facts *facts, struct owner_files *files)
@@ -88,6 +104,9 @@ static int add_directory(const struct cluster *cluster, const struct world_sourc
     at += sizeof directory;
     error = error != 0 ? error
                        : file_read("cluster", files->owner + at, sizeof files->owner - at, &lines);
+    if (error == 0 && cluster->generation != 0) {
+        error = add_roster_head(cluster, files->owner + at, BACKUP_KEY_BYTES_MAX - at, &lines);
+    }
     facts->directory_bytes = (uint32_t)(sizeof directory + lines);
     facts->owner_bytes += 1 + facts->directory_bytes;
     explicit_bzero(&directory, sizeof directory);

@@ -14,10 +14,12 @@
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/roster_adopt.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/swap.h"
 #include "cluster-sim/command/verbs/backup/recover_next.h"
 
@@ -45,12 +47,14 @@ static const char *host_of(const struct cluster *cluster, unsigned node)
 /* --- Is there a majority? --- */
 
 /* Nodes that could elect a leader: they take part, and have votes. */
-static unsigned count_able(const struct cluster *cluster)
+static node_set find_able(const struct cluster *cluster)
 {
-    unsigned able = 0;
+    node_set able = 0;
     FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
-        able += about->answered && about->voter && strcmp(about->disk_state, "ok") == 0;
+        if (about->answered && about->voter && strcmp(about->disk_state, "ok") == 0) {
+            able |= node_set_of(node);
+        }
     }
     return able;
 }
@@ -78,7 +82,7 @@ static struct heard find_heard(const struct cluster *cluster)
 static bool may_change(const struct cluster *cluster)
 {
     bool may_elect = status.leader == 0 && !status.world_answers &&
-                     count_able(cluster) >= cluster_quorum(cluster);
+                     node_set_is_majority(find_able(cluster), status_voters(cluster, &status));
     return may_elect || find_heard(cluster).node != 0;
 }
 
@@ -219,11 +223,34 @@ static enum outcome read_survivor(const struct cluster *cluster)
         command_name());
 }
 
+/* An older roster would bring back nodes and administrators that were removed. */
+static enum outcome check_roster(struct cluster *cluster)
+{
+    const struct roster *roster = &recovery.source.ring.on_disk;
+    struct roster_head known;
+    if (roster->head.generation <= cluster->generation) {
+        return OUTCOME_OK;
+    }
+    TRY(roster_file_head(cluster, &known));
+    const char *refusal = roster_check_later(roster, &known);
+    if (refusal != NULL) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "node %u has a later roster than %s, which cannot accept it: %s; use a "
+                            "current copy of the directory",
+                            recovery.survivors.node, cluster->shown, refusal);
+    }
+    TRY(roster_adopt(cluster, roster));
+    return outcome_fail(OUTCOME_FAILED,
+                        "not recovered: %s was out of date, and now has the roster of node %u; "
+                        "check its members, then try again: %s status %s",
+                        cluster->shown, recovery.survivors.node, command_name(), cluster->shown);
+}
+
 /* An earlier `recover` ended before it started the nodes: the survivor is the only member. */
 static bool is_recovered(const struct cluster *cluster)
 {
     return recovery.survivors.voters == 1 && recovery.survivors.whole == 1 &&
-           cluster_size(cluster) > 1;
+           cluster_quorum(cluster) > 1;
 }
 
 static enum outcome check_lost(const struct cluster *cluster)
@@ -396,6 +423,7 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
     TRY(cluster_lock(cluster)); /* nobody starts them until we are through */
     progress("reading what is left");
     TRY(read_survivor(cluster));
+    TRY(check_roster(cluster));
     if (is_recovered(cluster)) {
         *begun = true;
         return OUTCOME_OK;
@@ -407,6 +435,7 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
     }
     TRY(look_again(cluster));
     TRY(replace(cluster, yes));
+    cluster->generation += cluster->generation != 0; /* as recover_make_next has stored it */
     *begun = true;
     return OUTCOME_OK;
 }

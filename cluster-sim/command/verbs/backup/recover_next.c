@@ -10,19 +10,30 @@
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/swap.h"
 #include "crypto/identity.h"
 
 /* --- Secrets --- */
 
 /* An agent that runs proves the identity that it began with. */
-static int keep_identity(struct cluster_secrets *secrets, unsigned node)
+static int keep_identity(const struct cluster *cluster, struct cluster_secrets *secrets,
+                         unsigned node)
 {
     struct boot_config boot;
     struct identity identity;
     char path[NODE_PATH_BYTES];
-    int error = disk_read_boot_configuration(node_path(path, node, "boot.conf"), &boot);
+    const char *wrong =
+        disk_check_boot_configuration(cluster, node, node_path(path, node, "boot.conf"));
+    if (wrong != NULL) {
+        (void)outcome_fail(OUTCOME_FAILED,
+                           "%s/%s cannot be used: %s; copy it from the node's host, then try again",
+                           cluster->shown, path, wrong);
+        return ECANCELED;
+    }
+    int error = disk_read_boot_configuration(path, &boot);
     if (error == 0) {
         memcpy(secrets->identity_seeds[node - 1], boot.identity_seed, sizeof boot.identity_seed);
         identity_from_seed(&identity, boot.identity_seed);
@@ -58,10 +69,25 @@ static int generate_secrets(const struct cluster *cluster, const struct recovery
             break;
         }
         if (placement_of(cluster)->has_agents && !recovery->absent[node]) {
-            error = keep_identity(secrets, node);
+            error = keep_identity(cluster, secrets, node);
         }
     }
     return error;
+}
+
+/* Members, roles and administrators stay. All pages are encrypted again, so no old key does. */
+static int renew_roster(struct cluster *next, struct cluster_secrets *secrets)
+{
+    static struct roster roster;
+    struct roster_draft draft;
+    enum outcome outcome = roster_file_load(next, &draft);
+    if (outcome == OUTCOME_OK) {
+        draft.head.key_count = 1;
+        memset(draft.secrets.keys, 0, sizeof draft.secrets.keys);
+        outcome = roster_file_found(next, secrets, &draft, &roster);
+    }
+    explicit_bzero(&draft, sizeof draft);
+    return outcome == OUTCOME_OK ? 0 : ECANCELED;
 }
 
 /* --- Files: all functions work in MIGRATION_NEXT --- */
@@ -89,7 +115,7 @@ static int write_bundles(const struct cluster *cluster, unsigned survivor)
 {
     static const uint8_t nothing[DISK_BLOCK_BYTES];
     char path[NODE_PATH_BYTES];
-    int error = cluster_write(cluster, "cluster");
+    int error = 0;
     FOR_EACH_NODE (node, cluster->members) {
         if (error != 0) {
             break;
@@ -105,7 +131,10 @@ static int fill(const struct cluster *cluster, struct recovery *recovery,
                 const struct cluster_secrets *secrets)
 {
     unsigned survivor = recovery->survivors.node;
-    int error = 0;
+    int error = cluster_write(cluster, "cluster");
+    if (error == 0 && secrets->roster != NULL) {
+        error = file_write(ROSTER_FILE, secrets->roster, sizeof *secrets->roster);
+    }
     FOR_EACH_NODE (node, cluster->members) {
         error = error != 0 ? error : write_node(cluster, secrets, node, node == survivor);
     }
@@ -120,12 +149,16 @@ static int fill(const struct cluster *cluster, struct recovery *recovery,
 enum outcome recover_make_next(const struct cluster *cluster, struct recovery *recovery)
 {
     struct cluster_secrets secrets;
+    struct cluster next = *cluster;
     int error = generate_secrets(cluster, recovery, &secrets);
+    if (error == 0 && cluster->generation != 0) {
+        error = renew_roster(&next, &secrets);
+    }
     if (error == 0 && (mkdir(MIGRATION_NEXT, 0700) != 0 || chdir(MIGRATION_NEXT) != 0)) {
         error = errno;
     }
     if (error == 0) {
-        error = fill(cluster, recovery, &secrets);
+        error = fill(&next, recovery, &secrets);
         error = chdir(cluster->directory) == 0 ? error : errno;
     }
     explicit_bzero(&secrets, sizeof secrets);

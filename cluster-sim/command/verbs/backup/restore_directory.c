@@ -6,16 +6,60 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/nodes/agent_roster.h"
 #include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/nodes/roster_adopt.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "crypto/identity.h"
+#include "crypto/roster.h"
 
 struct former {
     const struct backup_content *content;
     struct cluster cluster;
+    struct roster roster; /* the cluster's present one, if the backup has a head */
 };
+
+static const char *check_roster(const struct roster *roster, const struct roster_head *known)
+{
+    const bool is_same = memcmp(&roster->head, known, sizeof *known) == 0 &&
+                         roster_find_admin(known, roster->signer) != NULL;
+    return is_same ? roster_check(roster, known) : roster_check_later(roster, known);
+}
+
+static enum outcome fetch_roster(struct former *former, const char *file)
+{
+    const struct cluster *cluster = &former->cluster;
+    struct roster roster;
+    char reason[REASON_BYTES_MAX];
+    FOR_EACH_NODE (node, cluster->members) {
+        const char *host = placement_host(cluster, node);
+        const char *why = agent_roster_fetch(host, cluster_agent_port(cluster, node), &roster,
+                                             reason) == STATUS_OK
+                              ? check_roster(&roster, &former->content->roster)
+                              : reason;
+        if (why != NULL) {
+            progress("no roster from %s: %s", host, why);
+        } else if (roster.head.generation > former->roster.head.generation) {
+            former->roster = roster;
+        }
+    }
+    if (former->roster.head.generation == 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the directory needs the cluster's roster, and no host named in %s has "
+                            "sent it; switch one on, or take a later backup",
+                            file);
+    }
+    if (roster_find_admin(&former->roster.head, former->content->facts.ssh.owner_key) == NULL) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the administrator's key in %s has been revoked; take a later backup, "
+                            "or see: %s help admin",
+                            file, command_name());
+    }
+    return OUTCOME_OK;
+}
 
 /* All that `create` has drawn for a new cluster becomes that of the one that runs. */
 static int take_identity(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
@@ -23,6 +67,11 @@ static int take_identity(void *context, struct cluster *cluster, struct cluster_
     const struct former *former = context;
     const struct backup_directory *directory = &former->content->directory;
     memcpy(cluster->id, former->cluster.id, sizeof cluster->id);
+    cluster->generation = former->cluster.generation;
+    cluster->members = former->cluster.members;
+    cluster->spares = former->cluster.spares;
+    cluster->leaving = former->cluster.leaving;
+    memcpy(cluster->member, former->cluster.member, sizeof cluster->member);
     memcpy(secrets->sealing_key, directory->sealing_key, sizeof secrets->sealing_key);
     FOR_EACH_NODE (node, cluster->members) {
         const unsigned at = node - 1;
@@ -43,14 +92,16 @@ static int remove_first_disks(void *context, const struct cluster *cluster,
                               const struct cluster_secrets *secrets)
 {
     char path[NODE_PATH_BYTES];
-    (void)context;
+    const struct former *former = context;
     (void)secrets;
     FOR_EACH_NODE (node, cluster->members) {
         if (unlink(node_path(path, node, "first-disk")) != 0) {
             return errno;
         }
     }
-    return 0;
+    return cluster->generation == 0
+               ? 0
+               : file_write(ROSTER_PENDING_FILE, &former->roster, sizeof former->roster);
 }
 
 enum outcome restore_directory(const char *file, const char *directory,
@@ -78,7 +129,7 @@ enum outcome restore_directory(const char *file, const char *directory,
         .keys = take_identity, .disks = remove_first_disks, .context = &former};
     const struct create_options options = {
         .directory = directory,
-        .nodes = cluster_size(&former.cluster),
+        .nodes = node_set_count(cluster_voters(&former.cluster)),
         .memory_mib = former.cluster.memory_mib,
         .program_mib = former.cluster.program_mib,
         .world_memory_mib = former.cluster.world_memory_mib,
@@ -94,7 +145,10 @@ enum outcome restore_directory(const char *file, const char *directory,
         .hosts = former.cluster.hosts,
         .heritage = &heritage,
     };
+    TRY(former.cluster.generation != 0 ? fetch_roster(&former, shown) : OUTCOME_OK);
     TRY(create_cluster(&options));
+    TRY(cluster_enter(&former.cluster, ".")); /* create_cluster ends in the new directory */
+    TRY(roster_adopt_resume(&former.cluster));
     text_shell_word(shown, sizeof shown, directory);
     progress("the directory is back, and its cluster runs on as it was; check it: %s status %s",
              command_name(), shown);

@@ -24,6 +24,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/verbs/history/copy_disk.h"
 
@@ -62,6 +63,21 @@ static void add_memory(struct cluster *cluster, unsigned extra_mib)
     }
 }
 
+/* A node gets rotated keys only from a roster. */
+static int pass_rotated_keys(const struct key_ring *ring, struct cluster *cluster,
+                             struct cluster_secrets *secrets)
+{
+    static const struct boot_config one_node = {.node_count = 1};
+    static struct roster roster;
+    struct roster_draft draft = {.head = {0}};
+    roster_initial(&draft.head, &one_node, secrets->ssh.owner_key);
+    draft.head.key_count = ring->count;
+    memcpy(draft.secrets.keys, ring->keys, sizeof ring->keys);
+    const enum outcome outcome = roster_file_found(cluster, secrets, &draft, &roster);
+    explicit_bzero(&draft, sizeof draft);
+    return outcome == OUTCOME_OK ? 0 : ECANCELED;
+}
+
 static int generate_keys(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
 {
     const struct making *making = context;
@@ -75,7 +91,10 @@ static int generate_keys(void *context, struct cluster *cluster, struct cluster_
     } else if (error == 0 && cluster->world_program == BOOT_WORLD_LINUX) {
         error = settings_write_rename(making->options.directory);
     }
-    return error == 0 ? ssh_keys_draw(cluster, &secrets->ssh) : error;
+    error = error != 0 ? error : ssh_keys_draw(cluster, &secrets->ssh);
+    return error == 0 && making->copy != NULL && making->source->ring.count > 1
+               ? pass_rotated_keys(&making->source->ring, cluster, secrets)
+               : error;
 }
 
 static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
