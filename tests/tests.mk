@@ -173,6 +173,9 @@ $(build)/asan/tests/unit/test_past: $(call objects_of,asan, \
 	cluster-sim/command/base/when.c \
 	cluster-sim/command/base/file.c)
 
+$(build)/asan/tests/unit/test_member_plan: $(call objects_of,asan, \
+	$(patsubst %,cluster-sim/command/%.c,verbs/members/plan state/hosts base/file base/outcome))
+
 $(build)/asan/tests/unit/test_start_progress: $(call objects_of,asan, \
 	cluster-sim/command/verbs/start_progress.c)
 

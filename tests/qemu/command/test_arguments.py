@@ -48,6 +48,12 @@ def place_options(line, accel):
             "--agent-port": f"{line} --agent-port 7 => name them with --hosts"}
 
 
+def install_options(line):
+    return {"--bridge": f"{line} --bridge a/b => a/b", "--code": f"{line} --code A => `--code` is",
+            **{option: f"{line} {option} a => add the --code"
+               for option in ("--address", "--disk", "--erase")}}
+
+
 ARGUMENTS = {
     "create": {"--nodes": f"NEW --nodes 3 {HOSTS} => --nodes 3 does not go",
                "--size": "NEW --size 1T => --size", "--memory": "NEW --memory 1 => --memory",
@@ -145,6 +151,16 @@ ARGUMENTS = {
     "node start": NODE,
     "node kill": NODE,
     "node lose-disk": NODE,
+    "node add": {"HOST": "DIR d => `d` is for", "--count": "DIR --count 5 => 1 to 4",
+                 "--memory": "DIR --memory 1 => --memory takes", **install_options("DIR d"),
+                 **dict.fromkeys(["--spare", "--lead"], "fleet_members gets_a_spare")},
+    "node remove": dict.fromkeys(["NODE", "--yes"], "fleet_members gets_a_spare"),
+    "node replace": {"NODE": "fleet_members gets_a_spare", "HOST": "DIR 1 d => `d` is for",
+                     **install_options("DIR 1")},
+    "node set": {"NODE": "DIR 1 --spare-after 9 => for all nodes",
+                 "--host": "DIR 1 --host d => `d` is for", "--lead": "fleet_members gets_a_spare",
+                 "--memory": "DIR 1 --memory 1 => --memory takes",
+                 "--spare-after": "DIR --spare-after 0 => 1 second or more"},
     "node manage": {"NODE": "DIR 9 status => no node 9", "LINE": "DIR 1 'ping a\nb' => line break",
                     "--raw": "lab management_lines"},
     "node install": {**WIRE, **dict.fromkeys(["BUNDLE", "--folder", "--force"],

@@ -19,6 +19,7 @@ import conversations
 import lab
 import programs
 import test_calls
+import test_fleet_members
 import test_help
 import test_links
 import test_metal_check

@@ -5,7 +5,10 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/move.h"
+#include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/node_identity.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/members/journal.h"
 #include "cluster-sim/command/verbs/members/machines.h"
 #include "cluster-sim/command/verbs/members/members.h"
@@ -379,6 +382,12 @@ static enum outcome confirm_unchanged(struct change *change)
 
 static enum outcome run_change(struct change *change)
 {
+    /* New hosts get DIR's sizes and network, which can only be refreshed before the lock. */
+    if (placement_of(change->cluster)->has_agents && change->request->verb != PLAN_REMOVE &&
+        node_identity_here() == 0) {
+        TRY(roster_client_refresh(change->cluster, &change->status));
+        node_settings_refresh(change->cluster, &change->status);
+    }
     TRY(roster_client_begin(change->cluster, &change->status, verbs[change->request->verb],
                             &change->draft));
     TRY(members_read(&change->draft, &change->status, &change->facts));

@@ -18,6 +18,7 @@ static struct {
     struct plan_facts facts;
     struct plan_member before; /* of `node` */
     unsigned node;
+    bool has_restarted; /* its other sizes may differ all the same, during a `resize` */
     struct owner_client *client; /* under its new name */
 } job;
 
@@ -79,11 +80,17 @@ static enum outcome edit_member(const struct cluster *cluster, const struct set_
 
 static bool has_memory(const struct rolling *rolling, unsigned node)
 {
-    struct agent_settings settings;
-    return node != job.node ||
-           (node_ops(rolling->cluster)->read_settings(rolling->cluster, node, &settings) ==
-                OUTCOME_OK &&
-            settings.needs_restart == 0);
+    const struct cluster *cluster = rolling->cluster;
+    return node != job.node || node_ops(cluster)->check_sizes(cluster, node) == STATUS_OK ||
+           job.has_restarted;
+}
+
+static enum outcome note_restart(const struct rolling *rolling, unsigned node, bool planned)
+{
+    (void)rolling;
+    (void)planned;
+    job.has_restarted |= node == job.node;
+    return OUTCOME_OK;
 }
 
 static enum outcome apply_memory(struct cluster *cluster)
@@ -93,7 +100,7 @@ static enum outcome apply_memory(struct cluster *cluster)
                               .status = &job.status,
                               .verb = "node set",
                               .options = "",
-                              .is_changed = has_memory};
+                              .is_changed = has_memory, .prepare = note_restart};
     TRY(node_ops(cluster)->read_settings(cluster, job.node, &change.read));
     change.wanted = change.read;
     change.wanted.memory_mib = cluster_node_memory_mib(cluster, job.node);

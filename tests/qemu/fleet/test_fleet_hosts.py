@@ -1,0 +1,96 @@
+"""Hosts join, leave and are replaced under one connection, and a replaced one stays out."""
+
+import shutil
+
+import hosts
+import lab
+from host_site import Site
+from lab import FAILED, OK
+
+
+class Hosts(Site):
+    def begin(self, *machines):
+        self.create("plant", machines)
+        self.done("deploy", "plant")
+        self.wait_state("plant")
+        self.serve_echo("plant")
+        self.connection = self.connect_echo("plant")
+        self.assertEchoes(self.connection)
+
+    def assert_hosts(self, *machines, name="plant"):
+        self.wait_state(name)
+        self.assertEqual([node["host"] for node in self.status(name)["nodes"]],
+                         [host.address for host in machines])
+        self.assertEchoes(self.connection)
+
+    def disks(self, host):
+        return list(self.files(host).glob("var/eidolon/*/node*/disk.img"))
+
+    def readdress(self, host, address):
+        """ssh to `address` then leads to `host`, too."""
+        home = self.files(host).resolve()
+        host.ip("address", "flush", "dev", "br0")
+        host.ip("address", "add", f"{address}/{hosts.WIRE_PREFIX}", "dev", "br0")
+        host.address = address
+        self.files(host).unlink(missing_ok=True)
+        self.files(host).symlink_to(home)
+        self.client.ip("neighbour", "flush", "all")
+
+    def test_cluster_grows_replaces_a_dead_host_and_shrinks(self):
+        a, b, c, d = map(self.add_host, "abcd")
+        self.begin(a)
+        add = "node", "add", "plant", b.address, c.address
+        self.assertExit(self.eidolon(*add, "--bridge", "br9"), FAILED, "has no bridge br9")
+        self.assert_hosts(a)
+        self.done(*add)
+        self.assertIn("nothing to do", self.done(*add))
+        self.assert_hosts(a, b, c)
+        shutil.copytree(self.place / "plant", self.place / "copy",
+                        ignore=shutil.ignore_patterns("*.sock", "control", "*.pid"))
+
+        self.power_off(a)
+        self.assertExit(self.eidolon("node", "replace", "plant", a.address, d.address), OK,
+                        "still has node 1", "keys rotate")
+        self.assert_hosts(d, b, c)
+
+        self.done("node", "remove", "copy", b.address, c.address, "--yes")
+        self.assertEqual(self.disks(b) + self.disks(c) + b.processes() + c.processes(), [])
+        self.assert_hosts(d)
+
+    def test_renamed_host_is_replaced_and_comes_back_as_a_spare(self):
+        a, b = map(self.add_host, "ab")
+        self.begin(a)
+        self.assertExit(self.eidolon("node", "set", "plant", 1, "--host", b.address), FAILED,
+                        "does not answer")
+        self.readdress(a, self.network.address())
+        self.done("node", "set", "plant", 1, "--host", a.address)
+        self.done("node", "set", "plant", 1, "--memory", 300)
+        self.done("node", "replace", "plant", 1, b.address)
+        self.assertEqual(self.disks(a), [])
+        self.assert_hosts(b)
+        self.assertIn("-m 300 ", b.run("ps", "ww", *b.processes()).stdout)
+
+        self.done("node", "add", "plant", a.address, "--spare")
+        self.assertExit(self.eidolon("node", "replace", "plant", a.address), OK, "with a new key")
+        self.assert_hosts(a, b)
+
+    def test_old_host_stays_out_after_deploy_to_a_blank_one(self):
+        a, b, c, d = map(self.add_host, "abcd")
+        shared = self.network.address()
+        self.readdress(c, shared)
+        self.begin(a, b, c)
+        self.power_off(c)
+        self.readdress(c, self.network.address())
+        self.readdress(d, shared)
+        self.assertExit(self.eidolon("deploy", "plant", shared), OK, "node 3 has a new key")
+        self.assert_hosts(a, b, d)
+
+        self.power_off(d)
+        self.power_on(c)
+        lab.wait_until(lambda: "removed" in self.on_host(
+            c, "eidolon status /var/lib/eidolon/*-node3").stdout, "the old host has halted")
+        self.assertRegex(self.done("node", "manage", "plant", 1, "status"), r"\npeer 3 link 0 ")
+        self.assertExit(self.eidolon("node", "add", "plant", c.address, "--spare"), FAILED,
+                        "has node 3 of this cluster already")
+        self.assertEqual(len(self.disks(c)), 1)
+        self.assertEchoes(self.connection)
