@@ -27,7 +27,7 @@ const char help_overview[] =
     "  backup, restore               write an encrypted backup; restore or clone it\n"
     "  scrub, recover, world         verify disks; survive their loss; reset a world\n"
     "Nodes and failover\n"
-    "  node, move                    stop, start, kill or install a node; switch over\n"
+    "  node, move                    add, replace, stop or kill nodes; switch over\n"
     "  fault, capture, port          cut links; capture or inject Ethernet frames\n"
     "  demo                          demonstrate failover on a temporary cluster\n"
     "Options, defaults and an example: eidolon help COMMAND\n"

@@ -27,7 +27,7 @@ static enum status ask_sizes(const struct cluster *sizes, unsigned node)
 {
     char line[80];
     (void)snprintf(line, sizeof line, "has-sizes %u %u %u %u", sizes->world_memory_mib,
-                   sizes->program_mib, sizes->memory_mib, sizes->disk_mib);
+                   sizes->program_mib, cluster_node_memory_mib(sizes, node), sizes->disk_mib);
     return ask(node, line);
 }
 

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agent_port.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/host_check.h"
@@ -67,6 +68,7 @@ static enum outcome refresh(struct cluster *cluster, node_set *known)
     }
     const node_set unknown = cluster->members & ~*known;
     if (*known != 0) {
+        TRY(background_process_reload(cluster)); /* a `host` line may have been edited */
         TRY(roster_client_refresh(cluster, &status));
         *known = cluster->members & ~unknown;
     }

@@ -460,7 +460,7 @@ class Coverage(unittest.TestCase):
     def test_each_command_of_the_table_has_a_test(self):
         covered = {command
                    for tests in (OneNode, ThreeNodes, HostsWithoutRoot, test_readme.Make,
-                                 test_calls.Calls,
+                                 test_calls.Calls, test_fleet_members.Brief,
                                  test_object_transfer.Archives, test_object_transfer.Upgrade,
                                  test_links.Calls, test_metal_check.Check,
                                  test_screen_access.Access, test_python_loss.PythonLoss)

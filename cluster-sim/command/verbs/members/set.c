@@ -18,7 +18,7 @@ static struct {
     struct plan_facts facts;
     struct plan_member before; /* of `node` */
     unsigned node;
-    bool has_restarted; /* its other sizes may differ all the same, during a `resize` */
+    bool has_restarted;          /* its other sizes may differ all the same, during a `resize` */
     struct owner_client *client; /* under its new name */
 } job;
 
@@ -100,7 +100,8 @@ static enum outcome apply_memory(struct cluster *cluster)
                               .status = &job.status,
                               .verb = "node set",
                               .options = "",
-                              .is_changed = has_memory, .prepare = note_restart};
+                              .is_changed = has_memory,
+                              .prepare = note_restart};
     TRY(node_ops(cluster)->read_settings(cluster, job.node, &change.read));
     change.wanted = change.read;
     change.wanted.memory_mib = cluster_node_memory_mib(cluster, job.node);
