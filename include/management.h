@@ -10,7 +10,8 @@
  *   move N        ask for a planned switchover of the world to node N. Answer at once; progress shows in status. A node that does
  *                 not host answers `error NOT_LEADER ... reason host is node K`.
  *   stay          (since release 0.11) the owner has chosen this leader: if it is far from a
- *                 majority now, it keeps the world nevertheless. No effect on a follower
+ *                 majority now, it keeps the world nevertheless. Since 0.15 that also suspends the
+ *                 roster's preferences, and a follower remembers this part for 30 s
  *   reset         a fresh world in place of a stopped one (host only; `error REFUSED` if the world is not stopped)
  *   suspend idle|now|hung
  *                 (host only, since release 0.10) stop the world for a cold reboot. Ask again until

@@ -236,6 +236,48 @@ static void test_peers_deadline_is_in_the_future_after_each_tick(void **state)
     linked_free(cluster);
 }
 
+/* --- keys --- */
+
+static bool links_again(struct linked_cluster *cluster)
+{
+    linked_settle(cluster);
+    fake_links_up(&cluster->links, 1, 2, 0);
+    linked_settle(cluster);
+    return peers_is_up(cluster->nodes[1].peers, 2, 0);
+}
+
+static void test_peers_admit_only_the_holder_of_the_present_key(void **state)
+{
+    (void)state;
+    struct linked_cluster *cluster = linked_up(LINKED_WIDE);
+    struct linked_node *one = &cluster->nodes[1], *two = &cluster->nodes[2];
+    peers_set_key(one->peers, 2, two->identity.public_key);
+    assert_int_equal(one->downs[2][0], 0);
+    peers_set_key(one->peers, 2, (const uint8_t[IDENTITY_PUBLIC_BYTES]){0});
+    assert_int_equal(one->downs[2][0] + one->downs[2][1], 2);
+    assert_int_equal(peers_heard_ns(one->peers, 2), 0);
+    assert_false(links_again(cluster));
+    peers_set_key(one->peers, 2, cluster->nodes[3].identity.public_key);
+    assert_false(links_again(cluster));
+    two->identity = cluster->nodes[3].identity;
+    assert_true(links_again(cluster));
+    linked_free(cluster);
+}
+
+static void test_peers_key_changed_by_a_message_keeps_it_and_drops_the_next(void **state)
+{
+    (void)state;
+    struct linked_cluster *cluster = linked_up(LINKED_WIDE);
+    struct linked_node *one = &cluster->nodes[1], *two = &cluster->nodes[2];
+    one->key_on_message = cluster->nodes[3].identity.public_key;
+    assert_int_equal(linked_send_text(two, 1, 0, "first"), STATUS_OK);
+    assert_int_equal(linked_send_text(two, 1, 0, "second"), STATUS_OK);
+    linked_settle(cluster);
+    assert_int_equal(one->messages, 1);
+    assert_memory_equal(one->header, "first", 5);
+    linked_free(cluster);
+}
+
 /* --- creation --- */
 
 static void test_peers_create_out_of_range_is_invalid(void **state)
@@ -310,6 +352,8 @@ int main(void)
         cmocka_unit_test(test_peers_silent_link_is_ended_after_its_time),
         cmocka_unit_test(test_peers_link_without_whole_messages_is_ended_after_its_time),
         cmocka_unit_test(test_peers_deadline_is_in_the_future_after_each_tick),
+        cmocka_unit_test(test_peers_admit_only_the_holder_of_the_present_key),
+        cmocka_unit_test(test_peers_key_changed_by_a_message_keeps_it_and_drops_the_next),
         cmocka_unit_test(test_peers_create_out_of_range_is_invalid),
         cmocka_unit_test(test_peers_create_without_memory_is_no_memory),
         cmocka_unit_test(test_peers_alone_has_nothing_to_do),

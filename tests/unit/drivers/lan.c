@@ -113,9 +113,15 @@ static void count_link(void *context, unsigned peer, unsigned lane)
     lan.links_up++;
 }
 
+static void count_datagram(void *context, const void *data, size_t bytes)
+{
+    (void)context, (void)data;
+    lan.datagram_bytes += bytes;
+}
+
 void lan_start_node(void)
 {
-    static const struct net_events events = {.link_up = count_link};
+    static const struct net_events events = {.link_up = count_link, .datagram = count_datagram};
     enum status status = net_open(&lan_module.config, &lan_module.network);
     CHECK(status == STATUS_OK);
     owner_address_start(&lan_module.owner);
@@ -145,7 +151,12 @@ static uint8_t *add_frame(unsigned machine, uint16_t type, size_t bytes)
     return frame;
 }
 
-void lan_send_arp(unsigned machine, const uint8_t sender[4], const uint8_t target[4])
+void lan_send_frame(const uint8_t *frame, size_t bytes)
+{
+    memcpy(add_frame(0, 0, bytes), frame, bytes);
+}
+
+uint8_t *lan_send_arp(unsigned machine, const uint8_t sender[4], const uint8_t target[4])
 {
     static const uint8_t request[] = {0, 1, 8, 0, 6, 4, 0, ARP_OPERATION_REQUEST};
     uint8_t *frame = add_frame(machine, ETHERNET_TYPE_ARP, ETHERNET_FRAME_BYTES_MIN);
@@ -154,6 +165,7 @@ void lan_send_arp(unsigned machine, const uint8_t sender[4], const uint8_t targe
     memcpy(frame + ARP_SENDER_HARDWARE, frame + ETHERNET_SOURCE, ETHERNET_ADDRESS_BYTES);
     memcpy(frame + ARP_SENDER_ADDRESS, sender, 4);
     memcpy(frame + ARP_TARGET_ADDRESS, target, 4);
+    return frame;
 }
 
 static void write32(uint8_t *at, uint32_t value)
@@ -172,7 +184,8 @@ void lan_send_tcp(struct lan_client *client, unsigned flags, const void *data, s
 {
     static const uint8_t mss_and_scale[] = {2, 4, LAN_MSS >> 8, LAN_MSS & 0xff, 3, 3, 0};
     const size_t length = TCP_BYTES + bytes;
-    uint8_t *frame = add_frame(client->from[3], ETHERNET_TYPE_IPV4, TCP_START + length);
+    const unsigned machine = client->machine != 0 ? client->machine : client->from[3];
+    uint8_t *frame = add_frame(machine, ETHERNET_TYPE_IPV4, TCP_START + length);
     uint8_t *tcp = frame + TCP_START;
     frame[IPV4_VERSION] = 0x45;
     ethernet_write16(frame + IPV4_TOTAL_BYTES, (uint16_t)(IPV4_HEADER_BYTES_MIN + length));

@@ -12,6 +12,7 @@ enum { LAN_NODE = 101, LAN_PORT = 7010, LAN_MSS = 1460 };
 struct lan {
     uint64_t now_ns;
     unsigned entropy_calls, warnings, links_up;
+    size_t datagram_bytes; /* of all that were reported */
     /* What the node has sent in the last round. */
     unsigned sent_count;
     uint8_t sent[NET_FRAMES_MAX][ABI_FRAME_BYTES_MAX];
@@ -30,6 +31,7 @@ struct lan_client {
     unsigned window; /* the node's */
     uint16_t unread; /* by so much its own window is smaller than 65,535 */
     bool was_reset;
+    uint8_t machine; /* 0: that of `from` */
 };
 
 /* Boot lan_module. Once in a process. */
@@ -38,8 +40,9 @@ void lan_start_node(void);
 /* One round of the event loop, a millisecond after the previous one. */
 void lan_round(void);
 
-/* These queue a frame for the next round. */
-void lan_send_arp(unsigned machine, const uint8_t sender[4], const uint8_t target[4]);
+/* These queue a frame for the next round. One that is returned may be edited until then. */
+void lan_send_frame(const uint8_t *frame, size_t bytes);
+uint8_t *lan_send_arp(unsigned machine, const uint8_t sender[4], const uint8_t target[4]);
 void lan_send_tcp(struct lan_client *client, unsigned flags, const void *data, size_t bytes);
 
 /* Take the client's segments of the last round. Returns the number of bytes put into `data`. */

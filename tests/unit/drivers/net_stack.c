@@ -5,8 +5,8 @@
 
 __attribute__((constructor)) static void register_copy(void)
 {
-    static const struct net_stack stack = {net_start,  net_poll,    links_room,
-                                           links_send, links_flush, links_reset};
+    static const struct net_stack stack = {net_start,   net_poll,    links_room,   links_send,
+                                           links_flush, links_reset, net_set_peers};
     net_stack_register(&stack);
 }
 

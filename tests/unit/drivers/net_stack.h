@@ -15,6 +15,7 @@ struct net_stack {
     __typeof__(links_send) *send;
     __typeof__(links_flush) *flush;
     __typeof__(links_reset) *reset;
+    __typeof__(net_set_peers) *set_peers;
 };
 
 /* Defined by the test. `stack` is borrowed for ever. */

@@ -222,6 +222,18 @@ struct cluster *path_cluster_create(unsigned count, struct path *path)
     return cluster;
 }
 
+void path_cluster_link(node_set members)
+{
+    struct roster_head roster = {.generation = 1};
+    FOR_EACH_NODE (number, members) {
+        roster.nodes[number - 1] =
+            (struct roster_node){.mac = {2, 0, 0, 0, 0, (uint8_t)number}, .role = ROSTER_VOTER};
+    }
+    FOR_EACH_NODE (number, node_set_up_to(cluster->count)) {
+        enter(&cluster->nodes[number].fake)->set_peers(&roster);
+    }
+}
+
 void path_cluster_step(void)
 {
     static uint64_t poll_ms[CLUSTER_NODES_MAX + 1];

@@ -5,6 +5,7 @@
 #ifndef EIDOLON_TESTS_PATH_CLUSTER_H
 #define EIDOLON_TESTS_PATH_CLUSTER_H
 
+#include "include/roster.h"
 #include "tests/unit/support/group_cluster.h"
 
 struct path {
@@ -18,6 +19,8 @@ struct path {
 
 /* A cluster with a leader. `path` is borrowed for ever; all but its MTU may change later. */
 struct cluster *path_cluster_create(unsigned count, struct path *path);
+/* Only these nodes have links from now on. Raft's configuration stays. */
+void path_cluster_link(node_set members);
 /* Let one millisecond pass. */
 void path_cluster_step(void);
 

@@ -98,6 +98,23 @@ static void test_paths_five_nodes_commit_36_mb_a_second_at_30_ms(void)
     assert_36_mb_a_second();
 }
 
+/* A ring that overlapped another would alter messages, which ends links. */
+static void test_paths_full_links_share_their_memory_with_new_peers(void)
+{
+    start(5);
+    path_cluster_link(node_set_up_to(leader->number <= 3 ? 3 : 2) | node_set_of(leader->number));
+    idle(3000);
+    path.links_ended = 0;
+    (void)saturate(400);
+    path_cluster_link(node_set_up_to(5));
+    (void)saturate(500);
+    assert_int_equal(path.links_ended, 0);
+    FOR_EACH_NODE (peer, node_set_up_to(5) & ~node_set_of(leader->number)) {
+        assert_true(peers_is_up(leader->peers, peer, PEERS_LANE_RAFT));
+        assert_true(peers_is_up(leader->peers, peer, PEERS_LANE_BULK));
+    }
+}
+
 static void test_paths_window_follows_a_path_that_becomes_longer(void)
 {
     path.round_trip_ms = 0;
@@ -213,6 +230,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         SCENARIO(test_paths_three_busy_nodes_commit_36_mb_a_second_at_30_ms),
         SCENARIO(test_paths_five_nodes_commit_36_mb_a_second_at_30_ms),
+        SCENARIO(test_paths_full_links_share_their_memory_with_new_peers),
         SCENARIO(test_paths_window_follows_a_path_that_becomes_longer),
         SCENARIO(test_paths_timeout_does_not_limit_the_window_for_ever),
         SCENARIO(test_paths_link_begins_with_ten_segments),

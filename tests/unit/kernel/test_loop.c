@@ -50,6 +50,11 @@ void node_arp_received(struct node *node, const struct machine_arp *packet)
     (void)packet;
 }
 
+void node_datagram_received(struct node *node, const void *data, size_t bytes)
+{
+    (void)node, (void)data, (void)bytes;
+}
+
 bool net_poll(void)
 {
     return false;

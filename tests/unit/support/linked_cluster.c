@@ -60,6 +60,9 @@ static void refused(void *context, unsigned peer, unsigned lane, enum peers_reas
 static enum status take_message(void *context, unsigned peer, unsigned lane, const struct peers_message *message)
 {
     struct linked_node *node = context;
+    if (node->key_on_message != NULL) {
+        peers_set_key(node->peers, peer, node->key_on_message);
+    }
     node->messages++;
     node->last_peer = peer;
     node->last_lane = lane;

@@ -30,6 +30,7 @@ struct linked_node {
     enum peers_reason accept_reason;
     enum status message_status;
     bool reset_on_message;
+    const uint8_t *key_on_message;  /* its sender gets this key */
     bool greet;                     /* send a message as soon as a channel is up */
     unsigned ups[LINKED_NODES + 1][MACHINE_LANES], downs[LINKED_NODES + 1][MACHINE_LANES];
     enum peers_reason refused_by[LINKED_NODES + 1];
