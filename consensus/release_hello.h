@@ -9,7 +9,7 @@
  *
  * Release 0.1 reads only the lowest two bits and sends the rest as 0. Unknown bits are ignored.
  *
- * A CAPABILITY IS USED ONLY WHILE EVERY NODE IS CONNECTED AND HAS ADVERTISED IT
+ * A CAPABILITY IS USED ONLY WHILE EVERY VOTER IS CONNECTED AND HAS ADVERTISED IT
  * (node_capabilities), because an absent node may return with another release. Its use ends as soon
  * as an older node connects. A message without lasting effect needs only its receiver's capability
  * (node_peer_capabilities).
