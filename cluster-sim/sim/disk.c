@@ -11,6 +11,7 @@
 #include "include/check.h"
 #include "include/hash64.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/roster/roster_disk.h"
 
 enum { REQUESTS_MAX = 64, SLOW_FACTOR = 100, ERROR_PERCENT = 20, HUNG_LOOK_NS = 100000000 };
 /* With small pools, some reads take long enough for checkpoints and rewinds to overtake them. */
@@ -267,7 +268,10 @@ static enum status read_now(void *context, uint64_t offset, void *buffer, size_t
     struct sim_node *node = context;
     CHECK(offset + bytes <= node->sim->disk_bytes);
     CHECK(bytes <= MACHINE_REQUEST_BYTES_MAX);
-    check_wait(node);
+    /* A roster is stored synchronously. The others treat that as any stall. */
+    if (offset - ROSTER_DISK_OFFSET >= sizeof(struct roster_disk)) {
+        check_wait(node);
+    }
     wait_for_disk(node);
     if (fails_now(node)) {
         memset(buffer, 0x5a, bytes);
