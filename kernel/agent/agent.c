@@ -216,7 +216,7 @@ void kernel_agent_listen(const struct boot_owner_module *module)
 void kernel_agent_hold_if_stopped(void)
 {
     if (!builtin_agent_wants_node(agent)) {
-        log_line(LOG_INFO, "boot: maintenance mode: the node waits for `eidolon start`");
+        log_format(LOG_INFO, "boot: maintenance mode: %s", builtin_agent_why_held(agent));
         postpone_retry(); /* in case its settings were unreadable */
         loop_run_without_node(poll_agent);
     }

@@ -31,6 +31,9 @@ bool builtin_agent_wants_node(const struct builtin_agent *agent);
 void builtin_agent_node_started(struct builtin_agent *agent);
 void builtin_agent_node_failed(struct builtin_agent *agent, const char *reason);
 
+/* For the log, if this boot is not to run the node. */
+const char *builtin_agent_why_held(const struct builtin_agent *agent);
+
 /* Reboot if the node has failed, unless the owner has stopped it or a request is under way. */
 void builtin_agent_retry(struct builtin_agent *agent);
 

@@ -19,6 +19,11 @@ bool builtin_agent_wants_node(const struct builtin_agent *agent)
            !builtin_bundle_waits(agent) && !agent->roster.is_removed;
 }
 
+const char *builtin_agent_why_held(const struct builtin_agent *agent)
+{
+    return agent->roster.is_removed ? MEMBER_REMOVED : "the node waits for `eidolon start`";
+}
+
 void builtin_agent_node_started(struct builtin_agent *agent)
 {
     agent->node = BUILTIN_NODE_RUNNING;

@@ -290,5 +290,6 @@ const struct command cmd_network_set = {
         "is started. If it is interrupted, run it again; without options it only finishes a change.",
     .options = {&address_option, &gateway_option, &resolver_option, &mtu_option},
     .example = "network set demo --resolver 192.168.1.53",
+    .refresh = REFRESH_ALWAYS,
     .with = run_network_set,
 };
