@@ -23,6 +23,9 @@
  *                     replace the monitor's public key (Ed25519). It may send `status`,
  *                     `agent status`, `agent events` and `agent log`.
  *                     `error STALE` for the last 64 keys that were replaced (since release 0.9)
+ *   agent lease NODE, agent release NODE
+ *                     hosts only, since release 0.15: reserve the right to drain NODE for
+ *                     AGENT_LEASE_S, in RAM, or end that. `error BUSY`: another node has it
  *   agent backup      record the current time as that of the last backup
  *   agent disk FROM   AGENT_DISK_PIECE_BYTES of the node's disk image at offset FROM, less at its
  *                     end: `disk bytes N of N` and, unless it is empty, `data BASE64`
@@ -115,6 +118,9 @@
 #define EIDOLON_AGENT_H
 
 #define AGENT_PORT 7010
+
+/* Longer than a switchover and a graceful stop together. */
+#define AGENT_LEASE_S 120
 
 /* The size of a log chunk. In base64 and with its header line, it fits one reply. */
 #define AGENT_LOG_PIECE_BYTES 11520

@@ -257,6 +257,7 @@ static const struct command cmd_guard = {
 
 /* --- The table --- */
 
+extern const struct command cmd_list, cmd_host_drain, cmd_host_resume, cmd_node_ready, cmd_migrate;
 extern const struct command cmd_call, cmd_check, cmd_object_list, cmd_object_show;
 extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_monitor_key, cmd_up,
     cmd_down, cmd_ps, cmd_shell, cmd_attach, cmd_ssh, cmd_exec, cmd_run, cmd_session_list,
@@ -291,6 +292,7 @@ const struct command *const commands[] = {
     &cmd_node_add, &cmd_node_remove, &cmd_node_replace, &cmd_node_set,
     &cmd_node_manage, &cmd_node_install, &cmd_node_run, &cmd_node_uninstall, &cmd_fault_cut,
     &cmd_fault_isolate, &cmd_fault_heal, &cmd_log, &cmd_image, &cmd_check,
+    &cmd_list, &cmd_host_drain, &cmd_host_resume, &cmd_node_ready, &cmd_migrate,
     &cmd_backup, &cmd_restore,
     &cmd_recover, &cmd_capture, &cmd_port, &cmd_stop, &cmd_destroy, &cmd_demo, &cmd_version,
     &cmd_switch, &cmd_guard, NULL,

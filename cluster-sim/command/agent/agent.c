@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/agent/node_directory.h"
+#include "cluster-sim/command/agent/status_socket.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/host_watch.h"
@@ -143,6 +144,7 @@ static void serve_round(struct agent *agent, struct poll_set *set)
     agent_leave_tend(agent, set, now_ms);
     agent->process_poll_index = poll_set_add(set, agent->process, POLLIN);
     management_fill(&agent->link, set, now_ms);
+    status_socket_fill(set);
     owner_listener_fill(&agent->listener, set, now_ms);
     if (poll(set->entries, (nfds_t)set->count, (int)set->timeout_ms) < 0) {
         return; /* a signal */
@@ -152,6 +154,7 @@ static void serve_round(struct agent *agent, struct poll_set *set)
         see_end(agent);
     }
     management_serve(&agent->link, set, now_ms);
+    status_socket_serve(&agent->link, set);
     owner_listener_serve(&agent->listener, set, now_ms);
 }
 
@@ -181,6 +184,7 @@ enum outcome agent_run(struct agent *agent)
     agent->process = -1;
     TRY(agent_listen(agent));
     management_init(&agent->link, agent->node, agent_node_answered, agent);
+    status_socket_open();
     agent->reported_bytes = event_log_end(agent->node);
     agent_want(agent);
     watch(agent); /* one that a former agent left */
@@ -202,6 +206,7 @@ enum outcome agent_run(struct agent *agent)
     enum outcome outcome = wanted ? agent_end(agent, SIGTERM, NULL) : OUTCOME_OK;
     agent_report_events(agent);
     owner_listener_close(&agent->listener);
+    status_socket_close();
     host_wire_leave(&agent->wire);
     return outcome;
 }

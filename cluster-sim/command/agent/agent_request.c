@@ -11,6 +11,7 @@
 
 #include "cluster-sim/command/agent/agent.h"
 #include "cluster-sim/command/agent/node_directory.h"
+#include "cluster-sim/command/agent/status_socket.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/nodes/create.h"
@@ -323,6 +324,21 @@ static void read_monitor(struct agent *agent)
     owner_server_set_monitor(agent->listener.server, keys.has_key ? keys.key : NULL);
 }
 
+static const char *answer_lease(const char *text, bool takes)
+{
+    static uint64_t holder, until_ms;
+    uint64_t node;
+    if (!parse_number(text, 1, COMMAND_NODES_MAX, &node)) {
+        return "error INVALID a lease is for a node's number\n";
+    }
+    if (node != holder && clock_ms() < until_ms) {
+        return takes ? "error BUSY another node is being drained\n" : "ok\n";
+    }
+    holder = node;
+    until_ms = takes ? clock_ms() + AGENT_LEASE_S * 1000 : 0;
+    return "ok\n";
+}
+
 /* The reply is sent at once, or when the node has answered. */
 static bool asked(void *context, const struct owner_request *request)
 {
@@ -358,6 +374,8 @@ static bool asked(void *context, const struct owner_request *request)
         answer(agent, ticket, agent_list_events(agent, what + 7));
     } else if (strncmp(what, "monitor ", 8) == 0) {
         answer(agent, ticket, take_monitor(agent, what + 8));
+    } else if (strncmp(what, "lease ", 6) == 0 || strncmp(what, "release ", 8) == 0) {
+        answer(agent, ticket, answer_lease(strchr(what, ' ') + 1, what[0] == 'l'));
     } else if (strcmp(what, "backup") == 0) {
         status_past_note_backup(agent->node);
         answer(agent, ticket, "ok\n");
@@ -390,6 +408,8 @@ void agent_node_answered(void *context, unsigned node, uint64_t ticket, enum sta
         agent_leave_answered(agent, status, text);
     } else if (ticket == AGENT_ROSTER_TICKET) {
         agent_member_answered(agent, status, text);
+    } else if (ticket == STATUS_SOCKET_TICKET) {
+        status_socket_answer(status, text);
     } else if (status == STATUS_OK) {
         answer(agent, ticket, text);
     } else if (status == STATUS_TIMED_OUT) {

@@ -41,6 +41,7 @@ static void take_state(struct node_status *node, const char *text)
                   "its agent sent a reply that this release cannot read");
         return;
     }
+    node->stays_down = strcmp(state, "stopped") == 0;
     node->pid = strcmp(state, "running") == 0 ? (pid_t)pid : 0;
     (void)snprintf(node->absence, sizeof node->absence, "%.*s", (int)strcspn(line + used, "\n"),
                    line + used);

@@ -10,8 +10,8 @@
 
 enum { OUTPUT_BYTES_MAX = 1 << 20 };
 
-/* A directory without boot.conf is what `node uninstall --erase` leaves. One may be found several
- * times. The second `sed` undoes the quoting of agent/install.c. */
+/* A directory without boot.conf is what `node uninstall --erase` leaves. The second `sed` undoes
+ * the quoting of agent/install.c. For `member`, see state/member_lines.h. */
 static const char script[] =
     "{ printf '%s\\n' " HOSTS_NODE_DIRECTORIES "/*\n"
     "  cat /etc/systemd/system/eidolon-*.service |\n"
@@ -26,15 +26,14 @@ static const char script[] =
     "  pid=0; [ -f \"$d/node$n/qemu.pid\" ] && read -r pid _ <\"$d/node$n/qemu.pid\"\n"
     "  runs=0; [ \"/proc/$pid/cwd\" -ef \"$d\" ] && runs=1\n"
     "  awk -v n=\"$n\" '$1 == \"id\" {id = $2} $1 == \"agent_port\" {all = $2}\n"
-    "    $1 == \"member\" && $2 == n {for (i = 3; i < NF; i++) if ($i == \"port\") own = $(i+1)}\n"
+    "    $1 == \"member\" && $2 == n {own = $7}\n"
     "    END {printf \"node %s %d %d \", id, n, own ? own : all}' <\"$d/cluster\"\n"
     "  printf '%s %s\\n' $runs \"$d\"\n"
     "done\n"
     "cat /proc/net/tcp /proc/net/tcp6 2>/dev/null |\n"
     "  awk '$4 == \"0A\" {sub(/.*:/, \"\", $2); print \"listen\", $2}'\n"
     "d=" HOSTS_NODE_DIRECTORIES "; [ -d $d ] || d=${d%/*}\n"
-    "df -Pk $d | awk 'NR == 2 {print \"free\", $4}'\n"
-    "awk '$1 == \"MemAvailable:\" {print \"memory\", $2}' /proc/meminfo\n";
+    "df -Pk $d | awk 'NR == 2 {print \"free\", $4}'\n";
 
 /* Other lines, such as those of a login script, are ignored. False: there are too many nodes. */
 static bool parse_line(struct host_survey *survey, const char *line)
@@ -44,7 +43,6 @@ static bool parse_line(struct host_survey *survey, const char *line)
     unsigned port, runs;
     int used = 0;
     (void)sscanf(line, "free %" SCNu64, &survey->free_kib);
-    (void)sscanf(line, "memory %" SCNu64, &survey->memory_kib);
     if (sscanf(line, "listen %4x", &port) == 1 && port <= UINT16_MAX) {
         survey->is_listening[port] = true;
     }
@@ -68,7 +66,7 @@ int host_survey_take(const char *host, struct host_survey *survey)
 {
     static char output[OUTPUT_BYTES_MAX];
     memset(survey, 0, sizeof *survey);
-    survey->free_kib = survey->memory_kib = UINT64_MAX;
+    survey->free_kib = UINT64_MAX;
     int end = host_shell_ask(host, script, output, sizeof output);
     for (char *rest = output; end == 0 && rest != NULL;) {
         end = parse_line(survey, strsep(&rest, "\n")) ? 0 : OUTCOME_FAILED;

@@ -10,7 +10,6 @@ enum { HOST_SURVEY_NODES_MAX = 256, HOST_SURVEY_PATH_BYTES = 256 };
 struct host_survey {
     bool is_listening[UINT16_MAX + 1]; /* by TCP port */
     uint64_t free_kib;                 /* for node directories; UINT64_MAX: not known */
-    uint64_t memory_kib;               /* available; likewise */
     unsigned count;
     /* Those in the default place, those with a service, and those that run. */
     struct host_node {

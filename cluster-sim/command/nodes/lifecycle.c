@@ -2,12 +2,23 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
+
+/* Starting a node by any command ends its drain. Returns `started`. */
+static enum outcome end_drain(node_set nodes, enum outcome started)
+{
+    char path[NODE_PATH_BYTES];
+    FOR_EACH_NODE (node, started == OUTCOME_OK ? nodes : 0) {
+        unlink(node_path(path, node, DRAINED_FILE));
+    }
+    return started;
+}
 
 void lifecycle_end_if_unused(const struct cluster *cluster)
 {
@@ -30,7 +41,7 @@ enum outcome lifecycle_start(const struct cluster *cluster,
         outcome = outcome_fail(OUTCOME_FAILED, "the background process of %s gave an answer that cannot be read", cluster->shown);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = node_ops(cluster)->start_all(cluster, interrupted);
+        outcome = end_drain(cluster->members, node_ops(cluster)->start_all(cluster, interrupted));
     }
     if (outcome != OUTCOME_OK) {
         lifecycle_end_if_unused(cluster);
@@ -84,7 +95,7 @@ enum outcome lifecycle_destroy(struct cluster *cluster)
 
 enum outcome lifecycle_node_start(struct cluster *cluster, unsigned node)
 {
-    return node_ops(cluster)->start(cluster, node);
+    return end_drain(node_set_of(node), node_ops(cluster)->start(cluster, node));
 }
 
 enum outcome lifecycle_node_stop(struct cluster *cluster, unsigned node)

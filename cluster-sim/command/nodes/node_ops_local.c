@@ -56,6 +56,11 @@ static void complete_keys(const struct cluster *cluster)
 /* Start the node unless it runs, and its guard likewise if it has one. */
 static enum outcome launch(const struct cluster *cluster, unsigned node, bool *for_all)
 {
+    if (swap_is_pending()) { /* its command was killed while this one waited for the lock */
+        *for_all = true;
+        return outcome_fail(OUTCOME_FAILED, "the disks of %s are being replaced; try again",
+                            cluster->shown);
+    }
     TRY(qemu_start(cluster, node, for_all));
     return guard_is_wired(node) ? guard_start(cluster, node) : OUTCOME_OK;
 }

@@ -165,6 +165,13 @@ static enum outcome start_missing(struct rolling *rolling)
         if (rolling->status->nodes[node].pid != 0 || rolling->status->nodes[node].host_silent) {
             continue;
         }
+        char path[NODE_PATH_BYTES];
+        if (rolling->status->nodes[node].stays_down &&
+            access(node_path(path, node, DRAINED_FILE), F_OK) == 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "%s needs node %u, whose host is drained; first: %s host resume %s",
+                                rolling->verb, node, command_name(), placement_host(cluster, node));
+        }
         if (rolling->starts[node] == STARTS_MAX) {
             return blame(rolling, node);
         }
@@ -340,9 +347,15 @@ enum outcome rolling_lock(const struct cluster *cluster)
     if (is_alone) {
         return OUTCOME_OK;
     }
+    TRY(rolling_lock_another(cluster));
+    is_alone = true;
+    return OUTCOME_OK;
+}
+
+enum outcome rolling_lock_another(const struct cluster *cluster)
+{
     int descriptor = open("upgrade.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (descriptor >= 0 && flock(descriptor, LOCK_EX | LOCK_NB) == 0) {
-        is_alone = true;
         return OUTCOME_OK;
     }
     int error = errno;
@@ -352,6 +365,7 @@ enum outcome rolling_lock(const struct cluster *cluster)
     return error == EWOULDBLOCK
                ? outcome_fail(OUTCOME_FAILED,
                               "another upgrade or resize of %s is in progress, or a cold reboot "
+                              "or a drain or a migration "
                               "or an import of objects, or a change of its VLAN, nodes or keys",
                               cluster->shown)
                : outcome_fail(OUTCOME_FAILED, "cannot lock %s/upgrade.lock: %s", cluster->shown,

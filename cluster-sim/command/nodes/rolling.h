@@ -49,4 +49,7 @@ bool rolling_is_interrupted(void);
 /* Exclude other upgrades, resizes and cold reboots until the command ends. FAILED: reported. */
 MUST_CHECK enum outcome rolling_lock(const struct cluster *cluster);
 
+/* The same for each of several clusters, once. */
+MUST_CHECK enum outcome rolling_lock_another(const struct cluster *cluster);
+
 #endif

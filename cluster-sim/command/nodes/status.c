@@ -200,8 +200,9 @@ static void parse_line(struct node_status *node, const char *line)
 }
 
 /* The answer to a `status` command of one node. Fields that are absent stay as they are. */
-static void parse_node(struct node_status *node, const char *answer)
+void status_take_answer(struct node_status *node, const char *answer)
 {
+    node->answered = true;
     text_copy(node->release, sizeof node->release, RELEASE_TEXT_FIRST);
     for (const char *line = answer; *line != 0;) {
         char copy[1024];
@@ -275,8 +276,7 @@ static void ask_through_switch(const struct cluster *cluster, struct cluster_sta
     }
     FOR_EACH_NODE (node, cluster->members) {
         if (calls[node].status == STATUS_OK) {
-            status->nodes[node].answered = true;
-            parse_node(&status->nodes[node], calls[node].text);
+            status_take_answer(&status->nodes[node], calls[node].text);
         }
     }
 }
@@ -287,8 +287,7 @@ static void take_direct_answer(void *context, unsigned node, uint64_t ticket, en
     (void)ticket;
     struct cluster_status *status = context;
     if (result == STATUS_OK) {
-        status->nodes[node].answered = true;
-        parse_node(&status->nodes[node], answer);
+        status_take_answer(&status->nodes[node], answer);
     }
 }
 

@@ -93,6 +93,7 @@ struct node_status {
     bool host_silent;                        /* of a cluster on hosts: the agent did not answer, so no one knows whether QEMU runs */
     bool host_refuses;                       /* ... as its key or ours is not the expected one */
     bool never_seen;                         /* ... nor did any agent ever tell of the node */
+    bool stays_down;                         /* its agent was told to stop it */
     bool bundle_waits;                       /* on its host: `recover` or `world renew` has not finished */
     uint64_t bundle_left_mib;                /* that its built-in agent still has to copy */
     enum machine_kind machine;               /* as remembered, if its agent is silent */
@@ -185,6 +186,9 @@ struct cluster_status {
 /* Ask and judge; takes at most COMMAND_STATUS_DEADLINE_MS longer than the slowest node that answers, and twice that if agents are silent.
  * Prints nothing. */
 void status_collect(const struct cluster *cluster, struct cluster_status *status);
+
+/* Take a node's answer to `status`, without judging it. */
+void status_take_answer(struct node_status *node, const char *answer);
 
 /* Fills in only what the background process knows. */
 void status_ask_background(struct cluster_status *status);

@@ -521,7 +521,7 @@ enum status world_source_verify(struct world_source *source)
 static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
 {
     struct world_source *source = context;
-    if (source->interrupted != NULL && *source->interrupted) {
+    if (source->interrupted != NULL ? *source->interrupted != 0 : interrupt_waits()) {
         (void)outcome_fail(OUTCOME_FAILED, "interrupted; the cluster is as it was");
         return STATUS_CLOSED;
     }

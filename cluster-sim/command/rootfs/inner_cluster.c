@@ -87,10 +87,10 @@ enum outcome inner_cluster_tidy(const struct cluster *cluster, bool kept)
     /* The first is what create.c leaves when it is killed. */
     static const char *const patterns[] = {".creating-*",  MIGRATION_NEXT, MIGRATION_OLD,
                                            MIGRATION_NEW,  MIGRATION_HERE, MIGRATION_AWAY,
-                                           MIGRATION_KEPT, COPY_DIRECTORY};
+                                           MIGRATION_KEPT, COPY_DIRECTORY, MIGRATION_LOCAL};
     glob_t found = {.gl_pathc = 0};
     int lock = -1;
-    for (unsigned at = 0; at < (kept ? 8 : 6); at++) {
+    for (unsigned at = 0; at < (kept ? 9 : 6); at++) {
         (void)glob(patterns[at], at == 0 ? 0 : GLOB_APPEND, NULL, &found);
     }
     enum outcome outcome = found.gl_pathc > 0 ? swap_lock(cluster, &lock) : OUTCOME_OK;

@@ -10,6 +10,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/accel.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/member_lines.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/origin.h"
@@ -219,11 +220,18 @@ enum outcome cluster_enter(struct cluster *cluster, const char *directory)
     int error = swap_finish();
     if (error != 0 && swap_is_pending()) {
         return outcome_fail(OUTCOME_FAILED,
-                            "cannot finish the `recover` or `world renew` that began in %s: %s; "
+                            "cannot finish the `recover`, `migrate` or `world renew` that began "
+                            "in %s: %s; "
                             "delete none of its files; fix the cause, then try again",
                             directory, strerror(error));
     }
     error = error != 0 ? error : file_read("cluster", text, sizeof text, NULL);
+    if (error == ENOENT && access(BARRED_FILE, F_OK) == 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world of %s was migrated to hosts, and must not run twice; to go "
+                            "back to these disks, see docs/hosts.md",
+                            directory);
+    }
     if (error == ENOENT) {
         return outcome_fail(OUTCOME_NOT_FOUND,
                             "no cluster in %s: the directory has no file `cluster`; create one "

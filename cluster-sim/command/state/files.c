@@ -92,6 +92,7 @@ int system_file_sync(void)
 static const char *const cluster_files[] = {
     "cluster",
     "cluster.new",
+    BARRED_FILE,
     "lock",
     "network",
     "network.new",

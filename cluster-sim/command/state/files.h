@@ -13,6 +13,7 @@
 /* Lists the persistent port forwards that `eidolon up` made for Compose services. */
 #define COMPOSE_FORWARDS_FILE "compose.forwards"
 #define REVOKED_GRANTS_FILE "revoked-grants"
+#define BARRED_FILE "cluster.barred"       /* swap.h */
 #define FIXED_PORT_FILE "fixed-agent-port" /* exists: --agent-port was given */
 #define DRAINED_FILE "drained"             /* in nodeN: `host drain` has stopped the node */
 #define ROSTER_FILE "roster"

@@ -75,10 +75,49 @@ static int take_next(void)
     return error;
 }
 
+/* Move all that matches `pattern` into the directory `to`. */
+static int move_matches(const char *pattern, const char *to)
+{
+    glob_t found = {.gl_pathc = 0};
+    int error = glob(pattern, GLOB_BRACE, NULL, &found) == GLOB_NOSPACE ? ENOMEM : 0;
+    for (size_t at = 0; at < found.gl_pathc && error == 0; at++) {
+        char path[PATH_MAX];
+        (void)snprintf(path, sizeof path, "%s/%s", to, basename(found.gl_pathv[at]));
+        error = rename(found.gl_pathv[at], path) == 0 ? file_keep_name(path) : errno;
+    }
+    globfree(&found);
+    return error;
+}
+
+/* The two clusters can have different nodes, so all old files leave before any new one comes. */
+static int replace_local(void)
+{
+    static const char barred[] = MIGRATION_LOCAL "/" BARRED_FILE;
+    static const char old[] = "{node[1-5],ssh,kernel.{before,next,spare}," ROSTER_FILE "}";
+    int error = 0;
+    if (access(barred, F_OK) != 0) {
+        error = mkdir(MIGRATION_LOCAL, 0700) == 0 || errno == EEXIST ? 0 : errno;
+        error = error != 0 ? error : file_keep_name(MIGRATION_LOCAL);
+        error = error != 0 ? error : move_matches(old, MIGRATION_LOCAL);
+        if (error == 0) {
+            error = rename("cluster", barred) == 0 ? file_keep_name(barred) : errno;
+        }
+    }
+    unlink(MIGRATION_NEW "/lock"); /* DIR keeps its own, which may be held */
+    error = error != 0 ? error : move_matches(MIGRATION_NEW "/*", ".");
+    if (error == 0 && rmdir(MIGRATION_NEW) != 0 && errno != ENOENT) {
+        error = errno;
+    }
+    return error;
+}
+
 /* In a rollback the old world's directory is emptied first, then receives the newer world. */
 static int finish(const char *from)
 {
     int error = 0;
+    if (strcmp(from, MIGRATION_LOCAL) == 0) {
+        return replace_local();
+    }
     if (strcmp(from, MIGRATION_NEW) == 0) {
         return take_places(MIGRATION_NEW, MIGRATION_KEPT, COMMAND_NODES_MAX);
     }
@@ -146,6 +185,13 @@ enum outcome swap_recovered(const struct cluster *cluster)
     return error == 0 ? OUTCOME_OK : files_fail_write(cluster, MIGRATION_NEXT, error);
 }
 
+enum outcome swap_to_hosts(const struct cluster *cluster)
+{
+    int error = file_write(MIGRATION_SWITCH, MIGRATION_LOCAL, strlen(MIGRATION_LOCAL));
+    error = error != 0 ? error : swap_finish();
+    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, MIGRATION_LOCAL, error);
+}
+
 enum outcome swap_lock(const struct cluster *cluster, int *descriptor)
 {
     *descriptor = open("renewal.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -155,7 +201,8 @@ enum outcome swap_lock(const struct cluster *cluster, int *descriptor)
     if (flock(*descriptor, LOCK_EX | LOCK_NB) != 0) {
         close(*descriptor);
         *descriptor = -1;
-        return outcome_fail(OUTCOME_FAILED, "the world of %s is being renewed; wait for that",
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world of %s is being renewed or migrated; wait for that",
                             cluster->shown);
     }
     return OUTCOME_OK;

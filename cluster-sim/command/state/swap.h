@@ -1,4 +1,4 @@
-/* Replaces the files of a cluster's directory in one step, for `world renew` and `recover`.
+/* Replaces the files of a cluster's directory in one step, as `recover` and `migrate` need.
  *
  * The new files are prepared in a subdirectory, whose name is then written to DIR/renewal.switch.
  * Any command that finds that journal completes the swap before it reads the directory. The names
@@ -12,6 +12,7 @@
 #define MIGRATION_KEPT "old-world"    /* the world before the migration, stopped and isolated */
 #define MIGRATION_AWAY "newer-world"  /* temporary name of the next MIGRATION_KEPT */
 #define MIGRATION_NEXT "renewal-next" /* single files that replace those of DIR */
+#define MIGRATION_LOCAL "before-migration" /* the local cluster that `migrate` has replaced */
 #define MIGRATION_SWITCH "renewal.switch"
 
 /* Replace the old world with the new one; both are stopped. FAILED: reported; nothing is lost, and
@@ -26,6 +27,10 @@ MUST_CHECK enum outcome swap_on_hosts(const struct cluster *cluster);
 
 /* The same, keeping no old files, for a cluster that has lost its quorum (recover.h). */
 MUST_CHECK enum outcome swap_recovered(const struct cluster *cluster);
+
+/* Replace the stopped local cluster with that of MIGRATION_NEW. The old one becomes MIGRATION_LOCAL,
+ * with its file `cluster` renamed to BARRED_FILE, so that no release starts it. */
+MUST_CHECK enum outcome swap_to_hosts(const struct cluster *cluster);
 
 /* Complete the swap that MIGRATION_SWITCH records. Returns 0 or an errno value. */
 MUST_CHECK int swap_finish(void);

@@ -29,6 +29,7 @@ COMMANDS = {
     "object grant": "/none", "object revoke": "0" * 16, "object link": "/new -",
     "object unlink": "/none", "vlan": "20:192.168.20.5/24",
     "network set": "--mtu 1400",
+    "node ready": "--wait 1000", "migrate": "--delete-old",
     "forward remove": "80", "move": "1", "resize": "--memory 512", "world isolation": "on",
     "world renew": "--yes", "node start": "1", "node lose-disk": "1", "node manage": "1 status",
     "node add": "--spare", "node remove": "1", "node replace": "1", "node set": "1 --lead avoid",
@@ -38,7 +39,8 @@ COMMANDS = {
 # These may end the fault, so they come last.
 CURES = {"recover": "--yes", "fault heal": "", "node stop": "1", "node kill": "1", "stop": "",
          "destroy": ""}
-WITHOUT_CLUSTER = {"create", "restore", "demo", "--version", "node install", "node run",
+WITHOUT_CLUSTER = {"list", "host drain", "host resume",
+                   "create", "restore", "demo", "--version", "node install", "node run",
                    "node uninstall", "switch", "guard", "check"}
 WAITS = "#!/bin/sh\necho ready; exec sleep 1000000\n"
 

@@ -415,6 +415,9 @@ class RunningServices(HostOfTest):
         self.assertTrue(self.host.processes())
 
     def test_deploy_tells_why_a_node_does_not_stay_up(self):
+        self.directory += "-7010"
+        self.assertExit(eidolon("create", self.directory, "--hosts", "a", *ADDRESS,
+                                "--agent-port", 7010), lab.OK)
         taken = self.host.inside(lambda: socket.create_server(("", 7010)))
         self.addCleanup(taken.close)
         result = self.on_hosts("deploy", self.directory, "a")

@@ -149,6 +149,22 @@ static bool is_overlay(const struct making *making)
     return making->copy != NULL && !making->copy->is_whole;
 }
 
+void copy_inherit_options(struct create_options *options, const struct cluster *from,
+                          const struct boot_config *boot)
+{
+    options->memory_mib = from->memory_mib;
+    options->world_memory_mib = from->world_memory_mib;
+    options->program_mib = from->program_mib;
+    options->disk_mib = from->disk_mib;
+    options->protection_keys = from->protection_keys;
+    options->cpu_level = from->cpu_level;
+    options->profile = from->profile;
+    options->heartbeat_ms = boot->heartbeat_ms;
+    options->election_timeout_ms = boot->election_timeout_ms;
+    options->timers_fixed = boot->timers_fixed != 0;
+    options->world_program = boot->world_program;
+}
+
 /* For struct world_taker. */
 static enum status make_cluster(void *context, struct world_source *source, bool *failed)
 {
@@ -158,17 +174,7 @@ static enum status make_cluster(void *context, struct world_source *source, bool
                                              .disks = is_overlay(making) ? serve_disk : fill_disks,
                                              .context = making};
     struct create_options options = making->options;
-    options.memory_mib = making->from->memory_mib;
-    options.world_memory_mib = making->from->world_memory_mib;
-    options.program_mib = making->from->program_mib;
-    options.disk_mib = making->from->disk_mib;
-    options.protection_keys = making->from->protection_keys;
-    options.cpu_level = making->from->cpu_level;
-    options.profile = making->from->profile;
-    options.heartbeat_ms = boot->heartbeat_ms;
-    options.election_timeout_ms = boot->election_timeout_ms;
-    options.timers_fixed = boot->timers_fixed != 0;
-    options.world_program = boot->world_program;
+    copy_inherit_options(&options, making->from, boot);
     options.heritage = &heritage;
     if (making->copy != NULL && options.memory_mib > COPY_MEMORY_MIB && kernel_named_pages()) {
         options.memory_mib = COPY_MEMORY_MIB;

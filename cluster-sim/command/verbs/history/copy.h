@@ -43,4 +43,11 @@ void copy_close(struct copy *copy);
 /* Change to the directory of `cluster`: the copy or the original. */
 MUST_CHECK enum outcome copy_turn_to(const struct cluster *cluster);
 
+struct boot_config;
+struct create_options;
+
+/* Set the sizes, timers and kind of world of a cluster that is to resume the world of `from`. */
+void copy_inherit_options(struct create_options *options, const struct cluster *from,
+                          const struct boot_config *boot);
+
 #endif

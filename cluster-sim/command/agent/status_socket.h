@@ -1,0 +1,22 @@
+/* A Unix socket in a node's directory, by which commands on the host read the node's `status`
+ * (include/management.h). They lack the owner's key, and the agent holds the management port. A
+ * client sends nothing; it gets a fresh answer or none, and then the connection ends. */
+#ifndef EIDOLON_COMMAND_AGENT_STATUS_SOCKET_H
+#define EIDOLON_COMMAND_AGENT_STATUS_SOCKET_H
+
+#include "cluster-sim/command/network/management.h"
+
+#define STATUS_SOCKET_TICKET (UINT64_MAX - 1)
+
+/* The agent's side, for one client at a time. A failure to listen is only reported. */
+void status_socket_open(void);
+void status_socket_close(void);
+void status_socket_fill(struct poll_set *set);
+void status_socket_serve(struct management_link *link, const struct poll_set *set);
+/* The node's reply to STATUS_SOCKET_TICKET. */
+void status_socket_answer(enum status status, const char *text);
+
+/* The client's side. Returns NULL, or why there is no answer. */
+MUST_CHECK const char *status_socket_ask(char *answer, size_t bytes_max);
+
+#endif
