@@ -12,8 +12,9 @@ const char help_overview[] =
     "usage: eidolon COMMAND DIR [ARGUMENT...]        DIR is the cluster's directory\n"
     "Clusters\n"
     "  create, start, stop, destroy  create, boot, power off or delete a cluster\n"
+    "  list, host, migrate           list clusters; drain a host; move onto hosts\n"
     "  upgrade, resize, ntp          rolling upgrade; change sizes; set a time server\n"
-    "  deploy, vlan, image           install nodes on hosts; set a VLAN; write an ISO\n"
+    "  deploy, network, vlan, image  install on hosts; set addresses; write an ISO\n"
     "Programs and files in the world, the replicated Linux machine\n"
     "  up, down, ps                  run the application of a Compose file\n"
     "  shell, ssh, put, get          open a shell or run a command; copy files\n"
@@ -28,8 +29,7 @@ const char help_overview[] =
     "  scrub, recover, world         verify disks; survive their loss; reset a world\n"
     "Nodes and failover\n"
     "  node, move                    add, replace, stop or kill nodes; switch over\n"
-    "  fault, capture, port          cut links; capture or inject Ethernet frames\n"
-    "  demo                          demonstrate failover on a temporary cluster\n"
+    "  fault, capture, port, demo    cut links; capture or inject frames; run a demo\n"
     "Options, defaults and an example: eidolon help COMMAND\n"
     "Everything, with exit codes: eidolon help --all     Release: eidolon --version\n";
 

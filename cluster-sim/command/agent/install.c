@@ -38,7 +38,8 @@ static bool quote(const char *word, char *to, size_t bytes_max)
 }
 
 static enum outcome write_unit(const struct cluster *cluster, unsigned node,
-                               const struct host_wire *wire, char text[UNIT_BYTES])
+                               const struct host_wire *wire, const char *cluster_name,
+                               char text[UNIT_BYTES])
 {
     char command[PATH_MAX], program[PATH_MAX + 16], directory[PATH_MAX + 16],
         name[HOSTS_NODE_NAME_BYTES];
@@ -54,7 +55,7 @@ static enum outcome write_unit(const struct cluster *cluster, unsigned node,
      * so nothing else of the unit is killed. */
     (void)snprintf(text, UNIT_BYTES,
                    "[Unit]\n"
-                   "Description=Eidolon: %s\n"
+                   "Description=Eidolon: %s%s%s\n"
                    "Documentation=man:eidolon(1)\n"
                    "Wants=network-online.target\n"
                    "After=network-online.target\n"
@@ -69,6 +70,7 @@ static enum outcome write_unit(const struct cluster *cluster, unsigned node,
                    "\n"
                    "[Install]\n"
                    "WantedBy=multi-user.target\n",
+                   cluster_name, cluster_name[0] != 0 ? ", " : "",
                    hosts_node_name(cluster->id, node, name), program, directory,
                    wire->bridge[0] != 0 ? "--bridge" : "--tap",
                    wire->bridge[0] != 0 ? wire->bridge : wire->tap);
@@ -76,11 +78,11 @@ static enum outcome write_unit(const struct cluster *cluster, unsigned node,
 }
 
 enum outcome install_node(const struct cluster *cluster, unsigned node,
-                          const struct host_wire *wire, bool changed)
+                          const struct host_wire *wire, const char *cluster_name, bool changed)
 {
     char name[SERVICE_NAME_BYTES], path[sizeof SERVICE_UNITS + SERVICE_NAME_BYTES];
     char unit[UNIT_BYTES], older[UNIT_BYTES] = "";
-    TRY(write_unit(cluster, node, wire, unit));
+    TRY(write_unit(cluster, node, wire, cluster_name, unit));
     (void)snprintf(path, sizeof path, SERVICE_UNITS "/%s", service_name(cluster, node, name));
     bool same = file_read(path, older, sizeof older, NULL) == 0 && strcmp(unit, older) == 0;
     int error = same ? 0 : file_write(path, unit, strlen(unit));
@@ -106,8 +108,10 @@ enum outcome install_node(const struct cluster *cluster, unsigned node,
                  cluster->shown, name);
         return OUTCOME_OK;
     }
+    /* A new description is no reason for a restart. */
+    const bool runs_alike = strstr(older, strstr(unit, "\nDocumentation=")) != NULL;
     if (service_control("daemon-reload", NULL) != 0 ||
-        service_control(same && !changed ? "start" : "restart", name) != 0) {
+        service_control(runs_alike && !changed ? "start" : "restart", name) != 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "node %u is installed but does not start; see: "
                             "journalctl -u %s",

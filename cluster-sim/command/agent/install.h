@@ -7,10 +7,15 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
 
+/* A cluster's name in the description of a service. */
+#define INSTALL_NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+enum { INSTALL_NAME_BYTES = 64 };
+
 /* Write, enable and start the unit. A running service is restarted only if the unit differs or the
  * node's files have `changed`. FAILED: reported, with advice. */
 MUST_CHECK enum outcome install_node(const struct cluster *cluster, unsigned node,
-                                     const struct host_wire *wire, bool changed);
+                                     const struct host_wire *wire, const char *cluster_name,
+                                     bool changed);
 
 /* Stop the node and remove its unit. Its directory stays. */
 MUST_CHECK enum outcome uninstall_node(const struct cluster *cluster, unsigned node);

@@ -25,6 +25,9 @@ static const struct command_option directory_option = {
     .help = "directory for the node's disk and keys; without root the default is below "
             "~/.local/state/eidolon",
     .fallback = "below /var/lib/eidolon"};
+static const struct command_option name_option = {
+    "--name", "NAME", .help = "the cluster's name, for the description of the service",
+    .fallback = "none"};
 static const struct command_option erase_option = {"--erase",
                                                    .help = "also delete the node's disk and keys"};
 
@@ -69,6 +72,12 @@ static enum outcome node_command_install(const struct arguments *arguments)
     struct host_wire wire;
     unsigned node;
     bool changed = false;
+    const char *name = arguments_option(arguments, &name_option);
+    name = name != NULL ? name : "";
+    if (strlen(name) >= INSTALL_NAME_BYTES || name[strspn(name, INSTALL_NAME_LETTERS)] != 0) {
+        return outcome_fail(OUTCOME_USAGE, "--name takes up to %d letters, digits and ._-",
+                            INSTALL_NAME_BYTES - 1);
+    }
     umask(0077);
     agent_handle_signals(); /* what is begun is finished, or taken back */
     TRY(host_wire_name(&wire, arguments_option(arguments, &bridge_option),
@@ -84,7 +93,7 @@ static enum outcome node_command_install(const struct arguments *arguments)
     TRY(node_directory_enter(&cluster, &node, arguments_word(arguments, 0),
                              arguments_option(arguments, &directory_option),
                              arguments_has(arguments, &install_force_option), &changed));
-    return install_node(&cluster, node, &wire, changed);
+    return install_node(&cluster, node, &wire, name, changed);
 }
 
 static enum outcome node_command_uninstall(const struct arguments *arguments)
@@ -113,7 +122,8 @@ const struct command cmd_node_install = {
     .summary = "on a host: install its node as a systemd service",
     .details = "Needs root. BUNDLE is the file DIR/HOST.node that `create --hosts` wrote for this "
                "host, or the node's directory here.",
-    .options = {&bridge_option, &tap_option, &directory_option, &install_force_option},
+    .options = {&bridge_option, &tap_option, &directory_option, &name_option,
+                &install_force_option},
     .example = "node install a.node --bridge br0",
     .alone = node_command_install,
 };

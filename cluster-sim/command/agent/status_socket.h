@@ -6,7 +6,7 @@
 
 #include "cluster-sim/command/network/management.h"
 
-#define STATUS_SOCKET_TICKET (UINT64_MAX - 1)
+#define STATUS_SOCKET_TICKET (UINT64_MAX - 2)
 
 /* The agent's side, for one client at a time. A failure to listen is only reported. */
 void status_socket_open(void);

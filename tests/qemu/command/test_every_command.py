@@ -19,7 +19,10 @@ import conversations
 import lab
 import programs
 import test_calls
+import test_fleet_drain
+import test_fleet_list
 import test_fleet_members
+import test_fleet_migrate
 import test_help
 import test_links
 import test_metal_check
@@ -462,6 +465,8 @@ class Coverage(unittest.TestCase):
                    for tests in (OneNode, ThreeNodes, HostsWithoutRoot, test_readme.Make,
                                  test_calls.Calls, test_fleet_members.Brief,
                                  test_object_transfer.Archives, test_object_transfer.Upgrade,
+                                 test_fleet_drain.Maintenance, test_fleet_list.Listing,
+                                 test_fleet_migrate.Migration,
                                  test_links.Calls, test_metal_check.Check,
                                  test_screen_access.Access, test_python_loss.PythonLoss)
                    for test in vars(tests).values() for command in getattr(test, "commands", ())}

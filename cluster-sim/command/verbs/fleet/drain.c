@@ -114,9 +114,10 @@ static enum outcome stop_tenants(const char *host, bool is_dry_run)
         return outcome_fail(OUTCOME_FAILED, "%s cannot be drained now; nothing was changed", host);
     }
     if (!is_dry_run && for_each_tenant(drain_node_stop) != OUTCOME_OK) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "%s is not completely drained; try again, or undo it: %s host resume %s",
-                            host, command_name(), host);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "%s is not completely drained; try again, or undo it: %s host resume %s", host,
+            command_name(), host);
     }
     return OUTCOME_OK;
 }

@@ -108,10 +108,9 @@ enum outcome drain_node_check(struct cluster *cluster, unsigned node)
         return OUTCOME_OK;
     }
     if (status.nodes[node].host_silent) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "node %u of %s cannot be stopped: %s; what to do: %s status %s", node,
-                            cluster->shown, status.nodes[node].absence, command_name(),
-                            cluster->shown);
+        return outcome_fail(
+            OUTCOME_FAILED, "node %u of %s cannot be stopped: %s; what to do: %s status %s", node,
+            cluster->shown, status.nodes[node].absence, command_name(), cluster->shown);
     }
     TRY(check_others(cluster, node));
     if ((status_voters(cluster, &status) & ~leased) != 0) {

@@ -240,10 +240,9 @@ static enum outcome delete_old(struct cluster *cluster, const struct arguments *
     }
     TRY(roster_client_refresh(cluster, &status));
     if (status.state != CLUSTER_OK) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the old disks stay while the state of %s is %s; see: %s status %s",
-                            cluster->shown, cluster_state_name(status.state), command_name(),
-                            cluster->shown);
+        return outcome_fail(
+            OUTCOME_FAILED, "the old disks stay while the state of %s is %s; see: %s status %s",
+            cluster->shown, cluster_state_name(status.state), command_name(), cluster->shown);
     }
     destroy_leftovers(MIGRATION_LOCAL);
     if (access(MIGRATION_LOCAL, F_OK) == 0) {
@@ -283,9 +282,8 @@ static enum outcome run_migrate(struct cluster *cluster, const struct arguments 
     }
     const enum outcome outcome = deploy_and_start(cluster, bridge);
     if (outcome != OUTCOME_OK) {
-        return outcome_fail(outcome,
-                            "the migration is not finished, and nothing is lost; fix the "
-                            "cause, then run the same command again");
+        return outcome_fail(outcome, "the migration is not finished, and nothing is lost; fix the "
+                                     "cause, then run the same command again");
     }
     report(cluster);
     return OUTCOME_OK;

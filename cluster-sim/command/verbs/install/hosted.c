@@ -4,16 +4,19 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/agent/install.h"
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/state/files.h"
 
-/* The bundle goes through standard input, so it appears in no command line. The only user input in
- * the script is the bridge's name, which has no shell metacharacters. */
+/* The bundle goes through standard input, so it appears in no command line. The only user inputs in
+ * the script are two names, which have no shell metacharacters. */
 static const char script[] =
     HOST_SHELL_BEGIN "command -v qemu-system-x86_64 >/dev/null || exit 92; "
                      "file=$(mktemp) && cat >\"$file\" || exit 94; "
-                     "$as \"$eidolon\" node install \"$file\" --bridge %s%s; "
+                     "name=; \"$eidolon\" help node install | grep -q -e --name && name=--name=%s; "
+                     "$as \"$eidolon\" node install \"$file\" --bridge %s%s $name; "
                      "status=$?; rm -f \"$file\"; exit $status" HOST_SHELL_END;
 
 /* Hosts up to release 0.8 do not know the option, and do not need it. */
@@ -59,7 +62,8 @@ static enum outcome explain(const struct cluster *cluster, unsigned node, int en
 enum outcome hosted_install(const struct cluster *cluster, unsigned node, const char *bridge,
                             bool force)
 {
-    char command[sizeof script + IFNAMSIZ + sizeof force_word], kernel[NODE_PATH_BYTES];
+    char command[sizeof script + IFNAMSIZ + sizeof force_word + INSTALL_NAME_BYTES],
+        kernel[NODE_PATH_BYTES];
     char bundle[COMMAND_HOST_NAME_BYTES_MAX + 8];
     const char *host = cluster->hosts.names[node - 1];
     /* Include changes to the directory since `create`. */
@@ -68,7 +72,12 @@ enum outcome hosted_install(const struct cluster *cluster, unsigned node, const 
         return outcome_fail(OUTCOME_FAILED, "cannot write the bundle of %s in %s: %s", host,
                             cluster->shown, strerror(error));
     }
-    (void)snprintf(command, sizeof command, script, bridge, force ? force_word : "");
+    char name[INSTALL_NAME_BYTES];
+    text_copy(name, sizeof name, basename(cluster->directory));
+    for (char *at = name; *at != 0; at++) {
+        *at = strchr(INSTALL_NAME_LETTERS, *at) != NULL ? *at : '_';
+    }
+    (void)snprintf(command, sizeof command, script, name, bridge, force ? force_word : "");
     progress("%s: node %u", host, node);
     int end = host_shell_run(host, command, bundle_name(cluster, node, bundle));
     if (end == OUTCOME_OK || end == OUTCOME_DEGRADED) {
