@@ -508,7 +508,7 @@ static bool last_sender_runs_world(struct cluster_status *status)
         return false;
     }
     struct node_status *node = &status->nodes[sender];
-    parse_node(node, calls[sender].text);
+    status_take_answer(node, calls[sender].text);
     return node->majority && node->world_host && strcmp(node->world_state, "stopped") != 0;
 }
 
