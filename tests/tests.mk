@@ -205,6 +205,9 @@ $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_jud
 	cluster-sim/command/state/hosts.c \
 	cluster-sim/command/state/placement.c \
 	cluster-sim/command/base/outcome.c)
+$(build)/asan/tests/unit/test_member_text: $(call objects_of,asan, \
+	$(addprefix cluster-sim/command/state/,member_lines.c member_settings.c hosts.c) \
+	$(addprefix cluster-sim/command/base/,file.c outcome.c))
 
 # What happened to a node, from its files.
 $(build)/asan/tests/unit/test_ready_cache: $(call objects_of,asan, \

@@ -387,6 +387,80 @@ static int tear_down(void **state)
     return 0;
 }
 
+/* --- With a roster --- */
+
+/* Nodes 1 to 3 are meant to vote, and 4 is the spare. All but `standby` vote. */
+static void set_up_spare(unsigned standby, const struct node_case *third, bool is_ready)
+{
+    struct node_status *nodes = bench.status.nodes;
+    set_up(4, false);
+    bench.cluster.generation = 2;
+    bench.cluster.spares = node_set_of(4);
+    FOR_EACH_NODE (node, bench.cluster.members) {
+        set(node, node == 3 ? third : &well);
+    }
+    elect();
+    nodes[standby].voter = false;
+    status_roster_take(&nodes[1].roster, "roster generation 2 keys 1 removed 0 ready 1 settled 1");
+    FOR_EACH_NODE (node, bench.cluster.members) {
+        char line[128];
+        (void)snprintf(
+            line, sizeof line, "member %u wanted %s actual %s lead any generation 2 ready %d", node,
+            node == 4 ? "spare" : "voter", node == standby ? "standby" : "voter", is_ready);
+        status_roster_take(&nodes[1].roster, line);
+    }
+}
+
+static void assert_degraded(const char *advice)
+{
+    assert_non_null(strstr(advise(), advice));
+    assert_int_equal(bench.status.state, CLUSTER_DEGRADED);
+}
+
+static void test_status_advice_spare_is_well_only_when_ready(void **state)
+{
+    (void)state;
+    set_up_spare(4, &well, true);
+    assert_string_equal(advise(), "");
+    set_up_spare(4, &well, false);
+    assert_degraded("node 4: not a spare yet: it catches up with the others\n");
+}
+
+static void test_status_advice_replaced_voter_is_a_spare(void **state)
+{
+    (void)state;
+    set_up_spare(3, &well, true);
+    assert_string_equal(advise(), "");
+    assert_int_equal(status_spares(&bench.cluster, &bench.status), node_set_of(3));
+}
+
+static void test_status_advice_unfinished_change_names_its_command(void **state)
+{
+    (void)state;
+    set_up_spare(4, &well, true);
+    bench.status.nodes[1].roster.is_settled = false;
+    assert_degraded("`node add`");
+    set_up_spare(4, &well, true);
+    bench.cluster.leaving = bench.cluster.spares;
+    bench.cluster.spares = 0;
+    assert_degraded("eidolon node remove plant 4");
+    set_up_spare(4, &(struct node_case){.disk = "foreign", .reason = "removed"}, true);
+    bench.status.nodes[3].roster.is_removed = true;
+    assert_degraded("`keys rotate`");
+    assert_null(strstr(bench.text, "lose-disk"));
+}
+
+static void test_status_advice_spare_does_not_make_a_disk_dispensable(void **state)
+{
+    const struct node_case slow = {.health = "slow"};
+    (void)state;
+    set_up_spare(4, &slow, true);
+    assert_degraded("lose-disk plant 3");
+    set_up_spare(4, &slow, true);
+    set(2, &(struct node_case){.down = true});
+    assert_null(strstr(advise(), "lose-disk"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -403,6 +477,10 @@ int main(void)
         cmocka_unit_test(test_status_advice_world_reset_says_what_it_removes_and_how_to_keep_it),
         cmocka_unit_test(test_status_advice_no_state_of_three_nodes_costs_data),
         cmocka_unit_test(test_status_advice_no_state_of_one_node_costs_data),
+        cmocka_unit_test(test_status_advice_spare_is_well_only_when_ready),
+        cmocka_unit_test(test_status_advice_replaced_voter_is_a_spare),
+        cmocka_unit_test(test_status_advice_unfinished_change_names_its_command),
+        cmocka_unit_test(test_status_advice_spare_does_not_make_a_disk_dispensable),
     };
     command_name_set("eidolon");
     return cmocka_run_group_tests(tests, NULL, tear_down);

@@ -1,0 +1,101 @@
+/* The two texts about members: a roster's settings, and the lines of DIR/cluster. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "cluster-sim/command/state/member_lines.h"
+#include "cluster-sim/command/state/member_settings.h"
+
+static void test_member_settings_unknown_lines_are_kept(void **state)
+{
+    static const char text[] = "node 2 host root@b\nnode 2 agent_port 7011\nnode 5 memory_mib 512\n"
+                               "node 5 machine medium\nnode 2 rack 7\nlater setting\n";
+    struct member_settings settings;
+    char again[ROSTER_SETTINGS_BYTES];
+    (void)state;
+    assert_true(member_settings_parse(text, &settings));
+    assert_string_equal(settings.nodes[1].host, "root@b");
+    assert_string_equal(settings.other, "node 2 rack 7\nlater setting\n");
+    assert_true(member_settings_format(&settings, again));
+    assert_string_equal(again, text);
+}
+
+static void test_member_settings_invalid_values_are_refused(void **state)
+{
+    static const char *const texts[] = {
+        "node 0 host a",       "node 6 host a",        "node -1 host a",  "node 1 host",
+        "node 1 host -v",      "node 1 host a/b",      "node 1 host a b", "node 1 agent_port 65536",
+        "node 1 memory_mib 0", "node 1 machine cloud",
+    };
+    struct member_settings settings;
+    (void)state;
+    for (size_t at = 0; at < sizeof texts / sizeof texts[0]; at++) {
+        assert_false(member_settings_parse(texts[at], &settings));
+    }
+}
+
+static void test_member_settings_long_text_is_refused(void **state)
+{
+    struct member_settings settings;
+    char text[ROSTER_SETTINGS_BYTES];
+    (void)state;
+    memset(text, 'a', sizeof text);
+    assert_false(member_settings_parse(text, &settings));
+    text[sizeof text - 2] = 0;
+    assert_true(member_settings_parse(text, &settings));
+    assert_true(member_settings_format(&settings, text));
+    settings.nodes[0].agent_port = 1;
+    assert_false(member_settings_format(&settings, text));
+    memcpy(text, "node 1 host ", strlen("node 1 host "));
+    assert_false(member_settings_parse(text, &settings));
+}
+
+static void test_member_lines_gaps_and_roles_are_kept(void **state)
+{
+    struct cluster cluster = {.generation = 7, .memory_mib = 256};
+    char text[MEMBER_LINES_BYTES_MAX];
+    (void)state;
+    assert_true(member_lines_parse(&cluster, "2 voter prefer 020000000002 0 0 b"));
+    assert_true(member_lines_parse(&cluster, "5 spare avoid 020000000005 512 7011 root@e"));
+    assert_int_equal(cluster_voters(&cluster), node_set_of(2));
+    assert_int_equal(cluster_node_memory_mib(&cluster, 2), 256);
+    assert_int_equal(cluster_agent_port(&cluster, 5), 7011);
+    (void)member_lines_format(&cluster, text);
+    assert_string_equal(text, "roster 7\nmember 2 voter prefer 020000000002 0 0 b\n"
+                              "member 5 spare avoid 020000000005 512 7011 root@e\n");
+}
+
+static void test_member_lines_invalid_ones_are_refused(void **state)
+{
+    static const char *const lines[] = {
+        "2 voter any 020000000002 0 0 -",
+        "6 voter any 020000000002 0 0 -",
+        "1 witness any 020000000002 0 0 -",
+        "1 voter never 020000000002 0 0 -",
+        "1 voter any 0200 0 0 -",
+        "1 voter any 020000000002 -1 0 -",
+        "1 voter any 020000000002 0 65536 -",
+        "1 voter any 020000000002 0 0",
+    };
+    (void)state;
+    for (size_t at = 0; at < sizeof lines / sizeof lines[0]; at++) {
+        struct cluster cluster = {.members = node_set_of(2)};
+        assert_false(member_lines_parse(&cluster, lines[at]));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_member_settings_unknown_lines_are_kept),
+        cmocka_unit_test(test_member_settings_invalid_values_are_refused),
+        cmocka_unit_test(test_member_settings_long_text_is_refused),
+        cmocka_unit_test(test_member_lines_gaps_and_roles_are_kept),
+        cmocka_unit_test(test_member_lines_invalid_ones_are_refused),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
