@@ -42,6 +42,11 @@ static bool has_other_sizes(const struct cluster *cluster, unsigned node, bool r
         /* An agent also refuses a memory that only earlier releases allowed. */
         return answer == STATUS_REFUSED && cluster->memory_mib >= sizes_memory_mib_least(cluster);
     }
+    /* Each roster renews the bundles, also amid a `resize` or `node set --memory`. */
+    if (cluster->generation != 0 &&
+        (access(RESIZING_FILE, F_OK) == 0 || cluster->member[node - 1].memory_mib != 0)) {
+        return false;
+    }
     const bool is_unreached =
         bundle_read(bundle_name(cluster, node, name), &bundle) == OUTCOME_OK &&
         ask_sizes(&bundle.cluster, node) == STATUS_OK;
@@ -86,12 +91,13 @@ static enum outcome require_settings(const struct cluster *cluster,
                      (own->memory_mib != 0 && cluster->member[node - 1].memory_mib == 0 &&
                       own->memory_mib != cluster->memory_mib);
     }
-    return !is_edited ? OUTCOME_OK
-                      : outcome_fail(OUTCOME_FAILED,
-                                     "%s refused: no node has the `memory_mib` and `disk_mib` of "
-                                     "%s/cluster; to change them: %s resize %s --memory %u --disk %u",
-                                     what, cluster->shown, command_name(), cluster->shown,
-                                     cluster->memory_mib, cluster->disk_mib);
+    return !is_edited
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "%s refused: no node has the `memory_mib` and `disk_mib` of "
+                              "%s/cluster; to change them: %s resize %s --memory %u --disk %u",
+                              what, cluster->shown, command_name(), cluster->shown,
+                              cluster->memory_mib, cluster->disk_mib);
 }
 
 enum outcome agents_require_current(const struct cluster *cluster,

@@ -348,6 +348,16 @@ static void advise_recovery(const struct cluster *cluster, const struct cluster_
 static void advise_roster(const struct cluster *cluster, const struct cluster_status *status,
                           FILE *to)
 {
+    bool all_refuse = true;
+    FOR_EACH_NODE (node, cluster->members) {
+        all_refuse &= status->nodes[node].host_refuses;
+    }
+    if (all_refuse) {
+        fprintf(to,
+                "  after `keys rotate` or `recover`, a read-only directory must be made again: %s "
+                "monitor-key\n",
+                command_name());
+    }
     if (status_newest_roster(status)->generation > cluster->generation) {
         fprintf(to,
                 "  this directory is older than the cluster's roster, so it may ask the wrong "
