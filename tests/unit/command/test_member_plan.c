@@ -13,7 +13,7 @@
 
 static const char letters[] = "-VSL";
 static struct plan_facts facts;
-static struct plan plan;
+static struct member_plan plan;
 static char refusal[PLAN_REFUSAL_BYTES];
 
 static void given(const char *cluster)
@@ -40,7 +40,7 @@ static enum outcome request(enum plan_verb verb, const char *arguments)
         words[wish.word_count][0] = *arguments;
     }
     wish.is_spare = *arguments == '+';
-    return plan_make(&facts, &wish, &plan, refusal);
+    return member_plan_make(&facts, &wish, &plan, refusal);
 }
 
 static const char *steps(void)
@@ -106,7 +106,7 @@ static void test_remove_gives_the_votes_to_healthy_nodes(void **state)
     given("VVV");
     facts.members[0].entry.lead = ROSTER_LEAD_AVOID;
     assert_int_equal(request(PLAN_REMOVE, "3"), OUTCOME_OK);
-    assert_int_equal(plan_final(&plan, ROSTER_VOTER), node_set_of(2));
+    assert_int_equal(member_plan_final(&plan, ROSTER_VOTER), node_set_of(2));
     expect_refusal("VVv", PLAN_REMOVE, "12", OUTCOME_FAILED, "quorum");
     expect_refusal("VL", PLAN_REMOVE, "1", OUTCOME_FAILED, "destroy");
     expect_refusal("VVV", PLAN_REMOVE, "4", OUTCOME_NOT_FOUND, "no node 4");
@@ -148,7 +148,7 @@ static void test_successor_inherits_settings_but_never_an_earlier_key(void **sta
     for (; facts.generation < 2; facts.generation++) {
         const struct roster_node old = facts.members[2].entry;
         assert_int_equal(request(PLAN_REPLACE, "3"), OUTCOME_OK);
-        plan_apply(&plan, 0, facts.members);
+        member_plan_apply(&plan, 0, facts.members);
         assert_memory_not_equal(facts.members[2].entry.key, old.key, sizeof old.key);
         assert_memory_not_equal(facts.members[2].entry.mac, old.mac, sizeof old.mac);
     }
@@ -163,14 +163,14 @@ static void test_plan_is_found_again_after_each_step_unless_overtaken(void **sta
     expect("VVV", PLAN_REPLACE, "1x", "VVVS- LVVV- -VVV-");
     facts.members[1].memory_mib = 300; /* by `node set` in between */
     for (unsigned step = 0; step < plan.step_count; step++) {
-        assert_true(plan_locate(&plan, facts.members, &done));
+        assert_true(member_plan_locate(&plan, facts.members, &done));
         assert_int_equal(done, step);
-        plan_apply(&plan, step, facts.members);
+        member_plan_apply(&plan, step, facts.members);
     }
-    assert_true(plan_locate(&plan, facts.members, &done) && done == plan.step_count);
+    assert_true(member_plan_locate(&plan, facts.members, &done) && done == plan.step_count);
     assert_int_equal(facts.members[1].memory_mib, 300);
-    plan_new_identity(&facts, 2, &facts.members[1]);
-    assert_false(plan_locate(&plan, facts.members, &done));
+    member_plan_new_identity(&facts, 2, &facts.members[1]);
+    assert_false(member_plan_locate(&plan, facts.members, &done));
 }
 
 static void test_every_removal_leaves_an_odd_and_healthy_quorum(void **state)
@@ -187,10 +187,11 @@ static void test_every_removal_leaves_an_odd_and_healthy_quorum(void **state)
         }
         given(cluster);
         if (voters % 2 == 1 && request(PLAN_REMOVE, words) == OUTCOME_OK) {
-            const node_set left = plan_final(&plan, ROSTER_VOTER);
+            const node_set left = member_plan_final(&plan, ROSTER_VOTER);
             assert_true(node_set_count(left) % 2 == 1 && node_set_count(left) <= voters);
             assert_true(node_set_is_majority(facts.ready, left));
-            assert_int_equal(plan.departing & plan_final(&plan, ROSTER_NONE), each % 32 << 1);
+            assert_int_equal(plan.departing & member_plan_final(&plan, ROSTER_NONE),
+                             each % 32 << 1);
             accepted++;
         }
     }

@@ -110,11 +110,12 @@ static enum outcome await_steady_state(struct change *change)
                               command_name(), cluster->shown);
 }
 
-static enum outcome ask_user(const struct plan *plan)
+static enum outcome ask_user(const struct member_plan *plan)
 {
     static const char *const survives[] = {"no failure of that voter", "the failure of one voter",
                                            "the failure of two voters"};
-    const node_set voters = plan_final(plan, ROSTER_VOTER), spares = plan_final(plan, ROSTER_SPARE);
+    const node_set voters = member_plan_final(plan, ROSTER_VOTER),
+                   spares = member_plan_final(plan, ROSTER_SPARE);
     char lists[3][NODE_LIST_BYTES], answer[16] = "";
     progress("to be removed and erased: %s; voters afterwards: %s; spares: %s",
              numbers_of(lists[0], plan->departing), numbers_of(lists[1], voters),
@@ -138,7 +139,7 @@ static enum outcome make_plan(struct change *change)
     memset(journal, 0, sizeof *journal);
     change->steps_done = 0;
     const enum outcome outcome =
-        plan_make(&change->facts, change->request, &journal->plan, refusal);
+        member_plan_make(&change->facts, change->request, &journal->plan, refusal);
     if (outcome != OUTCOME_OK) {
         return outcome_fail(outcome, "%s refused: %s", verb, refusal);
     }
@@ -154,7 +155,7 @@ static enum outcome make_plan(struct change *change)
 /* Only the journal knows the machines of nodes that the roster has dropped. */
 static void warn_of_leftovers(const struct change *change)
 {
-    const struct plan *plan = &change->journal.plan;
+    const struct member_plan *plan = &change->journal.plan;
     FOR_EACH_NODE (node, plan->departing & ~change->journal.disposed) {
         const struct roster_node *old = &plan->before[node - 1].entry;
         if (memcmp(old->mac, change->facts.members[node - 1].entry.mac, sizeof old->mac) != 0) {
@@ -172,7 +173,8 @@ static enum outcome choose_plan(struct change *change)
         return make_plan(change);
     }
     const bool is_same = strcmp(journal->request, change->words) == 0;
-    const bool is_valid = plan_locate(&journal->plan, change->facts.members, &change->steps_done);
+    const bool is_valid =
+        member_plan_locate(&journal->plan, change->facts.members, &change->steps_done);
     if (is_same && change->steps_done > 0) {
         progress("continuing the unfinished change");
         return OUTCOME_OK;
@@ -203,7 +205,7 @@ static enum outcome choose_plan(struct change *change)
 static enum outcome prepare_departure(struct change *change)
 {
     const struct cluster *cluster = change->cluster;
-    const struct plan *plan = &change->journal.plan;
+    const struct member_plan *plan = &change->journal.plan;
     TRY(wait_copied(cluster, &change->status, plan->departing));
     const node_set ready = leader_report(change)->ready, rest = ready & ~plan->departing;
     if (node_set_count(rest) == 1 && rest != ready &&
@@ -254,7 +256,7 @@ static enum outcome dispose(struct change *change, node_set nodes)
 }
 
 /* Their agents are only reachable while the roster has their keys. */
-static node_set departing_metal(const struct plan *plan)
+static node_set departing_metal(const struct member_plan *plan)
 {
     node_set nodes = 0;
     FOR_EACH_NODE (node, plan->departing) {
@@ -267,7 +269,7 @@ static node_set departing_metal(const struct plan *plan)
 
 static enum outcome commit_step(struct change *change)
 {
-    const struct plan *plan = &change->journal.plan;
+    const struct member_plan *plan = &change->journal.plan;
     const unsigned step = change->steps_done, first = node_set_next(plan->departing, 0);
     const unsigned role = first != 0 ? plan->roles[step][first - 1] : ROSTER_VOTER;
     if (role == ROSTER_LEAVING || (plan->joining & plan->departing) != 0) {
@@ -276,7 +278,7 @@ static enum outcome commit_step(struct change *change)
         TRY(wait_settled(change->cluster, &change->status));
         TRY(dispose(change, departing_metal(plan)));
     }
-    plan_apply(plan, step, change->facts.members);
+    member_plan_apply(plan, step, change->facts.members);
     TRY(members_commit(change->cluster, &change->status, &change->draft, change->facts.members));
     change->steps_done++;
     FOR_EACH_NODE (node, step == 0 ? plan->joining : 0) {
@@ -292,7 +294,7 @@ static enum outcome commit_step(struct change *change)
 
 static enum outcome bring_in(struct change *change)
 {
-    const struct plan *plan = &change->journal.plan;
+    const struct member_plan *plan = &change->journal.plan;
     enum outcome outcome = OUTCOME_OK;
     TRY(dispose(change, machines_reused(plan)));
     FOR_EACH_NODE (node, plan->joining) {
@@ -308,7 +310,7 @@ static enum outcome bring_in(struct change *change)
 
 static enum outcome run_plan(struct change *change)
 {
-    const struct plan *plan = &change->journal.plan;
+    const struct member_plan *plan = &change->journal.plan;
     if (change->steps_done == 0) {
         TRY(commit_step(change));
     }
@@ -329,7 +331,7 @@ static enum outcome run_plan(struct change *change)
 
 static void advise_after_failure(const struct change *change)
 {
-    const struct plan *plan = &change->journal.plan;
+    const struct member_plan *plan = &change->journal.plan;
     char numbers[NODE_LIST_BYTES];
     if (change->steps_done == 0) {
         return;

@@ -14,7 +14,7 @@ enum { JOURNAL_REQUEST_BYTES = 1024 };
 struct journal {
     char request[JOURNAL_REQUEST_BYTES]; /* the command's words; empty: there is no journal */
     uint8_t entropy[32];                 /* of the plan's facts */
-    struct plan plan;
+    struct member_plan plan;
     node_set disposed; /* departing nodes whose machines were dealt with */
     uint64_t checksum;
 };

@@ -35,12 +35,12 @@ struct owner_client *machines_connect(const struct cluster *cluster, unsigned no
 
 /* --- Joining --- */
 
-static bool keeps_host(const struct plan *plan, unsigned node)
+static bool keeps_host(const struct member_plan *plan, unsigned node)
 {
-    return plan_find(plan->before, plan->joiners[node - 1].host) == node;
+    return member_plan_find(plan->before, plan->joiners[node - 1].host) == node;
 }
 
-node_set machines_reused(const struct plan *plan)
+node_set machines_reused(const struct member_plan *plan)
 {
     node_set nodes = 0;
     FOR_EACH_NODE (node, plan->joining) {
@@ -74,7 +74,7 @@ static enum outcome check_local_space(const struct cluster *cluster,
 
 static enum outcome check_machine(const struct cluster *cluster,
                                   const struct cluster_status *status,
-                                  const struct install_options *options, struct plan *plan,
+                                  const struct install_options *options, struct member_plan *plan,
                                   unsigned node)
 {
     struct plan_member *joiner = &plan->joiners[node - 1];
@@ -96,7 +96,7 @@ static enum outcome check_machine(const struct cluster *cluster,
 
 enum outcome machines_check(const struct cluster *cluster, const struct cluster_status *status,
                             const char *verb, const struct install_options *options,
-                            struct plan *plan)
+                            struct member_plan *plan)
 {
     char kernel[PATH_MAX];
     if (plan->joining == 0) {
@@ -161,7 +161,7 @@ static bool end_local(struct cluster *cluster, unsigned node)
     return outcome == OUTCOME_OK;
 }
 
-static bool erase_local(struct cluster *cluster, const struct plan *plan, unsigned node)
+static bool erase_local(struct cluster *cluster, const struct member_plan *plan, unsigned node)
 {
     char path[NODE_PATH_BYTES];
     const bool has_successor = node_set_has(plan->joining, node);
@@ -178,7 +178,7 @@ static bool erase_local(struct cluster *cluster, const struct plan *plan, unsign
 }
 
 /* The old host's name may lead to the new machine by now. */
-static bool leads_to_successor(const struct cluster *cluster, const struct plan *plan,
+static bool leads_to_successor(const struct cluster *cluster, const struct member_plan *plan,
                                unsigned node)
 {
     char reason[REASON_BYTES_MAX];
@@ -193,7 +193,7 @@ static bool leads_to_successor(const struct cluster *cluster, const struct plan 
 }
 
 bool machines_erase(struct cluster *cluster, const struct cluster_status *status,
-                    const struct plan *plan, unsigned node)
+                    const struct member_plan *plan, unsigned node)
 {
     const struct plan_member *old = &plan->before[node - 1];
     if (!placement_of(cluster)->has_agents) {
@@ -213,7 +213,8 @@ bool machines_erase(struct cluster *cluster, const struct cluster_status *status
     return false;
 }
 
-void machines_keep(struct cluster *cluster, const struct plan *plan, unsigned node, const char *why)
+void machines_keep(struct cluster *cluster, const struct member_plan *plan, unsigned node,
+                   const char *why)
 {
     const struct plan_member *old = &plan->before[node - 1];
     char directory[HOSTS_NODE_DIRECTORY_BYTES];

@@ -17,10 +17,11 @@ struct owner_client *machines_connect(const struct cluster *cluster, unsigned no
  * current kernel and settings for them? Sets their agent ports. */
 MUST_CHECK enum outcome machines_check(const struct cluster *cluster,
                                        const struct cluster_status *status, const char *verb,
-                                       const struct install_options *options, struct plan *plan);
+                                       const struct install_options *options,
+                                       struct member_plan *plan);
 
 /* The nodes that are replaced on their own hosts, which must be erased first. */
-node_set machines_reused(const struct plan *plan);
+node_set machines_reused(const struct member_plan *plan);
 
 /* Install and start a node of DIR's roster, unless it runs. */
 MUST_CHECK enum outcome machines_install(struct cluster *cluster,
@@ -33,10 +34,10 @@ void machines_finish(const struct cluster *cluster, const struct cluster_status 
 
 /* Stop a departing node, and delete its disk and keys. False: they may remain. */
 bool machines_erase(struct cluster *cluster, const struct cluster_status *status,
-                    const struct plan *plan, unsigned node);
+                    const struct member_plan *plan, unsigned node);
 
 /* Instead of that, say why and where its disk remains. A local node is stopped. */
-void machines_keep(struct cluster *cluster, const struct plan *plan, unsigned node,
+void machines_keep(struct cluster *cluster, const struct member_plan *plan, unsigned node,
                    const char *why);
 
 #endif

@@ -98,7 +98,7 @@ static enum outcome commit_new_keys(struct cluster *cluster, struct cluster_stat
     TRY(members_read(draft, status, facts));
     FOR_EACH_NODE (node, nodes) {
         struct plan_member *member = &facts->members[node - 1];
-        plan_new_identity(facts, node, member);
+        member_plan_new_identity(facts, node, member);
         member->machine = kind;
         if (kind == MACHINE_HOSTED) {
             TRY(agent_port_choose(cluster, node, member->host, &member->agent_port));

@@ -15,7 +15,7 @@
 struct planner {
     const struct plan_facts *facts;
     const struct plan_request *request;
-    struct plan *plan;
+    struct member_plan *plan;
     char *refusal;
     uint8_t roles[ROSTER_NODES_MAX]; /* of the step that is being planned */
 };
@@ -43,7 +43,7 @@ static unsigned find_host(const struct plan_member *members, const char *host)
     return 0;
 }
 
-unsigned plan_find(const struct plan_member *members, const char *word)
+unsigned member_plan_find(const struct plan_member *members, const char *word)
 {
     uint64_t node;
     if (parse_number(word, 1, ROSTER_NODES_MAX, &node)) {
@@ -70,7 +70,7 @@ static void set_role(struct planner *planner, node_set nodes, enum roster_role r
 
 static void end_step(struct planner *planner)
 {
-    struct plan *plan = planner->plan;
+    struct member_plan *plan = planner->plan;
     CHECK(plan->step_count < PLAN_STEPS_MAX);
     memcpy(plan->roles[plan->step_count++], planner->roles, sizeof planner->roles);
 }
@@ -103,7 +103,8 @@ static node_set choose_voters(const struct plan_facts *facts, node_set candidate
 
 /* --- New nodes --- */
 
-void plan_new_identity(const struct plan_facts *facts, unsigned node, struct plan_member *member)
+void member_plan_new_identity(const struct plan_facts *facts, unsigned node,
+                              struct plan_member *member)
 {
     const uint64_t context[] = {facts->generation, node};
     struct identity identity;
@@ -121,7 +122,7 @@ static struct plan_member *join(struct planner *planner, unsigned node, const ch
                                 enum roster_role role)
 {
     struct plan_member *joiner = &planner->plan->joiners[node - 1];
-    plan_new_identity(planner->facts, node, joiner);
+    member_plan_new_identity(planner->facts, node, joiner);
     text_copy(joiner->host, sizeof joiner->host, host);
     joiner->machine = planner->request->machine;
     planner->plan->joining |= node_set_of(node);
@@ -237,7 +238,7 @@ static enum outcome plan_remove(struct planner *planner)
     const node_set spares = with_role(planner->roles, ROSTER_SPARE);
     node_set removed = 0, voters = before;
     for (unsigned at = 0; at < planner->request->word_count; at++) {
-        const unsigned node = plan_find(facts->members, planner->request->words[at]);
+        const unsigned node = member_plan_find(facts->members, planner->request->words[at]);
         if (node == 0) {
             return refuse_unknown(planner, planner->request->words[at]);
         }
@@ -307,7 +308,7 @@ static enum outcome plan_replace(struct planner *planner)
     const struct plan_facts *facts = planner->facts;
     const struct plan_request *request = planner->request;
     const char *host = request->word_count > 1 ? request->words[1] : NULL;
-    const unsigned old = plan_find(facts->members, request->words[0]);
+    const unsigned old = member_plan_find(facts->members, request->words[0]);
     const unsigned there = host != NULL ? find_host(facts->members, host) : 0;
     if (old != 0 && planner->roles[old - 1] == ROSTER_LEAVING) {
         return refuse_leaving(planner, old);
@@ -329,8 +330,8 @@ static enum outcome plan_replace(struct planner *planner)
 
 /* --- Plans --- */
 
-enum outcome plan_make(const struct plan_facts *facts, const struct plan_request *request,
-                       struct plan *plan, char refusal[PLAN_REFUSAL_BYTES])
+enum outcome member_plan_make(const struct plan_facts *facts, const struct plan_request *request,
+                              struct member_plan *plan, char refusal[PLAN_REFUSAL_BYTES])
 {
     struct planner planner = {.facts = facts, .request = request, .plan = plan, .refusal = refusal};
     refusal[0] = '\0';
@@ -344,7 +345,7 @@ enum outcome plan_make(const struct plan_facts *facts, const struct plan_request
                                           : plan_replace(&planner);
 }
 
-void plan_apply(const struct plan *plan, unsigned step, struct plan_member *members)
+void member_plan_apply(const struct member_plan *plan, unsigned step, struct plan_member *members)
 {
     FOR_EACH_NODE (node, ALL_NUMBERS) {
         struct plan_member *member = &members[node - 1];
@@ -370,14 +371,15 @@ static bool has_same_nodes(const struct plan_member *some, const struct plan_mem
     return true;
 }
 
-bool plan_locate(const struct plan *plan, const struct plan_member *members, unsigned *steps_done)
+bool member_plan_locate(const struct member_plan *plan, const struct plan_member *members,
+                        unsigned *steps_done)
 {
     struct plan_member expected[ROSTER_NODES_MAX];
     bool is_found = false;
     memcpy(expected, plan->before, sizeof expected);
     for (unsigned done = 0; done <= plan->step_count; done++) {
         if (done > 0) {
-            plan_apply(plan, done - 1, expected);
+            member_plan_apply(plan, done - 1, expected);
         }
         if (has_same_nodes(expected, members)) {
             *steps_done = done;
@@ -388,7 +390,7 @@ bool plan_locate(const struct plan *plan, const struct plan_member *members, uns
     return is_found;
 }
 
-node_set plan_final(const struct plan *plan, enum roster_role role)
+node_set member_plan_final(const struct member_plan *plan, enum roster_role role)
 {
     CHECK(plan->step_count > 0);
     return with_role(plan->roles[plan->step_count - 1], role);

@@ -46,7 +46,7 @@ struct plan_facts {
 };
 
 /* It has the nodes' seeds: wipe it. A node that is replaced in place both joins and departs. */
-struct plan {
+struct member_plan {
     struct plan_member before[ROSTER_NODES_MAX], joiners[ROSTER_NODES_MAX];
     node_set joining, departing;
     node_set awaited;    /* they must be ready after the first step */
@@ -56,24 +56,26 @@ struct plan {
 };
 
 /* USAGE, NOT_FOUND, FAILED: `refusal` says why, and what to do. */
-MUST_CHECK enum outcome plan_make(const struct plan_facts *facts,
-                                  const struct plan_request *request, struct plan *plan,
-                                  char refusal[PLAN_REFUSAL_BYTES]);
+MUST_CHECK enum outcome member_plan_make(const struct plan_facts *facts,
+                                         const struct plan_request *request,
+                                         struct member_plan *plan,
+                                         char refusal[PLAN_REFUSAL_BYTES]);
 
 /* Apply one step, counted from 0. The settings of other nodes stay as they are in `members`. */
-void plan_apply(const struct plan *plan, unsigned step, struct plan_member *members);
+void member_plan_apply(const struct member_plan *plan, unsigned step, struct plan_member *members);
 
 /* How many steps have led to `members`. False: another change has intervened. */
-MUST_CHECK bool plan_locate(const struct plan *plan, const struct plan_member *members,
-                            unsigned *steps_done);
+MUST_CHECK bool member_plan_locate(const struct member_plan *plan,
+                                   const struct plan_member *members, unsigned *steps_done);
 
 /* The nodes that have `role` when the plan is finished. */
-node_set plan_final(const struct plan *plan, enum roster_role role);
+node_set member_plan_final(const struct member_plan *plan, enum roster_role role);
 
 /* The member with this number or host; 0: there is none. */
-unsigned plan_find(const struct plan_member *members, const char *word);
+unsigned member_plan_find(const struct plan_member *members, const char *word);
 
 /* Give `member`, which is to be `node`, a new key and MAC address. */
-void plan_new_identity(const struct plan_facts *facts, unsigned node, struct plan_member *member);
+void member_plan_new_identity(const struct plan_facts *facts, unsigned node,
+                              struct plan_member *member);
 
 #endif

@@ -36,8 +36,9 @@ static enum outcome begin(struct cluster *cluster, const struct set_request *req
 
 static enum outcome find_node(const struct cluster *cluster, const struct set_request *request)
 {
-    const unsigned there = request->host != NULL ? plan_find(job.facts.members, request->host) : 0;
-    job.node = plan_find(job.facts.members, request->node);
+    const unsigned there =
+        request->host != NULL ? member_plan_find(job.facts.members, request->host) : 0;
+    job.node = member_plan_find(job.facts.members, request->node);
     job.node = job.node != 0 ? job.node : there; /* an earlier run has renamed it */
     if (job.node == 0) {
         return outcome_fail(OUTCOME_NOT_FOUND, "the cluster has no node %s; see: %s status %s",
