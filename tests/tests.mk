@@ -244,9 +244,11 @@ $(build)/tests/image_tool: $(call objects_of,asan,tests/qemu/support/image_tool.
 	@mkdir -p $(@D)
 	$(quiet)$(CC) $(asan_flags) $^ -larchive -ljansson -o $@
 
-# An installed disk without the installer, for tests/qemu/support/metal.py.
-built-first test-qemu: $(build)/tests/install_tool
-$(build)/tests/install_tool: $(call objects_of,host,tests/qemu/support/install_tool.c) \
+# An installed disk without the installer, for tests/qemu/support/metal.py; stolen keys tried on a
+# disk, for tests/qemu/fleet/test_fleet_keys.py.
+command_tools := $(build)/tests/install_tool $(build)/tests/key_tool
+built-first test-qemu: $(command_tools)
+$(command_tools): $(build)/tests/%: $(build)/host/tests/qemu/support/%.c.o \
 	$(call objects_of,host,drivers/net/tcp_reset.c) \
 	$(filter-out %/command/main.c.o,$(command_objects)) \
 	$(addprefix $(build)/host/,libportable.a libraft.a libsodium.a liblwip.a)

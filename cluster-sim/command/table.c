@@ -274,6 +274,8 @@ extern const struct command cmd_object_upgrade, cmd_object_export, cmd_object_im
 
 extern const struct command cmd_object_grant, cmd_object_revoke, cmd_object_link, cmd_object_unlink,
     cmd_object_links;
+extern const struct command cmd_keys_rotate, cmd_admin_add, cmd_admin_join, cmd_admin_list,
+    cmd_admin_remove, cmd_admin_recover;
 
 /* clang-format off */
 const struct command *const commands[] = {
@@ -293,6 +295,8 @@ const struct command *const commands[] = {
     &cmd_node_manage, &cmd_node_install, &cmd_node_run, &cmd_node_uninstall, &cmd_fault_cut,
     &cmd_fault_isolate, &cmd_fault_heal, &cmd_log, &cmd_image, &cmd_check,
     &cmd_list, &cmd_host_drain, &cmd_host_resume, &cmd_node_ready, &cmd_migrate,
+    &cmd_keys_rotate, &cmd_admin_add, &cmd_admin_join, &cmd_admin_list, &cmd_admin_remove,
+    &cmd_admin_recover,
     &cmd_backup, &cmd_restore,
     &cmd_recover, &cmd_capture, &cmd_port, &cmd_stop, &cmd_destroy, &cmd_demo, &cmd_version,
     &cmd_switch, &cmd_guard, NULL,

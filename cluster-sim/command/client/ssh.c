@@ -87,6 +87,10 @@ static enum outcome check_keys(void)
         return outcome_fail(OUTCOME_FAILED, "cannot read %s/" SSH_OWNER_FILE ": %s", cluster->shown,
                             strerror(errno));
     }
+    if (cluster->generation != 0) {
+        return outcome_fail(OUTCOME_FAILED, "%s has lost its key; for a new one: %s admin recover %s",
+                            cluster->shown, command_name(), cluster->shown);
+    }
     return outcome_fail(OUTCOME_FAILED,
                         "%s has no keys for ssh yet: it gets them when it starts as a whole: %s "
                         "stop %s; %s start %s",

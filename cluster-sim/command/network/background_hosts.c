@@ -36,7 +36,7 @@ static enum outcome read_keys(struct background_hosts *hosts, const struct clust
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s/" SSH_OWNER_FILE " is not the owner's key any more: %s; restore it "
-                            "from a copy: the hosts of this cluster obey no other",
+                            "from a copy, or replace it with `admin recover`",
                             cluster->shown, strerror(error));
     }
     error = disk_read_boot_configuration(node_path(path, cluster_first_node(cluster), "boot.conf"),

@@ -198,6 +198,9 @@ static enum outcome restart(struct rolling *rolling, unsigned node, bool planned
                  ? "; the world is paused until it is back"
                  : "");
     suspend_spares(rolling->cluster, SUSPEND_S);
+    if (rolling->restart != NULL) {
+        return rolling->restart(rolling, node);
+    }
     TRY(lifecycle_node_stop(rolling->cluster, node));
     return start_node(rolling, node, planned);
 }

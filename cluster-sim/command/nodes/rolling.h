@@ -16,6 +16,8 @@ struct rolling {
     bool (*is_changed)(const struct rolling *rolling, unsigned node);
     /* Called before a node of a healthy cluster is stopped; may be NULL. Reports failures. */
     enum outcome (*before_stop)(const struct rolling *rolling, unsigned node);
+    /* Replaces the stop and the start of a node that runs; may be NULL. Reports failures. */
+    enum outcome (*restart)(const struct rolling *rolling, unsigned node);
     /* Called before each start; may be NULL. `planned`: all were healthy at its stop.
      * FAILED: reported. */
     enum outcome (*prepare)(const struct rolling *rolling, unsigned node, bool planned);

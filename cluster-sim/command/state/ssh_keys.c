@@ -146,12 +146,33 @@ static int write_private(const struct cluster *cluster, const struct identity *o
     return error;
 }
 
+int ssh_keys_write_owner(const struct cluster *cluster, const struct identity *owner)
+{
+    char line[LINE_BYTES_MAX];
+    int error = mkdir(FOLDER, 0700) != 0 && errno != EEXIST ? errno : 0;
+    if (error == 0) {
+        error = file_write(PUBLIC_FILE, line, format_owner(cluster, owner->public_key, line));
+    }
+    return error != 0 ? error : write_private(cluster, owner);
+}
+
+const char *ssh_keys_fingerprint(const uint8_t key[32], char text[SSH_FINGERPRINT_BYTES])
+{
+    struct writer blob = {.count = 0};
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    const size_t used = (size_t)snprintf(text, SSH_FINGERPRINT_BYTES, "SHA256:");
+    put_public(&blob, key);
+    (void)crypto_hash_sha256(hash, blob.bytes, blob.count);
+    sodium_bin2base64(text + used, SSH_FINGERPRINT_BYTES - used, hash, sizeof hash,
+                      sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
+    return text;
+}
+
 /* --- Drawing --- */
 
 static int generate_owner(const struct cluster *cluster, struct boot_ssh *ssh)
 {
     uint8_t seed[IDENTITY_SEED_BYTES];
-    char line[LINE_BYTES_MAX];
     struct identity owner;
     int error = secrets_draw_bytes(seed, sizeof seed);
     if (error != 0) {
@@ -159,10 +180,7 @@ static int generate_owner(const struct cluster *cluster, struct boot_ssh *ssh)
     }
     identity_from_seed(&owner, seed);
     memcpy(ssh->owner_key, owner.public_key, sizeof ssh->owner_key);
-    error = write_private(cluster, &owner);
-    if (error == 0) {
-        error = file_write(PUBLIC_FILE, line, format_owner(cluster, owner.public_key, line));
-    }
+    error = ssh_keys_write_owner(cluster, &owner);
     identity_wipe(&owner);
     sodium_memzero(seed, sizeof seed);
     return error;

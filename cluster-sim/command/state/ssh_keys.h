@@ -16,7 +16,7 @@
 #define SSH_KNOWN_HOSTS_FILE "ssh/known_hosts"
 #define SSH_CONTROL_FILE "ssh/control" /* tunnel.h */
 
-enum { SSH_HOST_NAME_BYTES = 48 };
+enum { SSH_HOST_NAME_BYTES = 48, SSH_FINGERPRINT_BYTES = 52 };
 
 /* Generate both keys, write DIR/ssh, and fill *ssh for the nodes. libsodium must be initialized
  * (secrets_draw). Returns 0 or an errno value. */
@@ -40,6 +40,18 @@ const char *ssh_keys_host_name(const struct cluster *cluster, char name[SSH_HOST
 /* Read DIR/ssh/owner. Returns 0 or an errno value (EINVAL: not an unencrypted Ed25519 key). The
  * caller wipes *owner. */
 MUST_CHECK int ssh_keys_read_owner(struct identity *owner);
+
+/* The same for any file. */
+MUST_CHECK int ssh_keys_read_private(const char *path, struct identity *out);
+
+/* Read a .pub file. Returns 0 or an errno value (EINVAL: not exactly one usable Ed25519 key). */
+MUST_CHECK int ssh_keys_read_public(const char *path, uint8_t key[32]);
+
+/* Write DIR/ssh/owner and owner.pub. Returns 0 or an errno value. */
+MUST_CHECK int ssh_keys_write_owner(const struct cluster *cluster, const struct identity *owner);
+
+/* As `ssh-keygen -l` prints it. Returns `text`. */
+const char *ssh_keys_fingerprint(const uint8_t key[32], char text[SSH_FINGERPRINT_BYTES]);
 
 /* The files of DIR/ssh, for its removal; NULL-terminated. */
 extern const char *const ssh_keys_files[];

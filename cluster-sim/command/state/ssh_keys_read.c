@@ -73,19 +73,50 @@ static bool parse_key(struct reader reader, struct identity *owner)
 
 int ssh_keys_read_owner(struct identity *owner)
 {
+    return ssh_keys_read_private(SSH_OWNER_FILE, owner);
+}
+
+int ssh_keys_read_private(const char *path, struct identity *out)
+{
     char text[FILE_BYTES_MAX];
     uint8_t key[FILE_BYTES_MAX];
     size_t bytes = 0;
-    int error = file_read(SSH_OWNER_FILE, text, sizeof text, NULL);
+    int error = file_read(path, text, sizeof text, NULL);
     if (error == 0) {
         char *end = strstr(text, END);
         bool read = strncmp(text, BEGIN, sizeof BEGIN - 1) == 0 && end != NULL &&
                     sodium_base642bin(key, sizeof key, text + sizeof BEGIN - 1,
                                       (size_t)(end - text) - (sizeof BEGIN - 1), "\r\n", &bytes,
                                       NULL, sodium_base64_VARIANT_ORIGINAL) == 0;
-        error = read && parse_key((struct reader){key, bytes, false}, owner) ? 0 : EINVAL;
+        error = read && parse_key((struct reader){key, bytes, false}, out) ? 0 : EINVAL;
     }
     sodium_memzero(text, sizeof text);
     sodium_memzero(key, sizeof key);
     return error;
+}
+
+int ssh_keys_read_public(const char *path, uint8_t key[32])
+{
+    static const char type[] = "ssh-ed25519 ";
+    char text[FILE_BYTES_MAX];
+    uint8_t blob[FILE_BYTES_MAX], point[crypto_scalarmult_BYTES];
+    struct reader reader = {blob, 0, false};
+    const int error = file_read(path, text, sizeof text, NULL);
+    if (error != 0) {
+        return error;
+    }
+    const char *digits = text + strlen(type), *rest = text + strcspn(text, "\n");
+    if (strncmp(text, type, strlen(type)) != 0 || rest[strspn(rest, " \r\n")] != 0 ||
+        sodium_base642bin(blob, sizeof blob, digits, strcspn(digits, " \t\r\n"), NULL, &reader.left,
+                          NULL, sodium_base64_VARIANT_ORIGINAL) != 0) {
+        return EINVAL;
+    }
+    take_word(&reader, "ssh-ed25519");
+    const struct reader found = take_part(&reader);
+    if (reader.left != 0 || found.left != IDENTITY_PUBLIC_BYTES ||
+        crypto_sign_ed25519_pk_to_curve25519(point, found.at) != 0) {
+        return EINVAL;
+    }
+    memcpy(key, found.at, IDENTITY_PUBLIC_BYTES);
+    return 0;
 }

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/status/status_conditions.h"
+#include "cluster-sim/command/status/status_keys.h"
 #include "cluster-sim/command/status/status_print.h"
 
 static const struct command_option format_option = {"-o", "table|json|prometheus",
@@ -33,6 +34,7 @@ static enum outcome command_status(struct cluster *cluster, const struct argumen
     }
     const enum outcome refreshed = roster_client_refresh(cluster, &status);
     node_settings_refresh(cluster, &status);
+    status_keys_derive(cluster, &status);
     status_conditions_judge(&status);
     if (status.world_answers && !monitor_is_here() && defaults_of(cluster)->has_prompt) {
         status_world_ask(cluster, &status);

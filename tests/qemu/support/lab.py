@@ -120,6 +120,7 @@ class Cluster:
     def try_command(self, *arguments, **options):
         """`eidolon VERB... DIR REST...`: the folder is put in after the command's words. Returns the result, whatever it is."""
         words = 2 if arguments[0] in ("node", "fault", "world", "session", "object") else 1
+        words += arguments[0] in ("admin", "keys")
         words += arguments[:2] in (("history", "keep"), ("history", "drop"),
                                    ("forward", "list"), ("forward", "remove"))
         return eidolon(*arguments[:words], self.directory, *arguments[words:], environment=self.environment,
