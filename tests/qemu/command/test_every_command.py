@@ -20,6 +20,7 @@ import lab
 import programs
 import test_calls
 import test_fleet_drain
+import test_fleet_keys
 import test_fleet_list
 import test_fleet_members
 import test_fleet_migrate
@@ -467,6 +468,7 @@ class Coverage(unittest.TestCase):
                                  test_object_transfer.Archives, test_object_transfer.Upgrade,
                                  test_fleet_drain.Maintenance, test_fleet_list.Listing,
                                  test_fleet_migrate.Migration,
+                                 test_fleet_keys.Local, test_fleet_keys.Hosts,
                                  test_links.Calls, test_metal_check.Check,
                                  test_screen_access.Access, test_python_loss.PythonLoss)
                    for test in vars(tests).values() for command in getattr(test, "commands", ())}

@@ -21,6 +21,8 @@ COMMANDS = {
         ("deploy", "start", "status", "events", "up", "down", "ps", "attach", "session list",
          "history", "desktop", "screen", "forward list", "ntp", "upgrade", "scrub", "world reboot",
          "world acknowledge", "world reset", "port", "shell"), ""),
+    "keys rotate": "", "admin add": "ann wait.sh", "admin join": "wait.sh wait.sh",
+    "admin list": "", "admin remove": "ann", "admin recover": "--cluster none",
     "monitor-key": "monitor", "ssh": "-- true", "exec": "1", "run": "wait.sh", "put": "wait.sh",
     "session show": "main", "session end": "main", "get": "/etc/passwd got", "history keep": "new",
     "history drop": "1", "rewind": "1 --yes", "object restore": "1", "forward": "80",

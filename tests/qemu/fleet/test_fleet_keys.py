@@ -5,11 +5,15 @@ import pathlib
 import shutil
 import subprocess
 
+import compat
+import earlier_releases
 import host_site
 import lab
 from lab import DEGRADED, FAILED, NO_QUORUM, NOT_FOUND, OK, USAGE
+from scenario import covers
 
 KEY_TOOL = f"{lab.ROOT}/build/tests/key_tool"
+RELEASE_0_13 = earlier_releases.commits()["0.13.0"]
 SMALL = {"system": "small", "heartbeat": 100, "election_timeout": 1500}
 WRITE = "head -c 1000000 /dev/urandom >/{0}; md5sum /{0} >/{0}.md5"
 
@@ -32,7 +36,7 @@ def kill_at(process, text):
 
 
 class Logins:
-    """For a TestCase with `place` and `ssh_stanza()`. `prefix` runs a command on the client."""
+    """For a TestCase with `ssh_stanza()`. `prefix` runs a command on the client."""
 
     prefix = ()
 
@@ -142,6 +146,7 @@ class Local(Logins, lab.TestCase):
         self.log_in(owner)
         self.assertOpensNothingNewer(stolen, older)
 
+    @covers("admin add", "admin list", "admin remove", "admin recover")
     def test_revoked_keys_stay_out_and_the_world_is_no_clone(self):
         plant = self.begin(1)
         ann, guest = generate_key(self.place / "ann"), generate_key(self.place / "guest")
@@ -182,6 +187,7 @@ class Local(Logins, lab.TestCase):
         self.log_in(self.files / "ssh/owner")
         self.assertEqual(self.shell("cat /etc/machine-id"), machine_id)
 
+    @covers("keys rotate")
     def test_renewal_of_nodes_shuts_out_a_copy_of_a_members_key(self):
         plant = self.begin(1)
         stolen = self.keep("node1/boot.conf")
@@ -192,6 +198,33 @@ class Local(Logins, lab.TestCase):
             plant.kill_all()
             self.assertEqual({opens for *_, opens in self.bodies(1, stolen)}, opened)
             shutil.copy(self.files / "node1/boot.conf", stolen)
+
+
+@earlier_releases.needs(RELEASE_0_13)
+class OlderCode(Logins, lab.TestCase):
+    def ssh_stanza(self):
+        return self.plant.command("ssh", "--config")
+
+    def test_older_code_is_refused_and_admits_no_revoked_owner(self):
+        plant = self.plant = compat.released_cluster(self, "--system", "small", "--nodes", 1,
+                                                     release=RELEASE_0_13)
+        plant.wait_ok()
+        owner = f"{plant.directory}/ssh/owner"
+        add = "admin", "add", "ann", generate_key(f"{self.folder()}/ann") + ".pub"
+        login = self.log_in(owner)
+        plant.command("history", "keep", "old")
+        self.assertExit(plant.try_command(*add), FAILED, "upgrade")
+        plant.command("upgrade")
+        plant.command(*add)
+        self.assertOpen(login)
+        lost = shutil.move(owner, self.folder())
+        plant.command("admin", "recover")
+        self.assertEnds(login, "revoked")
+
+        self.assertExit(plant.try_command("rewind", "old", "--yes"), OK, "only one administrator")
+        self.assertDenied(lost)
+        self.log_in(owner)
+        self.assertExit(plant.try_command(*add), FAILED, "only one administrator", "upgrade")
 
 
 class Hosts(Logins, host_site.Site):
@@ -231,6 +264,7 @@ class Hosts(Logins, host_site.Site):
         self.assertEqual(self.agents_that_admit(self.place / self.current / "ssh/owner"), [1, 2, 3])
         self.assertEqual(self.shell(self.current, "echo works"), "works\n")
 
+    @covers("admin join")
     def test_second_administrator_joins_works_and_is_revoked(self):
         for name in "ann", "bob":
             generate_key(self.place / f"{name}.key")
