@@ -32,11 +32,9 @@ static struct roster_draft *draft_of(const struct rolling *rolling)
     return ((const struct renewal *)rolling)->draft;
 }
 
-/* Nodes that boot from an ISO cannot store a key. */
 static bool is_done(const struct rolling *rolling, unsigned node)
 {
-    return !node_set_has(key_renewal_nodes(draft_of(rolling)), node) ||
-           rolling->status->nodes[node].machine == MACHINE_MEDIUM;
+    return !node_set_has(key_renewal_nodes(draft_of(rolling)), node);
 }
 
 /* The roster of a killed run may still be committed, so a repetition must give the agent the same
@@ -115,17 +113,18 @@ static enum outcome renew_nodes(struct cluster *cluster, struct cluster_status *
                     .observe = await_roster},
         .draft = draft,
     };
-    char list[NODE_LIST_BYTES];
     const enum outcome outcome = rolling_run(&renewal.rolling);
     if (renewal.rolling.blamed != 0) {
         return outcome_fail(outcome, "node %u is unhealthy: %s; repair, replace or remove it",
                             renewal.rolling.blamed, renewal.rolling.reason);
     }
-    if (outcome == OUTCOME_OK && key_renewal_nodes(draft) != 0) {
-        return outcome_fail(OUTCOME_DEGRADED,
-                            "these nodes boot from an ISO, which holds their key: %s; give each a "
-                            "new one, in turn, with `node replace` and `image`",
-                            node_list(list, key_renewal_nodes(draft)));
+    FOR_EACH_NODE (node, outcome == OUTCOME_OK ? cluster->members : 0) {
+        if (status->nodes[node].machine == MACHINE_MEDIUM) {
+            progress(
+                "the ISO of node %u has its old key, which opens the new one on its disk; boot "
+                "it from a new ISO: %s image %s %u --iso FILE",
+                node, command_name(), cluster->shown, node);
+        }
     }
     return outcome;
 }
