@@ -68,6 +68,7 @@ void group_set_peers(struct group *group, struct peers *peers)
 void group_stop(struct group *group)
 {
     if (group->library_open) {
+        group->membership.last_voters = group_voters(group);
         raft_close(&group->raft, NULL);
         group->library_open = false;
         group_queues_clear(group);
@@ -204,6 +205,7 @@ static enum status read_disk(struct group *group, const struct disk_superblock *
 enum status group_start(struct group *group, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX])
 {
     group_stop(group);
+    group->membership.last_voters = 0;
     group->removed = false;
     group->disk_failed = false;
     if (!superblock_usable(superblock)) {

@@ -80,6 +80,7 @@ struct membership {
     uint64_t suspended_until_ns;             /* group_suspend_spares */
     uint64_t seen_ns[MACHINE_PEERS_MAX + 1]; /* when it was last heard, by the awake clock */
     node_set replaced;                       /* group_replaced_voters */
+    node_set last_voters;                    /* when the library was closed; 0 after group_start */
 };
 
 enum election_pace { ELECTION_RANDOM, ELECTION_FOLLOWING, ELECTION_ASKING };

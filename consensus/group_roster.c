@@ -61,7 +61,8 @@ static node_set applied_members(const struct group *group, bool only_voters)
 node_set group_voters(const struct group *group)
 {
     if (!group->library_open) {
-        return applied_members(group, true);
+        const node_set last = group->membership.last_voters;
+        return last != 0 ? last : applied_members(group, true);
     }
     node_set voters = 0;
     for (unsigned i = 0; i < group->raft.configuration.n; i++) {

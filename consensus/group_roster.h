@@ -25,8 +25,8 @@ MUST_CHECK bool group_keeps_quorum(const struct group *group, const struct roste
  * stays as it is until that entry is applied. */
 void group_roster_submitted(struct group *group, uint64_t index);
 
-/* The voters of the newest configuration, which may be uncommitted. While the group is stopped,
- * those last applied. Empty on a joiner, and before the first group_start. */
+/* The voters of the newest configuration, which may be uncommitted. Until the group has run,
+ * those of its checkpoint. Empty on a joiner, and before the first group_start. */
 node_set group_voters(const struct group *group);
 
 /* Is this node the only voter? It may have peers all the same. */

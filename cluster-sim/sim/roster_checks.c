@@ -4,6 +4,7 @@
  *   2. The previous roster's administrator, or most of its nodes, signed it.
  *   3. A node has links only to the keys of its roster, and none once that lacks its own.
  *   4. A vote is taken only while enough voters remain. A sole voter waits for all newcomers.
+ *      No voter has the entry that takes its vote before that is committed.
  *   5. Entries and pages from after a rotation do not open with the older keys. */
 #include <sodium.h>
 
@@ -206,6 +207,13 @@ void sim_check_roster(struct sim_node *node)
         group->configuration_index == rosters->configuration_index) {
         node->member.checked_change = change;
         check_change(node);
+    }
+    if (change > rosters->configuration_index && change > node->sim->committed_index &&
+        group->raft.configuration_committed_index == rosters->configuration_index &&
+        rosters->ids[node->number] == group->raft_id) {
+        sim_roster_require(node,
+                           !node_set_has(rosters->voters & ~group_voters(group), node->number),
+                           "it has the uncommitted entry that takes its vote");
     }
     if (rosters->rotated_ns != 0) {
         check_keys(node);

@@ -87,9 +87,12 @@ static void write_boot_module(struct sim_node *node)
 void sim_roster_refresh(struct sim_node *node)
 {
     struct sim *sim = node->sim;
+    const struct roster_head *old = &node->member.trailer.head;
+    /* With a blank disk, a node needs the administrator's key, and must know that it has peers. */
+    const bool is_needed = old->generation < sim->rosters.admin_generation ||
+                           node->boot.node_count == 1 || node_set_count(roster_members(old)) == 1;
     if (sim->rosters.newest.head.generation > 0 && sim_has_key(node) &&
-        (node->member.trailer.head.generation < sim->rosters.admin_generation ||
-         sim_chance(sim, 10))) {
+        (is_needed || sim_chance(sim, 10))) {
         write_boot_module(node);
     }
 }

@@ -217,12 +217,57 @@ DEFECTS = [
          "    crypto_secretstream_xchacha20poly1305_state same = channel->incoming.state;\n    if (crypto_secretstream_xchacha20poly1305_pull(&same, channel->front,"),
         ("crypto/channel.c", "    CHECK(crypto_secretstream_xchacha20poly1305_push(&channel->outgoing.state,",
          "    crypto_secretstream_xchacha20poly1305_state same = channel->outgoing.state;\n    CHECK(crypto_secretstream_xchacha20poly1305_push(&same,")], "bad-wire"),
+    # -- the rules of membership (docs/replication.md) --
+    several("rule_1_generation_applies_twice", [
+        ("replicate/node/node_roster_log.c",
+         "state->submitted_generation > node->roster.head.generation", "false"),
+        ("replicate/node/node_roster_log.c", "entry->epoch <= node->", "entry->epoch < node->"),
+        ("crypto/roster.c", "generation <= known->", "generation < known->")], "rosters"),
+    own("rule_2_demotes_first", "consensus/membership.c", "(wanted & ~voters) != 0", "false",
+        "rosters"),
+    own("rule_2_sole_voter_hurries", "consensus/membership.c",
+        "group_is_sole_voter(group) ? wanted : node_set_of(node)", "node_set_of(node)",
+        "rosters:1"),
+    own("rule_2_rest_not_checked", "consensus/membership.c",
+        "is_next && node_set_is_majority(up_to_date, voters & ~node_set_of(node))", "true",
+        "rosters-aimed:5"),
+    several("rule_3_leaving_node_erases", [
+        ("consensus/membership.c", "return !keeps_disk && ", "(void)keeps_disk;\n    return "),
+        ("consensus/group.c", " && group_node_stays(group, group->config.boot->node_number)", "")],
+        "rosters"),
+    own("rule_4_demotes_directly", "consensus/membership.c", "member->raft_id, DISK_ROLE_SPARE",
+        "member->raft_id, DISK_ROLE_STANDBY", "rosters-aimed"),
+    own("rule_4_late_answer_gets_entry", "consensus/group_send.c",
+        " || is_withheld(group, message)", "", "rosters"),
+    own("rule_5_no_broadcast", "replicate/node/node_roster_peers.c",
+        "(void)node_roster_adopt(node, roster);", "", "rosters-aimed"),
+    own("rule_6_spare_stays_idle", "consensus/group_roster.c", "named & ~silent & ", "named & ",
+        "rosters-aimed"),
+    own("rule_6_not_suspended", "consensus/group_roster.c", "return is_suspended ?",
+        "return false ?", "rosters-aimed"),
+    own("rule_6_swap_forgotten", "consensus/group_roster.c", " & ~group->membership.replaced", "",
+        "rosters-aimed"),
+    own("rule_7_old_link_stays", "replicate/node/node_roster.c",
+        "peers_set_key(node->peers, peer, head->nodes[peer - 1].key);",
+        "if (!peers_is_up(node->peers, peer, 0))\n"
+        "    peers_set_key(node->peers, peer, head->nodes[peer - 1].key);", "rosters"),
+    own("rule_7_quorum_not_checked", "consensus/group_roster.c", "return revoked == 0 ||",
+        "return true ||", "rosters-aimed"),
+    own("rule_8_new_key_unused", "replicate/node/node_roster.c",
+        "roster_update_keys(&node->roster.head, secrets, &node->keys);", "", "rosters"),
+    own("rule_9_minority_endorses", "crypto/roster.c",
+        "node_set_is_majority(endorsers, roster_staying(known))", "endorsers != 0", "rosters"),
+    own("rule_10_quorum_counts_spares", "replicate/node/node_members.c",
+        "node_set_count(node_voters(node)) / 2", "node_set_count(node_members(node)) / 2",
+        "rosters-aimed"),
+    own("rule_10_stale_sole_voter", "consensus/group_roster.c", "last != 0 ? last : ", "",
+        "rosters-disks:1"),
     # -- the raft library: its own rules, and each of our changes taken out --
     # Of our changes a cluster shows these. The others have unit tests (make test-raft-hunks), as here
     # something else defends the same place:
     #   3, 5 in membership.c  an answer of an older term cannot overtake another, as links keep order
     #   7 alone               the follower stalls until the next leader, and faults come often
-    #   8, 11, 14             what they mend is not used: spares, the threshold, InstallSnapshot
+    #   8, 11, 14             what they mend is brief or not used: spares, the threshold, InstallSnapshot
     #   9, 12, half of 21     two survivors block each other only if the third loses its disk while
     #                         they differ; the simulator takes a disk only while all others are equal
     #   13, 16 to 20          an election, a move or an admission takes longer, and comes by itself
