@@ -233,6 +233,23 @@ static void change_without_minority(struct sim *sim)
     }
 }
 
+/* Of three voters, only a newcomer runs in the end, and one that has never heard of it. */
+static void meet_unknown_voter(struct sim *sim)
+{
+    struct roster_draft draft = sim->rosters.draft;
+    const node_set away = pick_minority(sim);
+    const unsigned newcomer = pick(sim, with_role(sim, ROSTER_NONE));
+    switch_off(sim, away);
+    draft.head.nodes[pick(sim, sim->rosters.voters & ~away) - 1].role = ROSTER_LEAVING;
+    draft.head.nodes[newcomer - 1].role = ROSTER_VOTER;
+    sim_draft_new_key(sim, &draft, newcomer, true);
+    (void)sim_roster_propose(sim, 0, &draft, SIM_SIGNER_ADMIN);
+    script_await(sim, is_reached, SETTLE_MS, "a voter is replaced while another is down");
+    switch_off(sim, node_set_up_to(sim->node_count) & ~node_set_of(newcomer));
+    switch_on(sim, away);
+    expect_answers(sim, "a node learns the roster without a leader or a link");
+}
+
 static void use_spare(struct sim *sim)
 {
     const struct sim_rosters *rosters = &sim->rosters;
@@ -289,9 +306,12 @@ static void revoke_needed_voter(struct sim *sim)
 static void aimed_round(struct sim *sim)
 {
     const bool has_three = node_set_count(sim->rosters.voters) >= 3;
+    const bool may_miss = has_three && sim->rosters.draft.head.generation > 0;
     if (has_three && with_role(sim, ROSTER_SPARE) != 0 && sim_chance(sim, 25)) {
         use_spare(sim);
-    } else if (has_three && sim->rosters.draft.head.generation > 0 && sim_chance(sim, 35)) {
+    } else if (may_miss && node_set_count(sim_members(sim)) == 3 && sim_chance(sim, 50)) {
+        meet_unknown_voter(sim);
+    } else if (may_miss && sim_chance(sim, 35)) {
         change_without_minority(sim);
     } else if (sim_chance(sim, 15)) {
         keep_restore_point_with_bare_majority(sim);

@@ -190,7 +190,7 @@ DEFECTS = [
     own("parked_thread_not_woken", "replicate/world/world_paging.c",
         "    world->wake |= world->hosting && world_takes_miss(world, true, 0);\n", "", "paging"),
     # -- nodes that half die --
-    own("hold_up_counts_as_silence", "consensus/group_step.c", "    if (group->config.boot->node_count == 1) {\n        return UINT64_MAX;", "    if (true) {\n        return UINT64_MAX;",
+    own("hold_up_counts_as_silence", "consensus/group_step.c", "    if (node_set_count(roster_members(&group->membership.roster)) == 1) {\n        return UINT64_MAX;", "    if (true) {\n        return UINT64_MAX;",
         "half-dead"),
     own("world_stays_with_a_dead_disk", "replicate/node/node_placement.c",
         '"has a healthy disk"', "NULL", "half-dead"),
