@@ -37,8 +37,8 @@ struct slot {
     int connection;
     uint32_t serial;
     uint64_t source;
-    uint64_t since_ns; /* a stranger's arrival; otherwise the last activity */
-    bool active;       /* bytes were transferred since `since_ns` was set */
+    uint64_t since_ns;     /* a stranger's arrival; otherwise the last activity */
+    bool active;           /* bytes were transferred since `since_ns` was set */
     enum slot_state claim; /* from PROOF on: the state after the handshake */
     uint8_t key[IDENTITY_PUBLIC_BYTES];
     size_t guest_bytes; /* received; GUEST_BYTES_MAX after its request */

@@ -15,10 +15,10 @@ enum { BUNDLE_SUPERBLOCKS = DISK_VOTE_BLOCK_FIRST };
 struct bundle_reader {
     crypto_generichash_state checksum;
     struct bundle_header header;
-    unsigned part;       /* enum bundle_part */
-    uint64_t part_done;  /* bytes */
-    uint64_t next_block; /* above all so far */
-    const char *error;   /* NULL: none so far */
+    unsigned part;                                    /* enum bundle_part */
+    uint64_t part_done;                               /* bytes */
+    uint64_t next_block;                              /* above all so far */
+    const char *error;                                /* NULL: none so far */
     uint8_t module[BOOT_OWNER_OFFSET + ROSTER_BYTES]; /* zeros in place of a missing trailer */
     uint8_t superblocks[BUNDLE_SUPERBLOCKS * DISK_BLOCK_BYTES]; /* zeros: a blank disk */
     struct first_world_block block;

@@ -50,8 +50,8 @@ struct builtin_settings_writer {
     struct builtin_settings draft;
     uint8_t *record;
     struct builtin_rosters *rosters; /* of the draft; they follow `record` */
-    unsigned copy;     /* to be written next: the other one is intact */
-    uint64_t sequence; /* the highest that may be on the disk */
+    unsigned copy;                   /* to be written next: the other one is intact */
+    uint64_t sequence;               /* the highest that may be on the disk */
     builtin_step *next, *on_error;
 };
 

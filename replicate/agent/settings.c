@@ -134,7 +134,8 @@ enum status builtin_settings_load(struct builtin_agent *agent, const struct buil
     struct builtin_settings *settings = &agent->settings;
     uint8_t hash[sizeof settings->loaded_hash];
     agent->writer.record = agent->platform->reserve(
-        agent->platform->context, BUILTIN_SETTINGS_RECORD_BYTES + sizeof agent->rosters, MACHINE_BLOCK_BYTES);
+        agent->platform->context, BUILTIN_SETTINGS_RECORD_BYTES + sizeof agent->rosters,
+        MACHINE_BLOCK_BYTES);
     if (agent->writer.record == NULL) {
         return STATUS_NO_MEMORY;
     }

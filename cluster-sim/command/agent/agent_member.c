@@ -68,10 +68,9 @@ int agent_member_update(struct agent *agent)
     struct agent_member *member = &agent->member;
     int error = node_module_read(agent->node, &stored);
     /* Without its roster, a damaged file would admit a revoked owner. */
-    if (error == 0 &&
-        (stored.parts.ssh.magic == 0 ||
-         (!sodium_is_zero((const uint8_t *)&stored.roster, ROSTER_BYTES) &&
-          !member_trusts(&stored.parts, NULL, &stored.roster)))) {
+    if (error == 0 && (stored.parts.ssh.magic == 0 ||
+                       (!sodium_is_zero((const uint8_t *)&stored.roster, ROSTER_BYTES) &&
+                        !member_trusts(&stored.parts, NULL, &stored.roster)))) {
         error = EINVAL;
     }
     if (error == 0) {

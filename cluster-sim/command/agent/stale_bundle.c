@@ -44,7 +44,8 @@ static bool replaces_lost_node(const struct bundle *bundle, const struct boot_co
            bundle->parts[BUNDLE_FIRST_DISK].data[0] == 0;
 }
 
-static bool has_older_sizes(const struct cluster *installed, const struct cluster *offered, unsigned node)
+static bool has_older_sizes(const struct cluster *installed, const struct cluster *offered,
+                            unsigned node)
 {
     if (offered->world_memory_mib != installed->world_memory_mib ||
         offered->disk_mib != installed->disk_mib) {

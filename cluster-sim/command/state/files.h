@@ -19,7 +19,7 @@
 #define ROSTER_FILE "roster"
 #define ROSTER_PENDING_FILE "roster.next"    /* being adopted: nodes/roster_adopt.h */
 #define REMOVED_DISK_FILE "disk.img.removed" /* in nodeN: that of the number's previous holder */
-#define NODE_CHANGE_FILE "node-change"     /* verbs/members/journal.h */
+#define NODE_CHANGE_FILE "node-change"       /* verbs/members/journal.h */
 #define INSTALLING_FILE "installing"         /* in nodeN: verbs/install/machine.h */
 #define ERASED_DISK_FILE "disk.img.erased"   /* in nodeN: the last disk that `lose-disk` replaced */
 

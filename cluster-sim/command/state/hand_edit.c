@@ -150,13 +150,13 @@ static enum outcome check_members(const struct cluster *cluster)
     struct roster_draft draft;
     struct identity owner;
     listed = *cluster;
-    const bool differs =
-        cluster->generation != 0 && roster_file_read(ROSTER_FILE, &roster) == 0 &&
-        roster.head.generation == cluster->generation && secrets_prepare() == 0 &&
-        roster_check(&roster, &roster.head) == NULL && ssh_keys_read_owner(&owner) == 0 &&
-        roster_open_as_admin(&roster, &owner, &draft) == STATUS_OK &&
-        roster_file_apply(&listed, &draft) == OUTCOME_OK &&
-        memcmp(&listed, cluster, sizeof listed) != 0;
+    const bool differs = cluster->generation != 0 && roster_file_read(ROSTER_FILE, &roster) == 0 &&
+                         roster.head.generation == cluster->generation && secrets_prepare() == 0 &&
+                         roster_check(&roster, &roster.head) == NULL &&
+                         ssh_keys_read_owner(&owner) == 0 &&
+                         roster_open_as_admin(&roster, &owner, &draft) == STATUS_OK &&
+                         roster_file_apply(&listed, &draft) == OUTCOME_OK &&
+                         memcmp(&listed, cluster, sizeof listed) != 0;
     identity_wipe(&owner);
     explicit_bzero(&draft, sizeof draft);
     return !differs ? OUTCOME_OK

@@ -364,7 +364,8 @@ enum outcome hosts_change_network(struct hosts *hosts, const struct hosts_option
     const struct hosts_network_text now = hosts_network_text(hosts);
     const char *mtu = options->mtu != NULL ? options->mtu : now.mtu;
     const struct hosts_options all = {
-        .world_address = options->world_address != NULL ? options->world_address : now.world_address,
+        .world_address =
+            options->world_address != NULL ? options->world_address : now.world_address,
         .gateway = options->gateway != NULL ? options->gateway : now.gateway,
         .resolver = options->resolver != NULL ? options->resolver : now.resolver,
         .mtu = strcmp(mtu, "auto") != 0 ? mtu : NULL,

@@ -23,9 +23,9 @@
 
 enum { PROBES = 4, PROBE_MS = 300, MAC_TEXT_BYTES = 18 };
 
-static const struct command_option address_option = {
-    "--world-address", "ADDRESS/PREFIX", .help = "a free address of the hosts' network",
-    .fallback = "unchanged"};
+static const struct command_option address_option = {"--world-address", "ADDRESS/PREFIX",
+                                                     .help = "a free address of the hosts' network",
+                                                     .fallback = "unchanged"};
 static const struct command_option gateway_option = {
     "--gateway", "ADDRESS", .help = "the world's router, or none", .fallback = "unchanged"};
 static const struct command_option resolver_option = {
@@ -287,7 +287,8 @@ const struct command cmd_network_set = {
     .details =
         "For a cluster on hosts. Nodes restart one at a time, and connections stay open. For a new "
         "address all nodes stop: programs continue, but their connections end. A stopped cluster "
-        "is started. If it is interrupted, run it again; without options it only finishes a change.",
+        "is started. If it is interrupted, run it again; without options it only finishes a "
+        "change.",
     .options = {&address_option, &gateway_option, &resolver_option, &mtu_option},
     .example = "network set demo --resolver 192.168.1.53",
     .refresh = REFRESH_ALWAYS,

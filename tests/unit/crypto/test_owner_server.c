@@ -365,7 +365,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_owner_server_revoked_key_loses_its_connections, set_up),
-        cmocka_unit_test_setup(test_owner_server_guest_gets_one_small_request_about_rosters, set_up),
+        cmocka_unit_test_setup(test_owner_server_guest_gets_one_small_request_about_rosters,
+                               set_up),
         cmocka_unit_test_setup(test_owner_server_guests_expire_and_evict_no_owner, set_up),
         cmocka_unit_test_setup(test_owner_server_data_of_any_size_arrives_in_both_directions,
                                set_up),

@@ -60,8 +60,9 @@ static void pack(void)
     struct boot_config *config = &bundle.module.config;
     uint8_t module[BOOT_OWNER_OFFSET + ROSTER_BYTES];
     const void *parts[] = {"cluster", module, bundle.head, bundle.world, "kernel"};
-    const size_t sizes[] = {7, bundle.roster.head.generation != 0 ? sizeof module : BOOT_OWNER_OFFSET, sizeof bundle.head,
-                            bundle.blocks * sizeof bundle.world[0], 6};
+    const size_t sizes[] = {7,
+                            bundle.roster.head.generation != 0 ? sizeof module : BOOT_OWNER_OFFSET,
+                            sizeof bundle.head, bundle.blocks * sizeof bundle.world[0], 6};
     char *start = (char *)bundle.file, *at = stpcpy(start, "eidolon-node 1\nnode 1\n"), digits[33];
     crypto_generichash_state state;
     uint8_t sum[BUNDLE_CHECKSUM_BYTES];
