@@ -82,6 +82,9 @@ class Local(Logins, lab.TestCase):
     def shell(self, script):
         return self.plant.command("shell", "--", "sh", "-c", script)
 
+    def members(self):
+        return [node["id"] for node in self.plant.status()["nodes"]]
+
     def keep(self, name):
         return shutil.copy(self.files / name, self.place)
 
@@ -100,7 +103,7 @@ class Local(Logins, lab.TestCase):
         self.plant.command("history", "keep", f"point{len(self.plant.moments())}")
         self.plant.wait_equal_digests()
         self.plant.kill_all()
-        for node in 1, 2, 3:
+        for node in self.members():
             newer = {(place, opens) for place, start, opens in self.bodies(node, stolen)
                      if start not in older}
             self.assertEqual(newer, {("log", False), ("store", False)}, f"node {node}")
@@ -123,7 +126,7 @@ class Local(Logins, lab.TestCase):
         self.log_in(owner)
         plant.kill_all()
         older = set()
-        for node in 1, 2, 3:
+        for node in self.members():
             bodies = self.bodies(node, stolen)
             self.assertEqual({place for place, _, opens in bodies if opens}, {"log", "store"})
             self.assertIn(("log", False), {(place, opens) for place, _, opens in bodies})
@@ -131,7 +134,7 @@ class Local(Logins, lab.TestCase):
 
         plant.start()
         self.shell(WRITE.format("new"))
-        blank = plant.host() % 3 + 1
+        blank = min(set(self.members()) - {plant.host()})
         plant.kill(blank)
         plant.lose_disk(blank)
         plant.start_node(blank)
