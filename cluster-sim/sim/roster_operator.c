@@ -286,11 +286,14 @@ bool sim_roster_propose(struct sim *sim, unsigned command, const struct roster_d
 {
     struct sim_rosters *rosters = &sim->rosters;
     const bool risks = is_risky(sim, &draft->head);
+    /* A node that has missed rosters may not know the endorsers, and would have to be replaced. */
+    const uint64_t needed =
+        signer == SIM_SIGNER_NODES ? draft->head.generation : rosters->admin_generation;
     FOR_EACH_NODE (number, sim_members(sim) | roster_staying(&draft->head)) {
         const struct sim_node *node = &sim->nodes[number];
         const bool is_extra = !node_set_has(sim_members(sim), number);
-        if (sim_has_key(node) && (((risks || is_extra) && node->damaged) ||
-                                  node->member.generation < rosters->admin_generation)) {
+        if (sim_has_key(node) &&
+            (((risks || is_extra) && node->damaged) || node->member.generation < needed)) {
             return false;
         }
     }

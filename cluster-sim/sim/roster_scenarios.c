@@ -303,6 +303,18 @@ static void revoke_needed_voter(struct sim *sim)
     expect_answers(sim, "no roster costs the quorum");
 }
 
+static bool all_hold_restore_points(struct sim *sim)
+{
+    bool hold = true;
+    FOR_EACH_NODE (number, sim_members(sim)) {
+        const struct node *node = sim->nodes[number].node;
+        for (uint32_t row = 0; node != NULL && row < node->keeper.list.count; row++) {
+            hold &= store_moment_held(node->store, node->keeper.list.moments[row].number);
+        }
+    }
+    return hold;
+}
+
 static void aimed_round(struct sim *sim)
 {
     const bool has_three = node_set_count(sim->rosters.voters) >= 3;
@@ -323,6 +335,7 @@ static void aimed_round(struct sim *sim)
     switch_on(sim, node_set_up_to(sim->node_count));
     script_pass_ms(sim, 1000);
     expect_health(sim);
+    script_await(sim, all_hold_restore_points, SETTLE_MS, "restore points reach all newcomers");
     tidy_up(sim);
 }
 

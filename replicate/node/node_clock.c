@@ -229,7 +229,9 @@ enum status node_clock_message(struct node *node, unsigned peer,
         report(node, peer);
     }
     bool from_host = note.hosts && peer == node_leader(node);
-    if (note.world_ns != 0 && (from_host || !node->clock.from_host)) {
+    /* A node without a vote may have missed that the clock paused while all voters were off. */
+    const bool votes = node_set_has(node_voters(node), peer);
+    if (note.world_ns != 0 && (from_host || (votes && !node->clock.from_host))) {
         const struct world_time told = {note.world_ns, note.wall_ns, note.epoch};
         world_follow_time(node->world, &told, &age, from_host);
         node->clock.from_host = from_host;
