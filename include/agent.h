@@ -21,7 +21,7 @@
  *                     then `events next MS end 0|1`. MS: where to continue; end 1: no more
  *   agent monitor HEX|none
  *                     replace the monitor's public key (Ed25519). It may send `status`,
- *                     `agent status`, `agent events` and `agent log`.
+ *                     `roster get`, `agent status`, `agent events` and `agent log`.
  *                     `error STALE` for the last 64 keys that were replaced (since release 0.9)
  *   agent lease NODE, agent release NODE
  *                     hosts only, since release 0.15: reserve the right to drain NODE for

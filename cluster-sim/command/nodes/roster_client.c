@@ -111,17 +111,45 @@ static void collect_offers(const struct cluster *cluster, const struct cluster_s
     }
 }
 
-/* DIR may not know the signer yet. A majority of the nodes vouches for it, as by endorsements. */
-static const char *check_offer(const struct offers *offers, unsigned node,
-                               const struct roster_head *known)
+/* Do most of `members` offer the same as `node`? That is worth as much as their endorsements. */
+static bool is_vouched_for(const struct offers *offers, unsigned node, node_set members)
 {
     const struct roster *roster = &offers->of[node];
     node_set holders = 0;
     FOR_EACH_NODE (other, offers->authenticated) {
         holders |= memcmp(&offers->of[other], roster, sizeof *roster) == 0 ? node_set_of(other) : 0;
     }
-    return node_set_is_majority(holders, roster_staying(known)) ? roster_check(roster, known)
-                                                                : roster_check_later(roster, known);
+    return node_set_is_majority(holders, members);
+}
+
+/* A read-only directory cannot decrypt the hosts' names. But it can follow a node that has a new
+ * key at the same address, as after `deploy`. False: nothing has changed. */
+static bool update_monitor(const struct cluster *cluster, const struct cluster_status *status)
+{
+    static struct offers offers;
+    struct monitor_key key;
+    node_set refusing = 0;
+    bool is_changed = false;
+    FOR_EACH_NODE (node, cluster->members) {
+        refusing |= status->nodes[node].host_refuses ? node_set_of(node) : 0;
+    }
+    if (refusing == 0) {
+        return false;
+    }
+    collect_offers(cluster, status, &offers);
+    const unsigned first = node_set_next(offers.authenticated, 0);
+    const struct roster_head *head = &offers.of[first].head;
+    if (is_vouched_for(&offers, first, cluster->members) &&
+        monitor_read(MONITOR_FILE, cluster->members, &key) == 0) {
+        FOR_EACH_NODE (node, refusing & roster_members(head)) {
+            uint8_t *known = key.identities[node - 1];
+            is_changed |= memcmp(known, head->nodes[node - 1].key, IDENTITY_PUBLIC_BYTES) != 0;
+            memcpy(known, head->nodes[node - 1].key, IDENTITY_PUBLIC_BYTES);
+        }
+    }
+    is_changed = is_changed && monitor_write(MONITOR_FILE, cluster->members, &key) == 0;
+    sodium_memzero(&key, sizeof key);
+    return is_changed;
 }
 
 static enum outcome adopt_newest(struct cluster *cluster, const struct cluster_status *status)
@@ -136,7 +164,10 @@ static enum outcome adopt_newest(struct cluster *cluster, const struct cluster_s
     TRY(roster_file_head(cluster, &known));
     FOR_EACH_NODE (node, offers.nodes) {
         const struct roster *roster = &offers.of[node];
-        const char *refusal = check_offer(&offers, node, &known);
+        /* DIR may not know the signer yet. */
+        const char *refusal = is_vouched_for(&offers, node, roster_staying(&known))
+                                  ? roster_check(roster, &known)
+                                  : roster_check_later(roster, &known);
         if (refusal == NULL) {
             newest = newest == NULL || roster->head.generation > newest->head.generation ? roster
                                                                                          : newest;
@@ -157,7 +188,11 @@ enum outcome roster_client_refresh(struct cluster *cluster, struct cluster_statu
     enum outcome outcome = OUTCOME_OK;
     status_collect(cluster, status);
     if (monitor_is_here()) {
-        return outcome; /* it cannot decrypt a roster */
+        if (update_monitor(cluster, status)) {
+            outcome = background_process_reload(cluster);
+            status_collect(cluster, status);
+        }
+        return outcome;
     }
     for (unsigned round = 0; round < REFRESHES_MAX && outcome == OUTCOME_OK; round++) {
         const uint64_t before = cluster->generation;

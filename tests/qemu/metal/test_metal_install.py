@@ -188,7 +188,8 @@ class Install(metal.TestCase):
         shutil.move(shutil.copy("/bin/true", self.place), f"{cluster.directory}/node1/kernel.elf")
 
         self.boot(machine)
-        self.assertExit(self.deploy(cluster), OK, "new member", "only this one has: adx")
+        self.assertExit(self.deploy(cluster), OK, "new member", "node 1 has a new key",
+                        "only this one has: adx")
         cluster.wait_ok()
         after = monitor.node(1)
         self.assertNotEqual(after["incarnation"], before["incarnation"])

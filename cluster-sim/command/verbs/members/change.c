@@ -1,12 +1,14 @@
 #include "cluster-sim/command/verbs/members/change.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/move.h"
 #include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/members/journal.h"
@@ -201,12 +203,33 @@ static enum outcome choose_plan(struct change *change)
 
 /* --- Departing nodes --- */
 
+/* A node stores and votes even if its processor cannot run the world. */
+static enum outcome require_capable_voter(const struct change *change)
+{
+    const struct member_plan *plan = &change->journal.plan;
+    node_set capable = 0;
+    FOR_EACH_NODE (node, change->cluster->members) {
+        const struct node_status *about = &change->status.nodes[node];
+        if (about->state != NODE_DOWN && about->need != NEED_PROCESSOR &&
+            about->missing_features[0] == '\0') {
+            capable |= node_set_of(node);
+        }
+    }
+    return capable == 0 || (capable & member_plan_final(plan, ROSTER_VOTER) & ~plan->departing) != 0
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "no remaining voter could run the world: each is down, or its "
+                              "processor lacks features; look at: %s status %s",
+                              command_name(), change->cluster->shown);
+}
+
 /* While they can still give the others what those lack. */
 static enum outcome prepare_departure(struct change *change)
 {
     const struct cluster *cluster = change->cluster;
     const struct member_plan *plan = &change->journal.plan;
     TRY(wait_copied(cluster, &change->status, plan->departing));
+    TRY(require_capable_voter(change));
     const node_set ready = leader_report(change)->ready, rest = ready & ~plan->departing;
     if (node_set_count(rest) == 1 && rest != ready &&
         strcmp(change->status.world_state, "running") == 0) {
@@ -276,6 +299,7 @@ static enum outcome commit_step(struct change *change)
         TRY(prepare_departure(change));
     } else if (role == ROSTER_NONE) {
         TRY(wait_settled(change->cluster, &change->status));
+        TRY(wait_copied(change->cluster, &change->status, plan->departing));
         TRY(dispose(change, departing_metal(plan)));
     }
     member_plan_apply(plan, step, change->facts.members);
@@ -352,6 +376,11 @@ static void print_result(const struct change *change, const char *prefix)
     if (change->journal.plan.departing != 0) {
         progress("a removed node had the cluster's keys; if somebody else may get its disk: %s "
                  "keys rotate %s",
+                 command_name(), cluster->shown);
+    }
+    if (change->steps_done > 0 && access(MONITOR_KEPT_FILE, F_OK) == 0) {
+        progress("read-only directories do not learn of other hosts; make a new one: %s "
+                 "monitor-key %s FOLDER",
                  command_name(), cluster->shown);
     }
     printf("%svoters: %s; spares: %s\n", prefix, numbers_of(voters, cluster_voters(cluster)),

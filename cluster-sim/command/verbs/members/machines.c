@@ -88,6 +88,10 @@ static enum outcome check_machine(const struct cluster *cluster,
     if (options->code != NULL) {
         return machine_check(cluster, status, node, joiner->host, options);
     }
+    if (is_same && plan->before[node - 1].machine != MACHINE_HOSTED) {
+        progress("node %u ran on bare metal; without --code, %s is taken for a Linux host", node,
+                 joiner->host);
+    }
     TRY(host_check(cluster, joiner->host, options->bridge,
                    joiner->memory_mib != 0 ? joiner->memory_mib : cluster->memory_mib,
                    is_same ? node : 0));
