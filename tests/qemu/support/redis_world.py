@@ -14,13 +14,18 @@ until grep -qs 'eady to accept' /redis.log; do sleep 0.1; done
 """
 
 
-def start(cluster):
-    """Returns its address on this machine."""
+def launch(command):
+    """`command` takes a verb and the words after DIR."""
     with tempfile.TemporaryDirectory(prefix="eidolon-") as folder:
         # The server is this program under another name.
         for path, source in system_files.programs("/usr/bin/redis-check-rdb").items():
             name = os.path.basename(path).replace("check-rdb", "server")
             shutil.copy(source, os.path.join(folder, name))
-        cluster.command("put", folder, "--to", "/redis")
-    cluster.command("shell", "--", "sh", "-c", START)
+        command("put", folder, "--to", "/redis")
+    command("shell", "--", "sh", "-c", START)
+
+
+def start(cluster):
+    """Returns its address on this machine."""
+    launch(cluster.command)
     return cluster.forward(PORT)
