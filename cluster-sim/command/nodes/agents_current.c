@@ -31,14 +31,24 @@ static enum status ask_sizes(const struct cluster *sizes, unsigned node)
     return ask(node, line);
 }
 
+/* Has the node run on its disk ever since `about` was collected? */
+static bool has_kept_running(const struct cluster *cluster, unsigned node,
+                             const struct node_status *about)
+{
+    static struct cluster_status now;
+    status_collect(cluster, &now);
+    return now.nodes[node].pid == about->pid && strcmp(now.nodes[node].disk_state, "ok") == 0;
+}
+
 /* An interrupted `resize` has changed DIR/cluster, but not the bundles of the nodes that it did not
  * reach. A node that is down, or refuses its disk, never confirms its sizes. */
-static bool has_other_sizes(const struct cluster *cluster, unsigned node, bool runs)
+static bool has_other_sizes(const struct cluster *cluster, unsigned node,
+                            const struct node_status *about)
 {
     static struct bundle bundle;
     char name[COMMAND_HOST_NAME_BYTES_MAX + 8];
     const enum status answer = ask_sizes(cluster, node);
-    if (answer != STATUS_STALE || !runs) {
+    if (answer != STATUS_STALE || strcmp(about->disk_state, "ok") != 0) {
         /* An agent also refuses a memory that only earlier releases allowed. */
         return answer == STATUS_REFUSED && cluster->memory_mib >= sizes_memory_mib_least(cluster);
     }
@@ -51,7 +61,7 @@ static bool has_other_sizes(const struct cluster *cluster, unsigned node, bool r
         bundle_read(bundle_name(cluster, node, name), &bundle) == OUTCOME_OK &&
         ask_sizes(&bundle.cluster, node) == STATUS_OK;
     bundle_free(&bundle);
-    return !is_unreached;
+    return !is_unreached && has_kept_running(cluster, node, about);
 }
 
 /* An agent that accepts us has its identity from this directory, and `recover` gives new keys to
@@ -113,7 +123,7 @@ enum outcome agents_require_current(const struct cluster *cluster,
         }
         if (has_other_keys(node)) {
             difference = "other keys (`recover`)";
-        } else if (has_other_sizes(cluster, node, strcmp(about->disk_state, "ok") == 0)) {
+        } else if (has_other_sizes(cluster, node, about)) {
             difference = "other sizes (`resize`; `status` fetches them)";
         } else if (sends_kept_kernel && about->answered &&
                    !kernel_may_be_release(node_path(kernel, node, "kernel.elf"), about->release)) {
