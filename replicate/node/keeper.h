@@ -162,7 +162,7 @@ void keeper_event(const struct node *node, const struct moment *moment, const ch
 /* Is the image on the disk of node `number`, which is this one or linked to it? */
 bool keeper_node_holds(const struct node *node, unsigned number, uint32_t moment);
 unsigned keeper_holders(const struct node *node, uint32_t moment);
-bool keeper_most_hold(const struct node *node, uint32_t moment); /* of the voters */
+bool keeper_most_hold(const struct node *node, uint32_t point); /* of the voters */
 /* Has node `number` every image that this node or a linked one has? */
 bool keeper_node_holds_all(const struct node *node, unsigned number);
 /* Could an older release use this node's disk? And those of all nodes? */

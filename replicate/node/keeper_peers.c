@@ -37,11 +37,11 @@ unsigned keeper_holders(const struct node *node, uint32_t moment)
     return holders;
 }
 
-bool keeper_most_hold(const struct node *node, uint32_t moment)
+bool keeper_most_hold(const struct node *node, uint32_t point)
 {
     unsigned holders = 0;
     FOR_EACH_NODE (voter, node_voters(node)) {
-        holders += keeper_node_holds(node, voter, moment);
+        holders += keeper_node_holds(node, voter, point);
     }
     return holders >= node_quorum(node);
 }
@@ -50,8 +50,8 @@ bool keeper_node_holds_all(const struct node *node, unsigned number)
 {
     const struct moment_list *list = &node->keeper.list;
     for (uint32_t row = 0; row < list->count; row++) {
-        const uint32_t moment = list->moments[row].number;
-        if (!keeper_node_holds(node, number, moment) && keeper_holders(node, moment) > 0) {
+        const uint32_t point = list->moments[row].number;
+        if (!keeper_node_holds(node, number, point) && keeper_holders(node, point) > 0) {
             return false;
         }
     }
