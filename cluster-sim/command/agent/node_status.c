@@ -12,9 +12,12 @@
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/status_world.h"
+#include "cluster-sim/command/state/node_module.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_print.h"
+#include "crypto/identity.h"
+#include "replicate/agent/member.h"
 
 enum { LOG_TAIL_BYTES = 1 << 18 };
 
@@ -102,6 +105,17 @@ static void print_node(const struct cluster *cluster, unsigned node,
     }
 }
 
+/* By the roster that its agent has stored. */
+static bool is_removed(unsigned node)
+{
+    static const uint8_t no_seed[IDENTITY_SEED_BYTES];
+    struct node_module module;
+    const bool is_out = node_module_read(node, &module) == 0 &&
+                        !member_follow(&module.parts.config, &module.roster, no_seed);
+    explicit_bzero(&module, sizeof module);
+    return is_out;
+}
+
 static void print_all(const struct cluster *cluster, unsigned node,
                       const struct cluster_status *status)
 {
@@ -109,6 +123,12 @@ static void print_all(const struct cluster *cluster, unsigned node,
     char address[INET_ADDRSTRLEN];
     cluster_world_address(cluster, world);
     (void)inet_ntop(AF_INET, world, address, sizeof address);
+    if (is_removed(node)) {
+        printf("node %u stays down: " MEMBER_REMOVED "; to delete its disk and keys: %s node "
+               "uninstall %s --erase\n",
+               node, command_name(), cluster->shown);
+        return;
+    }
     print_node(cluster, node, &status->nodes[node]);
     status_conditions_print(cluster, status);
     if (status->world_answers) {
@@ -137,6 +157,8 @@ enum outcome node_status_print(const struct cluster *cluster, unsigned node, boo
         about->pid = pid;
         about->state = NODE_UP;
         read_turn(node, about->absence);
+    } else if (is_removed(node)) {
+        text_copy(about->reason, sizeof about->reason, MEMBER_REMOVED);
     } else {
         qemu_explain_absence(node, about->reason, sizeof about->reason);
     }
