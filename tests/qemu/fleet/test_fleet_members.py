@@ -103,6 +103,23 @@ class Interrupted(Local):
         self.plant.command("node", "remove", 1, 2, 3, 5, "--yes")
         self.assert_nodes([4])
 
+    def finish_despite_kills(self, verb, *words):
+        """Each run lives a little longer than the last, until one has printed its result."""
+        for attempt in range(30):
+            result = subprocess.run(
+                ["timeout", "--foreground", "-sKILL", f"{0.02 * 1.4 ** attempt:.3f}", lab.EIDOLON,
+                 "node", verb, self.directory, *map(str, words)], capture_output=True, text=True)
+            if "voters: " in result.stdout and not (self.directory / "node-change").exists():
+                return
+            self.assertExit(result, 128 + signal.SIGKILL)
+        self.fail(result.stderr)
+
+    def test_commands_that_are_killed_again_and_again_apply_once(self):
+        self.finish_despite_kills("replace", 1)
+        self.finish_despite_kills("add", "--spare")
+        self.assert_nodes([2], [1])
+        self.assertEqual(self.plant.status()["roster"]["generation"], 3 + 1)
+
     def test_add_that_cannot_finish_is_undone(self):
         result = lab.eidolon("node", "add", self.directory, "--count", 2,
                              environment={"EIDOLON_QEMU": "/bin/false"})

@@ -249,7 +249,9 @@ static enum outcome prepare_departure(struct change *change)
     }
     if (node_set_has(plan->joining, change->status.leader)) {
         const node_set heirs = rest & leader_report(change)->voters;
-        TRY(heirs != 0 ? move_world_away(cluster, node_set_next(heirs, 0)) : OUTCOME_OK);
+        if (heirs != 0 && move_world_away(cluster, node_set_next(heirs, 0)) != OUTCOME_OK) {
+            progress("continuing: the node may have failed, and refuses the change if it leads");
+        }
     }
     return OUTCOME_OK;
 }
