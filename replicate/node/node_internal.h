@@ -265,6 +265,7 @@ struct node_answer {
 };
 void node_say(const struct node_answer *answer, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void node_fail(const struct node_answer *answer, enum status status, const char *reason);
+const char *node_member_word(const struct group_member_facts *member);
 void node_fail_not_host(const struct node *node, const struct node_answer *answer);
 /* node_keep.c */
 /* Keep a checkpoint of `epoch` or later for NODE_KEEP_MS. *kept: its epoch; 0: it is not there yet. BUSY: catch-up needs the store. */

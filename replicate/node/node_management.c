@@ -136,7 +136,7 @@ static const char *world_word(const struct node *node, const struct world_facts 
     return majority ? "running" : "waiting-commit";
 }
 
-static const char *member_word(const struct group_member_facts *member)
+const char *node_member_word(const struct group_member_facts *member)
 {
     if (member->raft_id == 0) {
         return "none";
@@ -216,7 +216,7 @@ static void say_peers(const struct node *node, const struct node_answer *answer)
             snprintf(behind, sizeof behind, "%llu", (ull)member.behind_ns / 1000000u);
         }
         node_say(answer, "peer %u link %d heard_ms %llu raft_id %llx role %s match_index %llu release %s behind_ms %s", number,
-            member.link ? 1 : 0, (ull)heard_ms, (ull)member.raft_id, member_word(&member), (ull)member.match_index,
+            member.link ? 1 : 0, (ull)heard_ms, (ull)member.raft_id, node_member_word(&member), (ull)member.match_index,
             release_word(node, number, release), behind);
     }
 }

@@ -38,7 +38,7 @@ static const char *check_secrets(const struct node *node, const struct roster *n
 
 /* A leader may renew its own key: it halts, and continues on its disk with the new seed. Another
  * MAC address would mean another machine. */
-static const char *check_own_renewal(const struct node *node, const struct roster_head *next)
+static const char *check_own_new_key(const struct node *node, const struct roster_head *next)
 {
     const unsigned self = node->boot->node_number;
     const struct roster_node *old = &node->roster.head.nodes[self - 1];
@@ -62,7 +62,7 @@ static const char *check_content(const struct node *node, const struct roster *n
     }
     return keeps_key(node, &next->head, node->boot->node_number)
                ? check_secrets(node, next)
-               : check_own_renewal(node, &next->head);
+               : check_own_new_key(node, &next->head);
 }
 
 /* Why every node that stays must be present for `next`; NULL: a quorum is enough. A node that

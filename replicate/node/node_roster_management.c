@@ -105,7 +105,7 @@ static void submit(struct node *node, const struct node_answer *answer, uint64_t
 
 void node_roster_command(struct node *node, const struct node_answer *answer, const char *arguments)
 {
-    uint64_t number, offset, generation;
+    uint64_t number = 0, offset = 0, generation = 0;
     const char *after_put = parse_number(arguments, "put ", ROSTER_BYTES - 1, &offset);
     const char *after_submit = parse_number(arguments, "submit ", UINT64_MAX, &generation);
     if (after_put != NULL && *after_put == ' ') {
@@ -149,10 +149,7 @@ static const char *actual_role(const struct node *node, unsigned number)
     if (node_takes_part(node)) {
         group_member(node->group, number, &member);
     }
-    if (member.raft_id == 0) {
-        return "none";
-    }
-    return member.role == DISK_ROLE_VOTER ? "voter" : "standby";
+    return node_member_word(&member);
 }
 
 static void report_member(const struct node *node, const struct node_answer *answer,

@@ -3,6 +3,7 @@
 import hashlib
 import pathlib
 import shutil
+import tempfile
 
 import compat
 import earlier_releases
@@ -43,7 +44,7 @@ class RosterDisks(TestCase):
         self.assertEqual(self.disk_hash(), before)
 
     def check_older_kernel_refuses_the_disk(self):
-        package = self.folder()
+        package = self.enterContext(tempfile.TemporaryDirectory())
         compat.released_command(package, RELEASE_0_13)
         (kernel,) = pathlib.Path(package).rglob("kernel.elf")
         older = Cluster(self.plant.directory, {"EIDOLON_KERNEL": str(kernel)})
@@ -60,7 +61,7 @@ class RosterDisks(TestCase):
 
     def check_replaced_node_halts(self):
         """It gets no link, so only a broadcast can tell it."""
-        saved = pathlib.Path(self.folder())
+        saved = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.plant.kill(self.number)
         shutil.copy(self.files / "boot.conf", saved)
         shutil.move(self.files / "disk.img", saved)
