@@ -450,7 +450,8 @@ enum outcome agent_listen(struct agent *agent)
     if (error == EADDRINUSE) {
         return outcome_fail(OUTCOME_FAILED,
                             "port %u of this host is taken, perhaps by the node of another "
-                            "cluster; `eidolon create --agent-port` gives each cluster its own",
+                            "cluster; free it, or put another agent_port into DIR/cluster and "
+                            "deploy to all hosts",
                             cluster_agent_port(&agent->cluster, agent->node));
     }
     return error == 0 ? OUTCOME_OK

@@ -104,6 +104,21 @@ static bool has_preferences(const struct cluster *cluster)
     return has_any;
 }
 
+static enum outcome refuse_drained(const struct cluster *cluster,
+                                   const struct cluster_status *status, const char *verb)
+{
+    char path[NODE_PATH_BYTES];
+    FOR_EACH_NODE (node, cluster->members) {
+        if (status->nodes[node].stays_down &&
+            access(node_path(path, node, DRAINED_FILE), F_OK) == 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "%s needs node %u, whose host is drained; first: %s host resume %s",
+                                verb, node, command_name(), placement_host(cluster, node));
+        }
+    }
+    return OUTCOME_OK;
+}
+
 /* --- One step --- */
 
 /* A node that misses this may let a spare vote, which is needless but safe. */
@@ -161,16 +176,10 @@ static enum outcome start_node(struct rolling *rolling, unsigned node, bool plan
 static enum outcome start_missing(struct rolling *rolling)
 {
     struct cluster *cluster = rolling->cluster;
+    TRY(refuse_drained(cluster, rolling->status, rolling->verb));
     FOR_EACH_NODE (node, cluster->members) {
         if (rolling->status->nodes[node].pid != 0 || rolling->status->nodes[node].host_silent) {
             continue;
-        }
-        char path[NODE_PATH_BYTES];
-        if (rolling->status->nodes[node].stays_down &&
-            access(node_path(path, node, DRAINED_FILE), F_OK) == 0) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "%s needs node %u, whose host is drained; first: %s host resume %s",
-                                rolling->verb, node, command_name(), placement_host(cluster, node));
         }
         if (rolling->starts[node] == STARTS_MAX) {
             return blame(rolling, node);
@@ -394,6 +403,7 @@ enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status 
     }
     TRY(rolling_lock(cluster));
     TRY(refuse_leaving(cluster, verb));
+    TRY(refuse_drained(cluster, status, verb));
     TRY(files_require_room(cluster, verb));
     if (placement_of(cluster)->has_agents) {
         TRY(agents_require_current(cluster, status, verb, false));

@@ -165,8 +165,8 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     options.force = arguments_has(arguments, &force_option);
     if (!placement_of(cluster)->has_agents) {
         return outcome_fail(OUTCOME_USAGE,
-                            "the nodes of %s run on this machine; hosts are named when a cluster "
-                            "is created: %s create DIR --hosts a,b,c ...",
+                            "the nodes of %s run on this machine; to take them onto hosts: %s "
+                            "migrate DIR --hosts a,b,c ...",
                             cluster->shown, command_name());
     }
     TRY(refresh(cluster, &known));
