@@ -46,7 +46,7 @@ class FakeNodes(Shared):
         for name in "new", "copy":
             self.done("deploy", name)
             self.assertEqual(self.port(name), 7012)
-        self.assertIn("Description=Eidolon: new, ",
+        self.assertIn("Description=Eidolon: copy, ",
                       self.on_host(self.a, "cat /etc/systemd/system/*.service").stdout)
         self.prepare("named", [self.a], "--agent-port", 7012)
         self.assertExit(self.eidolon("deploy", "named"), DEGRADED, "7012 of this host is taken")

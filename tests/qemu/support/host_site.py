@@ -10,6 +10,7 @@ import pathlib
 import shutil
 import socket
 import subprocess
+import sys
 
 import fakes
 import hosts
@@ -35,6 +36,7 @@ class Site(lab.TestCase):
         tools = self.place / "bin"
         tools.mkdir()
         (tools / "eidolon").symlink_to(lab.EIDOLON)
+        (tools / "python3").symlink_to(sys.executable)  # the one in PATH may be a slow wrapper
         for name in "systemctl", "journalctl":
             (tools / name).symlink_to(fakes.FAKE_SYSTEMD)
         write_script(tools / "ssh", f"""
