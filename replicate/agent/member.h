@@ -1,4 +1,4 @@
-/* What a roster and a change of settings mean for a node's boot module. Shared by the built-in agent
+/* What a roster and new settings mean for a node's boot module. Shared by the built-in agent
  * and the host's, which does not use the module's `owner`. No I/O.
  *
  * A roster of zeros stands for generation 0. `next_seed` is the seed that `agent configure` has

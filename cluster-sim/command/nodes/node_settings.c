@@ -238,7 +238,7 @@ enum outcome node_settings_keep_network(struct cluster *cluster,
     return moves ? background_process_restart(cluster) : OUTCOME_OK;
 }
 
-/* Do most nodes, and all that answer, have the same sizes, which could follow those of `cluster`? */
+/* Do most nodes, and all that answer, have the same sizes, which could follow the cluster's? */
 static bool find_new_sizes(const struct cluster *cluster, const struct settings_survey *survey,
                            struct cluster *sizes)
 {

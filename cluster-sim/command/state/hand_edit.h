@@ -1,6 +1,6 @@
 /* Finds edits of DIR/cluster that nodes would ignore, or apply only in part.
  *
- * Nodes start from their boot.conf. So a line counts as edited if no boot.conf agrees with it, or if
+ * Nodes start from their boot.conf. So a line is edited if no boot.conf agrees with it, or if
  * it contradicts the roster. Other lines, such as `accel`, apply at the next start or `deploy`. */
 #ifndef EIDOLON_COMMAND_STATE_HAND_EDIT_H
 #define EIDOLON_COMMAND_STATE_HAND_EDIT_H

@@ -40,8 +40,8 @@ class Network(host_site.Site):
         self.assertIn(f"default via {router}", self.shell("plant", "ip route"))
         self.assertNotIn("restarts", self.change(*options).stderr)
 
-        self.assertExit(self.change("--world-address", f"{self.client.address}/{hosts.WIRE_PREFIX}"),
-                        FAILED, "in use by")
+        taken = f"{self.client.address}/{hosts.WIRE_PREFIX}"
+        self.assertExit(self.change("--world-address", taken), FAILED, "in use by")
         self.assertEchoes(connection)
 
         self.worlds["plant"] = self.network.address()
@@ -55,7 +55,8 @@ class Network(host_site.Site):
         self.assertExit(self.eidolon("start", "plant"), FAILED, "node 2 has missed")
         self.assertExit(self.change(), OK)
         self.assertEchoes(self.connect_echo("plant"))
-        self.assertIn(self.worlds["plant"], self.done("ssh", "plant", "--", "ip", "address"))
+        self.assertIn(self.worlds["plant"], self.shell("plant", "ip address"))
+        self.assertIn("42", self.done("ssh", "plant", "--", "print(6 * 7)"))
 
     def test_older_copy_is_refused_until_status_updates_it(self):
         self.deploy("a")

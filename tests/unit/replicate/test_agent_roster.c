@@ -157,7 +157,7 @@ static void test_agent_roster_without_the_node_keeps_it_down(void **state)
     }
 }
 
-static void test_agent_roster_renewal_survives_a_power_cut_at_any_write(void **state)
+static void test_agent_roster_new_key_survives_a_power_cut_at_any_write(void **state)
 {
     (void)state;
     bool seen[2] = {false};
@@ -226,7 +226,7 @@ int main(void)
         AGENT_TEST(test_agent_roster_of_a_medium_counts_only_if_it_is_later),
         AGENT_TEST(test_agent_roster_damaged_trailer_keeps_the_node_down),
         AGENT_TEST(test_agent_roster_without_the_node_keeps_it_down),
-        AGENT_TEST(test_agent_roster_renewal_survives_a_power_cut_at_any_write),
+        AGENT_TEST(test_agent_roster_new_key_survives_a_power_cut_at_any_write),
         AGENT_TEST(test_agent_configure_applies_once_and_at_the_next_boot),
         AGENT_TEST(test_agent_configure_refuses_what_the_node_cannot_have),
     };
