@@ -46,6 +46,9 @@ static const char *check_own_new_key(const struct node *node, const struct roste
         memcmp(next->nodes[self - 1].mac, old->mac, sizeof old->mac) != 0) {
         return "the roster removes or replaces the leader; move the world to another node first";
     }
+    if (memcmp(next->admins, node->roster.head.admins, sizeof next->admins) != 0) {
+        return "the leader's key and the administrators cannot change at once";
+    }
     return next->key_count != node->roster.head.key_count
                ? "the leader's key and the cluster's key cannot change at once"
                : NULL;

@@ -152,6 +152,8 @@ static void test_roster_with_harmful_content_is_refused(void **state)
     set_member(1, ROSTER_VOTER, 11);
     add_key();
     ASSERT_HAS(propose(&owner), "cannot change at once");
+    draft.head.admins[0].name[0] = 'x';
+    ASSERT_HAS(propose(&owner), "the administrators cannot change");
     draft.head.nodes[0].mac[5] = 1;
     ASSERT_HAS(propose(&owner), "replaces the leader");
 }
