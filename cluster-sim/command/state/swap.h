@@ -28,7 +28,7 @@ MUST_CHECK enum outcome swap_on_hosts(const struct cluster *cluster);
 /* The same, keeping no old files, for a cluster that has lost its quorum (recover.h). */
 MUST_CHECK enum outcome swap_recovered(const struct cluster *cluster);
 
-/* Replace the stopped local cluster with that of MIGRATION_NEW. The old one becomes MIGRATION_LOCAL,
+/* Replace a stopped local cluster with that of MIGRATION_NEW. The old one becomes MIGRATION_LOCAL,
  * with its file `cluster` renamed to BARRED_FILE, so that no release starts it. */
 MUST_CHECK enum outcome swap_to_hosts(const struct cluster *cluster);
 

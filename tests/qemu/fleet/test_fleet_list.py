@@ -5,6 +5,8 @@ import json
 import os
 import pathlib
 import shutil
+import subprocess
+import tempfile
 
 import fakes
 import lab
@@ -15,15 +17,16 @@ from scenario import covers
 class Listing(fakes.FakeTestCase):
     def setUp(self):
         super().setUp()
-        self.place = pathlib.Path(self.folder()).resolve()
+        self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         self.variables = {**fakes.ENVIRONMENT, "EIDOLON_NO_LIST": "",
                           "XDG_STATE_HOME": str(self.place / "not/yet/there")}
 
-    def eidolon(self, *words, **variables):
-        return lab.eidolon(*words, folder=self.place, environment=self.variables | variables)
+    def eidolon(self, *words):
+        return subprocess.run([lab.EIDOLON, *words], cwd=self.place, capture_output=True, text=True,
+                              env=os.environ | self.variables, timeout=lab.START_S)
 
-    def create(self, name, **variables):
-        self.assertExit(self.eidolon("create", name, "--nodes", 1, **variables), OK)
+    def create(self, name):
+        self.assertExit(self.eidolon("create", name, "--nodes", "1"), OK)
 
     def states(self, *words):
         result = self.eidolon("list", "-o", "json")

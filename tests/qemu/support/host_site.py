@@ -11,6 +11,7 @@ import shutil
 import socket
 import subprocess
 import sys
+import tempfile
 
 import fakes
 import hosts
@@ -28,7 +29,7 @@ def write_script(path, text):
 
 class Site(lab.TestCase):
     def setUp(self):
-        self.place = pathlib.Path(self.folder())
+        self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.network = hosts.Network()
         self.addCleanup(self.network.remove)
         self.client = self.network.machine("client")

@@ -1,8 +1,8 @@
 /* `eidolon migrate`: takes a local cluster onto hosts.
  *
- * It stops the nodes, writes their world to a new cluster in MIGRATION_NEW as `restore` would, swaps
- * that into DIR, and deploys it. The swap (state/swap.h) is the only commit point. Before it no host
- * has anything, and after it the old disks cannot start, so the two never both run. */
+ * It stops the nodes, writes their world to a new cluster in MIGRATION_NEW as `restore` would,
+ * swaps that into DIR, and deploys it. The swap (state/swap.h) is the only commit point. Before it
+ * no host has anything, and after it the old disks cannot start, so the two never both run. */
 #include <arpa/inet.h>
 #include <net/if.h>
 #include <stdio.h>
