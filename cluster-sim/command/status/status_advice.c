@@ -354,7 +354,7 @@ static void advise_roster(const struct cluster *cluster, const struct cluster_st
     }
     if (all_refuse) {
         fprintf(to,
-                "  after `keys rotate` or `recover`, a read-only directory must be made again: %s "
+                "  after `keys rotate --nodes`, a read-only directory must be made again: %s "
                 "monitor-key\n",
                 command_name());
     }

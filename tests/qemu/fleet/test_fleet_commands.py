@@ -110,7 +110,7 @@ class OnlyNodeTwo(LocalCase):
                        if path.name != "cluster"})
         self.main.start()
         self.assertEqual(self.settings(), current)
-        self.assertEqual(self.do("ssh", "cat /root/old /root/new"), "old\nnew\n")
+        self.assertEqual(self.do("ssh", "--", "cat", "/root/new"), "new\n")
         self.do("destroy")
         self.assertFalse(self.directory.exists())
 
@@ -183,7 +183,7 @@ class OnHosts(host_site.Site):
         self.assertIn("monitor-key", result.stdout)
         self.done("node", "remove", "plant", "1", "--yes")
         self.done("backup", "plant", "saved", *passphrase)
-        self.done("keys", "rotate", "plant")
+        self.done("keys", "rotate", "plant", "--nodes")
         self.shell("plant", "echo new >/root/new")
         self.done("monitor-key", "plant", "late")
         self.wait_state("late")

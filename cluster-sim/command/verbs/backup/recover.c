@@ -435,7 +435,6 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
     }
     TRY(look_again(cluster));
     TRY(replace(cluster, yes));
-    cluster->generation += cluster->generation != 0; /* as recover_make_next has stored it */
     *begun = true;
     return OUTCOME_OK;
 }
@@ -466,6 +465,12 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_wo
     world_source_close(&recovery.source);
     cluster_unlock(cluster);
     close(lock);
+    if (begun && !cluster_reload(cluster)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world is recovered, but %s/cluster cannot be read; "
+                            "fix that, then: %s start %s",
+                            cluster->shown, command_name(), cluster->shown);
+    }
     if (begun) {
         return start(cluster, migrate);
     }

@@ -9,7 +9,7 @@
  * the nodes it is a new cluster:
  *
  * - The survivor is the only member, with a much higher term, a new encryption key and history.
- * - A roster keeps its members, roles and administrators, and begins a new lineage.
+ * - A roster keeps its members and administrators, and begins a new lineage.
  * - Reachable nodes get a blank disk, and join.
  * - Unreachable nodes lose their identity, and join once they are deployed again.
  *

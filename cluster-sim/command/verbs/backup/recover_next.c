@@ -75,13 +75,27 @@ static int generate_secrets(const struct cluster *cluster, const struct recovery
     return error;
 }
 
-/* Members, roles and administrators stay. All pages are encrypted again, so no old key does. */
-static int renew_roster(struct cluster *next, struct cluster_secrets *secrets)
+/* The survivor votes from the start. If it is a spare, it takes the place of a lost voter. */
+static void promote_survivor(struct roster_head *head, const struct recovery *recovery)
+{
+    struct roster_node *survivor = &head->nodes[recovery->survivors.node - 1];
+    FOR_EACH_NODE (node, roster_with_role(head, ROSTER_VOTER)) {
+        if (survivor->role == ROSTER_SPARE && recovery->absent[node]) {
+            survivor->role = ROSTER_VOTER;
+            head->nodes[node - 1].role = ROSTER_SPARE;
+        }
+    }
+}
+
+/* Members and administrators stay. All pages are encrypted again, so no old key does. */
+static int renew_roster(struct cluster *next, const struct recovery *recovery,
+                        struct cluster_secrets *secrets)
 {
     static struct roster roster;
     struct roster_draft draft;
     enum outcome outcome = roster_file_load(next, &draft);
     if (outcome == OUTCOME_OK) {
+        promote_survivor(&draft.head, recovery);
         draft.head.key_count = 1;
         memset(draft.secrets.keys, 0, sizeof draft.secrets.keys);
         outcome = roster_file_found(next, secrets, &draft, &roster);
@@ -152,7 +166,7 @@ enum outcome recover_make_next(const struct cluster *cluster, struct recovery *r
     struct cluster next = *cluster;
     int error = generate_secrets(cluster, recovery, &secrets);
     if (error == 0 && cluster->generation != 0) {
-        error = renew_roster(&next, &secrets);
+        error = renew_roster(&next, recovery, &secrets);
     }
     if (error == 0 && (mkdir(MIGRATION_NEXT, 0700) != 0 || chdir(MIGRATION_NEXT) != 0)) {
         error = errno;
