@@ -21,7 +21,6 @@ static void take_member(struct roster_report *report, const char *line)
     report->spares |= strcmp(wanted, "spare") == 0 ? one : 0;
     report->leaving |= strcmp(wanted, "leaving") == 0 ? one : 0;
     report->voters |= strcmp(actual, "voter") == 0 ? one : 0;
-    report->standbys |= strcmp(actual, "standby") == 0 ? one : 0;
     report->ready |= ready == 1 ? one : 0;
     report->linked |= parse_number(generation, 0, INT64_MAX, &report->generations[node]) ? one : 0;
 }

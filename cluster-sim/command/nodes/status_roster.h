@@ -11,7 +11,7 @@ struct roster_report {
     bool is_removed, is_ready, is_settled;
     uint64_t generation, keys;
     node_set members, spares, leaving; /* as its roster wants them */
-    node_set voters, standbys;         /* in its Raft configuration */
+    node_set voters;                   /* in its Raft configuration */
     node_set ready;                    /* only a leader knows it of others */
     node_set linked;
     uint64_t generations[COMMAND_NODES_MAX + 1]; /* of those, by node number */

@@ -1,6 +1,7 @@
 """The other commands, on clusters whose node numbers have gaps and whose keys were rotated."""
 import pathlib
 import shutil
+import tempfile
 
 import host_site
 import lab
@@ -8,7 +9,8 @@ import lab
 
 class LocalCase(lab.TestCase):
     def begin(self):
-        self.place = pathlib.Path(self.folder())
+        self.place = pathlib.Path(tempfile.mkdtemp(prefix="eidolon-"))
+        self.addCleanup(shutil.rmtree, self.place)
         (self.place / "passphrase").write_text("a long passphrase\n")
         self.passphrase = "--passphrase-file", self.place / "passphrase"
         self.main = self.cluster(nodes=1, system="small", heartbeat=100, election_timeout=1500)
@@ -27,7 +29,7 @@ class LocalCase(lab.TestCase):
                          "".join(f"{name}\n" for name in names))
 
     def assertRestores(self, source, *options, names):
-        copy = lab.Cluster(f"{self.folder()}/copy")
+        copy = lab.Cluster(f"{tempfile.mkdtemp(dir=self.place)}/copy")
         self.addCleanup(self.remove_cluster, copy)
         self.assertExit(lab.eidolon("restore", source, copy.directory, *options), lab.OK)
         copy.start()

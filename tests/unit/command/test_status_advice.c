@@ -389,8 +389,8 @@ static int tear_down(void **state)
 
 /* --- With a roster --- */
 
-/* Nodes 1 to 3 are meant to vote, and 4 is the spare. All but `standby` vote. */
-static void set_up_spare(unsigned standby, const struct node_case *third, bool is_ready)
+/* Nodes 1 to 3 are meant to vote, and 4 is the spare. All but `idle` vote. */
+static void set_up_spare(unsigned idle, const struct node_case *third, bool is_ready)
 {
     struct node_status *nodes = bench.status.nodes;
     set_up(4, false);
@@ -400,13 +400,13 @@ static void set_up_spare(unsigned standby, const struct node_case *third, bool i
         set(node, node == 3 ? third : &well);
     }
     elect();
-    nodes[standby].voter = false;
+    nodes[idle].voter = false;
     status_roster_take(&nodes[1].roster, "roster generation 2 keys 1 removed 0 ready 1 settled 1");
     FOR_EACH_NODE (node, bench.cluster.members) {
         char line[128];
-        (void)snprintf(
-            line, sizeof line, "member %u wanted %s actual %s lead any generation 2 ready %d", node,
-            node == 4 ? "spare" : "voter", node == standby ? "standby" : "voter", is_ready);
+        (void)snprintf(line, sizeof line,
+                       "member %u wanted %s actual %s lead any generation 2 ready %d", node,
+                       node == 4 ? "spare" : "voter", node == idle ? "standby" : "voter", is_ready);
         status_roster_take(&nodes[1].roster, line);
     }
 }
