@@ -24,6 +24,25 @@ static enum outcome written(const struct cluster *cluster, const char *path, int
     return error == 0 ? OUTCOME_OK : files_fail_write(cluster, path, error);
 }
 
+/* An earlier kept disk may have the only copy of a restore point, so it gets a number. */
+static enum outcome make_way(const struct cluster *cluster, const char *kept)
+{
+    char older[NODE_PATH_BYTES + 16];
+    struct stat about;
+    if (lstat(kept, &about) != 0) {
+        return OUTCOME_OK;
+    }
+    for (unsigned number = 1; number <= REMOVED_DISKS_MAX; number++) {
+        (void)snprintf(older, sizeof older, "%s.%u", kept, number);
+        if (lstat(older, &about) != 0) {
+            return written(cluster, older, rename(kept, older) == 0 ? 0 : errno);
+        }
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "too many old disks are kept as %s/%s.*; delete some, then try again",
+                        cluster->shown, kept);
+}
+
 /* A disk without blocks is the blank one of an interrupted attempt. */
 static enum outcome replace_disk(const struct cluster *cluster, unsigned node)
 {
@@ -33,6 +52,7 @@ static enum outcome replace_disk(const struct cluster *cluster, unsigned node)
     if (lstat(node_path(path, node, "disk.img"), &disk) == 0 &&
         (disk.st_blocks > 0 || S_ISLNK(disk.st_mode))) {
         node_path(kept, node, REMOVED_DISK_FILE);
+        TRY(make_way(cluster, kept));
         TRY(written(cluster, kept, rename(path, kept) == 0 ? 0 : errno));
         progress("the disk of the previous node %u is kept as %s/%s", node, cluster->shown, kept);
     }

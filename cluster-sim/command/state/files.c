@@ -226,6 +226,11 @@ static void remove_below(int directory, const char *name, const char *const *fil
     for (size_t at = 0; at < count && files[at] != NULL; at++) {
         unlinkat(below, files[at] + skip, 0);
     }
+    for (unsigned number = 1; files == node_files && number <= REMOVED_DISKS_MAX; number++) {
+        char older[NODE_PATH_BYTES];
+        (void)snprintf(older, sizeof older, REMOVED_DISK_FILE ".%u", number);
+        unlinkat(below, older, 0);
+    }
     close(below);
     unlinkat(directory, name, AT_REMOVEDIR);
 }

@@ -22,6 +22,7 @@
 #define NODE_CHANGE_FILE "node-change"       /* verbs/members/journal.h */
 #define INSTALLING_FILE "installing"         /* in nodeN: verbs/install/machine.h */
 #define ERASED_DISK_FILE "disk.img.erased"   /* in nodeN: the last disk that `lose-disk` replaced */
+enum { REMOVED_DISKS_MAX = 99 };             /* earlier ones: REMOVED_DISK_FILE.1 and so on */
 
 /* The name of a node's bundle, the file that installs it on its host (disks/bundle.h): HOST.node,
  * in the cluster's directory. Returns `name`. */

@@ -113,6 +113,14 @@ class OnlyNodeTwo(LocalCase):
         self.main.start()
         self.assertEqual(self.settings(), current)
         self.assertEqual(self.do("ssh", "--", "cat", "/root/new"), "new\n")
+
+        # A kept disk is not overwritten when its number is used again.
+        left = self.directory / "node1"
+        left.mkdir(exist_ok=True)
+        (left / "disk.img.removed").write_text("first")
+        (left / "disk.img").write_text("second")
+        self.do("node", "add", "--spare")
+        self.assertEqual((left / "disk.img.removed.1").read_text(), "first")
         self.do("destroy")
         self.assertFalse(self.directory.exists())
 

@@ -29,28 +29,41 @@ static const char *check_roster(const struct roster *roster, const struct roster
     return is_same ? roster_check(roster, known) : roster_check_later(roster, known);
 }
 
+/* Agents are not authenticated here, and the backup may name administrators who were revoked since.
+ * So most of the hosts that answer must send the same roster. */
 static enum outcome fetch_roster(struct former *former, const char *file)
 {
+    static struct roster offers[COMMAND_NODES_MAX + 1];
     const struct cluster *cluster = &former->cluster;
-    struct roster roster;
+    const char *refusal = "the hosts do not answer, or disagree";
     char reason[REASON_BYTES_MAX];
+    node_set answered = 0;
     FOR_EACH_NODE (node, cluster->members) {
         const char *host = placement_host(cluster, node);
-        const char *why = agent_roster_fetch(host, cluster_agent_port(cluster, node), &roster,
-                                             reason) == STATUS_OK
-                              ? check_roster(&roster, &former->content->roster)
-                              : reason;
-        if (why != NULL) {
-            progress("no roster from %s: %s", host, why);
-        } else if (roster.head.generation > former->roster.head.generation) {
-            former->roster = roster;
+        if (agent_roster_fetch(host, cluster_agent_port(cluster, node), &offers[node], reason) ==
+            STATUS_OK) {
+            answered |= node_set_of(node);
+        } else {
+            progress("no roster from %s: %s", host, reason);
         }
     }
-    if (former->roster.head.generation == 0) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the directory needs the cluster's roster, and no host named in %s has "
-                            "sent it; switch one on, or take a later backup",
-                            file);
+    FOR_EACH_NODE (node, answered) {
+        node_set holders = 0;
+        FOR_EACH_NODE (other, answered) {
+            holders |=
+                memcmp(&offers[other], &offers[node], ROSTER_BYTES) == 0 ? node_set_of(other) : 0;
+        }
+        if (node_set_is_majority(holders, answered)) {
+            former->roster = offers[node];
+            refusal = check_roster(&former->roster, &former->content->roster);
+        }
+    }
+    if (refusal != NULL) {
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "cannot get the cluster's roster from the hosts named in %s: %s; switch "
+            "its members on and removed hosts off, or take a later backup",
+            file, refusal);
     }
     if (roster_find_admin(&former->roster.head, former->content->facts.ssh.owner_key) == NULL) {
         return outcome_fail(OUTCOME_FAILED,
