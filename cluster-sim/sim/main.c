@@ -59,7 +59,7 @@ static const struct scenario {
      .prepare = sim_aged_prepare},
     {.name = "rosters", .faults = "all", .interval_ms = 1200, .pause_ms = 4000, .rosters = true,
      .script = sim_rosters_run},
-    {.name = "rosters-moments", .faults = "all", .interval_ms = 2000, .pause_ms = 3000,
+    {.name = "rosters-rewinds", .faults = "all", .interval_ms = 2000, .pause_ms = 3000,
      .rosters = true, .moments = true, .script = sim_rosters_run},
     {.name = "rosters-disks", .interval_ms = 700, .pause_ms = 4000, .rosters = true,
      .faults = "disk-loss,rot,lying-flush,old-disk,disk-error,full-disk,crash,loss",

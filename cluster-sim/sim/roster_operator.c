@@ -117,7 +117,7 @@ static void install(struct sim_node *node)
     sim_note(sim, node->number, keeps_disk ? "gets a new key" : "is installed on a blank machine");
     sim_power_off(node);
     if (keeps_disk) {
-        sim->rosters.renewals++;
+        sim->rosters.new_keys++;
     } else {
         sim->rosters.installs++;
         sim_disk_lose(node);

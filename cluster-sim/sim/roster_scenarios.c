@@ -374,8 +374,8 @@ void sim_rosters_print(const struct sim *sim)
 {
     const struct sim_rosters *rosters = &sim->rosters;
     printf(", %llu rosters, %u refusals, %u vote changes, %u interruptions, %u installs"
-           ", %u renewals, %u rotations, %u swaps",
+           ", %u new keys, %u rotations, %u swaps",
            (unsigned long long)rosters->draft.head.generation, rosters->refusals, rosters->changes,
-           rosters->interruptions, rosters->installs, rosters->renewals,
+           rosters->interruptions, rosters->installs, rosters->new_keys,
            rosters->draft.head.key_count - 1, rosters->swaps);
 }

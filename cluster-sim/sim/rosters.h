@@ -52,7 +52,7 @@ struct sim_rosters {
 
     bool aims;       /* at the next leader that changes the voters */
     unsigned victim; /* that leader */
-    unsigned changes, installs, renewals, refusals, swaps, interruptions;
+    unsigned changes, installs, new_keys, refusals, swaps, interruptions;
 };
 
 /* --- roster_operator.c --- */

@@ -228,8 +228,10 @@ enum status node_clock_message(struct node *node, unsigned peer,
     if (node->clock.clocks.peers[peer].notes <= CLOCK_NOTES_ANSWERED) {
         report(node, peer);
     }
-    bool from_host = note.hosts && peer == node_leader(node);
-    /* A node without a vote may have missed that the clock paused while all voters were off. */
+    /* A node without a vote may have missed that the clock paused while all voters were off. So
+     * nobody follows it, and it corrects its own clock at once, before it can be promoted. */
+    const bool is_voter = node_set_has(node_voters(node), node->boot->node_number);
+    const bool from_host = note.hosts && (peer == node_leader(node) || !is_voter);
     const bool votes = node_set_has(node_voters(node), peer);
     if (note.world_ns != 0 && (from_host || (votes && !node->clock.from_host))) {
         const struct world_time told = {note.world_ns, note.wall_ns, note.epoch};
