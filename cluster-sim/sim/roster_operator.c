@@ -212,7 +212,7 @@ static void submit(struct sim_node *node, struct roster *proposal)
                            "it calls a roster committed that is not");
         proposal->head.generation = 0;
     } else if (strstr(reply.error, "STALE") != NULL || strstr(reply.error, "REFUSED") != NULL) {
-        sim_note(node->sim, node->number, "%s: %s", line, reply.error);
+        sim_note(node->sim, node->number, "refuses a roster: %s", reply.error);
         rosters->refusals++;
         proposal->head.generation = 0;
     }

@@ -2,6 +2,7 @@
  * node's own real time. */
 #include <string.h>
 
+#include "consensus/group_roster.h"
 #include "consensus/message_types.h"
 #include "replicate/node/node_internal.h"
 
@@ -230,9 +231,11 @@ enum status node_clock_message(struct node *node, unsigned peer,
     }
     /* A node without a vote may have missed that the clock paused while all voters were off. So
      * nobody follows it, and it corrects its own clock at once, before it can be promoted. */
-    const bool is_voter = node_set_has(node_voters(node), node->boot->node_number);
+    const node_set voters =
+        node_roster(node) != NULL ? group_voters(node->group) : node_members(node);
+    const bool is_voter = node_set_has(voters, node->boot->node_number);
     const bool from_host = note.hosts && (peer == node_leader(node) || !is_voter);
-    const bool votes = node_set_has(node_voters(node), peer);
+    const bool votes = node_set_has(voters, peer);
     if (note.world_ns != 0 && (from_host || (votes && !node->clock.from_host))) {
         const struct world_time told = {note.world_ns, note.wall_ns, note.epoch};
         world_follow_time(node->world, &told, &age, from_host);
