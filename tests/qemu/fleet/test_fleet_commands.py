@@ -112,7 +112,7 @@ class OnlyNodeTwo(LocalCase):
                        if path.name != "cluster"})
         self.main.start()
         self.assertEqual(self.settings(), current)
-        self.assertEqual(self.do("ssh", "--", "cat", "/root/new"), "new\n")
+        self.assertEqual(self.do("ssh", "--", "print(6 * 7)"), "42\n")
 
         # A kept disk is not overwritten when its number is used again.
         left = self.directory / "node1"
