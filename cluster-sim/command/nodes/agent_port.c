@@ -129,7 +129,11 @@ enum outcome agent_port_settle(struct cluster *cluster, node_set nodes)
     }
     if (installed != 0) {
         status_collect(cluster, &status);
-        if (status.leader != 0 || status.world_answers) {
+        bool all_answer = true;
+        FOR_EACH_NODE (node, nodes) {
+            all_answer = all_answer && !status.nodes[node].host_silent;
+        }
+        if (all_answer || status.leader != 0 || status.world_answers) {
             return OUTCOME_OK;
         }
     }

@@ -17,9 +17,9 @@ MUST_CHECK enum outcome agent_port_choose(const struct cluster *cluster, unsigne
 MUST_CHECK enum outcome agent_port_choose_common(struct hosts *hosts);
 
 /* Before `deploy` installs `nodes`: move the cluster to another port if its own is in use on one of
- * their hosts, unless it has a roster, a quorum or other installed nodes. Hosts that cannot be
- * asked are left for the installation to report. The caller must not hold the lock. FAILED:
- * reported. */
+ * their hosts, unless it has a roster, a quorum or other installed nodes, or all their agents
+ * answer. Hosts that cannot be asked are left for the installation to report. The caller must not
+ * hold the lock. FAILED: reported. */
 MUST_CHECK enum outcome agent_port_settle(struct cluster *cluster, node_set nodes);
 
 #endif

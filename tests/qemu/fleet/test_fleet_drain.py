@@ -50,6 +50,8 @@ class FakeNodes(Shared):
                       self.on_host(self.a, "cat /etc/systemd/system/*.service").stdout)
         self.prepare("named", [self.a], "--agent-port", 7012)
         self.assertExit(self.eidolon("deploy", "named"), DEGRADED, "7012 of this host is taken")
+        self.done("deploy", "new")  # it holds the port that `named` now reserves
+        self.assertEqual(self.port("new"), 7012)
         self.assertEqual(list(self.listed("--host", f"root@{self.b.address}")), ["copy", "new"])
 
     def test_a_host_with_a_sole_voter_or_an_unknown_node_is_not_called_drained(self):
