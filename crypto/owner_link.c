@@ -118,6 +118,12 @@ void owner_link_make_guest(struct owner_link_config *config, struct identity *id
     memcpy(config->peer_public_key, identity->public_key, sizeof config->peer_public_key);
 }
 
+void owner_link_pinning_guest(struct identity *identity)
+{
+    static const uint8_t seed[32] = "eidolon pinning guest";
+    identity_from_seed(identity, seed);
+}
+
 /* --- Life --- */
 
 static bool has_room(const struct owner_link *link, size_t bytes)

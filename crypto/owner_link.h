@@ -75,6 +75,9 @@ bool owner_link_is_monitors(const uint8_t front[OWNER_LINK_FRONT_BYTES]);
  * one publicly known key, so such a link authenticates nobody. */
 void owner_link_make_guest(struct owner_link_config *config, struct identity *identity);
 
+/* The publicly known identity of a guest on an ordinary link, which authenticates the server. */
+void owner_link_pinning_guest(struct identity *identity);
+
 /* The size of owner_link_init's memory, which needs alignment 64. */
 size_t owner_link_memory_bytes(void);
 

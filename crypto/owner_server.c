@@ -53,7 +53,7 @@ struct owner_server {
     struct owner_server_config config;
     struct owner_keys owners;
     struct owner_link_config guest_link;
-    struct identity guest;
+    struct identity guest, pinning_guest;
     bool has_monitor;
     uint8_t monitor_key[IDENTITY_PUBLIC_BYTES];
     uint64_t owner_source; /* UINT64_MAX: no owner has authenticated yet */
@@ -104,6 +104,7 @@ struct owner_server *owner_server_init(void *memory, const struct owner_server_c
     if (config->admits_guests) {
         server->guest_link = config->link;
         owner_link_make_guest(&server->guest_link, &server->guest);
+        owner_link_pinning_guest(&server->pinning_guest);
     }
     return server;
 }
@@ -350,6 +351,10 @@ static bool open_link(struct owner_server *server, struct slot *slot)
         slot->claim = MONITOR;
     } else if (server->config.admits_guests && handshake_claims(&offer, server->guest.public_key)) {
         config = server->guest_link;
+        slot->claim = GUEST;
+    } else if (server->config.admits_guests &&
+               handshake_claims(&offer, server->pinning_guest.public_key)) {
+        memcpy(config.peer_public_key, server->pinning_guest.public_key, IDENTITY_PUBLIC_BYTES);
         slot->claim = GUEST;
     } else {
         memcpy(slot->key, claimed_owner(&server->owners, &offer), sizeof slot->key);

@@ -22,6 +22,13 @@ struct agent_settings {
     uint8_t next_seed[32];
 };
 
+/* The seeds that an agent has stored, the latest first; the rest is zeros. Each administrator may
+ * have sent one, and any of their rosters may win. Part of a disk format. */
+enum { AGENT_SEEDS_MAX = 8 };
+struct agent_seeds {
+    uint8_t of[AGENT_SEEDS_MAX][32];
+};
+
 /* A compare-and-swap: it applies only if the node's settings are still `read`. */
 struct agent_change {
     struct agent_settings read, wanted;

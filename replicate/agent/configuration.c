@@ -128,7 +128,7 @@ void builtin_serve_configure(struct builtin_agent *agent, struct builtin_request
     uint32_t memory_mib;
     const char *why;
     const enum status status = member_configure(request->arguments, &now, &draft->module.parts,
-                                                draft->next_seed, &memory_mib, &why);
+                                                &draft->seeds, &memory_mib, &why);
     if (status != STATUS_OK) {
         builtin_reply_error(agent, request, status, "%s", why);
     } else if (builtin_bundle_waits(agent)) {

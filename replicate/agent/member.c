@@ -4,6 +4,7 @@
 
 enum { KEY_BYTES = 32 };
 
+static_assert((int)ROSTER_ADMINS_MAX <= AGENT_SEEDS_MAX, "a seed of each administrator");
 static_assert(ROSTER_ADMINS_MAX + 1 <= OWNER_KEYS_MAX, "all administrators, and a proposer");
 
 static void derive_key(const uint8_t seed[KEY_BYTES], uint8_t key[KEY_BYTES])
@@ -63,18 +64,29 @@ static bool is_seed_of(const uint8_t seed[KEY_BYTES], const struct roster_node *
     return memcmp(key, node->key, sizeof key) == 0;
 }
 
+static const uint8_t *find_seed(const struct agent_seeds *seeds, const struct roster_node *node)
+{
+    for (unsigned at = 0; at < AGENT_SEEDS_MAX; at++) {
+        if (!sodium_is_zero(seeds->of[at], KEY_BYTES) && is_seed_of(seeds->of[at], node)) {
+            return seeds->of[at];
+        }
+    }
+    return NULL;
+}
+
 bool member_follow(struct boot_config *config, const struct roster *roster,
-                   const uint8_t next_seed[32])
+                   const struct agent_seeds *seeds)
 {
     if (roster->head.generation == 0) {
         return true;
     }
     const struct roster_node *own = &roster->head.nodes[config->node_number - 1];
     if (!is_seed_of(config->identity_seed, own)) {
-        if (sodium_is_zero(next_seed, KEY_BYTES) || !is_seed_of(next_seed, own)) {
+        const uint8_t *seed = find_seed(seeds, own);
+        if (seed == NULL) {
             return false;
         }
-        memcpy(config->identity_seed, next_seed, KEY_BYTES);
+        memcpy(config->identity_seed, seed, KEY_BYTES);
     }
     config->node_count = ROSTER_NODES_MAX;
     for (uint8_t at = 0; at < ROSTER_NODES_MAX; at++) {
@@ -156,8 +168,19 @@ static enum status check_change(struct agent_change *change, const struct agent_
     return STATUS_OK;
 }
 
+/* A repeated seed displaces no other. */
+static void add_seed(struct agent_seeds *seeds, const uint8_t seed[KEY_BYTES])
+{
+    size_t at = 0;
+    while (at + 1 < AGENT_SEEDS_MAX && sodium_memcmp(seeds->of[at], seed, KEY_BYTES) != 0) {
+        at++;
+    }
+    memmove(seeds->of + 1, seeds->of, at * KEY_BYTES);
+    memcpy(seeds->of[0], seed, KEY_BYTES);
+}
+
 enum status member_configure(const char *base64, const struct agent_settings *now,
-                             struct boot_owner_module *module, uint8_t next_seed[32],
+                             struct boot_owner_module *module, struct agent_seeds *seeds,
                              uint32_t *memory_mib, const char **why)
 {
     struct agent_change change;
@@ -177,7 +200,7 @@ enum status member_configure(const char *base64, const struct agent_settings *no
         module->network = wanted->network;
         module->network.checksum = boot_network_checksum(&module->network);
         if (!sodium_is_zero(wanted->next_seed, KEY_BYTES)) {
-            memcpy(next_seed, wanted->next_seed, KEY_BYTES);
+            add_seed(seeds, wanted->next_seed);
         }
     }
     sodium_memzero(&change, sizeof change);

@@ -1,8 +1,7 @@
 /* What a roster and new settings mean for a node's boot module. Shared by the built-in agent
  * and the host's, which does not use the module's `owner`. No I/O.
  *
- * A roster of zeros stands for generation 0. `next_seed` is the seed that `agent configure` has
- * staged, or zeros. A check returns NULL, or a static sentence. */
+ * A roster of zeros stands for generation 0. A check returns NULL, or a static sentence. */
 #ifndef EIDOLON_REPLICATE_AGENT_MEMBER_H
 #define EIDOLON_REPLICATE_AGENT_MEMBER_H
 
@@ -26,10 +25,10 @@ bool member_trusts(const struct boot_owner_module *module, const struct roster *
 MUST_CHECK const char *member_check_offer(const struct roster_head *head, const void *data,
                                           size_t bytes, bool is_proposal, struct roster *offered);
 
-/* Give `config` the roster's keys and MACs, and `next_seed` if the roster has its key.
+/* Give `config` the roster's keys and MACs, and one of `seeds` if the roster has its key.
  * False: the node is removed, and `config` is unchanged. */
 bool member_follow(struct boot_config *config, const struct roster *roster,
-                   const uint8_t next_seed[32]);
+                   const struct agent_seeds *seeds);
 
 /* The administrators, and `proposer` unless that is zeros. */
 struct owner_keys member_owners(const struct roster_head *head, const uint8_t proposer[32]);
@@ -38,10 +37,10 @@ struct owner_keys member_owners(const struct roster_head *head, const uint8_t pr
 struct agent_settings member_settings(const struct boot_owner_module *module);
 
 /* Decode the argument of `agent configure` for a node that has `now`, and apply it to `module` and
- * `next_seed`. *memory_mib is left to the caller. INVALID, STALE, REFUSED: *why explains it, and
+ * `seeds`. *memory_mib is left to the caller. INVALID, STALE, REFUSED: *why explains it, and
  * nothing has changed. */
 MUST_CHECK enum status member_configure(const char *base64, const struct agent_settings *now,
-                                        struct boot_owner_module *module, uint8_t next_seed[32],
+                                        struct boot_owner_module *module, struct agent_seeds *seeds,
                                         uint32_t *memory_mib, const char **why);
 
 /* Do both have the same address and network? */

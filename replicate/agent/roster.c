@@ -42,7 +42,7 @@ void builtin_roster_start(struct builtin_agent *agent, const void *trailer)
         }
     }
     roster->is_removed =
-        !member_follow(&agent->settings.module.config, &roster->newest, agent->settings.next_seed);
+        !member_follow(&agent->settings.module.config, &roster->newest, &agent->settings.seeds);
 }
 
 void builtin_roster_update(struct builtin_agent *agent)
@@ -54,7 +54,7 @@ void builtin_roster_update(struct builtin_agent *agent)
         memset(&roster->newest, 0, sizeof roster->newest);
     }
     (void)take(agent, &agent->rosters.current);
-    roster->is_removed = !member_follow(&config, &roster->newest, agent->settings.next_seed);
+    roster->is_removed = !member_follow(&config, &roster->newest, &agent->settings.seeds);
     sodium_memzero(&config, sizeof config);
     builtin_agent_admit(agent);
 }
@@ -98,7 +98,7 @@ void builtin_roster_save(struct builtin_agent *agent, struct builtin_request *re
 {
     struct builtin_settings *draft = &agent->writer.draft;
     agent->writer.rosters->current = agent->roster.newest;
-    (void)member_follow(&draft->module.config, &agent->roster.newest, draft->next_seed);
+    (void)member_follow(&draft->module.config, &agent->roster.newest, &draft->seeds);
     builtin_settings_save(agent, request, act);
 }
 

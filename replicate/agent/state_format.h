@@ -9,6 +9,7 @@
 #include <assert.h>
 
 #include "include/agent_rules.h"
+#include "include/agent_settings.h"
 #include "include/boot_owner.h"
 #include "include/disk_layout.h"
 #include "include/machine.h"
@@ -80,8 +81,8 @@ struct builtin_settings {
     uint8_t watchdog_has_fired;
     struct builtin_staged_bundle bundle;
     uint64_t rosters_hash; /* odd; 0: no struct builtin_rosters follows this record */
-    uint8_t next_seed[32]; /* include/agent_settings.h */
-    uint8_t reserved[3728];
+    struct agent_seeds seeds;
+    uint8_t reserved[3504];
 };
 
 /* The trailers of `module` and of the staged bundle, or zeros. They need no encryption. */

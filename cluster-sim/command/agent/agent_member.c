@@ -28,14 +28,22 @@ static void admit(struct agent *agent)
     owner_server_set_owners(agent->listener.server, &owners);
 }
 
+static void read_seeds(struct agent_seeds *seeds)
+{
+    char content[sizeof *seeds + 2] = {0};
+    memset(seeds, 0, sizeof *seeds);
+    if (file_read(NODE_DIRECTORY_SEED, content, sizeof content, NULL) == 0) {
+        memcpy(seeds, content, sizeof *seeds);
+    }
+    explicit_bzero(content, sizeof content);
+}
+
 static bool follow(struct node_module *module)
 {
-    char seed[IDENTITY_SEED_BYTES + 2] = {0};
-    if (file_read(NODE_DIRECTORY_SEED, seed, sizeof seed, NULL) != 0) {
-        memset(seed, 0, sizeof seed);
-    }
-    const bool is_member = member_follow(&module->parts.config, &module->roster, (uint8_t *)seed);
-    explicit_bzero(seed, sizeof seed);
+    struct agent_seeds seeds;
+    read_seeds(&seeds);
+    const bool is_member = member_follow(&module->parts.config, &module->roster, &seeds);
+    explicit_bzero(&seeds, sizeof seeds);
     return is_member;
 }
 
@@ -242,20 +250,21 @@ static const char *serve_configure(struct agent *agent, const char *base64)
     }
     const struct agent_settings now = settings_of(agent);
     struct node_module module = agent->member.module;
-    uint8_t seed[IDENTITY_SEED_BYTES] = {0};
+    struct agent_seeds seeds;
+    read_seeds(&seeds);
     uint32_t memory_mib;
     const char *why;
     const enum status status =
-        member_configure(base64, &now, &module.parts, seed, &memory_mib, &why);
+        member_configure(base64, &now, &module.parts, &seeds, &memory_mib, &why);
     const char *failure =
         status == STATUS_OK ? store_settings(agent, &module, memory_mib) : refuse(status, why);
-    if (failure == NULL && ((!sodium_is_zero(seed, sizeof seed) &&
-                             file_write(NODE_DIRECTORY_SEED, seed, sizeof seed) != 0) ||
+    if (failure == NULL && ((!sodium_is_zero(seeds.of[0], sizeof seeds.of[0]) &&
+                             file_write(NODE_DIRECTORY_SEED, &seeds, sizeof seeds) != 0) ||
                             agent_member_update(agent) != 0)) {
         failure = fail_files();
     }
     explicit_bzero(&module, sizeof module);
-    explicit_bzero(seed, sizeof seed);
+    explicit_bzero(&seeds, sizeof seeds);
     return failure != NULL ? failure : "ok\n";
 }
 

@@ -108,10 +108,10 @@ static void print_node(const struct cluster *cluster, unsigned node,
 /* By the roster that its agent has stored. */
 static bool is_removed(unsigned node)
 {
-    static const uint8_t no_seed[IDENTITY_SEED_BYTES];
+    static const struct agent_seeds no_seeds;
     struct node_module module;
     const bool is_out = node_module_read(node, &module) == 0 &&
-                        !member_follow(&module.parts.config, &module.roster, no_seed);
+                        !member_follow(&module.parts.config, &module.roster, &no_seeds);
     explicit_bzero(&module, sizeof module);
     return is_out;
 }

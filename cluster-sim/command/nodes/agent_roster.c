@@ -12,6 +12,7 @@ struct exchange {
     const char *line;
     const struct roster *sent;
     struct roster *received;
+    unsigned pinned; /* the node of `sent` that must answer; 0: anybody may */
 };
 
 static enum status ask(struct owner_client *client, const struct exchange *exchange,
@@ -20,7 +21,8 @@ static enum status ask(struct owner_client *client, const struct exchange *excha
     struct owner_reply reply;
     enum status status = owner_client_connect(client);
     if (status == STATUS_REFUSED) {
-        text_copy(reason, REASON_BYTES_MAX, "no agent of release 0.15 or later answers there");
+        text_copy(reason, REASON_BYTES_MAX,
+                  "what answers there is not the node's agent, or is older than release 0.15");
         return STATUS_UNSUPPORTED;
     }
     status = exchange->sent != NULL
@@ -54,6 +56,13 @@ static enum status visit(const char *host, unsigned port, const struct exchange 
     struct owner_client *client = NULL;
     if (secrets_prepare() == 0) {
         owner_link_make_guest(&config, &guest);
+        if (exchange->pinned != 0) {
+            const struct roster_head *head = &exchange->sent->head;
+            owner_link_pinning_guest(&guest);
+            config.node = (uint8_t)exchange->pinned;
+            memcpy(config.cluster_id, head->cluster_id, sizeof config.cluster_id);
+            memcpy(config.peer_public_key, head->nodes[config.node - 1].key, IDENTITY_PUBLIC_BYTES);
+        }
         client = owner_client_new(&config, hosts_address_of(host), (uint16_t)port);
     }
     if (client == NULL) {
@@ -68,17 +77,18 @@ static enum status visit(const char *host, unsigned port, const struct exchange 
 enum status agent_roster_fetch(const char *host, unsigned port, struct roster *out,
                                char reason[REASON_BYTES_MAX])
 {
-    return visit(host, port, &(struct exchange){"agent roster", NULL, out}, reason);
+    return visit(host, port, &(struct exchange){"agent roster", NULL, out, 0}, reason);
 }
 
 enum status agent_roster_give(const char *host, unsigned port, const struct roster *roster,
                               char reason[REASON_BYTES_MAX])
 {
-    return visit(host, port, &(struct exchange){"agent roster keep", roster, NULL}, reason);
+    return visit(host, port, &(struct exchange){"agent roster keep", roster, NULL, 0}, reason);
 }
 
-enum status agent_roster_propose(const char *host, unsigned port, const struct roster *roster,
-                                 char reason[REASON_BYTES_MAX])
+enum status agent_roster_propose(const char *host, unsigned port, unsigned node,
+                                 const struct roster *roster, char reason[REASON_BYTES_MAX])
 {
-    return visit(host, port, &(struct exchange){"agent roster propose", roster, NULL}, reason);
+    return visit(host, port, &(struct exchange){"agent roster propose", roster, NULL, node},
+                 reason);
 }

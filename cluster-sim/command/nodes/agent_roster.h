@@ -21,8 +21,9 @@ MUST_CHECK enum status agent_roster_give(const char *host, unsigned port,
                                          char reason[REASON_BYTES_MAX]);
 
 /* Show it an uncommitted roster that passes roster_check_next. Until its roster changes or it
- * restarts, the agent also admits the signer, who can then submit it. REFUSED. */
-MUST_CHECK enum status agent_roster_propose(const char *host, unsigned port,
+ * restarts, the agent also admits the signer, who can then submit it. Here the agent must prove the
+ * key of `node`, as a stranger could pass the roster off as committed. REFUSED. */
+MUST_CHECK enum status agent_roster_propose(const char *host, unsigned port, unsigned node,
                                             const struct roster *roster,
                                             char reason[REASON_BYTES_MAX]);
 

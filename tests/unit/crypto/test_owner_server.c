@@ -347,6 +347,12 @@ static void test_owner_server_guest_gets_one_small_request_about_rosters(void **
     struct rig_client *guest = log_in(RIG_GUEST);
     assert_true(is_served(guest, "agent roster keep", 8192));
     assert_false(is_served(guest, "agent roster", 0) || guest->open);
+
+    const struct identity stranger = rig.keys[RIG_STRANGER];
+    owner_link_pinning_guest(&rig.keys[RIG_STRANGER]);
+    assert_false(is_served(log_in(RIG_STRANGER), "status", 0));
+    assert_true(is_served(log_in(RIG_STRANGER), "agent roster propose", 8192));
+    rig.keys[RIG_STRANGER] = stranger;
 }
 
 static void test_owner_server_guests_expire_and_evict_no_owner(void **state)

@@ -179,6 +179,19 @@ static void test_agent_roster_new_key_survives_a_power_cut_at_any_write(void **s
     assert_true(seen[0] && seen[1]);
 }
 
+static void test_agent_roster_finds_its_seed_after_a_rival_has_sent_another(void **state)
+{
+    (void)state;
+    stage_seed();
+    struct agent_change change = read_settings();
+    strcpy((char *)change.wanted.next_seed, "rival");
+    for (unsigned count = 0; count <= AGENT_SEEDS_MAX; count++) {
+        configure(&change, "ok\n");
+    }
+    commit(1, "renewed", "ann");
+    assert_string_equal((char *)fake.seed, "renewed");
+}
+
 static void test_agent_configure_applies_once_and_at_the_next_boot(void **state)
 {
     (void)state;
@@ -227,6 +240,7 @@ int main(void)
         AGENT_TEST(test_agent_roster_damaged_trailer_keeps_the_node_down),
         AGENT_TEST(test_agent_roster_without_the_node_keeps_it_down),
         AGENT_TEST(test_agent_roster_new_key_survives_a_power_cut_at_any_write),
+        AGENT_TEST(test_agent_roster_finds_its_seed_after_a_rival_has_sent_another),
         AGENT_TEST(test_agent_configure_applies_once_and_at_the_next_boot),
         AGENT_TEST(test_agent_configure_refuses_what_the_node_cannot_have),
     };

@@ -80,7 +80,7 @@ static struct owner_client *connect_agent(const struct recovery *job, unsigned n
     memcpy(config.peer_public_key, roster->head.nodes[node - 1].key, IDENTITY_PUBLIC_BYTES);
     memcpy(config.cluster_id, cluster->id, sizeof config.cluster_id);
     struct owner_client *client = owner_client_new(&config, hosts_address_of(host), port);
-    if (client != NULL && agent_roster_propose(host, port, roster, reason) == STATUS_OK) {
+    if (client != NULL && agent_roster_propose(host, port, node, roster, reason) == STATUS_OK) {
         if (owner_client_connect(client) == STATUS_OK &&
             owner_client_ask(client, "roster get 0", COMMAND_MANAGEMENT_DEADLINE_MS, NULL) ==
                 STATUS_OK) {
