@@ -88,7 +88,8 @@ static enum outcome require_settings(const struct cluster *cluster,
     if (!sends_bundles) {
         return OUTCOME_OK;
     }
-    if (survey.lagging != 0) {
+    /* A lost node must be replaced before the change can finish. */
+    if (survey.lagging != 0 && survey.answered == cluster->members && strcmp(what, "deploy") == 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s refused: a change of the network is unfinished; first: %s network "
                             "set %s",

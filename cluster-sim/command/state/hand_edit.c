@@ -206,7 +206,8 @@ enum outcome hand_edit_check_command(const struct cluster *cluster, const char *
     for (unsigned at = 0; at < sizeof verbs / sizeof verbs[0]; at++) {
         if (strcmp(verb, verbs[at]) == 0 && node_identity_here() == 0) {
             const enum outcome outcome = hand_edit_refuse(cluster, verb, NULL);
-            return strcmp(verb, "status") == 0 ? OUTCOME_OK : outcome;
+            const bool only_warns = strcmp(verb, "status") == 0 || strstr(verb, "start") != NULL;
+            return only_warns ? OUTCOME_OK : outcome;
         }
     }
     return OUTCOME_OK;

@@ -12,7 +12,8 @@
 MUST_CHECK enum outcome hand_edit_refuse(const struct cluster *cluster, const char *verb,
                                          const struct hosts_options *network);
 
-/* The same before any command that starts or installs nodes. `status` only reports the edit. */
+/* The same before any command that installs or changes nodes. `status`, `start` and `node start`
+ * only report the edit: an interrupted command can look the same, and must not keep a world down. */
 MUST_CHECK enum outcome hand_edit_check_command(const struct cluster *cluster, const char *verb);
 
 #endif

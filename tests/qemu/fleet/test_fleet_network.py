@@ -95,7 +95,7 @@ class Network(host_site.Site):
                              "vlan 20:192.0.2.5/24": "vlan plant 20:", "node_macs_only 1": "create",
                              "world_memory_mib 999": "resize", "program_mib 17": "resize"}.items():
             settings.write_text(f"{text}{line}\n")
-            for verb in "deploy", "start":
+            for verb in "deploy", "upgrade":
                 self.assertExit(self.eidolon(verb, "plant"), FAILED, f"`{line.split()[0]}`", advice)
         settings.write_text(text)
         self.assertExit(self.change("--gateway", "192.0.2.1"), USAGE, "same network")
