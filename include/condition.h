@@ -125,8 +125,9 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_KERNEL_FAILED] = {"kernel-failed", EVENT_UPGRADE, false,
                                  "see why: eidolon log DIR NUMBER\n"
                                  "the next upgrade that succeeds clears this: eidolon upgrade DIR"},
-    [CONDITION_KEYS_EXPOSED] = {"keys-exposed", EVENT_NODE, true,
-                                "unless that command still runs, finish it: eidolon keys rotate DIR"},
+    [CONDITION_KEYS_EXPOSED] =
+        {"keys-exposed", EVENT_NODE, true,
+         "unless that command still runs, finish it: eidolon keys rotate DIR"},
 };
 
 #endif

@@ -88,7 +88,8 @@ static enum outcome check_keys(void)
                             strerror(errno));
     }
     if (cluster->generation != 0) {
-        return outcome_fail(OUTCOME_FAILED, "%s has lost its key; for a new one: %s admin recover %s",
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s has lost its key; for a new one: %s admin recover %s",
                             cluster->shown, command_name(), cluster->shown);
     }
     return outcome_fail(OUTCOME_FAILED,

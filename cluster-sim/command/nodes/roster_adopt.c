@@ -146,6 +146,10 @@ static enum outcome write_all(struct cluster *cluster, const struct roster *rost
     const bool has_agents = placement_of(cluster)->has_agents;
     struct cluster next = *cluster;
     TRY(roster_file_apply(&next, draft));
+    /* A local switch needs no keys, and one of an older release would lose its connections. */
+    const bool must_reload = has_agents || next.members != cluster->members ||
+                             cluster_newcomers(cluster, &next) != 0 ||
+                             access(ROSTER_PENDING_FILE, F_OK) == 0;
     TRY(written(cluster, ROSTER_PENDING_FILE,
                 file_write(ROSTER_PENDING_FILE, roster, sizeof *roster)));
     const node_set newcomers = cluster_newcomers(cluster, &next);
@@ -161,7 +165,7 @@ static enum outcome write_all(struct cluster *cluster, const struct roster *rost
     TRY(written(cluster, "cluster", cluster_write(&next, "cluster")));
     *cluster = next;
     TRY(has_agents ? write_bundles(cluster) : OUTCOME_OK);
-    TRY(background_process_reload(cluster));
+    TRY(must_reload ? background_process_reload(cluster) : OUTCOME_OK);
     return written(cluster, ROSTER_FILE,
                    rename(ROSTER_PENDING_FILE, ROSTER_FILE) == 0 ? file_keep_name(ROSTER_FILE)
                                                                  : errno);

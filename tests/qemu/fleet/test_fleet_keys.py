@@ -1,5 +1,6 @@
 """Key rotation, administrators, and the recovery from a lost key (docs/keys.md)."""
 
+import fcntl
 import json
 import pathlib
 import shutil
@@ -201,6 +202,23 @@ class Local(Logins, lab.TestCase):
             plant.kill_all()
             self.assertEqual({opens for *_, opens in self.bodies(1, stolen)}, opened)
             shutil.copy(self.files / "node1/boot.conf", stolen)
+
+    def test_renewal_that_is_killed_while_the_sole_node_is_halted_resumes(self):
+        plant = self.begin(1)
+        login = self.log_in(self.files / "ssh/owner")
+        command = self.enterContext(subprocess.Popen(
+            [lab.EIDOLON, "keys", "rotate", self.files, "--nodes"], stderr=subprocess.PIPE))
+        self.addCleanup(command.kill)
+        self.assertIn(b"each node gets a new key", command.stderr.readline())
+        with open(self.files / "lock") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)  # it can commit the new key, but not store it
+            lab.wait_until(
+                lambda: "removed 1" in plant.try_command("node", "manage", 1, "status").stdout,
+                "the node has halted")
+            command.kill()
+        plant.command("keys", "rotate", "--nodes")
+        plant.wait_ok()
+        self.assertOpen(login)
 
 
 @earlier_releases.needs(RELEASE_0_13)

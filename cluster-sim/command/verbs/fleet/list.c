@@ -19,6 +19,7 @@
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/registry.h"
 #include "cluster-sim/command/status/status_conditions.h"
+#include "cluster-sim/command/status/status_keys.h"
 #include "cluster-sim/command/verbs/fleet/host_name.h"
 
 enum { PARALLEL_MAX = 32, CLUSTER_S = 15, CELL_BYTES = PATH_MAX + 16 };
@@ -71,6 +72,7 @@ static void fill_row(const struct registry *registry, struct row *row, const cha
     if (row->is_hidden || roster_client_refresh(&row->cluster, &status) != OUTCOME_OK) {
         return;
     }
+    status_keys_derive(&row->cluster, &status);
     status_conditions_judge(&status);
     FOR_EACH_NODE (node, row->cluster.members) {
         row->nodes_up += status.nodes[node].state == NODE_UP;

@@ -166,6 +166,8 @@ static enum outcome add(struct cluster *cluster, const char *name, const char *k
     }
     TRY(invitation_write(cluster, path));
     printf("send %s to %s, who then runs: eidolon admin join DIR %s KEY\n", file, name, file);
+    printf("invitations and backups that you keep for emergencies do not know %s: replace them\n",
+           name);
     return OUTCOME_OK;
 }
 
@@ -271,8 +273,8 @@ static enum outcome revoke_admin(struct cluster *cluster, const char *name)
     progress("%s can no longer log in, but still knows the nodes' keys", name);
     TRY(rotate_finish(cluster, &status, &draft));
     printf("%s is revoked, but was root in the world: check its authorized_keys files, accounts "
-           "and desktop links\n",
-           name);
+           "and desktop links, then: %s keys rotate %s\n",
+           name, command_name(), cluster->shown);
     return OUTCOME_OK;
 }
 

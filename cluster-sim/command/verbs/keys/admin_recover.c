@@ -107,10 +107,10 @@ static enum outcome submit_to_hosts(struct recovery *job)
     const enum outcome outcome =
         cluster_size(&reached) >= cluster_quorum(&job->survey.cluster)
             ? roster_client_submit(&reached, &job->status, roster)
-            : outcome_fail(OUTCOME_NO_QUORUM,
-                           VERB " refused: a quorum must be running, with release 0.15 or later; "
-                                "nothing was changed; on each host, see: systemctl list-units "
-                                "'eidolon-*'");
+            : outcome_fail(OUTCOME_NO_QUORUM, VERB
+                           " refused: a quorum must be running, with release 0.15 or later; "
+                           "run this again once it is; on each host, see: systemctl list-units "
+                           "'eidolon-*'");
     FOR_EACH_NODE (node, reached.members) {
         roster_client_route(node, NULL);
         owner_client_free(clients[node]);

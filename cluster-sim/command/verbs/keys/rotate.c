@@ -218,6 +218,11 @@ static enum outcome run(struct cluster *cluster, bool with_nodes, struct roster_
         TRY(require_room(draft));
         TRY(rotate_mark_all(draft));
         TRY(roster_client_commit(cluster, &status, draft));
+    } else if (with_nodes && key_renewal_nodes(draft) != cluster->members) {
+        char list[NODE_LIST_BYTES];
+        progress("resuming; these nodes have new keys already: %s; if those have leaked, run this "
+                 "once more afterwards",
+                 node_list(list, cluster->members & ~key_renewal_nodes(draft)));
     }
     return rotate_finish(cluster, &status, draft);
 }
