@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/state/key_renewal.h"
+#include "cluster-sim/command/state/rekey.h"
 #include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
@@ -12,8 +12,8 @@ void status_keys_derive(const struct cluster *cluster, struct cluster_status *st
     struct roster_draft draft;
     char list[NODE_LIST_BYTES];
     if (cluster->generation != 0 && access(SSH_OWNER_FILE, F_OK) == 0 &&
-        roster_file_load(cluster, &draft) == OUTCOME_OK && key_renewal_is_pending(&draft)) {
-        const node_set nodes = key_renewal_nodes(&draft);
+        roster_file_load(cluster, &draft) == OUTCOME_OK && rekey_is_pending(&draft)) {
+        const node_set nodes = rekey_nodes(&draft);
         (void)snprintf(
             status->nodes[cluster_first_node(cluster)].conditions[CONDITION_KEYS_EXPOSED].text,
             CONDITION_TEXT_BYTES,

@@ -1,4 +1,4 @@
-/* The condition for an unfinished renewal of keys (state/key_renewal.h). */
+/* The condition for an unfinished replacement of keys (state/rekey.h). */
 #ifndef EIDOLON_COMMAND_STATUS_STATUS_KEYS_H
 #define EIDOLON_COMMAND_STATUS_STATUS_KEYS_H
 

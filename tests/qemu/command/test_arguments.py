@@ -73,7 +73,7 @@ ARGUMENTS = {
     "start": {"--timeout": "lab world_that_does_not_come"},
     "status": {"-o": "every_command reports_describe"},
     "events": {"--since": "DIR --since never => never", "-o": "every_command reports_describe"},
-    "keys rotate": {"--nodes": "fleet_keys renewal_of_nodes"},
+    "keys rotate": {"--nodes": "fleet_keys rekeying_of_nodes"},
     "admin add": {"NAME": "DIR a/b missing => a/b", "FILE": "DIR ann missing => missing"},
     "admin join": {"INVITATION": "NEW compose.yaml key => not an invitation",
                    "KEY": "fleet_keys second_administrator"},

@@ -93,7 +93,8 @@ class Help(lab.TestCase):
                 example = block(name, "example").strip().partition(" >")[0]
                 self.assertTrue(example.startswith(f"eidolon {name}"), example)
                 words = shlex.split(example)[1:]
-                if form.startswith("DIR") and name not in ("create", "up"):
+                creates = name in ("create", "up", "admin join", "admin recover")
+                if form.startswith("DIR") and not creates:
                     self.assertExit(eidolon(*words, folder=empty), NOT_FOUND, "no cluster in")
                 else:  # These would run; --help ends them after the arguments before it are parsed.
                     self.assertExit(eidolon(*words, "--help", folder=empty), OK)

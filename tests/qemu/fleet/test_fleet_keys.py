@@ -5,6 +5,7 @@ import json
 import pathlib
 import shutil
 import subprocess
+import tempfile
 
 import compat
 import earlier_releases
@@ -37,13 +38,13 @@ def kill_at(process, text):
 
 
 class Logins:
-    """For a TestCase with `ssh_stanza()`. `prefix` runs a command on the client."""
+    """For a TestCase with `place` and `ssh_stanza()`. `prefix` runs a command on the client."""
 
     prefix = ()
 
     def ssh(self, key, command, *options):
         lines = [line for line in self.ssh_stanza().splitlines() if "IdentityFile" not in line]
-        config = pathlib.Path(self.folder(), "config")
+        config = pathlib.Path(tempfile.mkdtemp(dir=self.place), "config")
         config.write_text("\n".join(lines))
         process = self.enterContext(subprocess.Popen(
             [*self.prefix, "ssh", "-F", config, "-oBatchMode=yes", *options, "-i", key,
@@ -72,9 +73,9 @@ class Logins:
 
 class Local(Logins, lab.TestCase):
     def begin(self, nodes):
-        self.place = pathlib.Path(self.folder())
         self.plant = self.cluster(nodes, **SMALL)
         self.files = pathlib.Path(self.plant.directory)
+        self.place = self.files.parent
         return self.plant
 
     def ssh_stanza(self):
@@ -192,7 +193,7 @@ class Local(Logins, lab.TestCase):
         self.assertEqual(self.shell("cat /etc/machine-id"), machine_id)
 
     @covers("keys rotate")
-    def test_renewal_of_nodes_shuts_out_a_copy_of_a_members_key(self):
+    def test_rekeying_of_nodes_shuts_out_a_copy_of_a_members_key(self):
         plant = self.begin(1)
         stolen = self.keep("node1/boot.conf")
         for options, opened in ((), {True}), (("--nodes",), {True, False}):
@@ -203,7 +204,7 @@ class Local(Logins, lab.TestCase):
             self.assertEqual({opens for *_, opens in self.bodies(1, stolen)}, opened)
             shutil.copy(self.files / "node1/boot.conf", stolen)
 
-    def test_renewal_that_is_killed_while_the_sole_node_is_halted_resumes(self):
+    def test_rekeying_that_is_killed_while_the_sole_node_is_halted_resumes(self):
         plant = self.begin(1)
         login = self.log_in(self.files / "ssh/owner")
         command = self.enterContext(subprocess.Popen(
@@ -230,15 +231,16 @@ class OlderCode(Logins, lab.TestCase):
         plant = self.plant = compat.released_cluster(self, "--system", "small", "--nodes", 1,
                                                      release=RELEASE_0_13)
         plant.wait_ok()
+        self.place = pathlib.Path(plant.directory).parent
         owner = f"{plant.directory}/ssh/owner"
-        add = "admin", "add", "ann", generate_key(f"{self.folder()}/ann") + ".pub"
+        add = "admin", "add", "ann", generate_key(f"{self.place}/ann") + ".pub"
         login = self.log_in(owner)
         plant.command("history", "keep", "old")
         self.assertExit(plant.try_command(*add), FAILED, "upgrade")
         plant.command("upgrade")
         plant.command(*add)
         self.assertOpen(login)
-        lost = shutil.move(owner, self.folder())
+        lost = shutil.move(owner, self.place)
         plant.command("admin", "recover")
         self.assertEnds(login, "revoked")
 
@@ -270,7 +272,7 @@ class Hosts(Logins, host_site.Site):
 
     def agents_that_admit(self, key):
         """Asks from a current directory, so that only the key can be the reason."""
-        copy = pathlib.Path(self.folder(), "copy")
+        copy = pathlib.Path(tempfile.mkdtemp(dir=self.place), "copy")
         shutil.copytree(self.place / self.current, copy,
                         ignore=shutil.ignore_patterns("*.sock", "control", "network", "*.node"))
         shutil.copy(key, copy / "ssh/owner")

@@ -8,8 +8,8 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/roster_client.h"
 #include "cluster-sim/command/state/disk.h"
-#include "cluster-sim/command/state/key_renewal.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/rekey.h"
 #include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/verbs/keys/invitation.h"
@@ -217,7 +217,7 @@ static enum outcome list(struct cluster *cluster, bool as_json)
     TRY(roster_client_refresh(cluster, &status));
     TRY(roster_file_load(cluster, &draft));
     print_admins(as_json);
-    if (key_renewal_is_pending(&draft)) {
+    if (rekey_is_pending(&draft)) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "a revocation is not complete; to finish: %s keys rotate %s",
                             command_name(), cluster->shown);
@@ -251,7 +251,7 @@ static enum outcome revoke_admin(struct cluster *cluster, const char *name)
     struct roster_admin *admin = find_named(name);
     if (admin == NULL) {
         /* This may be the repetition of an interrupted run, or a misspelled name. */
-        if (key_renewal_is_pending(&draft)) {
+        if (rekey_is_pending(&draft)) {
             TRY(rotate_finish(cluster, &status, &draft));
             printf("the last revocation is complete; %s is none of these administrators:\n", name);
             print_admins(false);

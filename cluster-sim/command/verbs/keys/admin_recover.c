@@ -16,8 +16,8 @@
 #include "cluster-sim/command/nodes/roster_adopt.h"
 #include "cluster-sim/command/nodes/roster_client.h"
 #include "cluster-sim/command/state/disk.h"
-#include "cluster-sim/command/state/key_renewal.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/rekey.h"
 #include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/verbs/keys/rotate.h"
@@ -229,7 +229,7 @@ static enum outcome recover_access(struct recovery *job, const struct arguments 
     }
     printf("%s has an administrator's key\n", job->cluster.shown);
     TRY(rotate_begin(&job->cluster, &job->status, VERB, draft));
-    if (!key_renewal_is_pending(draft)) {
+    if (!rekey_is_pending(draft)) {
         printf("nothing was changed; to replace that key, move %s/" SSH_OWNER_FILE " away first\n",
                job->cluster.shown);
         return OUTCOME_OK;

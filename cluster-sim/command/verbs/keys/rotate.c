@@ -11,7 +11,7 @@
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/roster_client.h"
 #include "cluster-sim/command/state/disk.h"
-#include "cluster-sim/command/state/key_renewal.h"
+#include "cluster-sim/command/state/rekey.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "include/agent_settings.h"
 
@@ -22,19 +22,19 @@ static const struct command_option nodes_option = {
 
 /* --- The nodes' identities --- */
 
-struct renewal {
+struct rekey {
     struct rolling rolling; /* first, for draft_of */
     struct roster_draft *draft;
 };
 
 static struct roster_draft *draft_of(const struct rolling *rolling)
 {
-    return ((const struct renewal *)rolling)->draft;
+    return ((const struct rekey *)rolling)->draft;
 }
 
 static bool is_done(const struct rolling *rolling, unsigned node)
 {
-    return !node_set_has(key_renewal_nodes(draft_of(rolling)), node);
+    return !node_set_has(rekey_nodes(draft_of(rolling)), node);
 }
 
 /* The roster of a killed run may still be committed, so a repetition must give the agent the same
@@ -103,7 +103,7 @@ static enum outcome await_roster(struct rolling *rolling, bool is_healthy)
 static enum outcome renew_nodes(struct cluster *cluster, struct cluster_status *status,
                                 struct roster_draft *draft)
 {
-    struct renewal renewal = {
+    struct rekey rekey = {
         .rolling = {.cluster = cluster,
                     .status = status,
                     .verb = VERB,
@@ -113,10 +113,10 @@ static enum outcome renew_nodes(struct cluster *cluster, struct cluster_status *
                     .observe = await_roster},
         .draft = draft,
     };
-    const enum outcome outcome = rolling_run(&renewal.rolling);
-    if (renewal.rolling.blamed != 0) {
+    const enum outcome outcome = rolling_run(&rekey.rolling);
+    if (rekey.rolling.blamed != 0) {
         return outcome_fail(outcome, "node %u is unhealthy: %s; repair, replace or remove it",
-                            renewal.rolling.blamed, renewal.rolling.reason);
+                            rekey.rolling.blamed, rekey.rolling.reason);
     }
     FOR_EACH_NODE (node, outcome == OUTCOME_OK ? cluster->members : 0) {
         if (status->nodes[node].machine == MACHINE_MEDIUM) {
@@ -131,11 +131,10 @@ static enum outcome renew_nodes(struct cluster *cluster, struct cluster_status *
 
 enum outcome rotate_mark_all(struct roster_draft *draft)
 {
-    return key_renewal_begin(draft)
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED,
-                              "the roster's settings are full; nothing was changed; "
-                              "shorten a host's name with `node set --host`");
+    return rekey_begin(draft) ? OUTCOME_OK
+                              : outcome_fail(OUTCOME_FAILED,
+                                             "the roster's settings are full; nothing was changed; "
+                                             "shorten a host's name with `node set --host`");
 }
 
 enum outcome rotate_begin(struct cluster *cluster, struct cluster_status *status, const char *verb,
@@ -173,7 +172,7 @@ static enum outcome rotate(struct cluster *cluster, struct cluster_status *statu
         secrets_draw_bytes(secrets->ssh_host_seed, sizeof secrets->ssh_host_seed) != 0) {
         return outcome_fail(OUTCOME_FAILED, "this machine gives no random bytes for a key");
     }
-    key_renewal_end(draft);
+    rekey_end(draft);
     TRY(roster_client_commit(cluster, status, draft));
     printf("the cluster has a new data key and a new ssh host key (rotation %u of %d)\n",
            draft->head.key_count - 1, ROSTER_KEYS_MAX - 1);
@@ -192,7 +191,7 @@ static enum outcome rotate(struct cluster *cluster, struct cluster_status *statu
 enum outcome rotate_finish(struct cluster *cluster, struct cluster_status *status,
                            struct roster_draft *draft)
 {
-    if (!key_renewal_is_pending(draft)) {
+    if (!rekey_is_pending(draft)) {
         return rotate(cluster, status, draft);
     }
     (void)fflush(stdout);
@@ -214,15 +213,15 @@ static enum outcome run(struct cluster *cluster, bool with_nodes, struct roster_
 {
     static struct cluster_status status;
     TRY(rotate_begin(cluster, &status, VERB, draft));
-    if (with_nodes && !key_renewal_is_pending(draft)) {
+    if (with_nodes && !rekey_is_pending(draft)) {
         TRY(require_room(draft));
         TRY(rotate_mark_all(draft));
         TRY(roster_client_commit(cluster, &status, draft));
-    } else if (with_nodes && key_renewal_nodes(draft) != cluster->members) {
+    } else if (with_nodes && rekey_nodes(draft) != cluster->members) {
         char list[NODE_LIST_BYTES];
         progress("resuming; these nodes have new keys already: %s; if those have leaked, run this "
                  "once more afterwards",
-                 node_list(list, cluster->members & ~key_renewal_nodes(draft)));
+                 node_list(list, cluster->members & ~rekey_nodes(draft)));
     }
     return rotate_finish(cluster, &status, draft);
 }

@@ -11,7 +11,7 @@
 /* Note in *draft that all keys must be replaced. FAILED: reported. */
 MUST_CHECK enum outcome rotate_mark_all(struct roster_draft *draft);
 
-/* roster_client_begin, but first restart a local node that an interrupted renewal has halted. */
+/* roster_client_begin, but first restart a local node that an interrupted rekey has halted. */
 MUST_CHECK enum outcome rotate_begin(struct cluster *cluster, struct cluster_status *status,
                                      const char *verb, struct roster_draft *draft);
 

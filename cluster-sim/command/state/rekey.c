@@ -1,4 +1,4 @@
-#include "cluster-sim/command/state/key_renewal.h"
+#include "cluster-sim/command/state/rekey.h"
 
 #include "cluster-sim/command/base/file.h"
 
@@ -30,7 +30,7 @@ static void format_word(const struct roster_draft *draft, unsigned node, char wo
     format_hex(draft->head.nodes[node - 1].key, PREFIX_BYTES, word + 1);
 }
 
-bool key_renewal_begin(struct roster_draft *draft)
+bool rekey_begin(struct roster_draft *draft)
 {
     char line[sizeof KEYWORD + ROSTER_NODES_MAX * WORD_BYTES] = KEYWORD;
     char *text = draft->secrets.settings;
@@ -41,17 +41,17 @@ bool key_renewal_begin(struct roster_draft *draft)
     if (strlen(text) - line_bytes(find_line(draft)) + bytes >= ROSTER_SETTINGS_BYTES) {
         return false;
     }
-    key_renewal_end(draft);
+    rekey_end(draft);
     line[bytes - 1] = '\n';
     memmove(text + bytes, text, strlen(text) + 1);
     memcpy(text, line, bytes);
     return true;
 }
 
-void key_renewal_end(struct roster_draft *draft)
+void rekey_end(struct roster_draft *draft)
 {
     char *text = draft->secrets.settings;
-    while (key_renewal_is_pending(draft)) {
+    while (rekey_is_pending(draft)) {
         char *line = text + (find_line(draft) - text);
         const size_t bytes = line_bytes(line), rest = strlen(line + bytes);
         memmove(line, line + bytes, rest);
@@ -59,12 +59,12 @@ void key_renewal_end(struct roster_draft *draft)
     }
 }
 
-bool key_renewal_is_pending(const struct roster_draft *draft)
+bool rekey_is_pending(const struct roster_draft *draft)
 {
     return *find_line(draft) != 0;
 }
 
-node_set key_renewal_nodes(const struct roster_draft *draft)
+node_set rekey_nodes(const struct roster_draft *draft)
 {
     const char *line = find_line(draft);
     node_set nodes = 0;
