@@ -8,17 +8,24 @@
 #include "cluster-sim/command/nodes/host_shell.h"
 
 /* Exit statuses of the scripts, beside those of enum host_shell_end. */
-enum { OLD_RELEASE = 97, NO_BRIDGE = 98, NO_MEMORY = 99, HAS_NODE = 100 /* plus its number */ };
+enum {
+    ELSEWHERE = 96,
+    OLD_RELEASE = 97,
+    NO_BRIDGE = 98,
+    NO_MEMORY = 99,
+    HAS_NODE = 100 /* plus its number */
+};
 
 #define KNOWS_ROSTERS "\"$eidolon\" help node add >/dev/null 2>&1 || exit 97; "
+#define HAS_MEMORY "read label kib unit </proc/meminfo; test $((kib / 1024)) -gt %u || exit 99; "
 #define HAS_NODE_N                                                               \
     "{ $as test -e " HOSTS_NODE_DIRECTORIES "/$name$n/node$n/boot.conf || test " \
     "-e /etc/systemd/system/eidolon-$name$n.service; }"
 
 static const char check_script[] =
     HOST_SHELL_BEGIN "name=%s; command -v qemu-system-x86_64 >/dev/null || exit 92; " KNOWS_ROSTERS
-                     "test -d /sys/class/net/%s/bridge || exit 98; "
-                     "read label kib unit </proc/meminfo; test $((kib / 1024)) -gt %u || exit 99; "
+                     "test -d /sys/class/net/%s/bridge || exit 98; " HAS_MEMORY "n=%u; " HAS_NODE_N
+                     " && ! $as test -e " HOSTS_NODE_DIRECTORIES "/$name$n && exit 96; "
                      "for n in 1 2 3 4 5; do test $n != %u && " HAS_NODE_N " && exit 10$n; done; "
                      "exit 0" HOST_SHELL_END;
 
@@ -53,6 +60,8 @@ static const char *explain(int end)
         return "it needs a root login, or sudo without a password";
     case OLD_RELEASE:
         return "its eidolon is older than release 0.15; install this release there";
+    case ELSEWHERE:
+        return "its node was installed with --folder; first `node uninstall --erase` it there";
     case NO_MEMORY:
         return "it has less RAM than the node needs";
     default:
@@ -66,7 +75,7 @@ enum outcome host_check(const struct cluster *cluster, const char *host, const c
     char name[HOSTS_NODE_NAME_BYTES], line[sizeof check_script + sizeof name + IFNAMSIZ + 20];
     TRY(host_check_bridge_name(bridge));
     (void)snprintf(line, sizeof line, check_script, name_prefix(cluster, name), bridge, memory_mib,
-                   tolerated);
+                   tolerated, tolerated);
     const int end = host_shell_run(host, line, "/dev/null");
     TRY(host_shell_explain(host, end));
     if (end > HAS_NODE && end <= HAS_NODE + COMMAND_NODES_MAX) {
@@ -84,6 +93,18 @@ enum outcome host_check(const struct cluster *cluster, const char *host, const c
     }
     return end == 0 ? OUTCOME_OK
                     : outcome_fail(OUTCOME_FAILED, "%s cannot take a node: %s", host, explain(end));
+}
+
+enum outcome host_check_memory(const char *host, unsigned memory_mib)
+{
+    static const char script[] = "sh -c '" HAS_MEMORY "'";
+    char line[sizeof script + 10];
+    (void)snprintf(line, sizeof line, script, memory_mib);
+    const int end = host_shell_run(host, line, "/dev/null");
+    TRY(host_shell_explain(host, end));
+    return end == 0 ? OUTCOME_OK
+                    : outcome_fail(OUTCOME_FAILED, "%s cannot give its node %u MiB: %s", host,
+                                   memory_mib, explain(end));
 }
 
 enum host_content host_check_content(const struct cluster *cluster, unsigned node)

@@ -13,6 +13,9 @@ MUST_CHECK enum outcome host_check_bridge_name(const char *bridge);
 MUST_CHECK enum outcome host_check(const struct cluster *cluster, const char *host,
                                    const char *bridge, unsigned memory_mib, unsigned tolerated);
 
+/* Only the RAM, without root. FAILED: reported. */
+MUST_CHECK enum outcome host_check_memory(const char *host, unsigned memory_mib);
+
 enum host_content {
     HOST_MAY_HAVE_NODE, /* also if it is unreachable */
     HOST_BLANK,

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/nodes/agent_roster.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/roster_adopt.h"
+#include "cluster-sim/command/nodes/roster_choice.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
@@ -90,8 +91,8 @@ struct offers {
     node_set nodes, authenticated;
 };
 
-/* A leader has the newest roster. Without one, the agents of stopped or removed nodes may have it,
- * or those whose keys DIR does not know. */
+/* Agents are asked if they have keys that DIR does not know, or, without a leader, if their nodes
+ * are stopped or removed. */
 static void collect_offers(const struct cluster *cluster, const struct cluster_status *status,
                            struct offers *offers)
 {
@@ -102,7 +103,7 @@ static void collect_offers(const struct cluster *cluster, const struct cluster_s
         const bool is_fetched =
             about->answered
                 ? about->roster.generation > cluster->generation && fetch_from_node(node, roster)
-                : status->leader == 0 && (!about->host_silent || about->host_refuses) &&
+                : (about->host_refuses || (status->leader == 0 && !about->host_silent)) &&
                       fetch_from_agent(cluster, node, roster);
         if (is_fetched && roster->head.generation > cluster->generation) {
             offers->nodes |= node_set_of(node);
@@ -156,7 +157,7 @@ static enum outcome adopt_newest(struct cluster *cluster, const struct cluster_s
 {
     static struct offers offers;
     struct roster_head known;
-    const struct roster *newest = NULL;
+    node_set valid = 0, vouched = 0;
     collect_offers(cluster, status, &offers);
     if (offers.nodes == 0) {
         return OUTCOME_OK;
@@ -165,20 +166,28 @@ static enum outcome adopt_newest(struct cluster *cluster, const struct cluster_s
     FOR_EACH_NODE (node, offers.nodes) {
         const struct roster *roster = &offers.of[node];
         /* DIR may not know the signer yet. */
-        const char *refusal = is_vouched_for(&offers, node, roster_staying(&known))
-                                  ? roster_check(roster, &known)
-                                  : roster_check_later(roster, &known);
+        const bool is_vouched = is_vouched_for(&offers, node, roster_staying(&known));
+        const char *refusal =
+            is_vouched ? roster_check(roster, &known) : roster_check_later(roster, &known);
         if (refusal == NULL) {
-            newest = newest == NULL || roster->head.generation > newest->head.generation ? roster
-                                                                                         : newest;
+            valid |= node_set_of(node);
+            vouched |= is_vouched ? node_set_of(node) : 0;
         } else if (memcmp(roster->head.lineage, known.lineage, sizeof known.lineage) == 0) {
             progress("warning: the later roster of node %u is ignored: %s", node, refusal);
         }
     }
-    if (newest == NULL) {
+    if (valid == 0) {
         return OUTCOME_OK;
     }
-    TRY(roster_adopt(cluster, newest));
+    const unsigned chosen = roster_choose(offers.of, vouched != 0 ? vouched : valid, &known);
+    if (chosen == 0) {
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "%s is out of date, and the hosts' rosters revoke each other's signers, "
+            "so one may be forged; get a current directory: %s help admin",
+            cluster->shown, command_name());
+    }
+    TRY(roster_adopt(cluster, &offers.of[chosen]));
     progress("%s was out of date; it now has the cluster's current nodes and keys", cluster->shown);
     return OUTCOME_OK;
 }
@@ -239,6 +248,41 @@ const char *roster_client_obstacle(const struct cluster *cluster,
                                 : "the cluster is not finalized; run `upgrade --finalize` first";
 }
 
+node_set roster_client_old_agents(const struct cluster *cluster,
+                                  const struct cluster_status *status)
+{
+    node_set old = 0;
+    FOR_EACH_NODE (node, placement_of(cluster)->has_agents ? cluster->members : 0) {
+        if (!status->nodes[node].host_silent && ask(node, "agent settings") == STATUS_INVALID) {
+            old |= node_set_of(node);
+        }
+    }
+    return old;
+}
+
+/* DIR's roster may have come from an unauthenticated agent. Sign nothing on top of a forged one. */
+static enum outcome require_same_roster(const struct cluster *cluster,
+                                        const struct cluster_status *status)
+{
+    static struct roster own, theirs;
+    if (cluster->generation == 0 || roster_file_read(ROSTER_FILE, &own) != 0) {
+        return OUTCOME_OK;
+    }
+    FOR_EACH_NODE (node, cluster->members) {
+        if (status->nodes[node].answered && fetch_from_node(node, &theirs) &&
+            theirs.head.generation == own.head.generation &&
+            memcmp(&own, &theirs, sizeof own) != 0 && roster_check(&theirs, &own.head) == NULL) {
+            return outcome_fail(
+                OUTCOME_FAILED,
+                "%s and node %u have different rosters of one generation, so one is "
+                "forged; nothing was changed; stop that node, or use another "
+                "administrator's directory",
+                cluster->shown, node);
+        }
+    }
+    return OUTCOME_OK;
+}
+
 enum outcome roster_client_begin(struct cluster *cluster, struct cluster_status *status,
                                  const char *verb, struct roster_draft *draft)
 {
@@ -261,6 +305,14 @@ enum outcome roster_client_begin(struct cluster *cluster, struct cluster_status 
     if (obstacle != NULL) {
         return outcome_fail(OUTCOME_FAILED, "%s refused: %s; nothing was changed", verb, obstacle);
     }
+    const node_set old = roster_client_old_agents(cluster, status);
+    FOR_EACH_NODE (node, old) {
+        progress(
+            "warning: the agent of node %u is older than release 0.15, so after this change "
+            "`deploy` and `recover` fail there; install this release on its host, then as root: "
+            "systemctl restart 'eidolon-*'",
+            node);
+    }
     return roster_file_load(cluster, draft);
 }
 
@@ -271,6 +323,7 @@ struct submission {
     const struct roster *roster;
     unsigned node;          /* the one that is asked next */
     node_set uploaded;      /* only their refusals are about the roster; others are an agent's */
+    node_set accepted;      /* they have begun to commit it */
     uint64_t busy_since_ms; /* 0: the last answer was no objection */
     char reason[sizeof call.sentence];
 };
@@ -293,7 +346,7 @@ static bool upload(unsigned node, const struct roster *roster)
 static bool agent_has_it(const struct submission *job)
 {
     static struct roster found;
-    return node_set_has(job->uploaded, job->node) &&
+    return node_set_has(job->accepted, job->node) &&
            fetch_from_agent(job->cluster, job->node, &found) &&
            memcmp(&found, job->roster, sizeof found) == 0;
 }
@@ -314,13 +367,14 @@ static enum status submit_once(struct submission *job)
     }
     job->busy_since_ms = 0;
     if (result == STATUS_OK) {
+        job->accepted |= node_set_of(job->node);
         return strstr(call.text, "committed 1\n") != NULL ? STATUS_OK : STATUS_BUSY;
     }
     if (result == STATUS_NOT_FOUND && upload(job->node, job->roster)) {
         job->uploaded |= node_set_of(job->node);
         return STATUS_BUSY;
     }
-    if (result != STATUS_TIMED_OUT && agent_has_it(job)) {
+    if (result != STATUS_TIMED_OUT && result != STATUS_STALE && agent_has_it(job)) {
         return STATUS_OK;
     }
     if (result == STATUS_STALE || (result == STATUS_REFUSED && has_it)) {
@@ -409,6 +463,7 @@ enum outcome roster_client_commit(struct cluster *cluster, struct cluster_status
     static struct roster roster;
     struct cluster copy = *cluster;
     bool is_overtaken = false;
+    TRY(require_same_roster(cluster, status));
     draft->head.generation++;
     TRY(roster_file_apply(&copy, draft)); /* commit nothing that DIR cannot adopt */
     TRY(roster_file_sign(cluster, draft, &roster));

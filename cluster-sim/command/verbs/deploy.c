@@ -7,7 +7,6 @@
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agent_port.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/host_check.h"
@@ -68,7 +67,11 @@ static enum outcome refresh(struct cluster *cluster, node_set *known)
     }
     const node_set unknown = cluster->members & ~*known;
     if (*known != 0) {
-        TRY(background_process_reload(cluster)); /* a `host` line may have been edited */
+        /* A `host` line may have been edited. An older process, which cannot reload, is left. */
+        static struct background_call call;
+        const enum status reloaded =
+            background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "reload");
+        (void)reloaded;
         TRY(roster_client_refresh(cluster, &status));
         *known = cluster->members & ~unknown;
     }

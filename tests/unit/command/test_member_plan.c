@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "cluster-sim/command/nodes/roster_choice.h"
 #include "cluster-sim/command/verbs/members/plan.h"
 
 static const char letters[] = "-VSL";
@@ -26,6 +27,7 @@ static void given(const char *cluster)
             member->entry.mac[5] = member->entry.key[0] = (uint8_t)(at + 1);
             (void)snprintf(member->host, sizeof member->host, "root@%c", 'a' + at);
         }
+        facts.voting |= member->entry.role == ROSTER_VOTER ? node_set_of(at + 1) : 0;
         facts.ready |= cluster[at] == 'V' || cluster[at] == 'S' ? node_set_of(at + 1) : 0;
     }
 }
@@ -111,6 +113,31 @@ static void test_remove_gives_the_votes_to_healthy_nodes(void **state)
     expect_refusal("VL", PLAN_REMOVE, "1", OUTCOME_FAILED, "destroy");
     expect_refusal("VVV", PLAN_REMOVE, "4", OUTCOME_NOT_FOUND, "no node 4");
     expect_refusal("VVV", PLAN_REMOVE, "2b", OUTCOME_USAGE, "twice");
+}
+
+static void test_spare_that_votes_for_a_dead_node_is_not_removed_first(void **state)
+{
+    (void)state;
+    given("VvVS");
+    facts.voting = facts.ready;
+    assert_int_equal(request(PLAN_REMOVE, "4"), OUTCOME_FAILED);
+    assert_int_equal(request(PLAN_REMOVE, "2"), OUTCOME_OK);
+}
+
+static void test_later_roster_of_a_revoked_administrator_is_not_chosen(void **state)
+{
+    (void)state;
+    static struct roster offers[3];
+    const struct roster_head known = {.admins = {{{1}, "owner"}, {{2}, "ann"}}};
+    FOR_EACH_NODE (node, node_set_up_to(2)) {
+        offers[node].head = known;
+        offers[node].head.generation = offers[node].signer[0] = (uint8_t)node;
+    }
+    assert_int_equal(roster_choose(offers, node_set_up_to(2), &known), 2);
+    offers[1].head.admins[1] = (struct roster_admin){0};
+    assert_int_equal(roster_choose(offers, node_set_up_to(2), &known), 1);
+    offers[2].head.admins[0] = (struct roster_admin){0};
+    assert_int_equal(roster_choose(offers, node_set_up_to(2), &known), 0);
 }
 
 static void test_only_a_loss_of_votes_or_copies_needs_consent(void **state)
@@ -204,6 +231,8 @@ int main(void)
         cmocka_unit_test(test_add_fills_gaps_and_keeps_the_voters_odd),
         cmocka_unit_test(test_finished_request_plans_nothing),
         cmocka_unit_test(test_remove_gives_the_votes_to_healthy_nodes),
+        cmocka_unit_test(test_spare_that_votes_for_a_dead_node_is_not_removed_first),
+        cmocka_unit_test(test_later_roster_of_a_revoked_administrator_is_not_chosen),
         cmocka_unit_test(test_only_a_loss_of_votes_or_copies_needs_consent),
         cmocka_unit_test(test_replace_adds_first_where_it_can),
         cmocka_unit_test(test_successor_inherits_settings_but_never_an_earlier_key),

@@ -103,6 +103,7 @@ static enum outcome await_steady_state(struct change *change)
         sleep_ms(POLL_MS);
     }
     change->facts.ready = leader_report(change)->ready;
+    change->facts.voting = leader_report(change)->voters;
     change->facts.leader = status->leader;
     return status->leader != 0
                ? OUTCOME_OK

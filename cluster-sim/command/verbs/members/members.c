@@ -1,11 +1,13 @@
 #include "cluster-sim/command/verbs/members/members.h"
 
+#include <unistd.h>
+
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/agent_port.h"
-#include "cluster-sim/command/nodes/agent_roster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/member_settings.h"
 #include "cluster-sim/command/state/roster_file.h"
+#include "cluster-sim/command/state/swap.h"
 
 static enum outcome parse_settings(const struct roster_draft *draft, struct member_settings *out)
 {
@@ -75,19 +77,15 @@ void members_warn_unrevoked(unsigned node, const char *why)
 static const char *first_roster_obstacle(const struct cluster *cluster,
                                          const struct cluster_status *status, node_set others)
 {
-    static struct roster unused;
-    char reason[REASON_BYTES_MAX];
+    if (cluster->world_program != BOOT_WORLD_LINUX || access(MIGRATION_KEPT, F_OK) == 0) {
+        return "a new key would rule out `world renew`";
+    }
     if ((others & ~status->nodes[status->leader].roster.linked) != 0) {
         return "another node is down, and a cluster's first change needs all that stay";
     }
-    FOR_EACH_NODE (node, others) {
-        if (status->nodes[node].host_silent ||
-            agent_roster_fetch(cluster->hosts.names[node - 1], cluster_agent_port(cluster, node),
-                               &unused, reason) == STATUS_UNSUPPORTED) {
-            return "the agent of another node is silent, or older than release 0.15";
-        }
-    }
-    return NULL;
+    return roster_client_old_agents(cluster, status) != 0
+               ? "the agent of another node is older than release 0.15"
+               : NULL;
 }
 
 static enum outcome commit_new_keys(struct cluster *cluster, struct cluster_status *status,
@@ -105,6 +103,9 @@ static enum outcome commit_new_keys(struct cluster *cluster, struct cluster_stat
         }
     }
     TRY(members_commit(cluster, status, draft, facts->members));
+    if (cluster->generation == 1) {
+        progress("from now on, the cluster needs release 0.15 or later");
+    }
     FOR_EACH_NODE (node, nodes) {
         progress("node %u has a new key, so its previous machine cannot rejoin; if somebody else "
                  "may have its disk: %s keys rotate %s",

@@ -263,6 +263,14 @@ static enum outcome plan_remove(struct planner *planner)
                       "too few of the remaining nodes are up to date for a quorum; start or "
                       "replace those that are down first");
     }
+    const node_set absent = voters & ~facts->voting & ~facts->ready;
+    const node_set stand_ins = (before | spares) & facts->voting & ~voters & ~removed;
+    if (node_set_count(absent) > node_set_count(stand_ins)) {
+        return refuse(planner, OUTCOME_FAILED,
+                      "node %u would have to become a voter, but is not up to date; start, replace "
+                      "or remove it first",
+                      node_set_next(absent, 0));
+    }
     planner->plan->loses_redundancy = node_set_count(voters) < node_set_count(before) ||
                                       (removed & facts->ready & (before | spares)) != 0;
     set_role(planner, before, ROSTER_SPARE);

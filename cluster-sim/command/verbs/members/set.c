@@ -1,10 +1,12 @@
 #include "cluster-sim/command/verbs/members/set.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/owner_client.h"
+#include "cluster-sim/command/nodes/host_check.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/roster_file.h"
@@ -79,6 +81,25 @@ static enum outcome edit_member(const struct cluster *cluster, const struct set_
 
 /* --- Memory --- */
 
+/* Before the commit: a single voter that cannot start could never take it back. */
+static enum outcome check_memory(const struct cluster *cluster, unsigned memory_mib)
+{
+    struct agent_settings settings;
+    if (job.client == NULL) {
+        TRY(node_ops(cluster)->read_settings(cluster, job.node, &settings));
+    }
+    if (!placement_of(cluster)->has_agents) {
+        const long total_mib = sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE) >> 20;
+        return memory_mib < total_mib
+                   ? OUTCOME_OK
+                   : outcome_fail(OUTCOME_FAILED,
+                                  "this machine has only %ld MiB; give less --memory", total_mib);
+    }
+    return node_set_count(cluster_voters(cluster)) == 1
+               ? host_check_memory(job.facts.members[job.node - 1].host, memory_mib)
+               : OUTCOME_OK;
+}
+
 static bool has_memory(const struct rolling *rolling, unsigned node)
 {
     const struct cluster *cluster = rolling->cluster;
@@ -126,6 +147,7 @@ static enum outcome run_job(struct cluster *cluster, const struct set_request *r
         TRY(find_node(cluster, request));
         job.before = job.facts.members[job.node - 1];
         TRY(edit_member(cluster, request));
+        TRY(request->memory_mib != 0 ? check_memory(cluster, request->memory_mib) : OUTCOME_OK);
         is_changed = memcmp(&job.before, &job.facts.members[job.node - 1], sizeof job.before) != 0;
     }
     if (request->spare_after_s != 0 && request->spare_after_s != job.draft.head.spare_after_s) {
