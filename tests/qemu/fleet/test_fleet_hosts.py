@@ -1,5 +1,6 @@
 """Hosts join, leave and are replaced under one connection, and a replaced one stays out."""
 
+import re
 import shutil
 
 import hosts
@@ -88,11 +89,16 @@ class Hosts(Site):
         self.done("monitor-key", "plant")
         self.assert_hosts(a, b, d, name="eyes")
 
+        def third_voter():
+            lines = self.done("node", "manage", "plant", 1, "status")
+            return re.search(r"\npeer 3 .* raft_id (\w+) role voter", lines)[1]
+
+        successor = third_voter()
         self.power_off(d)
         self.power_on(c)
         lab.wait_until(lambda: "removed" in self.on_host(
             c, "eidolon status /var/lib/eidolon/*-node3").stdout, "the old host has halted")
-        self.assertRegex(self.done("node", "manage", "plant", 1, "status"), r"\npeer 3 link 0 ")
+        self.assertEqual(third_voter(), successor)
         self.assertExit(self.eidolon("node", "add", "plant", c.address, "--spare"), FAILED,
                         "has node 3 of this cluster already")
         self.assertEqual(len(self.disks(c)), 1)
