@@ -52,7 +52,7 @@ static bool has_other_sizes(const struct cluster *cluster, unsigned node,
         /* An agent also refuses a memory that only earlier releases allowed. */
         return answer == STATUS_REFUSED && cluster->memory_mib >= sizes_memory_mib_least(cluster);
     }
-    /* Each roster renews the bundles, also amid a `resize` or `node set --memory`. */
+    /* Each roster renews the bundles, also during a `resize` or `node set --memory`. */
     if (cluster->generation != 0 &&
         (access(RESIZING_FILE, F_OK) == 0 || cluster->member[node - 1].memory_mib != 0)) {
         return false;

@@ -21,7 +21,7 @@ class Outlives(Site):
                                timeout=600)
 
     def install_old_package(self):
-        self.package = pathlib.Path(compat.released_command(self.folder(), compat.RELEASE_0_8_5))
+        self.package = pathlib.Path(compat.released_command(self.place, compat.RELEASE_0_8_5))
         (self.place / "bin" / "eidolon").unlink()
         (self.place / "bin" / "eidolon").symlink_to(self.package)
 
@@ -56,12 +56,12 @@ class Outlives(Site):
         if self.counting.done():
             self.counting.result()
 
-    def replace(self, old, new, moment, kill):
-        """Calls `kill` with the command, which is paused after it has printed `moment`."""
+    def replace(self, old, new, text, kill):
+        """Calls `kill` with the command, which is paused after it has printed `text`."""
         words = "node", "replace", "plant", old.address, new.address
         process = self.spawn(*words)
         output = ""
-        while moment not in output:
+        while text not in output:
             line = process.stdout.readline()
             self.assertTrue(line, output)
             output += line

@@ -257,7 +257,8 @@ static void test_channel_swapped_body_is_found_by_its_tag(void **state)
     (void)state;
     struct pair *pair = pair_up();
     struct seal_keys keys;
-    const uint8_t sealing_key[32] = "key", nonce[SEAL_NONCE_BYTES] = {0};
+    const uint8_t sealing_key[32] = "key";
+    uint8_t nonce[SEAL_NONCE_BYTES] = {0};
     uint8_t bodies[2][64] = {{1}, {2}}, tags[2][SEAL_TAG_BYTES];
     struct seal_context context = seal_context_delta(1, 5, 0, 1);
     seal_keys_derive(&keys, sealing_key, pair_cluster_id);
