@@ -69,6 +69,9 @@ $(test_programs): $(test_libraries)
 	$(quiet)$(CC) $(asan_flags) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(test_uses) -lcmocka -o $@
 
 $(build)/asan/tests/unit/test_encrypted_file: test_uses := -lzstd
+$(build)/asan/tests/unit/test_tar_write: test_uses := -larchive
+$(build)/asan/tests/unit/test_tar_write: $(call objects_of,asan, \
+	$(patsubst %,cluster-sim/command/%.c,client/tar_write base/file base/outcome))
 
 # The command's reader of disks beside whole nodes: each has registers for a world's birth, and neither runs any.
 $(addprefix $(build)/asan/tests/unit/test_,stopped_rewind page_rescue): $(call objects_of,asan, \
