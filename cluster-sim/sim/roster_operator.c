@@ -108,12 +108,17 @@ void sim_roster_attach(struct sim_node *node)
     }
 }
 
+/* Does the roster want this machine, even if with a key that it has yet to get? */
+static bool has_wanted_disk(const struct sim_node *node)
+{
+    const struct roster_node *entry = &node->sim->rosters.draft.head.nodes[node->number - 1];
+    return memcmp(entry->mac, node->boot.node_macs[node->number - 1], sizeof entry->mac) == 0;
+}
+
 static void install(struct sim_node *node)
 {
     struct sim *sim = node->sim;
-    const struct roster_node *entry = &sim->rosters.draft.head.nodes[node->number - 1];
-    const bool keeps_disk =
-        memcmp(entry->mac, node->boot.node_macs[node->number - 1], sizeof entry->mac) == 0;
+    const bool keeps_disk = has_wanted_disk(node);
     sim_note(sim, node->number, keeps_disk ? "gets a new key" : "is installed on a blank machine");
     sim_power_off(node);
     if (keeps_disk) {
@@ -292,8 +297,8 @@ bool sim_roster_propose(struct sim *sim, unsigned command, const struct roster_d
     FOR_EACH_NODE (number, sim_members(sim) | roster_staying(&draft->head)) {
         const struct sim_node *node = &sim->nodes[number];
         const bool is_extra = !node_set_has(sim_members(sim), number);
-        if (sim_has_key(node) &&
-            (((risks || is_extra) && node->damaged) || node->member.generation < needed)) {
+        if (((risks || is_extra) && node->damaged && has_wanted_disk(node)) ||
+            (sim_has_key(node) && node->member.generation < needed)) {
             return false;
         }
     }
