@@ -292,8 +292,9 @@ class Parser(lab.TestCase):
         for name in names:
             with open(os.path.join(place, name), "w") as file:
                 file.write("mine")
+        creating = "create", "up", "admin join"
         for name, form in forms().items():
-            if form.startswith(("DIR", "[DIR] [NODE]")) and name not in ("create", "up"):
+            if form.startswith(("DIR", "[DIR] [NODE]")) and name not in creating:
                 with self.subTest(name):
                     rest = [valid(word) for word in words_of(name)[1:] if f"-- {word}" not in form]
                     rest += ["--iso", "a"] if name == "image" else []
