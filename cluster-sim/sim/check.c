@@ -293,8 +293,6 @@ void sim_check_node(struct sim_node *node)
         sim_resumed(node);
     }
     sim_damage_review(node);
-    /* A roster puts public keys into the world, and those of fast/primitives.c differ. */
-    const uint64_t digest = sim->rosters.are_used ? 0 : world.digest;
-    uint64_t mix[4] = {sim->now_ns, world.committed, digest, group.commit_index};
+    uint64_t mix[4] = {sim->now_ns, world.committed, world.digest, group.commit_index};
     sim->trace_hash = hash64(sim->trace_hash, mix, sizeof mix);
 }
