@@ -364,7 +364,11 @@ static void datagram_event(struct sim *sim, void *context, uint64_t to)
 {
     struct sim_segment *datagram = context;
     struct sim_node *node = &sim->nodes[to];
-    if (sim_alive(node) && node->frozen_until_ns <= sim->now_ns && !node->member.is_stolen) {
+    if (sim_alive(node) && node->frozen_until_ns > sim->now_ns) { /* it waits in the NIC's ring */
+        sim_at(sim, node->frozen_until_ns - sim->now_ns, datagram_event, datagram, to);
+        return;
+    }
+    if (sim_alive(node) && !node->member.is_stolen) {
         node_datagram_received(node->node, datagram->data, datagram->bytes);
         sim_wake(node, 3000);
     }
