@@ -89,13 +89,13 @@ bool member_follow(struct boot_config *config, const struct roster *roster,
         memcpy(config->identity_seed, seed, KEY_BYTES);
     }
     config->node_count = ROSTER_NODES_MAX;
-    for (uint8_t at = 0; at < ROSTER_NODES_MAX; at++) {
+    for (unsigned at = 0; at < ROSTER_NODES_MAX; at++) {
         const struct roster_node *node = &roster->head.nodes[at];
         memcpy(config->identities[at], node->key, sizeof node->key);
         memcpy(config->node_macs[at], node->mac, sizeof node->mac);
         /* Nodes have consecutive addresses. */
         memmove(config->node_addresses[at], config->node_addresses[0], 4);
-        config->node_addresses[at][3] += at;
+        config->node_addresses[at][3] += (uint8_t)at;
     }
     update_checksum(config);
     return true;

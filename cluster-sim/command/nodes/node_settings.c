@@ -258,8 +258,12 @@ static bool find_new_sizes(const struct cluster *cluster, const struct settings_
     sizes->program_mib = first->program_mib;
     sizes->disk_mib = first->disk_mib;
     sizes->memory_mib = memory_mib != 0 ? memory_mib : sizes->memory_mib;
-    if (!agree || first->world_mib < cluster->world_memory_mib ||
-        first->disk_mib < cluster->disk_mib || memcmp(sizes, cluster, sizeof *sizes) == 0) {
+    const bool is_same = sizes->world_memory_mib == cluster->world_memory_mib &&
+                         sizes->program_mib == cluster->program_mib &&
+                         sizes->disk_mib == cluster->disk_mib &&
+                         sizes->memory_mib == cluster->memory_mib;
+    if (!agree || is_same || first->world_mib < cluster->world_memory_mib ||
+        first->disk_mib < cluster->disk_mib) {
         return false;
     }
     if (memory_mib == 0 && sizes->memory_mib < sizes_memory_mib_least(sizes)) {

@@ -111,7 +111,7 @@ static const char *const cluster_files[] = {
     "kernel.spare.new",
     "upgrade.lock",
     RESIZING_FILE,
-    RESIZING_FILE ".new",
+    (RESIZING_FILE ".new"),
     "first-world",
     SYSTEM_FILE,
     SETTINGS_FILE,

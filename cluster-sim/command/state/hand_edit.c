@@ -143,6 +143,19 @@ static enum outcome refuse_key(const struct cluster *cluster, enum key key, cons
                         keys[key].name, edited, cluster->shown, actual, advice);
 }
 
+static bool have_same_members(const struct cluster *a, const struct cluster *b)
+{
+    bool is_same = a->members == b->members && a->spares == b->spares && a->leaving == b->leaving;
+    FOR_EACH_NODE (node, a->members) {
+        const struct cluster_member *of_a = &a->member[node - 1], *of_b = &b->member[node - 1];
+        is_same &= memcmp(of_a->mac, of_b->mac, sizeof of_a->mac) == 0 &&
+                   of_a->lead == of_b->lead && of_a->memory_mib == of_b->memory_mib &&
+                   of_a->agent_port == of_b->agent_port &&
+                   strcmp(a->hosts.names[node - 1], b->hosts.names[node - 1]) == 0;
+    }
+    return is_same;
+}
+
 static enum outcome check_members(const struct cluster *cluster)
 {
     static struct cluster listed;
@@ -150,13 +163,12 @@ static enum outcome check_members(const struct cluster *cluster)
     struct roster_draft draft;
     struct identity owner;
     listed = *cluster;
-    const bool differs = cluster->generation != 0 && roster_file_read(ROSTER_FILE, &roster) == 0 &&
-                         roster.head.generation == cluster->generation && secrets_prepare() == 0 &&
-                         roster_check(&roster, &roster.head) == NULL &&
-                         ssh_keys_read_owner(&owner) == 0 &&
-                         roster_open_as_admin(&roster, &owner, &draft) == STATUS_OK &&
-                         roster_file_apply(&listed, &draft) == OUTCOME_OK &&
-                         memcmp(&listed, cluster, sizeof listed) != 0;
+    const bool differs =
+        cluster->generation != 0 && roster_file_read(ROSTER_FILE, &roster) == 0 &&
+        roster.head.generation == cluster->generation && secrets_prepare() == 0 &&
+        roster_check(&roster, &roster.head) == NULL && ssh_keys_read_owner(&owner) == 0 &&
+        roster_open_as_admin(&roster, &owner, &draft) == STATUS_OK &&
+        roster_file_apply(&listed, &draft) == OUTCOME_OK && !have_same_members(&listed, cluster);
     identity_wipe(&owner);
     explicit_bzero(&draft, sizeof draft);
     return !differs ? OUTCOME_OK

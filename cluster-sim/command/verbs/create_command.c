@@ -68,9 +68,9 @@ const struct command_option mtu_option = {"--mtu", "BYTES",
 const struct command_option node_macs_only_option = {
     "--node-macs-only",
     .help = "send only from the nodes' own MAC addresses, for switches that filter others"};
-const struct command_option agent_port_option = {
-    "--agent-port", "PORT", .help = "TCP port of the agent on each host",
-    .fallback = "the first free one from 7010"};
+const struct command_option agent_port_option = {"--agent-port", "PORT",
+                                                 .help = "TCP port of the agent on each host",
+                                                 .fallback = "the first free one from 7010"};
 
 enum outcome create_take_place(const struct arguments *arguments, struct create_options *options)
 {

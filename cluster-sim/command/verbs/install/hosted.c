@@ -75,7 +75,9 @@ enum outcome hosted_install(const struct cluster *cluster, unsigned node, const 
     char name[INSTALL_NAME_BYTES];
     text_copy(name, sizeof name, basename(cluster->directory));
     for (char *at = name; *at != 0; at++) {
-        *at = strchr(INSTALL_NAME_LETTERS, *at) != NULL ? *at : '_';
+        if (strchr(INSTALL_NAME_LETTERS, *at) == NULL) {
+            *at = '_';
+        }
     }
     (void)snprintf(command, sizeof command, script, name, bridge, force ? force_word : "");
     progress("%s: node %u", host, node);

@@ -39,7 +39,7 @@ struct plan_request {
 
 struct plan_facts {
     struct plan_member members[ROSTER_NODES_MAX];
-    node_set ready; /* running and up to date */
+    node_set ready;  /* running and up to date */
     node_set voting; /* now: a spare may have the vote of a voter */
     unsigned leader;
     uint64_t generation;
