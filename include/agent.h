@@ -24,7 +24,7 @@
  *                     `roster get`, `agent status`, `agent events` and `agent log`.
  *                     `error STALE` for the last 64 keys that were replaced (since release 0.9)
  *   agent lease NODE, agent release NODE
- *                     hosts only, since release 0.15: reserve the right to drain NODE for
+ *                     hosts only, since release 0.14: reserve the right to drain NODE for
  *                     AGENT_LEASE_S, in RAM, or end that. `error BUSY`: another node has it
  *   agent backup      record the current time as that of the last backup
  *   agent disk FROM   AGENT_DISK_PIECE_BYTES of the node's disk image at offset FROM, less at its
@@ -54,7 +54,7 @@
  *   agent has-keys HEX
  *                     `error STALE` unless this is the digest of the node's encryption key
  *                     (cluster-sim/command/state/disk.h; since release 0.9)
- *   agent settings    `data BASE64`: a struct agent_settings (since release 0.15)
+ *   agent settings    `data BASE64`: a struct agent_settings (since release 0.14)
  *   agent configure BASE64
  *                     apply a struct agent_change (include/agent_settings.h) to the node's next
  *                     start. `error STALE`: the settings have changed, or are newer
@@ -87,7 +87,7 @@
  *                     the disk's end. A bad sector gives fewer or `error IO_ERROR`, and the client
  *                     then reads single blocks
  *
- * Rosters (since release 0.15). The agent stores its node's newest committed roster, admits exactly
+ * Rosters (since release 0.14). The agent stores its node's newest committed roster, admits exactly
  * its administrators, and keeps a removed node down. A guest may send one of these requests.
  *   agent roster      that roster as the reply's data; `error NOT_FOUND` without one
  *   agent roster keep store the committed roster in the request's data, if it is a later one

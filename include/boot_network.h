@@ -36,7 +36,7 @@ struct boot_network {
      * external connections. */
     uint64_t history;
     struct vlan vlan;  /* since release 0.13; a rolling restart may change it */
-    uint64_t revision; /* each `network set` raises it (since release 0.15) */
+    uint64_t revision; /* each `network set` raises it (since release 0.14) */
     uint64_t checksum; /* hash64(BOOT_NETWORK_MAGIC, everything before this field) */
 };
 

@@ -10,7 +10,7 @@
  *   move N        ask for a planned switchover of the world to node N. Answer at once; progress shows in status. A node that does
  *                 not host answers `error NOT_LEADER ... reason host is node K`.
  *   stay          (since release 0.11) the owner has chosen this leader: if it is far from a
- *                 majority now, it keeps the world nevertheless. Since 0.15 that also suspends the
+ *                 majority now, it keeps the world nevertheless. Since 0.14 that also suspends the
  *                 roster's preferences, and a follower remembers this part for 30 s
  *   reset         a fresh world in place of a stopped one (host only; `error REFUSED` if the world is not stopped)
  *   suspend idle|now|hung
@@ -95,7 +95,7 @@
  *                 damaged. `error NO_SPACE`: the present could not be kept. After an error the world goes on as it was
  *
  *   roster get OFFSET
- *                 (any node, also a removed one; all `roster` commands since release 0.15) its
+ *                 (any node, also a removed one; all `roster` commands since release 0.14) its
  *                 committed roster (include/roster.h): `roster generation N`, then lines
  *                 `data BASE64` with up to MANAGEMENT_ROSTER_GET_BYTES in all; none at generation 0
  *   roster put OFFSET BASE64
@@ -110,7 +110,7 @@
  *                 (tell each node; 0..3600, 0 ends it) for so long, or until its next boot, this node
  *                 as the leader gives no silent voter's place to a spare
  *
- *   arp ADDRESS   (since release 0.15) send an ARP probe. A line `holder MAC` names the machine that
+ *   arp ADDRESS   (since release 0.14) send an ARP probe. A line `holder MAC` names the machine that
  *                 answered the previous one, if that was for the same address
  *
  *   time-server ADDRESS:PORT | none
@@ -154,13 +154,13 @@
  *                 release 0.2.0): how long ago the first entry came that the peer's disk lacks, as its
  *                 leader knows; 0: it has all; -: this node does not lead
  *   roster generation N keys N removed 0|1 ready 0|1 settled 0|1
- *                 (always, since release 0.15) removed: the roster lacks this node's key, so it has
+ *                 (always, since release 0.14) removed: the roster lacks this node's key, so it has
  *                 halted; its disk's state is then `foreign`. ready: it is up to date and has its
  *                 wanted role. settled (leader only): the committed configuration is as the roster
  *                 wants it, without the nodes that leave
  *   member N wanted voter|spare|leaving actual voter|standby|none lead any|prefer|avoid generation N|-
  *         ready 0|1
- *                 (one line for each node of the roster, also this one; since release 0.15) actual: in
+ *                 (one line for each node of the roster, also this one; since release 0.14) actual: in
  *                 this node's Raft configuration. generation: of that node's roster; -: it is not
  *                 linked. ready: only the leader knows it of others
  *   world NAME state none|standby|filling|running|moving|waiting-commit|stopped host 0|1 epoch N committed N digest HEX resumed N reason TEXT

@@ -91,7 +91,7 @@ static enum status check_peers(const struct node *node, const struct roster *nex
         const bool is_linked = peers_is_up(node->peers, peer, PEERS_LANE_RAFT);
         if (is_linked && (node_peer_capabilities(node, peer) & CAPABILITY_ROSTER) == 0) {
             (void)snprintf(reason, REASON_BYTES_MAX,
-                           "node %u runs a release before 0.15: eidolon upgrade DIR", peer);
+                           "node %u runs a release before 0.14: eidolon upgrade DIR", peer);
             return STATUS_REFUSED;
         }
         const bool is_current =

@@ -59,7 +59,7 @@ static const char *explain(int end)
     case HOST_SHELL_NO_ROOT:
         return "it needs a root login, or sudo without a password";
     case OLD_RELEASE:
-        return "its eidolon is older than release 0.15; install this release there";
+        return "its eidolon is older than release 0.14; install this release there";
     case ELSEWHERE:
         return "its node was installed with --folder; first `node uninstall --erase` it there";
     case NO_MEMORY:

@@ -50,7 +50,7 @@ MUST_CHECK bool kernel_named_can_finalize(void);
 /* Is it a kernel of ours that ignores the VLAN, as up to release 0.12? */
 MUST_CHECK bool kernel_lacks_vlan(const char *kernel);
 
-/* Is it a kernel of ours that knows no roster, as before release 0.15? */
+/* Is it a kernel of ours that knows no roster, as before release 0.14? */
 MUST_CHECK bool kernel_lacks_roster(const char *kernel);
 
 /* The hash by which an installed node names it; `unreadable`, which none reports, on failure. */

@@ -47,7 +47,7 @@ static enum outcome request(const struct cluster *cluster, unsigned node, const 
                            "manage %u %d agent %s%s", node, COMMAND_AGENT_END_MS, verb, argument);
     if (status == STATUS_INVALID) {
         return outcome_fail(OUTCOME_FAILED,
-                            "the agent of node %u is older than release 0.15; on bare metal: %s "
+                            "the agent of node %u is older than release 0.14; on bare metal: %s "
                             "upgrade %s; on a host, install this release, then as root: systemctl "
                             "restart 'eidolon-*'",
                             node, command_name(), cluster->shown);

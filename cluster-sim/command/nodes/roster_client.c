@@ -237,7 +237,7 @@ const char *roster_client_obstacle(const struct cluster *cluster,
     FOR_EACH_NODE (node, cluster->members) {
         if (cluster->generation == 0 && status->nodes[node].answered &&
             !status->nodes[node].roster.is_known) {
-            return "a node runs a release before 0.15; run `upgrade` first";
+            return "a node runs a release before 0.14; run `upgrade` first";
         }
     }
     if (leader->roster.generation > cluster->generation) {
@@ -308,7 +308,7 @@ enum outcome roster_client_begin(struct cluster *cluster, struct cluster_status 
     const node_set old = roster_client_old_agents(cluster, status);
     FOR_EACH_NODE (node, old) {
         progress(
-            "warning: the agent of node %u is older than release 0.15, so after this change "
+            "warning: the agent of node %u is older than release 0.14, so after this change "
             "`deploy` and `recover` fail there; install this release on its host, then as root: "
             "systemctl restart 'eidolon-*'",
             node);

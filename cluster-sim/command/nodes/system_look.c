@@ -132,7 +132,7 @@ bool system_answers(unsigned port, unsigned within_ms)
 void system_look_warn(const struct cluster *cluster, const struct system_look *look)
 {
     if (look->state != SYSTEM_UNKNOWN && cluster->generation != 0 && !look->admits_admins) {
-        progress("warning: the world runs the code of a release before 0.15, whose ssh admits only "
+        progress("warning: the world runs the code of a release before 0.14, whose ssh admits only "
                  "one administrator; to update it: %s upgrade %s",
                  command_name(), cluster->shown);
     }

@@ -40,7 +40,7 @@ struct system_look {
         uint64_t bytes;
         char name[SYSTEM_PROGRAM_NAME_BYTES];
     } programs[SYSTEM_PROGRAMS_MAX];
-    bool admits_admins; /* since release 0.15 */
+    bool admits_admins; /* since release 0.14 */
     bool supports_vlan; /* since release 0.13 */
     bool offers_tables; /* since release 0.11 */
     unsigned table_count;

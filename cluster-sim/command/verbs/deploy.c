@@ -126,7 +126,7 @@ static enum outcome revoke_hosts(struct cluster *cluster, node_set nodes)
         const enum host_content content =
             status.nodes[node].host_silent ? host_check_content(cluster, node) : HOST_MAY_HAVE_NODE;
         if (content == HOST_BLANK_OLD_RELEASE && cluster->generation == 0) {
-            members_warn_unrevoked(node, "its host has a release before 0.15");
+            members_warn_unrevoked(node, "its host has a release before 0.14");
         }
         blank |= content == HOST_BLANK ? node_set_of(node) : 0;
     }

@@ -280,7 +280,7 @@ static enum outcome check_fit(const struct cluster *cluster)
         return outcome_fail(
             OUTCOME_FAILED,
             "upgrade refused: the cluster's nodes or keys have changed, so releases "
-            "before 0.15 cannot read its disks; nothing was changed; to use that "
+            "before 0.14 cannot read its disks; nothing was changed; to use that "
             "release, restore a backup with it");
     }
     if (is_ruled_out(cluster, KERNEL_NEXT)) {

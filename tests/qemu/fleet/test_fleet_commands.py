@@ -101,7 +101,7 @@ class OnlyNodeTwo(LocalCase):
         older = self.place / "older.elf"
         older.write_bytes((self.directory / "node2/kernel.elf").read_bytes()
                           .replace(b"roster generation ", b"-" * 18))
-        self.assertExit(self.main.try_command("upgrade", "--to", older), lab.FAILED, "before 0.15")
+        self.assertExit(self.main.try_command("upgrade", "--to", older), lab.FAILED, "before 0.14")
         self.assertIn("nothing to do", self.do("upgrade"))
         self.main.stop()
 

@@ -74,7 +74,7 @@ static enum outcome check_world(const struct cluster *cluster, const char *verb,
     }
     if (look->state != SYSTEM_UNKNOWN && !look->admits_admins) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s refused: the world runs the code of a release before 0.15, which "
+                            "%s refused: the world runs the code of a release before 0.14, which "
                             "admits only one administrator; first run: %s upgrade %s",
                             verb, command_name(), cluster->shown);
     }
