@@ -467,8 +467,10 @@ uint64_t sim_link_life(struct sim *sim, unsigned a, unsigned b, unsigned lane)
 
 void sim_net_check(struct sim *sim)
 {
-    /* A lane on which no message is whole any more is ended after five silences of its kind. */
-    static const uint64_t limit_ns[MACHINE_LANES] = {5 * SIM_SECOND, 15 * SIM_SECOND};
+    /* A lane on which no message is whole any more is ended after five silences of its kind.
+     * For Raft that is 3 s, twice: later bytes can complete a truncated body of an old term, which
+     * nobody reads, and then the next length is garbage. */
+    static const uint64_t limit_ns[MACHINE_LANES] = {7 * SIM_SECOND, 15 * SIM_SECOND};
     for (unsigned a = 1; a <= sim->node_count; a++) {
         for (unsigned b = a + 1; b <= sim->node_count; b++) {
             for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
