@@ -19,6 +19,7 @@ enum {
     MACHINE_LANES = 2,                /* lane 0: raft; lane 1: bulk (page pulls), so that bulk never delays raft */
     MACHINE_REQUEST_BYTES_MAX = 256 * 1024,
     MACHINE_LOG_BYTES_MAX = 400,      /* a line of the log */
+    MACHINE_JOBS_MAX = 32,            /* submitted and not reclaimed */
     MACHINE_DATAGRAM_BYTES_MAX = 548, /* fits the smallest MTU */
 };
 
@@ -47,6 +48,15 @@ struct block_request {
     void *context;                    /* the caller's */
     struct block_request *next;       /* the driver's while the request is under way */
 };
+
+/* Work that another core may do ahead of the event loop. `run` uses nothing of the machine, and
+ * writes only to the job's own buffers. No event tells of its end. */
+struct machine_job {
+    void (*run)(struct machine_job *job);
+    uint32_t place; /* the machine's */
+};
+
+enum machine_job_state { MACHINE_JOB_NOT_BEGUN, MACHINE_JOB_RUNNING, MACHINE_JOB_DONE };
 
 enum machine_time_refusal {
     MACHINE_TIME_GIVEN,
@@ -174,6 +184,12 @@ struct machine {
 
     /* Do `what` `count` times, for the caller to measure; nothing else changes. NULL: this machine has no such processor. */
     void (*probe)(void *context, enum machine_probe what, uint32_t count);
+
+    /* Offers the job to the other cores, which may run it late, in any order, or never. Both are
+     * NULL from the start on a machine with one core. */
+    void (*job_submit)(void *context, struct machine_job *job);
+    /* Takes a submitted job back, unless it is RUNNING. Never waits. */
+    enum machine_job_state (*job_reclaim)(void *context, struct machine_job *job);
 
     /* Start this node anew, as after a power cut: its memory is gone, its disk stays. Does not return into the caller's event (the
      * simulator discards the node at the end of the present event). `why` is logged and shown by the next boot as last words. */
