@@ -64,7 +64,7 @@ struct process {
     bool awaits_members; /* a PID namespace's init: its exit is reported after all others */
     uint64_t reserved[2];
     uint32_t outage_limit_ms; /* outage.h; 0: none */
-    uint32_t reserved_too;
+    uint32_t last_cpu;        /* the highest CPU number that it sees (cpus.h) */
     uint16_t coredump_filter; /* stored XOR CORE_FILTER_DEFAULT */
     uint8_t stop_signal;
     bool dumps_core;

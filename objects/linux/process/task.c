@@ -157,6 +157,11 @@ uint64_t task_cpu_ns(const struct task *task)
     return task->cpu_ns + (task == task_current() ? task_turn_ns() : 0);
 }
 
+bool task_is_runnable(const struct task *task)
+{
+    return task->thread->state == THREAD_RUNNABLE;
+}
+
 void entry_on_tick(struct registers *registers)
 {
     struct task *task = task_current();

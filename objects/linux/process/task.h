@@ -81,7 +81,9 @@ struct task {
     uint8_t memory_policy;   /* memory/mempolicy.c */
     uint8_t unchecked_pages; /* paging/paging.c */
     uint8_t futex_priority;  /* its base priority when it began to wait */
-    uint8_t reserved[5];
+    uint8_t cpu;             /* the number under which it runs, or last ran (cpus.h) */
+    uint16_t excluded_cpus;  /* the complement of its affinity mask */
+    int16_t lending_credit_us;
     uint32_t left_call;   /* see task_call */
     uint8_t seccomp_mode; /* SECCOMP_MODE_... */
     bool is_traced;
@@ -131,6 +133,8 @@ void task_save_bases(struct task *task);
 /* arch_prctl(2) on the saved bases of any task. */
 int64_t task_control_bases(struct task *task, int what, uint64_t value);
 uint64_t task_cpu_ns(const struct task *task);
+/* Linux's state R: it runs on any core, or waits for one. */
+bool task_is_runnable(const struct task *task);
 
 /* Sleeps until task_event(what), the deadline or any other wake-up, and returns 0. -EINTR: a
  * signal, stop or exit is pending, or a live update unwinds the call. */
