@@ -45,7 +45,10 @@ struct boot_config {
     uint8_t gateway[4];
     uint8_t world_address[4];
     uint8_t world_mac[6];
-    uint8_t timers_fixed;           /* 1: heartbeat and election timeout hold as they stand, whatever the nodes measure */
+    uint8_t timers_fixed : 4;       /* 1: heartbeat and election timeout do not adapt */
+    /* The cluster's cores less one, in the upper half of that byte. A kernel before release 0.14
+     * reads the whole byte: it runs on one core, with fixed timers. */
+    uint8_t extra_cores : 4;
     uint8_t time_server[4];         /* IPv4 */
     uint8_t time_server_port[2];    /* little-endian; 0: there is none */
     uint8_t world_program;          /* enum boot_world_program */
@@ -75,6 +78,17 @@ static inline uint32_t boot_config_program_mib(const struct boot_config *config)
 {
     const uint8_t *bytes = config->program_mib;
     return bytes[0] | (uint32_t)bytes[1] << 8 | (uint32_t)bytes[2] << 16;
+}
+
+/* The cluster's setting, 1 to ABI_CORES_MAX. A node's machine may have more or fewer. */
+static inline unsigned boot_config_cores(const struct boot_config *config)
+{
+    return config->extra_cores + 1u;
+}
+
+static inline void boot_config_set_cores(struct boot_config *config, unsigned cores)
+{
+    config->extra_cores = (cores - 1) & 0xfu;
 }
 
 /* The ABI version of the cluster's worlds that run programs. */

@@ -200,6 +200,7 @@ static enum outcome build_folder(const struct create_options *options, const cha
                               .accel = options->accel, .world_program = options->world_program,
                               .protection_keys = options->protection_keys,
                               .program_mib = options->program_mib,
+                              .cores = options->cores,
                               .cpu_level = options->cpu_level,
                               .profile = options->profile, .hosts = options->hosts};
     if (getcwd(cluster.caller, sizeof cluster.caller) == NULL) {

@@ -27,6 +27,7 @@ struct create_options {
     unsigned world_memory_mib;
     unsigned program_mib;           /* as in struct cluster */
     unsigned disk_mib;
+    unsigned cores;                 /* as in struct cluster */
     unsigned heartbeat_ms;
     unsigned election_timeout_ms;
     bool timers_fixed;              /* the user has set one of these two */

@@ -16,6 +16,7 @@
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/state/accel.h"
+#include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/state/files.h"
@@ -122,6 +123,7 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
     format_hex(cluster->id, CLUSTER_ID_BYTES, id);
     char name[64], memory[16], boot[NODE_PATH_BYTES], log[128], management[128], drive[160], card[128];
     char pid_path[NODE_PATH_BYTES], log_path[NODE_PATH_BYTES];
+    char topology[CORES_TOPOLOGY_BYTES];
     snprintf(name, sizeof name, "eidolon-%.8s-node%u", id, node);
     snprintf(memory, sizeof memory, "%u", cluster_node_memory_mib(cluster, node));
     snprintf(log, sizeof log, "file,id=log,path=node%u/node.log,append=on", node);
@@ -135,13 +137,11 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
     cluster_node_mac(cluster, node, mac);
     snprintf(card, sizeof card, "virtio-net-pci,netdev=network,disable-legacy=on,romfile=,host_mtu=%u,mac=%02x:%02x:%02x:%02x:%02x:%02x",
              mtu, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
-    /* With room for one processor QEMU before 8.1 leaves the kernel's memory barriers out, though its devices work in threads of their own: then a device may
-     * go to sleep and the kernel not see that it must be woken.
-     * The devices keep their event descriptors (ioeventfd): without them an answer takes a tenth less, but the emulated processor does the devices'
-     * work itself, and programs wait for it. */
+    /* The devices keep their event descriptors (ioeventfd): without them an answer takes a tenth
+     * less, but the emulated processor does the devices' work itself, and programs wait for it. */
     const char *const arguments[] = {
         qemu,
-        "-smp", "1,maxcpus=2",
+        "-smp", cores_topology(cluster_node_cores(cluster, node), topology),
         "-name", name, "-no-user-config", "-nodefaults",
         "-M", "q35", "-cpu", accel_processor(cluster), "-accel", kvm ? "kvm" : "tcg", "-m", memory, "-display", "none",
         "-kernel", kernel, "-initrd", node_path(boot, node, "boot.conf"),

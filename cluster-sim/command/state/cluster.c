@@ -15,6 +15,7 @@
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/swap.h"
+#include "include/abi_cores.h"
 
 #define CLUSTER_HEADING "eidolon-cluster"
 enum { CLUSTER_VERSION = 1 };
@@ -71,6 +72,9 @@ int cluster_write(const struct cluster *cluster, const char *path)
         length += snprintf(text + length, 512 - (size_t)length, "program_mib %u\n",
                            cluster->program_mib);
     }
+    if (cluster->cores > 1) {
+        length += snprintf(text + length, 512 - (size_t)length, "cores %u\n", cluster->cores);
+    }
     size_t bytes = (size_t)length + (has_roster ? member_lines_format(cluster, text + length) : 0);
     bytes += hosts_write_lines(&cluster->hosts, !has_roster, text + bytes);
     return file_write(path, text, bytes);
@@ -91,6 +95,7 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
         {"python_first", offsetof(struct cluster, profile), 1},
         {"cpu_v3", offsetof(struct cluster, cpu_level), BOOT_CPU_V3},
         {"program_mib", offsetof(struct cluster, program_mib), COMMAND_SIZE_MIB_MAX},
+        {"cores", offsetof(struct cluster, cores), ABI_CORES_MAX},
     };
     if (strcmp(key, "id") == 0) {
         *seen |= 1u << 31;
@@ -150,7 +155,7 @@ bool cluster_parse(struct cluster *cluster, char *text)
             return false;
         }
     }
-    return (seen & ~(31u << 4)) == (1u << 31 | 0xfu) && node_set_count(cluster_voters(cluster)) % 2 == 1 &&
+    return (seen & ~(63u << 4)) == (1u << 31 | 0xfu) && node_set_count(cluster_voters(cluster)) % 2 == 1 &&
            hosts_complete(&cluster->hosts, cluster->members);
 }
 

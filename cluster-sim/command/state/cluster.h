@@ -54,6 +54,7 @@ struct cluster {
     unsigned world_memory_mib;   /* the world's size: files and programs */
     unsigned program_mib;        /* bounds the programs alone; 0: it was never given a --size */
     unsigned disk_mib;
+    unsigned cores;              /* 0 also means one: use cluster_cores */
     unsigned accel;              /* enum accel */
     unsigned world_program;      /* enum boot_world_program: what its worlds are born of */
     unsigned cpu_level;          /* enum boot_cpu_level */
@@ -68,6 +69,7 @@ struct cluster {
         uint8_t lead;            /* enum roster_lead */
         unsigned memory_mib;     /* 0: the cluster's */
         unsigned agent_port;     /* likewise */
+        unsigned cores;          /* an upper limit; 0: none */
     } member[COMMAND_NODES_MAX];
     int lock;                    /* descriptor, -1: not held */
     const char *kernel;          /* for nodes that this command starts; NULL: kernel.h says which */
@@ -105,6 +107,17 @@ static inline unsigned cluster_node_memory_mib(const struct cluster *cluster, un
 {
     const unsigned own = cluster->member[node - 1].memory_mib;
     return own != 0 ? own : cluster->memory_mib;
+}
+
+static inline unsigned cluster_cores(const struct cluster *cluster)
+{
+    return cluster->cores != 0 ? cluster->cores : 1;
+}
+
+static inline unsigned cluster_node_cores(const struct cluster *cluster, unsigned node)
+{
+    const unsigned limit = cluster->member[node - 1].cores;
+    return limit != 0 && limit < cluster_cores(cluster) ? limit : cluster_cores(cluster);
 }
 
 static inline unsigned cluster_agent_port(const struct cluster *cluster, unsigned node)

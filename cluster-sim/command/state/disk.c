@@ -148,6 +148,7 @@ static int read_boot_module(const char *path, struct boot_module *module)
 static void put_sizes(struct boot_config *config, const struct cluster *cluster)
 {
     config->world_memory_bytes = (uint64_t)cluster->world_memory_mib << 20;
+    boot_config_set_cores(config, cluster_cores(cluster));
     for (unsigned at = 0; at < sizeof config->program_mib; at++) {
         config->program_mib[at] = (uint8_t)(cluster->program_mib >> 8 * at);
     }

@@ -9,11 +9,14 @@
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/rootfs/boot/first_boot.h"
 #include "cluster-sim/command/rootfs/prepare.h"
+#include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/host_space.h"
 
 static const struct command_option nodes_option = {
     "--nodes", "N", .help = "number of nodes: 1, 3 or 5", .fallback = "3, or one on each host"};
+static const struct command_option cores_option = {
+    "--cores", "N", .help = "processor cores of each node, 1 to 16", .fallback = "1"};
 static const struct command_option heartbeat_option = {
     "--heartbeat", "MS", .help = "interval of the leader's heartbeats", .fallback = "50"};
 static const struct command_option election_timeout_option = {
@@ -188,6 +191,7 @@ static enum outcome create_command(const struct arguments *arguments)
         TRY(time_server_parse(ntp, &options.time_server));
     }
     TRY(take_cpu_level(arguments_option(arguments, &cpu_option), &options));
+    TRY(cores_parse(arguments, &cores_option, &options.cores));
     TRY(create_take_place(arguments, &options));
     TRY(check_hosts(arguments, &options));
     if (options.system != NULL) {
@@ -212,7 +216,7 @@ const struct command cmd_create = {
                "is a small Linux system with Python, unless --system names another. Default sizes "
                "grow with the root file system, and a size that is too small for it is raised, "
                "with a notice. Boot the cluster with `start`, or with `deploy` if it has hosts.",
-    .options = {&nodes_option, &create_size_option, &create_memory_option,
+    .options = {&nodes_option, &cores_option, &create_size_option, &create_memory_option,
                 &create_world_memory_option, &create_disk_option, &heartbeat_option,
                 &election_timeout_option, &ntp_option, &system_option, &env_option, &package_option,
                 &cpu_option, &protection_keys_option, PLACE_OPTIONS},

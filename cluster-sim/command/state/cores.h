@@ -1,0 +1,16 @@
+/* The number of cores of a cluster's nodes (docs/cores.md). */
+#ifndef EIDOLON_COMMAND_CORES_H
+#define EIDOLON_COMMAND_CORES_H
+
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/state/cluster.h"
+
+/* *cores is 0 without `option`. USAGE: it is not 1 to ABI_CORES_MAX; reported. */
+MUST_CHECK enum outcome cores_parse(const struct arguments *arguments,
+                                    const struct command_option *option, unsigned *cores);
+
+/* The value of QEMU's option -smp. It may be in `text`. */
+enum { CORES_TOPOLOGY_BYTES = 48 };
+const char *cores_topology(unsigned cores, char text[CORES_TOPOLOGY_BYTES]);
+
+#endif
