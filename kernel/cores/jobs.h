@@ -7,8 +7,4 @@
 /* Gives `machine` its job functions. Call it before node_create, and only if another core runs. */
 void jobs_attach(struct machine *machine);
 
-/* For another core that has no thread to run: does a job, if one waits. False: the core may halt,
- * and is woken for the next. It overwrites the vector registers, and needs 16 KiB of stack. */
-bool jobs_step(unsigned core);
-
 #endif
