@@ -1,37 +1,25 @@
 """The examples of objects/examples call and serve in a world, on this machine's runtimes."""
 
-import glob
 import json
 import os
 import shutil
 import subprocess
-import tarfile
 import tempfile
 
 import c_objects
 import lab
+import runtimes
 import system_files
 from c_objects import EXAMPLES
 from lab import FAILED, ROOT
+from runtimes import LIBRARIES, files
 
 GSON = "/usr/share/java/gson.jar"
-LIBRARIES = "/usr/lib/x86_64-linux-gnu"
 TALLY = """
 class Tally:
     def add(self, amount): return 40 + amount
 root.tally = Tally()
 """
-
-
-def files(*patterns):
-    """The files that match, and the libraries that they load."""
-    found = {path for pattern in patterns for path in glob.glob(pattern, recursive=True)
-             if os.path.isfile(path)}
-    loaded = subprocess.run(["ldd", *(path for path in found
-                                      if path.endswith(".so") or os.access(path, os.X_OK))],
-                            capture_output=True, text=True).stdout  # it fails for scripts
-    return found | {os.path.normpath(word) for word in loaded.split()
-                    if word.startswith("/") and not word.endswith(":")}
 
 
 class Languages(lab.TestCase):
@@ -46,13 +34,7 @@ class Languages(lab.TestCase):
         os.mkdir(self.app)
 
     def start(self, paths):
-        """The small system with these files of this machine, and self.app as /app."""
-        system = shutil.copy(f"{ROOT}/build/small.tar", self.place)
-        with tarfile.open(system, "a", dereference=True) as archive:
-            for path in sorted(paths):
-                archive.add(path)
-            archive.add(self.app, "app")
-        cluster = self.cluster(nodes=1, system=system)
+        cluster = self.cluster(nodes=1, system=runtimes.system(paths, self.app))
         cluster.execute(TALLY)
         return cluster
 
@@ -95,11 +77,8 @@ class Languages(lab.TestCase):
     def test_java(self):
         subprocess.run(["javac", "-cp", GSON, "-d", self.app, f"{EXAMPLES}/Counter.java"],
                        check=True)
-        subprocess.run(["jlink", "--add-modules", "java.base", "--output", f"{self.app}/java"],
-                       check=True)
-        needed = files(GSON, f"{self.app}/java/**/*.so")
         self.check(f"/app/java/bin/java -Xint -Xmx32m -cp {GSON}:/app Counter",
-                   {path for path in needed if not path.startswith(self.app)})
+                   files(GSON) | runtimes.java(self.app))
 
     def test_c_sharp(self):
         subprocess.run(["mcs", "-r:System.Json", f"-out:{self.app}/Counter.exe",
@@ -115,14 +94,9 @@ class Languages(lab.TestCase):
         for source in c_objects.COUNTER, c_objects.CALLER:
             shutil.copy(source, self.app)
         headers = system_files.said("/usr/bin/gcc", "-M", f"{ROOT}/objects/libeidolon/eidolon.h")
-        compiler = ("cc1", "collect2", "crt*.o", "liblto_plugin.so", "lto-wrapper", "libgcc*")
-        libraries = ("*crt?.o", "libc.so", "libc_nonshared.a", "libgcc_s.so.1", "libjansson.so*",
-                     "pkgconfig/jansson.pc")
-        cluster = self.start(files(
-            *(f"/usr/bin/{name}" for name in ("gcc", "as", "ld", "pkg-config")),
-            *(word for word in headers.split() if word.startswith("/usr/")),
-            *(f"/usr/lib*/gcc/x86_64-linux-gnu/*/{name}" for name in compiler),
-            *(f"{LIBRARIES}/{name}" for name in libraries)))
+        cluster = self.start(runtimes.gcc() | files(
+            "/usr/bin/pkg-config", *(word for word in headers.split() if word.startswith("/usr/")),
+            f"{LIBRARIES}/libjansson.so*", f"{LIBRARIES}/pkgconfig/jansson.pc"))
         for name in "counter", "caller":
             cluster.command("shell", "--", "sh", "-c", f"gcc /app/{name}.c -o /app/{name} "
                             "$(pkg-config --cflags --libs eidolon)")

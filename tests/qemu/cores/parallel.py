@@ -1,0 +1,30 @@
+"""The programs of tests/programs/cores in a world."""
+
+import os
+import subprocess
+
+import runtimes
+from lab import ROOT, TestCase
+
+SOURCES = os.path.join(ROOT, "tests", "programs", "cores")
+
+
+def shell(cluster, script):
+    return cluster.command("shell", "--", "sh", "-ec", script, timeout_s=600)
+
+
+class ParallelCase(TestCase):
+    def setUp(self):
+        self.app = os.path.join(self.folder(), "app")
+        os.mkdir(self.app)
+
+    def compile(self, name, *flags):
+        subprocess.run(["gcc", "-O2", "-static", "-s", "-pthread", *flags, f"{SOURCES}/{name}.c",
+                        "-o", f"{self.app}/{name}"], check=True)
+
+    def world(self, paths=(), **options):
+        """A cluster that has self.app as /app, and these files of this machine."""
+        return self.cluster(system=runtimes.system(paths, self.app), **options)
+
+    def on_linux(self, command):
+        return subprocess.check_output(command.replace("/app", self.app).split(), text=True)
