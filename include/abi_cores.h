@@ -53,6 +53,7 @@ static_assert(sizeof(struct abi_slot) <= ABI_SLOT_BYTES, "a slot is within one p
 enum abi_cores_query {
     ABI_CORES_CONFIGURED, /* the cluster's setting; this node may have fewer */
     ABI_CORES_STALE_CODE, /* 1: a core may execute code that another has overwritten (emulation) */
+    ABI_CORES_RUNNING,    /* on this node, including core 0 */
 };
 
 #endif

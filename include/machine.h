@@ -23,6 +23,7 @@ enum {
     MACHINE_DATAGRAM_BYTES_MAX = 548, /* fits the smallest MTU */
 };
 
+struct machine_cores;
 struct roster_head;
 
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARNING, LOG_ERROR };
@@ -160,6 +161,9 @@ struct machine {
     /* The content of the world's pages was changed by others than the world: by deltas, or taken back. What the machine keeps of it besides
      * the frames is void. NULL: it keeps nothing. */
     void (*pages_replaced)(void *context);
+
+    /* Threads on other cores (include/machine_cores.h). NULL: the machine has one core. */
+    struct machine_cores *cores;
 
     /* What this machine's processor lacks to run programs beside a world's own code (include/abi.h, version 2): words with commas between them.
      * NULL: nothing. */

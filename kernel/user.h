@@ -27,7 +27,7 @@ struct user_registers {
     uint64_t watch_at, watch_ns;  /* ABI_CALL_WATCH */
     uint64_t watch_seen, watch_used_ns; /* the last `progress`; what was computed since */
     uint64_t cpu_features;        /* replicate/node/node_features.h */
-    uint64_t reserved;
+    uint64_t cpu_number;          /* ABI_CALL_CPU_NUMBER */
     /* ABI_VERSION_AVX: the upper halves of ymm0 to ymm12. Those of the other three are the last 48
      * bytes of `fpu`, which fxsave leaves to software. */
     uint8_t ymm_high[13][16];
