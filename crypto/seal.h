@@ -98,6 +98,12 @@ void seal_keys_rotate(struct seal_keys *keys, const uint8_t key[SEAL_KEY_BYTES])
 /* Encrypt with AEGIS from now on, if the processor has AES-NI. Only for a finalized disk. */
 void seal_keys_allow_aegis(struct seal_keys *keys, bool is_allowed);
 
+/* A number that changes with the key or the cipher for new bodies. */
+static inline unsigned seal_keys_method(const struct seal_keys *keys)
+{
+    return 2u * keys->newest + keys->uses_aegis;
+}
+
 /* Forget the keys. */
 void seal_keys_wipe(struct seal_keys *keys);
 

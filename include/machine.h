@@ -51,7 +51,8 @@ struct block_request {
 };
 
 /* Work that another core may do ahead of the event loop. `run` uses nothing of the machine, and
- * writes only to the job's own buffers. No event tells of its end. */
+ * writes only to the job's own buffers. No event tells of its end. It may still read a frame that
+ * has been removed or returned. */
 struct machine_job {
     void (*run)(struct machine_job *job);
     uint32_t place; /* the machine's */

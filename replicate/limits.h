@@ -53,6 +53,15 @@ enum {
     /* ... of a world of programs, whose epochs have many: each turn between two steps costs an
      * interrupt, and the emulator's translations. */
     CAPTURE_STEP_PAGES_PROGRAMS = 256,
+    /* Work on other cores (replicate/world/lookahead.h). A job has a delta part or so many pages,
+     * which take about 0.2 ms under emulation. */
+    LOOKAHEAD_PAGES = 16,
+    LOOKAHEAD_JOBS = 8,
+    /* Less is done before a halted core could contribute. */
+    LOOKAHEAD_PAGES_MIN = 128,
+    LOOKAHEAD_PARTS_MIN = 4,
+    /* A job that outlasts so many others in the loop is late, and its batch is done again. */
+    LOOKAHEAD_HELPS_MAX = 2,
     /* A hot page stays writable until it was not written for so many epochs: reading its dirty bits
      * so often costs about one fault. Only after two epochs in a row that were no longer than this:
      * in longer ones faults do not count. */

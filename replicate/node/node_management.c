@@ -114,6 +114,9 @@ static void say_paging_metrics(const struct node *node, const struct node_answer
     node_say(answer, "metric paging_throttles %llu", (ull)paging.throttles);
     node_say(answer, "metric paging_waited_ns %llu", (ull)paging.waited_ns);
     node_say(answer, "metric store_read_blocks %llu", (ull)store_read_blocks(node->store));
+    node_say(answer, "metric jobs_capture %llu", (ull)image_jobs_count(world_image(node->world)));
+    node_say(answer, "metric jobs_delta %llu", (ull)world_jobs_count(node->world));
+    node_say(answer, "metric jobs_checkpoint %llu", (ull)store_jobs_count(node->store));
 }
 
 static const char *world_word(const struct node *node, const struct world_facts *world, bool majority)

@@ -87,16 +87,21 @@ uint8_t *writes_take(struct store *store, enum seal_kind kind, uint32_t *slot)
     return batch->buffer + (size_t)batch->used++ * STORE_BLOCK_BYTES;
 }
 
+void writes_draw_nonce(const struct store *store, uint8_t out[SEAL_NONCE_BYTES])
+{
+    struct nonce nonce = {.life = store->writes.life, .era = store->writes.era};
+    store->machine->entropy(store->machine->context, nonce.random, sizeof nonce.random);
+    memcpy(out, &nonce, sizeof nonce);
+}
+
 bool writes_seal(struct store *store, const struct seal_context *context, const void *plain,
                  struct disk_block_reference *out)
 {
-    struct nonce nonce = {.life = store->writes.life, .era = store->writes.era};
     if (!writes_have_room(store)) {
         return false;
     }
     uint8_t *sealed = writes_take(store, context->kind, &out->slot);
-    store->machine->entropy(store->machine->context, nonce.random, sizeof nonce.random);
-    memcpy(out->nonce, &nonce, sizeof nonce);
+    writes_draw_nonce(store, out->nonce);
     out->reserved = 0;
     seal_body(store->config.keys, context, out->nonce, plain, STORE_BLOCK_BYTES, sealed, out->tag);
     return true;

@@ -71,6 +71,8 @@ void writes_begin(struct store *store);
 bool writes_have_room(struct store *store);
 /* The buffer of a free slot, to be filled at once. There must be room. */
 uint8_t *writes_take(struct store *store, enum seal_kind kind, uint32_t *slot);
+/* A fresh nonce for a block of this commit. */
+void writes_draw_nonce(const struct store *store, uint8_t out[SEAL_NONCE_BYTES]);
 /* Seal a block into a free slot. False: no room now. */
 MUST_CHECK bool writes_seal(struct store *store, const struct seal_context *context,
                             const void *plain, struct disk_block_reference *out);

@@ -49,7 +49,7 @@ static bool reserve_all(struct store *store)
     struct saving *saving = &store->saving;
     return slots_create(&store->slots, store->machine, store->slots_max) && ledger_create(store) &&
            reads_create(store) && writes_create(store, commit_slots_max(store)) &&
-           map_cache_create(store) &&
+           map_cache_create(store) && store_jobs_create(store) &&
            store_reserve(store, &changes->pages, changes->count_max, sizeof *changes->pages) &&
            store_reserve(store, &changes->references, changes->count_max,
                          sizeof *changes->references) &&

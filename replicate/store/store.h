@@ -133,6 +133,8 @@ uint64_t store_deadline_ns(const struct store *store);
 uint64_t store_written_bytes(const struct store *store);
 /* Blocks read, and map nodes looked at, since store_create: they show what an operation costs. */
 uint64_t store_read_blocks(const struct store *store);
+/* Jobs that other cores have done for checkpoints. */
+uint64_t store_jobs_count(const struct store *store);
 uint64_t store_node_visits(const struct store *store);
 /* The invariants that need no read. O(slots in use / 64). */
 void store_check(const struct store *store);

@@ -68,11 +68,12 @@ enum status store_checkpoint_begin(struct store *store, struct image *image,
     saving->image = image;
     saving->next = saving->put = saving->taken = 0;
     saving->overflowed = saving->base_replaced = false;
+    lookahead_begin(saving->ahead, store->changes.count / LOOKAHEAD_PAGES);
     image_checkpoint_begun(image);
     return STATUS_OK;
 }
 
-static bool is_in_image(const struct store *store, uint32_t at)
+bool checkpoint_is_in_image(const struct store *store, uint32_t at)
 {
     return changes_miss(&store->changes, at) && store->saving.spare[at] == 0;
 }
@@ -90,7 +91,8 @@ void store_page_changing(void *context, uint32_t page, const uint8_t *captured)
         return;
     }
     const uint32_t at = changes_find(&store->changes, page);
-    if (at == store->changes.count || store->changes.pages[at] != page || !is_in_image(store, at)) {
+    if (at == store->changes.count || store->changes.pages[at] != page ||
+        !checkpoint_is_in_image(store, at)) {
         return;
     }
     CHECK(captured != NULL);
@@ -118,8 +120,11 @@ static enum status seal_next_page(struct store *store)
     if (!writes_have_room(store)) {
         return STATUS_BUSY;
     }
-    while (!is_copy && !is_in_image(store, saving->next)) {
+    while (!is_copy && !checkpoint_is_in_image(store, saving->next)) {
         saving->next++;
+    }
+    if (!is_copy && store_jobs_write(store, saving->next)) {
+        return STATUS_OK;
     }
     const uint32_t at = is_copy ? saving->copied[saving->taken % STORE_COPIES_MAX] : saving->next;
     const uint32_t page = store->changes.pages[at];

@@ -40,6 +40,7 @@
 #include "replicate/store/store_inspect.h"
 #include "replicate/store/store_repair.h"
 #include "replicate/store/store_restore_points.h"
+#include "replicate/world/lookahead.h"
 
 enum store_phase {
     PHASE_IDLE,
@@ -108,6 +109,7 @@ struct saving {
     uint8_t *copies;
     uint32_t put, taken;
     bool overflowed;
+    struct lookahead *ahead; /* over the changes */
 };
 
 struct intake {
@@ -375,6 +377,13 @@ void superblock_base(const struct store *store, struct disk_superblock *out);
 /* --- store_checkpoint.c --- */
 /* As commit_close, and notifies the checkpointed image. */
 void checkpoint_end(struct store *store, bool durable);
+/* Has the page of this change yet to be taken from the image? */
+bool checkpoint_is_in_image(const struct store *store, uint32_t at);
+
+/* --- store_jobs.c --- */
+MUST_CHECK bool store_jobs_create(struct store *store);
+/* As changes_seal, with a job's result. There must be room. False: there is no result. */
+MUST_CHECK bool store_jobs_write(struct store *store, uint32_t at);
 
 /* --- store_ledger.c --- */
 MUST_CHECK bool ledger_create(struct store *store);

@@ -116,7 +116,7 @@ WITHIN_A_PAGE static void find_runs(const uint8_t *a, const uint8_t *b, uint32_t
 
         uint64_t above = bits | bits << 1, below = bits | bits >> 1;
         uint64_t firsts = bits & ~((above | above << 2) << 1), lasts = bits & ~((below | below >> 2) >> 1);
-        do {
+        while (firsts != 0) { /* none, if the page has changed under a late job */
             uint32_t first = at + (uint32_t)__builtin_ctzll(firsts);
             if (first - end >= RUN_GAP_BYTES) {
                 begin = first;
@@ -129,7 +129,7 @@ WITHIN_A_PAGE static void find_runs(const uint8_t *a, const uint8_t *b, uint32_t
             out->heads[count - 1] = begin | (end - begin - 1) << LENGTH_SHIFT;
             firsts &= firsts - 1;
             lasts &= lasts - 1;
-        } while (firsts != 0);
+        }
     }
     out->count = count;
     out->bytes = sum;
@@ -367,6 +367,16 @@ void delta_replace_page(struct page_items *items, uint32_t page, const uint8_t *
     static const struct run_list whole = {
         .bytes = REPLICATE_PAGE_BYTES, .changed = REPLICATE_PAGE_BYTES, .stretches = 1};
     append_item(items, page, &whole, delta_page_is_zero(new_content) ? NULL : new_content);
+}
+
+void delta_append_items(struct page_items *items, const struct page_items *more)
+{
+    CHECK(items->capacity - items->bytes >= more->bytes);
+    memcpy(items->buffer + items->bytes, more->buffer, more->bytes);
+    items->bytes += more->bytes;
+    items->count += more->count;
+    items->runs += more->runs;
+    items->changed_bytes += more->changed_bytes;
 }
 
 enum status page_item_next(const uint8_t *items, size_t bytes, uint32_t pages_max, size_t *offset, struct page_item *out)

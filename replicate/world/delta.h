@@ -89,6 +89,8 @@ bool delta_append_page(struct page_items *items, uint32_t page, const uint8_t *o
                        const uint8_t *new_content);
 /* The same for a page whose old content is not at hand: it is appended whole. */
 void delta_replace_page(struct page_items *items, uint32_t page, const uint8_t *new_content);
+/* Append items that were made in another buffer. */
+void delta_append_items(struct page_items *items, const struct page_items *more);
 /* Has the page nothing but zeros? */
 bool delta_page_is_zero(const uint8_t *content);
 

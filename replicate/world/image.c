@@ -62,11 +62,14 @@ void image_set_sums(struct image *image, struct page *entry, uint64_t hash, uint
     entry->check = check;
 }
 
-void image_note_content(struct image *image, struct page *entry, const uint8_t *content)
+struct page_sums image_sums_of(uint32_t page, const uint8_t *content)
 {
     bool absent = content == NULL || delta_page_is_zero(content);
-    const struct page_sums sums =
-        absent ? (struct page_sums){0} : page_sums_of(entry->number, content);
+    return absent ? (struct page_sums){0} : page_sums_of(page, content);
+}
+
+void image_note_content(struct image *image, struct page *entry, struct page_sums sums)
+{
     image_set_sums(image, entry, sums.hash, sums.check);
     if (entry->generation != image->generation) {
         entry->generation = image->generation;
@@ -137,7 +140,8 @@ enum status image_create(struct image **out, const struct image_config *config)
         return STATUS_NO_MEMORY;
     }
     image->machine = machine;
-    if (image_shadows_create(image) != STATUS_OK || image_cache_create(image) != STATUS_OK) {
+    if (image_shadows_create(image) != STATUS_OK || image_cache_create(image) != STATUS_OK ||
+        image_jobs_create(image) != STATUS_OK) {
         return STATUS_NO_MEMORY;
     }
     image->config = *config;

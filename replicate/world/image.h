@@ -194,6 +194,8 @@ bool image_capture_is_large(const struct image *image);
 bool image_capture_excludes_world(const struct image *image);
 /* Capture up to `pages_max` frozen pages. True: none is left. (A write to a FROZEN page may have captured some already.) */
 bool image_capture_step(struct image *image, uint32_t pages_max);
+/* Jobs that other cores have done for captures. */
+uint64_t image_jobs_count(const struct image *image);
 /* The oldest closed epoch is captured and committed: its shadows become free. */
 void image_commit(struct image *image);
 

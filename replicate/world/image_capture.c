@@ -75,6 +75,7 @@ void image_freeze(struct image *image, struct delta_writer *delta, struct image_
         freeze_page(image, image->dirty[i], &hot);
     }
     image->frozen_left = image->frozen_count;
+    lookahead_begin(image->ahead, image->frozen_count / LOOKAHEAD_PAGES);
     image_flush_rights(image);
 }
 
@@ -91,10 +92,15 @@ bool image_capture_excludes_world(const struct image *image)
 }
 
 /* A page that stops being hot is compared even if it seems unwritten. That checks the dirty bits. */
-static void capture_changes(struct image *image, struct page *entry)
+static void capture_changes(struct image *image, struct page *entry, const struct comparison *known)
 {
     struct page_items *items = &image->delta->items;
-    if (image_entry_is_unread(entry)) {
+    if (known != NULL) {
+        if (known->item.count == 0) {
+            return;
+        }
+        delta_append_items(items, &known->item);
+    } else if (image_entry_is_unread(entry)) {
         delta_replace_page(items, entry->number, entry->frame);
     } else if (!delta_append_page(items, entry->number, entry->shadow, entry->frame)) {
         return;
@@ -102,7 +108,8 @@ static void capture_changes(struct image *image, struct page *entry)
     image->unseen_writes += !entry->is_touched;
     image->config.before_change(image->config.context, entry->number, entry->shadow);
     image_shadow_retire(image, entry);
-    image_note_content(image, entry, entry->frame);
+    image_note_content(image, entry,
+                       known != NULL ? known->sums : image_sums_of(entry->number, entry->frame));
 }
 
 /* False: shadows are scarce, and the page is read-only now. */
@@ -123,10 +130,10 @@ static bool keep_hot(struct image *image, struct page *entry)
     return true;
 }
 
-void image_capture_page(struct image *image, struct page *entry)
+static void capture_page(struct image *image, struct page *entry, const struct comparison *known)
 {
     CHECK(entry->state == PAGE_FROZEN);
-    capture_changes(image, entry);
+    capture_changes(image, entry, known);
     entry->is_touched = false;
     image->frozen_left--;
     if (!entry->is_hot || !keep_hot(image, entry)) {
@@ -135,13 +142,18 @@ void image_capture_page(struct image *image, struct page *entry)
     }
 }
 
+void image_capture_page(struct image *image, struct page *entry)
+{
+    capture_page(image, entry, NULL);
+}
+
 bool image_capture_step(struct image *image, uint32_t pages_max)
 {
     while (pages_max > 0 && image->frozen_left > 0) {
         CHECK(image->frozen_next < image->frozen_count);
         struct page *entry = image->frozen[image->frozen_next++];
         if (entry->state == PAGE_FROZEN) {
-            image_capture_page(image, entry);
+            capture_page(image, entry, image_jobs_result(image, image->frozen_next - 1));
             pages_max--;
         }
     }

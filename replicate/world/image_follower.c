@@ -175,10 +175,10 @@ static void apply_change(struct image *image, const struct change *change)
     entry->was_written = change->item.kind != DELTA_KIND_ZERO;
     if (entry->was_written) {
         page_item_apply(&change->item, entry->frame);
-        image_note_content(image, entry, entry->frame);
+        image_note_content(image, entry, image_sums_of(entry->number, entry->frame));
         image_note_use(image, entry, HEAT_AGAIN);
     } else {
-        image_note_content(image, entry, NULL);
+        image_note_content(image, entry, (struct page_sums){0});
         image_remove_frame(image, entry);
         entry->state = PAGE_ABSENT;
     }

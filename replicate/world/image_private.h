@@ -1,12 +1,13 @@
 /* What the files of the image share: image.c (content, writes), image_capture.c (closing an epoch),
  * image_shadows.c (old content, undo), image_follower.c (deltas), image_cache.c (entries,
- * eviction), image_paging.c (source, checkpoints), image_locks.c and image_check.c. */
+ * eviction), image_paging.c (source, checkpoints), image_jobs.c, image_locks.c and image_check.c. */
 #ifndef EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 #define EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 
 #include "include/abi_locks.h"
 #include "replicate/world/delta.h"
 #include "replicate/world/image.h"
+#include "replicate/world/lookahead.h"
 #include "replicate/world/page_check.h"
 
 /* ABSENT (zeros) and STORED (only the sums are here) have no frame. */
@@ -131,6 +132,7 @@ struct image {
     struct page *frozen[EPOCH_PAGES_WIDE];
     uint32_t frozen_count, frozen_next, frozen_left, hot_left;
     struct delta_writer *delta; /* of the frozen epoch */
+    struct lookahead *ahead;    /* over `frozen` */
     uint64_t unseen_writes;
 
     uint8_t *own_shadows;
@@ -187,13 +189,26 @@ void image_flush_rights(struct image *image);
 /* As image_captured. */
 const uint8_t *image_entry_captured(const struct page *entry);
 void image_set_sums(struct image *image, struct page *entry, uint64_t hash, uint32_t check);
-/* The captured content has changed to `content`; NULL: zeros. The page is unsaved. */
-void image_note_content(struct image *image, struct page *entry, const uint8_t *content);
+/* `content` NULL: zeros. */
+struct page_sums image_sums_of(uint32_t page, const uint8_t *content);
+/* The captured content has changed, and has these sums. The page is unsaved. */
+void image_note_content(struct image *image, struct page *entry, struct page_sums sums);
 
 /* -- image_capture.c -- */
 
 /* The FROZEN page becomes CLEAN, or DIRTY if it stays hot. */
 void image_capture_page(struct image *image, struct page *entry);
+
+/* -- image_jobs.c -- */
+
+struct comparison {
+    struct page_items item; /* none: the page has not changed */
+    struct page_sums sums;
+};
+
+MUST_CHECK enum status image_jobs_create(struct image *image);
+/* What a job has found for frozen[index], which is still FROZEN. NULL: nothing. */
+const struct comparison *image_jobs_result(struct image *image, uint32_t index);
 
 /* -- image_shadows.c -- */
 

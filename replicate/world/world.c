@@ -55,7 +55,8 @@ static enum status create_buffers(struct world *world)
     world->delta_buffer = reserve(machine, DELTA_BYTES_FOR(world->epoch_pages_max));
     world->part_buffer = reserve(machine, DELTA_PART_BYTES_MAX);
     world->queue = reserve(machine, WORLD_FRAMES_QUEUED_MAX * sizeof *world->queue);
-    if (world->delta_buffer == NULL || world->part_buffer == NULL || world->queue == NULL) {
+    if (world->delta_buffer == NULL || world->part_buffer == NULL || world->queue == NULL ||
+        world_parts_create(world) != STATUS_OK) {
         return STATUS_NO_MEMORY;
     }
     return world_paging_create(world);

@@ -104,6 +104,8 @@ void world_step_down(struct world *world);
 bool world_hosting(const struct world *world);
 /* The last part of `epoch`, which this node submitted, is committed. */
 void world_epoch_committed(struct world *world, uint64_t epoch);
+/* Delta parts that other cores have encrypted. */
+uint64_t world_jobs_count(const struct world *world);
 /* Do what is due: capture, sealing, submission, a freeze. Bounded. */
 void world_tick(struct world *world);
 uint64_t world_deadline_ns(const struct world *world);

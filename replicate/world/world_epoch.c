@@ -296,6 +296,7 @@ static void capture_step(struct world *world, struct flight *flight)
     world->delta_changed_bytes += world->delta.items.changed_bytes;
     world->parts = (uint32_t)((world->delta_bytes + DELTA_PART_BYTES_MAX - 1) / DELTA_PART_BYTES_MAX);
     world->parts_submitted = 0;
+    lookahead_begin(world->parts_ahead, world->parts);
     world->part_sealed = false;
     flight->state = FLIGHT_SUBMITTING;
 }
@@ -310,24 +311,7 @@ void world_finish_capture(struct world *world)
 static void seal_part(struct world *world, struct flight *flight)
 {
     uint64_t began_ns = now_ns(world);
-    size_t offset = (size_t)world->parts_submitted * DELTA_PART_BYTES_MAX;
-    size_t bytes = world->delta_bytes - offset;
-    if (bytes > DELTA_PART_BYTES_MAX) {
-        bytes = DELTA_PART_BYTES_MAX;
-    }
-    struct group_entry *entry = &world->part_entry;
-    *entry = (struct group_entry){
-        .type = GROUP_ENTRY_EPOCH,
-        .world = WORLD_NUMBER,
-        .epoch = flight->epoch,
-        .part = world->parts_submitted,
-        .parts = world->parts,
-        .bytes = (uint32_t)bytes,
-    };
-    world->machine->entropy(world->machine->context, entry->nonce, sizeof entry->nonce);
-    struct seal_context context = seal_context_delta(entry->world, entry->epoch, entry->part, entry->parts);
-    seal_body(world->keys, &context, entry->nonce, world->delta_buffer + offset, bytes, world->part_buffer, entry->tag);
-    entry->check = hash64(entry->epoch, world->part_buffer, bytes);
+    world_parts_seal_next(world);
     world->part_sealed = true;
     flight->seal_ns += now_ns(world) - began_ns;
 }
@@ -337,7 +321,7 @@ static void submit_part(struct world *world, struct flight *flight)
     if (!world->part_sealed) {
         seal_part(world, flight);
     }
-    if (world->ops.submit(world->ops.context, &world->part_entry, world->part_buffer) != STATUS_OK) {
+    if (world->ops.submit(world->ops.context, &world->part_entry, world->part_body) != STATUS_OK) {
         return; /* no room, or a transfer: tried again with the next tick */
     }
     world->part_sealed = false;

@@ -7,6 +7,7 @@
 #include "replicate/world/delta.h"
 #include "replicate/world/epoch_size.h"
 #include "replicate/world/gate.h"
+#include "replicate/world/lookahead.h"
 #include "replicate/world/world.h"
 #include "replicate/world/world_clock.h"
 #include "replicate/world/world_keys.h"
@@ -117,8 +118,10 @@ struct world {
     struct delta_writer delta;
     size_t delta_bytes;              /* complete delta, once finished */
     uint32_t parts, parts_submitted;
-    bool part_sealed;                /* part_buffer holds part `parts_submitted`, refused for lack of room so far */
+    bool part_sealed;                /* part `parts_submitted` is ready, but was refused so far */
     struct group_entry part_entry;
+    const uint8_t *part_body;        /* in part_buffer, or in a job */
+    struct lookahead *parts_ahead;
 
     uint32_t queue_first, queue_count;
     struct queued_frame *queue;
@@ -191,5 +194,10 @@ struct abi_paging world_paging_wishes(const struct world *world);
 /* ABI_CALL_FETCH and ABI_CALL_PAGING with valid arguments. */
 uint64_t world_paging_call_fetch(struct world *world, const uint64_t arguments[4]);
 uint64_t world_paging_call_ask(struct world *world, uint64_t what);
+
+/* world_parts.c */
+MUST_CHECK enum status world_parts_create(struct world *world);
+/* Sets part_entry and part_body to part `parts_submitted`. Other cores may serve faults in it. */
+void world_parts_seal_next(struct world *world);
 
 #endif
