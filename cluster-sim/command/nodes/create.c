@@ -159,8 +159,7 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
     return error == 0 ? create_bundles(cluster) : error;
 }
 
-/* An interrupted `create` must leave nothing behind: signals wait until it is whole or removed. */
-static void block_interrupts(sigset_t *before)
+void create_block_interrupts(sigset_t *before)
 {
     sigset_t interrupts;
     sigemptyset(&interrupts);
@@ -213,7 +212,7 @@ static enum outcome build_folder(const struct create_options *options, const cha
                                       .time_server = options->time_server,
                                       .network = hosts_boot_network(&options->hosts)};
     sigset_t before;
-    block_interrupts(&before);
+    create_block_interrupts(&before);
     size_t there;
     int error = make_parents(target, &there);
     if (error == 0 && mkdir(building, 0700) != 0) {

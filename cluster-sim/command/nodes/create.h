@@ -2,6 +2,8 @@
 #ifndef EIDOLON_COMMAND_CREATE_H
 #define EIDOLON_COMMAND_CREATE_H
 
+#include <signal.h>
+
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/time_server.h"
@@ -48,6 +50,9 @@ struct create_options {
 /* Draw identity and keys of a new cluster and make its folder, all or nothing: it is built beside its place and renamed into it.
  * USAGE: a number that makes no cluster. FAILED: the folder exists, or the system refused; said, and nothing is left behind. */
 MUST_CHECK enum outcome create_cluster(const struct create_options *options);
+
+/* Defer signals while a new directory is incomplete. The caller restores the mask `before`. */
+void create_block_interrupts(sigset_t *before);
 
 /* For who has long work to do before. FAILED: the folder exists; said. */
 MUST_CHECK enum outcome create_check_place(const char *directory);

@@ -38,7 +38,8 @@ static const struct command_option bridge_option = {
     "--bridge", "BRIDGE", .help = "the bridge on the hosts that the nodes connect to",
     .fallback = "br0"};
 static const struct command_option delete_option = {
-    "--delete-old", .help = "afterwards, on its own: delete the local disks that were kept"};
+    "--delete-old",
+    .help = "afterwards, on its own: delete the old disks with their restore points"};
 
 static struct cluster_status status;
 
@@ -219,8 +220,8 @@ static void report(const struct cluster *cluster)
     progress("not migrated: connections, restore points, events, settings of single nodes, and "
              "forwards without a chosen local port");
     report_other_admins();
-    progress("the old disks cannot start, and stay in %s/" MIGRATION_LOCAL
-             " until: %s migrate %s --delete-old",
+    progress("the old disks cannot start; they hold the only copy of the old restore points, and "
+             "stay in %s/" MIGRATION_LOCAL " until: %s migrate %s --delete-old",
              cluster->shown, command_name(), cluster->shown);
     printf("%s runs on its hosts; its programs' ports are open to the network at %s\n",
            cluster->shown, address);

@@ -1,5 +1,4 @@
 #include "cluster-sim/command/verbs/keys/directory.h"
-#include "cluster-sim/command/state/registry.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -11,11 +10,13 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/roster_adopt.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/registry.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
 /* The least from which roster_adopt_resume writes the rest. */
@@ -62,10 +63,13 @@ enum outcome directory_create(struct cluster *cluster, const char *path, struct 
                               const struct identity *admin)
 {
     char target[PATH_MAX];
+    sigset_t before;
+    create_block_interrupts(&before);
     const int error = getcwd(cluster->caller, sizeof cluster->caller) == NULL ? errno
                       : cluster_resolve(cluster, path, target)
                           ? build(cluster, target, module, admin)
                           : ENAMETOOLONG;
+    sigprocmask(SIG_SETMASK, &before, NULL);
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot create %s: %s; fix that, and try again", path,
                             strerror(error));
