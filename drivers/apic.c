@@ -14,6 +14,8 @@ enum {
     LOCAL_TASK_PRIORITY = 0x80,
     LOCAL_END = 0xb0,
     LOCAL_SPURIOUS = 0xf0,
+    LOCAL_COMMAND = 0x300,
+    LOCAL_DESTINATION = 0x310,
     LOCAL_TIMER = 0x320,
     LOCAL_LINT0 = 0x350,
     LOCAL_LINT1 = 0x360,
@@ -24,6 +26,9 @@ enum {
     SPURIOUS_ENABLE = 1 << 8,
     ENTRY_MASKED = 1 << 16,
     ENTRY_NMI = 4 << 8,
+    COMMAND_PENDING = 1 << 12,
+    COMMAND_ASSERT = 1 << 14,
+    COMMAND_POLLS_MAX = 1000000, /* over 10 ms; a delivery takes microseconds */
     DIVIDE_BY_16 = 3,
     ID_BROADCAST = 0xff, /* without interrupt remapping, a device can name only lower ids */
 
@@ -73,7 +78,7 @@ static uint32_t local_read(size_t offset)
                      : *(volatile uint32_t *)(local + offset);
 }
 
-static uint32_t local_id(void)
+uint32_t apic_id(void)
 {
     return is_x2apic ? local_read(LOCAL_ID) : local_read(LOCAL_ID) >> 24;
 }
@@ -108,6 +113,13 @@ static bool is_locked(void)
            (read_msr(MSR_LOCK) & LOCK_BY_MSR) != 0;
 }
 
+static void leave_x2apic_mode(uint64_t base)
+{
+    base &= ~(uint64_t)(BASE_BY_MSR | BASE_ON);
+    write_msr(MSR_BASE, base);
+    write_msr(MSR_BASE, base | BASE_ON);
+}
+
 /* Firmware may hand the processor over in x2APIC mode. A physical machine then need not deliver
  * interrupts that are not remapped, so it returns to xAPIC mode if it can, by way of off. A large
  * id would be truncated there, and shared with another processor. */
@@ -118,16 +130,23 @@ static void choose_mode(void)
                                               read_msr(MSR_X2APIC + LOCAL_ID / 16) >= ID_BROADCAST);
     if (!apic_is_addressable()) {
         platform_log(LOG_INFO, "apic: x2APIC id %u is too large for devices, so all are polled",
-                     local_id());
+                     apic_id());
     } else if (is_x2apic) {
         platform_log(LOG_INFO, "apic: x2APIC mode; each device is polled until it interrupts");
     }
-    if (is_x2apic || (base & BASE_BY_MSR) == 0) {
-        return;
+    if (!is_x2apic && (base & BASE_BY_MSR) != 0) {
+        leave_x2apic_mode(base);
     }
-    base &= ~(uint64_t)(BASE_BY_MSR | BASE_ON);
-    write_msr(MSR_BASE, base);
-    write_msr(MSR_BASE, base | BASE_ON);
+}
+
+static void enable_local(uint32_t lint1)
+{
+    local_write(LOCAL_TASK_PRIORITY, 0);
+    local_write(LOCAL_TIMER, ENTRY_MASKED);
+    local_write(LOCAL_LINT0, ENTRY_MASKED);
+    local_write(LOCAL_LINT1, lint1);
+    local_write(LOCAL_ERROR, ENTRY_MASKED);
+    local_write(LOCAL_SPURIOUS, SPURIOUS_ENABLE | APIC_SPURIOUS_VECTOR);
 }
 
 void apic_start(void)
@@ -136,12 +155,38 @@ void apic_start(void)
     choose_mode();
     local = platform_map_device(local_physical, LOCAL_BYTES);
     io = platform_map_device(io_physical, IO_BYTES);
-    local_write(LOCAL_TASK_PRIORITY, 0);
-    local_write(LOCAL_TIMER, ENTRY_MASKED);
-    local_write(LOCAL_LINT0, ENTRY_MASKED);
-    local_write(LOCAL_LINT1, ENTRY_NMI); /* wired to what reports failures of the machine (MultiProcessor Specification 1.4, 3.6.2.2) */
-    local_write(LOCAL_ERROR, ENTRY_MASKED);
-    local_write(LOCAL_SPURIOUS, SPURIOUS_ENABLE | APIC_SPURIOUS_VECTOR);
+    /* LINT1 reports failures of the machine (MultiProcessor Specification 1.4, 3.6.2.2). */
+    enable_local(ENTRY_NMI);
+}
+
+bool apic_start_core(void)
+{
+    const uint64_t base = read_msr(MSR_BASE);
+    if (is_x2apic) {
+        write_msr(MSR_BASE, base | BASE_BY_MSR);
+    } else if ((base & BASE_BY_MSR) != 0) {
+        if (is_locked()) {
+            return false;
+        }
+        leave_x2apic_mode(base);
+    }
+    enable_local(ENTRY_MASKED);
+    return true;
+}
+
+void apic_send(uint32_t id, uint32_t message)
+{
+    /* A write to an x2APIC register may overtake earlier stores. */
+    __asm__ volatile("mfence; lfence" : : : "memory");
+    if (is_x2apic) {
+        write_msr(MSR_X2APIC + LOCAL_COMMAND / 16, (uint64_t)id << 32 | COMMAND_ASSERT | message);
+        return;
+    }
+    for (unsigned polls = 0;
+         polls < COMMAND_POLLS_MAX && (local_read(LOCAL_COMMAND) & COMMAND_PENDING) != 0; polls++) {
+    }
+    local_write(LOCAL_DESTINATION, id << 24);
+    local_write(LOCAL_COMMAND, COMMAND_ASSERT | message);
 }
 
 bool apic_is_x2apic(void)
@@ -151,7 +196,7 @@ bool apic_is_x2apic(void)
 
 bool apic_is_addressable(void)
 {
-    return !is_x2apic || local_id() < ID_BROADCAST;
+    return !is_x2apic || apic_id() < ID_BROADCAST;
 }
 
 void apic_end_of_interrupt(void)
@@ -167,7 +212,7 @@ void apic_route_legacy(unsigned line, unsigned vector)
     if (!apic_is_addressable()) {
         return;
     }
-    uint32_t id = local_id() << 24;
+    uint32_t id = apic_id() << 24;
     io_write(IO_REDIRECTION + 2 * line + 1, id);
     io_write(IO_REDIRECTION + 2 * line, vector);
 }
@@ -175,7 +220,7 @@ void apic_route_legacy(unsigned line, unsigned vector)
 uint64_t apic_message_address(void)
 {
     CHECK(apic_is_addressable());
-    return local_physical | (uint64_t)local_id() << 12;
+    return local_physical | (uint64_t)apic_id() << 12;
 }
 
 void apic_timer_prepare(unsigned vector)

@@ -18,6 +18,17 @@ enum {
  * or its id is above 254. */
 void apic_start(void);
 
+/* On another core: enable its local APIC, in core 0's mode. False: it is locked in the other. */
+bool apic_start_core(void);
+
+/* Of the calling core. */
+uint32_t apic_id(void);
+
+enum { APIC_NMI = 0x400, APIC_INIT = 0x500, APIC_STARTUP = 0x600 /* plus a page's number */ };
+
+/* From any core: send one of these, or a vector. The receiver sees all earlier stores. */
+void apic_send(uint32_t id, uint32_t message);
+
 /* If so, the interrupts of devices may never arrive. */
 bool apic_is_x2apic(void);
 

@@ -7,10 +7,20 @@
 #ifndef EIDOLON_DRIVERS_PLATFORM_H
 #define EIDOLON_DRIVERS_PLATFORM_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "include/machine.h"
+
+/* The stacks of all other cores are above this address. */
+#define PLATFORM_OTHER_STACKS 0xffffffffc0000000
+
+/* Drivers have no locks, so only core 0 may use them. */
+static inline bool platform_is_core_0(void)
+{
+    return (uintptr_t)__builtin_frame_address(0) < PLATFORM_OTHER_STACKS;
+}
 
 typedef void platform_interrupt_handler(void *context);
 

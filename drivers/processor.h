@@ -16,9 +16,12 @@ enum {
     CR4_SMAP = 1 << 21,
 };
 
+#define MSR_PAT 0x277u
 #define MSR_STAR 0xc0000081u
 #define MSR_LSTAR 0xc0000082u
 #define MSR_SFMASK 0xc0000084u
+#define MSR_KERNEL_GS_BASE 0xc0000102u
+#define MSR_TSC_AUX 0xc0000103u
 
 #define RFLAGS_ALWAYS_ONE 0x2ull
 #define RFLAGS_CARRY 0x1ull
@@ -28,6 +31,11 @@ enum {
 #define RFLAGS_NESTED_TASK 0x4000ull
 #define RFLAGS_ALIGNMENT_CHECK 0x40000ull
 #define RFLAGS_IDENTIFICATION 0x200000ull
+/* What ring 3 may set: carry, parity, adjust, zero, sign, direction and overflow. */
+#define RFLAGS_OF_PROGRAM 0xcd5ull
+/* Linux programs toggle these two to identify the processor; a trap may come in between. */
+#define RFLAGS_PROBED (RFLAGS_ALIGNMENT_CHECK | RFLAGS_IDENTIFICATION)
+#define RFLAGS_OF_LINUX (RFLAGS_OF_PROGRAM | RFLAGS_PROBED | RFLAGS_TRAP)
 
 struct cpuid_result {
     uint32_t eax, ebx, ecx, edx;
@@ -159,6 +167,13 @@ static inline uint32_t port_in32(uint16_t port)
 static inline void port_out32(uint16_t port, uint32_t value)
 {
     __asm__ volatile("outl %0, %1" : : "a"(value), "Nd"(port) : "memory");
+}
+
+static inline _Noreturn void processor_stop(void)
+{
+    for (;;) {
+        __asm__ volatile("cli; hlt");
+    }
 }
 
 static inline void memory_barrier(void)

@@ -1,6 +1,7 @@
 /* Intel 8254 datasheet for the interval timer; ACPI Specification 6.4, 4.8.3.3 for the other one; MC146818 datasheet for the real-time clock. */
 #include "drivers/timer.h"
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -59,6 +60,7 @@ static uint64_t counter_hz;
 static uint64_t counter_scale;   /* nanoseconds per counter tick */
 static uint64_t interrupt_scale; /* timer ticks per nanosecond */
 static uint64_t armed_deadline_ns = UINT64_MAX;
+static bool is_shared;
 
 struct instant {
     uint64_t counter;
@@ -299,16 +301,28 @@ enum timer_reference timer_reference(void)
     return reference.kind;
 }
 
+void timer_share(void)
+{
+    is_shared = true;
+}
+
 uint64_t timer_now_ns(void)
 {
-    static uint64_t last_ns;
+    static _Atomic uint64_t latest_ns;
     if (counter_scale == 0) {
         return 0;
     }
     uint64_t now_ns = (uint64_t)((unsigned __int128)(read_tsc() - counter_base) * counter_scale >> SCALE_SHIFT);
     /* A counter may step back when a virtual machine moves between processors; time may not. */
-    if ((int64_t)(now_ns - last_ns) > 0) {
-        last_ns = now_ns;
+    uint64_t last_ns = atomic_load(&latest_ns);
+    while ((int64_t)(now_ns - last_ns) > 0) {
+        if (!is_shared) {
+            atomic_store_explicit(&latest_ns, now_ns, memory_order_relaxed);
+            return now_ns;
+        }
+        if (atomic_compare_exchange_weak(&latest_ns, &last_ns, now_ns)) {
+            return now_ns;
+        }
     }
     return last_ns;
 }
@@ -318,6 +332,7 @@ void timer_arm(uint64_t deadline_ns)
     if (deadline_ns >= armed_deadline_ns) {
         return;
     }
+    CHECK(platform_is_core_0());
     armed_deadline_ns = deadline_ns;
     uint64_t now_ns = timer_now_ns();
     uint64_t wait_ns = deadline_ns > now_ns ? deadline_ns - now_ns : 0;

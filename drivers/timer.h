@@ -16,6 +16,8 @@ enum timer_reference timer_reference(void);
 
 /* Monotonic nanoseconds since timer_start; 0 before. Callable from a trap. */
 uint64_t timer_now_ns(void);
+/* From now on any core may call timer_now_ns, which is monotonic across all of them. */
+void timer_share(void);
 
 /* Nanoseconds since 1970 UTC, in whole seconds, as the real-time clock shows now; 0: it shows no valid time. Some 30 accesses of ports; while the clock
  * counts on (0.25 to 2 ms in a second) it waits. */

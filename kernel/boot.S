@@ -2,7 +2,7 @@
  * address of PVH's hvm_start_info or Multiboot2's information (kernel/boot_info.h).
  *
  * The tables made here map the first 4 GiB at 0 and at DIRECT_MAP_BASE, the first one at KERNEL_VIRTUAL_BASE, all of it writable
- * and executable. They live until memory_init has made the real ones. */
+ * and executable. Each core leaves them for those of memory_init. */
 #include "kernel/fpu_image.h"
 #include "kernel/layout.h"
 
@@ -12,9 +12,44 @@
 #define PAGE_PRESENT_WRITABLE 0x003
 #define PAGE_LARGE 0x080
 #define CR0_WANTED 0x80010033       /* PG WP NE ET MP PE; EM and TS clear: SSE works */
+#define CR0_PROTECTED 0x11          /* ET PE; caches on */
 #define CR4_WANTED 0x00000620       /* OSXMMEXCPT OSFXSR PAE */
 #define MSR_EFER 0xc0000080
 #define EFER_WANTED 0x901           /* NXE LME SCE */
+
+    /* From 32 bits without paging to the higher half, on the boot tables. */
+    .macro enter_long_mode
+    movl $CR4_WANTED, %eax
+    movl %eax, %cr4
+    movl $PHYSICAL(boot_root), %eax
+    movl %eax, %cr3
+    movl $MSR_EFER, %ecx
+    movl $EFER_WANTED, %eax
+    xorl %edx, %edx
+    wrmsr
+    movl $CR0_WANTED, %eax
+    movl %eax, %cr0
+
+    lgdt PHYSICAL(boot_gdt_pointer)
+    ljmp $SELECTOR_KERNEL_CODE, $PHYSICAL(8f)
+
+    .code64
+8:  movabsq $9f, %rax
+    jmp *%rax
+9:  xorl %eax, %eax
+    movl %eax, %ds
+    movl %eax, %es
+    movl %eax, %ss
+    movl %eax, %fs
+    movl %eax, %gs
+    .endm
+
+    .macro prepare_for_c
+    movl $MXCSR_DEFAULT, -4(%rsp)
+    ldmxcsr -4(%rsp)
+    fninit
+    xorl %ebp, %ebp
+    .endm
 
     .section .note.pvh, "a", @note
     .balign 4
@@ -75,31 +110,7 @@ boot_entry:
     movl %eax, PHYSICAL(boot_root) + 256 * 8
     movl %eax, PHYSICAL(boot_root) + 511 * 8
 
-    movl $CR4_WANTED, %eax
-    movl %eax, %cr4
-    movl $PHYSICAL(boot_root), %eax
-    movl %eax, %cr3
-    movl $MSR_EFER, %ecx
-    movl $EFER_WANTED, %eax
-    xorl %edx, %edx
-    wrmsr
-    movl $CR0_WANTED, %eax
-    movl %eax, %cr0
-
-    lgdt PHYSICAL(boot_gdt_pointer)
-    ljmp $SELECTOR_KERNEL_CODE, $PHYSICAL(boot_long)
-
-    .code64
-boot_long:
-    movabsq $boot_high, %rax
-    jmp *%rax
-boot_high:
-    xorl %eax, %eax
-    movl %eax, %ds
-    movl %eax, %es
-    movl %eax, %ss
-    movl %eax, %fs
-    movl %eax, %gs
+    enter_long_mode
     leaq kernel_stack_top(%rip), %rsp
     movl %esi, %edi                 /* zero-extended: the start info lies below 4 GiB */
 
@@ -124,14 +135,52 @@ boot_high:
 2:  xorb %r8b, %r8b
     movq %r8, __stack_chk_guard(%rip)
 
-    movl $MXCSR_DEFAULT, -4(%rsp)
-    ldmxcsr -4(%rsp)
-    fninit
-    xorl %ebp, %ebp
+    prepare_for_c
     call kernel_main
     ud2
 
+    /* Another core, from the trampoline (kernel/cores/start.c). */
+    .code32
+core_entry:
+    movl $SELECTOR_KERNEL_DATA, %eax
+    movl %eax, %ds
+    enter_long_mode
+    movq core_boot_root(%rip), %rax
+    movq %rax, %cr3
+    movl $1, %eax
+    cpuid
+    shrl $24, %ebx                  /* the low byte of its APIC id */
+    movq core_boot_ticket(%rip), %rsp
+    testq %rsp, %rsp
+    jz 1f
+    xorb %bl, %spl
+    jnz 1f
+    prepare_for_c
+    call core_main
+1:  hlt                             /* it is too late */
+    jmp 1b
+
     .section .rodata
+    /* Runs in real mode, from a copy at the start of any page. */
+    .code16
+    .globl core_trampoline, core_trampoline_end
+core_trampoline:
+    cli
+    lgdtl %cs:(1f - core_trampoline)
+    movl $CR0_PROTECTED, %eax
+    movl %eax, %cr0
+    ljmpl $SELECTOR_KERNEL_CODE, $PHYSICAL(core_entry)
+1:  .word 3 * 8 - 1
+    .long PHYSICAL(core_gdt)
+core_trampoline_end:
+    .code64
+
+    .balign 8
+core_gdt:
+    .quad 0
+    .quad 0x00cf9b000000ffff        /* 32-bit code */
+    .quad 0x00cf93000000ffff        /* data */
+
     .balign 8
 boot_gdt:
     .quad 0

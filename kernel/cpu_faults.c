@@ -24,21 +24,30 @@ enum {
     STATUS_UNCORRECTED_BIT = 61,
 };
 
-static unsigned bank_count;
+/* Cores may differ in their banks. */
+static uint64_t read_capabilities(void)
+{
+    return (cpuid(1, 0).edx & CPUID_MCA) != 0 ? read_msr(MSR_MCG_CAP) : 0;
+}
+
+static unsigned count_banks(void)
+{
+    const unsigned count = read_capabilities() & MCG_COUNT;
+    return count < BANKS_MAX ? count : BANKS_MAX;
+}
 
 void cpu_faults_init(void)
 {
-    if ((cpuid(1, 0).edx & CPUID_MCA) == 0) {
-        return;
-    }
-    const uint64_t capabilities = read_msr(MSR_MCG_CAP);
-    const unsigned count = capabilities & MCG_COUNT;
-    bank_count = count < BANKS_MAX ? count : BANKS_MAX;
     cpu_faults_log();
-    if ((capabilities & MCG_CTL_PRESENT) != 0) {
+    cpu_faults_enable();
+}
+
+void cpu_faults_enable(void)
+{
+    if ((read_capabilities() & MCG_CTL_PRESENT) != 0) {
         write_msr(MSR_MCG_CTL, UINT64_MAX);
     }
-    for (unsigned bank = 0; bank < bank_count; bank++) {
+    for (unsigned bank = 0, count = count_banks(); bank < count; bank++) {
         write_msr(MSR_MC0_CTL + MSRS_PER_BANK * bank, UINT64_MAX);
         write_msr(MSR_MC0_STATUS + MSRS_PER_BANK * bank, 0);
     }
@@ -46,7 +55,7 @@ void cpu_faults_init(void)
 
 void cpu_faults_log(void)
 {
-    for (unsigned bank = 0; bank < bank_count; bank++) {
+    for (unsigned bank = 0, count = count_banks(); bank < count; bank++) {
         const uint64_t status = read_msr(MSR_MC0_STATUS + MSRS_PER_BANK * bank);
         if (status >> STATUS_VALID_BIT != 0) {
             log_format(LOG_WARNING, "machine check: %s error in bank %u, status 0x%lx",

@@ -6,6 +6,8 @@
 
 /* Log and clear what the machine-check banks have kept over the reset, and enable them. */
 void cpu_faults_init(void);
+/* The same on another core, without the log. */
+void cpu_faults_enable(void);
 
 /* Log the errors in the machine-check banks. Callable from a trap. */
 void cpu_faults_log(void);

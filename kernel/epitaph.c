@@ -1,5 +1,6 @@
 #include "kernel/epitaph.h"
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -9,6 +10,8 @@
 #include "drivers/timer.h"
 #include "include/check.h"
 #include "include/hash64.h"
+#include "kernel/cores/hardware.h"
+#include "kernel/cores/start.h"
 #include "kernel/cpu_faults.h"
 #include "kernel/layout.h"
 #include "kernel/limits.h"
@@ -85,19 +88,47 @@ static void pause_if_repeated(void)
     }
 }
 
-void epitaph_write_and_reset(const char *text)
+static void record(const char *text)
 {
-    static bool giving_up;
-    if (giving_up) {
-        processor_reset(); /* the words of the first failure are the ones that count */
-    }
-    giving_up = true;
     struct epitaph *epitaph = epitaph_place();
-    memset(epitaph, 0, sizeof *epitaph);
     strncpy(epitaph->text, text, sizeof epitaph->text - 1);
     epitaph->early_crashes = timer_now_ns() < EPITAPH_EARLY_MS * 1000000ull ? early_crashes + 1 : 0;
     epitaph->checksum = epitaph_checksum(epitaph);
     epitaph->magic = EPITAPH_MAGIC;
+}
+
+/* Returns the text of the first failure on any core. No caller returns, so it stays valid. */
+static const char *first_failure(const char *text)
+{
+    static const char *_Atomic first;
+    const char *earlier = NULL;
+    return atomic_compare_exchange_strong(&first, &earlier, text) ? text : earlier;
+}
+
+static _Noreturn void fail_on_other_core(const char *text)
+{
+    char line[EPITAPH_TEXT_BYTES_MAX];
+    snprintf(line, sizeof line, "core %u: %.*s", core_self(), (int)sizeof line - 20, text);
+    if (first_failure(line) != line) {
+        processor_stop();
+    }
+    record(line);
+    cores_report_failure();
+}
+
+void epitaph_write_and_reset(const char *text)
+{
+    static bool giving_up;
+    if (core_self() != 0) {
+        fail_on_other_core(text);
+    }
+    if (giving_up) {
+        processor_reset(); /* the words of the first failure are the ones that count */
+    }
+    giving_up = true;
+    text = first_failure(text);
+    record(text);
+    cores_stop();
     log_flush();
     cpu_faults_log();
     log_format(LOG_ERROR, "%s; the node restarts", text);

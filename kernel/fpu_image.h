@@ -8,6 +8,11 @@
 #define FPU_MXCSR 24
 #define FPU_SSE 160
 
+/* xsave appends a header, whose first byte lists the parts that are present. */
+#define XSAVE_HEADER 512
+#define XSAVE_HEADER_BYTES 64
+#define XSAVE_X87_SSE_AVX 7
+
 #define FPU_CONTROL_DEFAULT 0x37f /* what fninit leaves */
 #define MXCSR_DEFAULT 0x1f80      /* every exception masked, round to nearest */
 

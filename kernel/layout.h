@@ -5,13 +5,15 @@
  *   0xffff800000000000  direct map: all RAM except the kernel image; writable, never executable
  *   0xffffbf8000000000  ABI_OVERLAP_WINDOW, user pages
  *   0xffffc00000000000  device registers, uncached, at the same offset as their physical address
- *   0xffffffff80000000  kernel image: text (execute), rodata (read), data (write), stack behind an absent guard page */
+ *   0xffffffff80000000  kernel image: text, rodata, data, and the stack above an absent page
+ *   0xffffffffc0000000  the other cores' data and stacks (kernel/cores/area.h) */
 #ifndef EIDOLON_KERNEL_LAYOUT_H
 #define EIDOLON_KERNEL_LAYOUT_H
 
 #define KERNEL_VIRTUAL_BASE 0xffffffff80000000
 /* Where the image is loaded. UEFI keeps tables of its own at 8 MiB; up here memory is free everywhere. */
 #define KERNEL_PHYSICAL_START 0x2000000
+#define CORE_AREAS_BASE 0xffffffffc0000000
 #define DIRECT_MAP_BASE 0xffff800000000000
 #define DEVICE_MAP_BASE 0xffffc00000000000
 #define DEVICE_MAP_BYTES (KERNEL_VIRTUAL_BASE - DEVICE_MAP_BASE)
@@ -25,6 +27,9 @@
 
 #define KERNEL_STACK_BYTES 65536
 #define EMERGENCY_STACK_BYTES 8192
+
+/* The debug status register, with no event. */
+#define DR6_CLEAR 0xffff0ff0
 
 /* Segment selectors. The order user data, user code is what `syscall` would want of `sysret`; ring 3 is left by iretq alone. */
 #define SELECTOR_KERNEL_CODE 0x08

@@ -239,6 +239,37 @@ void *memory_reserve(size_t bytes, size_t alignment)
     return reserved;
 }
 
+void memory_reserve_at(uint64_t address, size_t bytes)
+{
+    CHECK(address >= (uint64_t)kernel_image_end);
+    const void *pages = memory_reserve(bytes, PAGE_BYTES);
+    if (pages == NULL) {
+        memory_too_small();
+    }
+    map_range(address, memory_physical(pages), bytes,
+              ENTRY_WRITABLE | ENTRY_NO_EXECUTE | ENTRY_GLOBAL);
+}
+
+static bool is_ram(uint64_t page)
+{
+    for (unsigned i = 0; i < ram_count; i++) {
+        if (page >= ram[i].start && page < ram[i].end) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Some firmware uses the first 64 KiB or the EBDA (from 512 KiB up) without reserving them. */
+uint64_t memory_low_page(void)
+{
+    uint64_t page = (512 << 10) - PAGE_BYTES;
+    while (page != 0 && !is_ram(page)) {
+        page -= PAGE_BYTES;
+    }
+    return page;
+}
+
 size_t memory_left(void)
 {
     uint64_t left = 0;

@@ -1,14 +1,13 @@
 /* Entry stubs of all 256 vectors. Each leaves a struct trap_frame (kernel/trap.h) and calls trap_kernel or, from ring 3, goes to
- * user_trapped (kernel/user.S). */
+ * user_trapped (kernel/user.S) or core_trapped (kernel/cores/entry.S). */
 #include "include/abi_isolation.h"
 #include "kernel/isolation.h"
 #include "kernel/layout.h"
 #include "kernel/paging.h"
+#include "kernel/trap_frame.inc"
 
-#define FRAME_VECTOR 120
-#define FRAME_CS 144
 #define RFLAGS_RING3 0x202
-#define RFLAGS_OF_LINUX 0x240dd5        /* as in kernel/user.c */
+#define RFLAGS_OF_LINUX 0x240dd5        /* as in drivers/processor.h */
 #define WORLD_BASE 0x10000000           /* ABI_WORLD_BASE */
 #define PROGRAMS_END 0x7ffffffff000     /* ABI_PROGRAMS_END */
 #define FRAME_ADDRESS 0x000ffffffffff000 /* ENTRY_ADDRESS */
@@ -22,24 +21,6 @@
 
 #define SWITCH(member) isolation_switch + SWITCH_##member(%rip)
 
-    .macro push_registers
-    pushq %rax
-    pushq %rbx
-    pushq %rcx
-    pushq %rdx
-    pushq %rsi
-    pushq %rdi
-    pushq %rbp
-    pushq %r8
-    pushq %r9
-    pushq %r10
-    pushq %r11
-    pushq %r12
-    pushq %r13
-    pushq %r14
-    pushq %r15
-    .endm
-
     .text
     .balign 16
 trap_stubs:
@@ -51,37 +32,45 @@ trap_stubs:
     pushq $0                        /* the processor pushes no error code for this one */
     .endif
     pushq $vector
+    .if vector == 1
+    jmp trap_debug
+    .elseif vector == 2
+    jmp trap_nmi
+    .else
     jmp trap_common
+    .endif
     vector = vector + 1
     .endr
 
 trap_common:
     push_registers
-    cld
     testb $3, FRAME_CS(%rsp)
-    jnz user_trapped
+    jz trap_in_kernel
+trap_in_ring_3:
+    cmpq $CORE_AREAS_BASE, %rsp
+    jb user_trapped
+    jmp core_trapped
+
+    /* It never returns to the loop, as a core that has failed may hold the node lock. */
+trap_nmi:
+    push_registers
+trap_in_kernel:
+    cld
     movq %rsp, %rdi
     call trap_kernel
-    popq %r15
-    popq %r14
-    popq %r13
-    popq %r12
-    popq %r11
-    popq %r10
-    popq %r9
-    popq %r8
-    popq %rbp
-    popq %rdi
-    popq %rsi
-    popq %rdx
-    popq %rcx
-    popq %rbx
-    popq %rax
-    addq $16, %rsp
-    iretq
+    return_from_frame
 
-    /* `syscall`: rcx has the world's rip, r11 its rflags; rflags is masked, the stack is still the world's. One processor, so plain
-     * variables do. Builds the same frame as a trap. One outside of the world's own code is no call (ABI_CALL_FOREIGN): the
+    /* `mov ss` can delay ring 3's debug trap until after a `syscall` or `int3`. It is dropped. */
+trap_debug:
+    push_registers
+    testb $3, FRAME_CS(%rsp)
+    jnz trap_in_ring_3
+    movl $DR6_CLEAR, %eax
+    movq %rax, %dr6
+    return_from_frame
+
+    /* `syscall` on core 0: rflags is masked, and the stack is still the world's. Builds the same
+     * frame as a trap. One outside of the world's own code is no call (ABI_CALL_FOREIGN): the
      * world's handler goes on at once, by iretq, as sysretq would want rcx for itself. */
     .globl syscall_entry
     .balign 16
@@ -95,14 +84,7 @@ syscall_entry:
     cmpq $ABI_CALL_LEAVE, %rax
     je syscall_leave
 syscall_exit:
-    pushq $SELECTOR_USER_DATA
-    pushq syscall_user_stack(%rip)
-    pushq %r11
-    pushq $SELECTOR_USER_CODE
-    pushq %rcx
-    pushq $0
-    pushq $254                      /* TRAP_VECTOR_SYSCALL */
-    push_registers
+    push_syscall_frame syscall_user_stack(%rip)
     jmp user_trapped
 
     /* The fast path of ABI_CALL_LEAVE, with the checks of `leave` in kernel/programs.c and of

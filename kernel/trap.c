@@ -5,14 +5,18 @@
 #include <stdio.h>
 
 #include "drivers/apic.h"
+#include "drivers/platform.h"
 #include "drivers/power.h"
 #include "drivers/processor.h"
 #include "drivers/watchdog/watchdog.h"
 #include "include/check.h"
+#include "kernel/cores/start.h"
 #include "kernel/epitaph.h"
+#include "kernel/fpu_image.h"
 #include "kernel/layout.h"
 #include "kernel/limits.h"
 #include "kernel/log.h"
+#include "kernel/memory.h"
 
 enum {
     GATE_INTERRUPT = 0x8e, /* present, ring 0 only, interrupts off */
@@ -38,17 +42,6 @@ struct gate {
 };
 static_assert(sizeof(struct gate) == 16, "gate layout");
 
-struct __attribute__((packed)) task_state {
-    uint32_t reserved0;
-    uint64_t rsp[3];
-    uint64_t reserved1;
-    uint64_t ist[7];
-    uint64_t reserved2;
-    uint16_t reserved3;
-    uint16_t io_map;
-};
-static_assert(sizeof(struct task_state) == 104, "task state layout");
-
 struct __attribute__((packed)) table_pointer {
     uint16_t limit;
     uint64_t base;
@@ -58,12 +51,10 @@ static_assert((int)APIC_SPURIOUS_VECTOR >= (int)TRAP_VECTOR_SPURIOUS, "the contr
 
 extern const uint64_t trap_stub_addresses[TRAP_VECTORS];
 void syscall_entry(void);
-void trap_kernel(const struct trap_frame *frame);
 
 static struct gate idt[TRAP_VECTORS] __attribute__((aligned(16)));
-struct task_state trap_task_state; /* kernel/user.S keeps rsp[0] up to date */
-static uint8_t emergency_stacks[3][EMERGENCY_STACK_BYTES] __attribute__((aligned(16)));
-static uint64_t gdt[7];
+struct trap_tables trap_tables; /* kernel/user.S keeps rsp[0] up to date */
+static uint8_t emergency_stacks[TRAP_STACKS][EMERGENCY_STACK_BYTES] __attribute__((aligned(16)));
 
 static struct {
     void (*handler)(void *context);
@@ -72,10 +63,12 @@ static struct {
 static unsigned vectors_claimed;
 static uint64_t interrupt_count;
 
-static void gdt_load(void)
+static void gdt_load(struct trap_tables *tables)
 {
-    uint64_t base = (uint64_t)&trap_task_state;
-    uint64_t limit = sizeof trap_task_state - 1;
+    uint64_t *gdt = tables->gdt;
+    uint64_t base = (uint64_t)&tables->task_state;
+    uint64_t limit = sizeof tables->task_state - 1;
+    tables->task_state.io_map = sizeof tables->task_state;
     gdt[SELECTOR_KERNEL_CODE / 8] = 0x00209a0000000000;
     gdt[SELECTOR_KERNEL_DATA / 8] = 0x0000920000000000;
     gdt[SELECTOR_USER_DATA / 8] = 0x0000f20000000000;
@@ -83,7 +76,7 @@ static void gdt_load(void)
     gdt[SELECTOR_TASK / 8] = limit | (base & 0xffffff) << 16 | 0x89ull << 40 | (base >> 24 & 0xff) << 56;
     gdt[SELECTOR_TASK / 8 + 1] = base >> 32;
 
-    struct table_pointer pointer = {sizeof gdt - 1, (uint64_t)gdt};
+    struct table_pointer pointer = {sizeof tables->gdt - 1, (uint64_t)gdt};
     uint64_t scratch;
     __asm__ volatile("lgdt %[pointer]\n\t"
                      "push %[code]\n\t"
@@ -99,11 +92,11 @@ static void gdt_load(void)
                      : "memory");
 }
 
-static void idt_load(void)
+static void idt_fill(struct gate *gates)
 {
     for (unsigned vector = 0; vector < TRAP_VECTORS; vector++) {
         uint64_t stub = trap_stub_addresses[vector];
-        idt[vector] = (struct gate){
+        gates[vector] = (struct gate){
             .offset_low = (uint16_t)stub,
             .selector = SELECTOR_KERNEL_CODE,
             .type = GATE_INTERRUPT,
@@ -111,26 +104,24 @@ static void idt_load(void)
             .offset_high = (uint32_t)(stub >> 32),
         };
     }
-    /* As on Linux. Any other `int` of ring 3 is a general protection fault. */
-    idt[TRAP_VECTOR_BREAKPOINT].type |= GATE_RING_3;
-    idt[TRAP_VECTOR_OVERFLOW].type |= GATE_RING_3;
-    idt[TRAP_VECTOR_NMI].ist = IST_NMI;
-    idt[TRAP_VECTOR_DOUBLE_FAULT].ist = IST_DOUBLE_FAULT;
-    idt[TRAP_VECTOR_MACHINE_CHECK].ist = IST_MACHINE_CHECK;
-    for (unsigned i = 0; i < 3; i++) {
-        trap_task_state.ist[i] = (uint64_t)(emergency_stacks[i] + EMERGENCY_STACK_BYTES);
-    }
-    trap_task_state.io_map = sizeof trap_task_state;
+    gates[TRAP_VECTOR_NMI].ist = IST_NMI;
+    gates[TRAP_VECTOR_DOUBLE_FAULT].ist = IST_DOUBLE_FAULT;
+    gates[TRAP_VECTOR_MACHINE_CHECK].ist = IST_MACHINE_CHECK;
+    /* It may come before the `syscall` entry has a stack. A double fault never returns. */
+    gates[TRAP_VECTOR_DEBUG].ist = IST_DOUBLE_FAULT;
+}
 
-    struct table_pointer pointer = {sizeof idt - 1, (uint64_t)idt};
+static void idt_load(const void *gates)
+{
+    struct table_pointer pointer = {sizeof idt - 1, (uint64_t)gates};
     __asm__ volatile("lidt %0" : : "m"(pointer) : "memory");
 }
 
-static void syscall_load(void)
+static void syscall_load(void (*entry)(void))
 {
     /* Bits 47..32: kernel code, and kernel data after it. The other half is sysret's, which we never use. */
     write_msr(MSR_STAR, (uint64_t)SELECTOR_KERNEL_CODE << 32);
-    write_msr(MSR_LSTAR, (uint64_t)syscall_entry);
+    write_msr(MSR_LSTAR, (uint64_t)entry);
     write_msr(MSR_SFMASK, RFLAGS_TRAP | RFLAGS_INTERRUPT | RFLAGS_DIRECTION | RFLAGS_NESTED_TASK | RFLAGS_ALIGNMENT_CHECK);
 }
 
@@ -160,19 +151,40 @@ void trap_allow_bases(bool allowed)
 
 void trap_allow_avx(bool allowed)
 {
-    enum { XCR0_X87_SSE_AVX = 7 };
     write_cr4(allowed ? read_cr4() | CR4_OSXSAVE : read_cr4() & ~(uint64_t)CR4_OSXSAVE);
     if (allowed) {
-        __asm__ volatile("xsetbv" : : "a"(XCR0_X87_SSE_AVX), "c"(0), "d"(0));
+        __asm__ volatile("xsetbv" : : "a"(XSAVE_X87_SSE_AVX), "c"(0), "d"(0));
     }
 }
 
 void trap_init(void)
 {
-    idt_load();
-    gdt_load();
-    syscall_load();
+    idt_fill(idt);
+    /* As on Linux. Any other `int` of ring 3 is a general protection fault. */
+    idt[TRAP_VECTOR_BREAKPOINT].type |= GATE_RING_3;
+    idt[TRAP_VECTOR_OVERFLOW].type |= GATE_RING_3;
+    for (unsigned i = 0; i < TRAP_STACKS; i++) {
+        trap_tables.task_state.ist[i] = (uint64_t)(emergency_stacks[i] + EMERGENCY_STACK_BYTES);
+    }
+    trap_init_core(&trap_tables, idt, syscall_entry);
+}
+
+void trap_init_core(struct trap_tables *tables, const void *gates, void (*on_syscall)(void))
+{
+    idt_load(gates);
+    gdt_load(tables);
+    syscall_load(on_syscall);
     protections_enable();
+}
+
+const void *trap_create_core_idt(void)
+{
+    struct gate *gates = memory_reserve(sizeof idt, sizeof *gates);
+    if (gates == NULL) {
+        memory_too_small();
+    }
+    idt_fill(gates);
+    return gates;
 }
 
 unsigned trap_claim_vector(void (*handler)(void *context), void *context)
@@ -188,6 +200,10 @@ void trap_interrupt(unsigned vector)
 {
     if (vector >= TRAP_VECTOR_SPURIOUS) {
         return; /* not in service: to acknowledge it would acknowledge another one */
+    }
+    if (!platform_is_core_0()) { /* it was only woken */
+        apic_end_of_interrupt();
+        return;
     }
     if (handlers[vector].handler != NULL) {
         handlers[vector].handler(handlers[vector].context);
@@ -227,6 +243,7 @@ void trap_kernel(const struct trap_frame *frame)
 
 void processor_reset(void)
 {
+    cores_stop();
     watchdog_stop();
     /* A reset discards the caches, and the epitaph in them. */
     __asm__ volatile("wbinvd" : : : "memory");

@@ -7,6 +7,7 @@
 #ifndef EIDOLON_KERNEL_TRAP_H
 #define EIDOLON_KERNEL_TRAP_H
 
+#include <assert.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -35,8 +36,35 @@ struct trap_frame {
     uint64_t rip, cs, rflags, rsp, ss;
 };
 
+struct __attribute__((packed)) task_state {
+    uint32_t reserved0;
+    uint64_t rsp[3];
+    uint64_t reserved1;
+    uint64_t ist[7];
+    uint64_t reserved2;
+    uint16_t reserved3;
+    uint16_t io_map;
+};
+static_assert(sizeof(struct task_state) == 104, "task state layout");
+
+enum { TRAP_STACKS = 3 }; /* of EMERGENCY_STACK_BYTES, in `ist` */
+
+/* Each core has its own. */
+struct trap_tables {
+    struct task_state task_state;
+    uint64_t gdt[7];
+};
+
 /* Load GDT, TSS and IDT; program the `syscall` entry; switch on SMEP, SMAP, UMIP and TSD where the processor has them. */
 void trap_init(void);
+/* The same on another core. The caller has filled in `ist`. */
+void trap_init_core(struct trap_tables *tables, const void *gates, void (*on_syscall)(void));
+/* The `gates` of the other cores, where each `int` of ring 3 is a fault, so that core 0 can repeat
+ * it. During boot only. */
+const void *trap_create_core_idt(void);
+
+/* Handle an interrupt. Any other trap ends like a failed CHECK. */
+void trap_kernel(const struct trap_frame *frame);
 
 /* May ring 3 read and write the bases of fs and gs? Only while a world runs whose registers have them: what the kernel does
  * not keep would be lost at a takeover, and could carry news between worlds. */

@@ -1,4 +1,4 @@
-/* Ring 3 entry and exit. One world runs on one processor, so the return state is in globals. */
+/* Ring 3 entry and exit on core 0. The return state is in globals. */
 #include "kernel/fpu_image.h"
 #include "kernel/layout.h"
 
@@ -105,7 +105,7 @@ user_enter:
     pushq %r15
     subq $8, %rsp                   /* traps and calls find a 16-byte aligned stack */
     movq %rsp, user_kernel_stack(%rip)
-    movq %rsp, trap_task_state + TASK_STATE_RSP0(%rip)
+    movq %rsp, trap_tables + TASK_STATE_RSP0(%rip)
     movq %rdi, user_current(%rip)
 
     load_fpu

@@ -16,12 +16,6 @@
 static_assert(sizeof(struct user_registers) == WORLD_REGISTERS_BYTES, "the block of the world record");
 static_assert(offsetof(struct user_registers, cpu_features) == WORLD_REGISTERS_FEATURES_OFFSET, "the node writes it");
 
-/* Carry, parity, adjust, zero, sign, overflow, direction: what a program may have of its own. */
-#define RFLAGS_OF_PROGRAM 0xcd5ull
-/* Linux programs look whether they can change these two, to learn what processor they have; a trap may come in between. */
-#define RFLAGS_PROBED (RFLAGS_ALIGNMENT_CHECK | RFLAGS_IDENTIFICATION)
-#define RFLAGS_OF_LINUX (RFLAGS_OF_PROGRAM | RFLAGS_PROBED | RFLAGS_TRAP)
-
 enum {
     MXCSR_LOADABLE = 0xffbf,     /* every bit that a processor without DAZ has; others make fxrstor fault */
     MXCSR_LOADABLE_DAZ = 0xffff, /* the same with DAZ, as each processor with FSGSBASE has it */
@@ -37,11 +31,6 @@ static struct user_exit last_exit;
  * instructions are calls? Those that end in [first, end); others lead to the handler. */
 bool user_has_bases, user_has_avx;
 uint64_t user_own_first, user_own_end, user_foreign_handler;
-
-static bool is_canonical(uint64_t address)
-{
-    return (uint64_t)((int64_t)(address << 16) >> 16) == address;
-}
 
 /* Of ABI 1, or without a handler: all are calls. */
 static void load_handlers(const struct user_registers *registers)
@@ -90,8 +79,8 @@ static void sanitise(struct user_registers *registers)
         registers->rsp = 0;
     }
     if (user_has_bases) { /* others make wrfsbase fault */
-        registers->fs_base = is_canonical(registers->fs_base) ? registers->fs_base : 0;
-        registers->gs_base = is_canonical(registers->gs_base) ? registers->gs_base : 0;
+        registers->fs_base = user_is_canonical(registers->fs_base) ? registers->fs_base : 0;
+        registers->gs_base = user_is_canonical(registers->gs_base) ? registers->gs_base : 0;
         sanitise_keys(registers);
         if ((registers->rflags & RFLAGS_TRAP) != 0 && !user_is_foreign(registers)) {
             registers->rflags &= ~(uint64_t)RFLAGS_TRAP; /* only programs are single-stepped */

@@ -55,6 +55,11 @@ struct user_exit {
 /* Bits of the error code of a page fault. */
 enum { FAULT_PRESENT = 1, FAULT_WRITE = 2, FAULT_USER = 4, FAULT_RESERVED = 8, FAULT_FETCH = 16 };
 
+static inline bool user_is_canonical(uint64_t address)
+{
+    return (uint64_t)((int64_t)(address << 16) >> 16) == address;
+}
+
 /* What this processor lacks to run programs beside a world's own code, of fsgsbase, smep and smap: without the last two the
  * kernel would not be safe on tables that a program has a part in. Words with commas between them; NULL: nothing. */
 const char *user_lacks_for_programs(void);

@@ -2,7 +2,7 @@
  *
  * Cores are numbered from 0, which runs the event loop, to core_count() - 1. Each other core runs
  *
- *     for (;;) if (!jobs_core_step(core) && !lending_core_step(core)) wait for core_wake;
+ *     for (;;) if (!lending_core_step(core) && !jobs_core_step(core)) wait for core_wake;
  *
  * with interrupts off, on a stack of CORE_STACK_BYTES. It must not use drivers or the log; CHECK is
  * allowed. Any core may call the functions here, unless stated otherwise. */

@@ -76,8 +76,8 @@ static void assert_harmless(const struct user_registers *registers)
     assert_true(registers->rip < 1ull << 47);
     if (abi >= ABI_VERSION_PROGRAMS) {
         assert_true(bases_allowed);
-        assert_true(is_canonical(registers->fs_base) && is_canonical(registers->gs_base));
-        assert_true(is_canonical(user_foreign_handler));
+        assert_true(user_is_canonical(registers->fs_base) && user_is_canonical(registers->gs_base));
+        assert_true(user_is_canonical(user_foreign_handler));
         assert_int_equal(mxcsr_of(registers) & ~0xffffu, 0);
         assert_true(registers->keys == 0 || registers->keys == USER_KEYS_CLOSED);
     } else {
