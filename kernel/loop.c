@@ -9,6 +9,7 @@
 #include "drivers/timer.h"
 #include "drivers/watchdog/watchdog.h"
 #include "include/abi_paging.h"
+#include "kernel/cores/start.h"
 #include "kernel/epitaph.h"
 #include "kernel/isolation.h"
 #include "kernel/limits.h"
@@ -222,6 +223,7 @@ enum status loop_start(struct node *node, const struct boot_config *boot,
 /* Off, or as good as off where the machine does not obey. */
 static _Noreturn void end_machine(void)
 {
+    cores_stop();
     log_flush();
     disk_shut_down();
     log_format(LOG_WARNING, "power: this node has ended in order; if the machine does not switch "
@@ -264,6 +266,7 @@ void loop_set_agent(const struct loop_agent *built_in)
 void loop_end_node(void)
 {
     node_has_ended = true;
+    cores_stop();
     net_stop();
 }
 

@@ -23,6 +23,7 @@
 #include "include/release.h"
 #include "kernel/agent/agent.h"
 #include "kernel/boot_info.h"
+#include "kernel/cores/start.h"
 #include "kernel/cpu_faults.h"
 #include "kernel/epitaph.h"
 #include "kernel/installer/installer.h"
@@ -62,6 +63,7 @@ static bool agent_listens;
 static _Noreturn void fail(const char *sentence)
 {
     if (agent_listens) {
+        cores_stop();
         kernel_agent_node_failed(sentence);
     }
     platform_restart(sentence);
@@ -311,6 +313,7 @@ _Noreturn void kernel_main(uint64_t start_info)
         installer_run();
     }
     const struct boot given = start_devices();
+    cores_start(boot_config_cores(given.config));
     struct node *node = create_node(&given);
     node_start(node);
     check_disk_health(node, given.config->node_number);

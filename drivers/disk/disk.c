@@ -88,6 +88,7 @@ uint64_t disk_bytes(void)
 /* Check a request's range, and make its offset relative to the disk. */
 static bool locate(bool is_raw, uint64_t *offset, size_t bytes)
 {
+    CHECK(platform_is_core_0());
     const struct disk_extent within = is_raw ? (struct disk_extent){0, shape.bytes} : store;
     if (bytes == 0 || bytes > MACHINE_REQUEST_BYTES_MAX || *offset % MACHINE_BLOCK_BYTES != 0 ||
         *offset > within.bytes || bytes > within.bytes - *offset ||
@@ -223,6 +224,7 @@ static void take_back(unsigned number, enum status outcome)
 /* Take back what the device has finished, note it, and give it what has waited. */
 static void collect(void)
 {
+    CHECK(platform_is_core_0());
     unsigned number;
     enum status outcome, status;
     while (!failed && (status = kind->take(&number, &outcome)) != STATUS_EMPTY) {

@@ -192,6 +192,7 @@ bool card_poll(void (*received)(uint8_t *frame, size_t bytes))
 
 uint8_t *card_place(void)
 {
+    CHECK(platform_is_core_0());
     return link_is_up ? card->place() : NULL;
 }
 
@@ -202,6 +203,7 @@ void card_commit(size_t bytes)
 
 void card_flush(void)
 {
+    CHECK(platform_is_core_0());
     if (card != NULL) {
         card->flush();
     }

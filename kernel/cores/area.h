@@ -56,7 +56,8 @@ extern struct core_set core_set;
 /* Not on core 0. */
 static inline struct core_area *core_own_area(void)
 {
-    return (struct core_area *)((uintptr_t)__builtin_frame_address(0) & -(uintptr_t)CORE_AREA_BYTES);
+    return (struct core_area *)((uintptr_t)__builtin_frame_address(0) &
+                                -(uintptr_t)CORE_AREA_BYTES);
 }
 
 /* The main loop of a core that has started. */

@@ -14,6 +14,7 @@
 #include "drivers/watchdog/watchdog.h"
 #include "include/cpu_features.h"
 #include "kernel/boot_info.h"
+#include "kernel/cores/start.h"
 #include "kernel/cpu_faults.h"
 #include "kernel/log.h"
 #include "kernel/memory.h"
@@ -41,6 +42,7 @@ static void examine_processor(struct selfcheck_hardware *hardware)
     }
     hardware->processor = state->brand + strspn(state->brand, " ");
     hardware->is_virtual = processor_is_virtual();
+    hardware->cores = cores_count_listed();
     hardware->features = cpu_features_read();
     hardware->missing_features = user_lacks_for_programs();
     hardware->has_v3 = user_has_cpu_v3();

@@ -72,6 +72,9 @@ void node_world_faulted(struct node *node, const char *reason);
 /* A call (include/abi.h). True: done, *result goes to rax. False: the world does not go on now; leave rip at the instruction so that it is executed
  * again when the world runs next. */
 bool node_world_call(struct node *node, uint64_t number, const uint64_t arguments[4], uint64_t *result);
+/* ABI_CALL_CLOCK or _WALL_CLOCK for a lent thread, on any core and without the node lock. False:
+ * core 0 is adjusting the clocks; repeat the instruction. */
+bool node_world_read_clock(const struct node *node, bool wall, uint64_t *ns);
 /* The ABI that the world was born under. */
 uint32_t node_world_abi(const struct node *node);
 /* The pages [*first, *end) of its heap, which reaches the end of its memory. */

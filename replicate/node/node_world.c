@@ -79,6 +79,11 @@ bool node_world_call(struct node *node, uint64_t number, const uint64_t argument
     return world_call(node->world, number, arguments, result);
 }
 
+bool node_world_read_clock(const struct node *node, bool wall, uint64_t *ns)
+{
+    return world_read_clock(node->world, wall, ns);
+}
+
 void node_world_frame_received(struct node *node, const void *frame, size_t bytes)
 {
     if (!node->restarting) {

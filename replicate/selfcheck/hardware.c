@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "include/abi_cores.h"
 #include "include/cpu_features.h"
 #include "include/release.h"
 
@@ -57,6 +58,8 @@ static void judge_processor(struct selfcheck_report *report,
         selfcheck_add(report, "processor", SELFCHECK_PASS, "", "%s, %s x86-64-v3",
                       or_unknown(hardware->processor), hardware->has_v3 ? "with" : "without");
     }
+    selfcheck_add(report, "cores", SELFCHECK_INFO, "", "%u listed by ACPI; a node can use up to %d",
+                  hardware->cores, ABI_CORES_MAX);
     for (unsigned i = 0; i < CPU_FEATURES_COUNT; i++) {
         if ((hardware->features >> i & 1) != 0) {
             add_word(report, "features", cpu_features[i].name);

@@ -37,6 +37,7 @@ struct selfcheck_hardware {
     uint64_t features;            /* include/cpu_features.h */
     const char *missing_features; /* that the kernel requires; NULL: none */
     bool has_v3, has_meltdown, is_meltdown_hidden;
+    unsigned cores;
     uint64_t ram_bytes;
     const char *entropy, *clock_reference;
     bool is_x2apic, is_apic_addressable;

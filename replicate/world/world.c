@@ -647,8 +647,9 @@ bool world_real_time(struct world *world, uint64_t real_ns)
     if (!may_set_clock(world)) {
         return false;
     }
-    uint64_t now_ns = world->machine->now_ns(world->machine->context);
+    uint64_t now_ns = shared_clock_begin_change(&world->clock_sequence, world->machine);
     uint64_t set_ns = world_clock_steer(&world->clock, real_ns, now_ns);
+    shared_clock_end_change(&world->clock_sequence);
     if (set_ns != 0) {
         announce_step(world, set_ns);
         world_outage_update(world, false);
@@ -661,10 +662,11 @@ bool world_step_wall_clock(struct world *world, uint64_t wall_ns)
     if (!may_set_clock(world) || world->paused) {
         return false;
     }
-    const uint64_t now_ns = world->machine->now_ns(world->machine->context);
+    const uint64_t now_ns = shared_clock_begin_change(&world->clock_sequence, world->machine);
     world_outage_step(world, world_clock_wall_at(&world->clock, now_ns), wall_ns);
     world_clock_set(&world->clock, now_ns, world_clock_at(&world->clock, now_ns), wall_ns,
                     world->clock.epoch);
+    shared_clock_end_change(&world->clock_sequence);
     announce_step(world, 1); /* it is no time off */
     world->freeze_asked = true;
     return true;

@@ -253,6 +253,11 @@ static bool call_discard(struct world *world, const uint64_t arguments[4], uint6
     return true;
 }
 
+bool world_read_clock(const struct world *world, bool wall, uint64_t *ns)
+{
+    return shared_clock_read(&world->clock_sequence, &world->clock, world->machine, wall, ns);
+}
+
 bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4], uint64_t *result)
 {
     int64_t refusal = world_rules_check_call(&world->record, number, arguments);

@@ -8,6 +8,7 @@
 #include "replicate/world/epoch_size.h"
 #include "replicate/world/gate.h"
 #include "replicate/world/lookahead.h"
+#include "replicate/world/shared_clock.h"
 #include "replicate/world/world.h"
 #include "replicate/world/world_clock.h"
 #include "replicate/world/world_keys.h"
@@ -66,6 +67,7 @@ struct world {
     uint64_t reset_epoch;            /* the world began anew then; 0: not in this boot */
     bool clock_guessed;              /* when it was resumed last, nobody knew what its clocks showed */
     struct world_clock clock;        /* of the running world or, on a standby, of what its host runs */
+    atomic_uint clock_sequence;      /* shared_clock.h */
     struct world_outage outage;
 
     bool is_dry_run;                 /* then `hosting` is set, too */

@@ -91,7 +91,7 @@ class Check(metal.TestCase):
             "info nic 8086:10d3: driver intel, tested on emulators only", "pass link",
             "pass interrupts 8086:10d3", "pass interrupts 8086:2922", "pass disk-health",
             "pass second-mac", "pass rtc", "not tested flush", "not tested power-cut",
-            "not tested watchdog")
+            "not tested watchdog", "info cores 1 listed")
         for private in "SECRET", machine.serial, machine.mac, *machine.wait_log(INSTALLER).groups():
             self.assertNotIn(private, result.stdout + result.stderr)
         self.assertEqual(os.stat(machine.disk_path).st_blocks, 0)

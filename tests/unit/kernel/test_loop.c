@@ -357,6 +357,10 @@ void disk_shut_down(void)
 {
 }
 
+void cores_stop(void)
+{
+}
+
 void power_off(void)
 {
 }
