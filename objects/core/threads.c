@@ -30,6 +30,7 @@ static struct queue {
     struct thread *first, *last;
 } urgent, others; /* the run queues: real-time threads by falling priority, and ordinary ones */
 STATE_VARIABLE(unsigned, realtime_count);
+STATE_VARIABLE(bool, is_lending);
 /* Parked threads, by what they are parked for. */
 static struct queue parked[THREADS_STATIC / 4];
 static unsigned threads_used; /* no thread stands behind so many */
@@ -696,10 +697,15 @@ static __attribute__((noinline)) void wait_in_kernel(uint64_t deadline_ns, uint6
     do {
         abi_require(ABI_CALL_WAIT, deadline_ns, resumed, commit_epoch);
     } while (!abi_frame_waits() && abi_info()->resumed == resumed && !(crowded && abi_transmit_room() >= ABI_FRAME_SLOTS_LOW)
-             && abi_info()->off_ns == off_ns && !abi_outage_is_pending()
+             && abi_info()->off_ns == off_ns && !abi_outage_is_pending() && !STATE(is_lending)
              && (!arrivals.is_awaited || abi_call(ABI_CALL_PAGING, ABI_PAGING_ARRIVALS, 0, 0) == arrivals.count)
              && (commit_epoch == 0 || abi_call(ABI_CALL_COMMIT, commit_epoch, 0, 0) == 0)
              && (deadline_ns == ABI_NEVER || abi_clock() < deadline_ns));
+}
+
+void threads_set_lending(bool on)
+{
+    STATE(is_lending) = on;
 }
 
 uint32_t threads_turns;

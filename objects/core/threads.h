@@ -153,6 +153,9 @@ _Noreturn void thread_exit(void);
 /* All threads that run a program now never run again, whatever wakes them. Only from the scheduler. */
 void threads_hold_programs(void);
 
+/* While threads run on other cores, each return of ABI_CALL_WAIT begins a round. */
+void threads_set_lending(bool on);
+
 /* The scheduler: never returns. */
 _Noreturn void threads_run(void);
 

@@ -22,6 +22,8 @@
 #include "objects/linux/memory/sweep.h"
 #include "objects/linux/memory/vdso.h"
 #include "objects/linux/paging/paging.h"
+#include "objects/linux/process/balance.h"
+#include "objects/linux/process/lending.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/nice.h"
 #include "objects/linux/process/outage.h"
@@ -86,7 +88,7 @@ static bool poll_is_due(void)
            port_poll_is_due() || port_ssh_poll_is_due() || network_poll_is_due() ||
            dues_poll_is_due() || desktop_poll_is_due() || live_update_poll_is_due() ||
            dropping_is_due() || boot_poll_is_due() || ssh_listeners_poll_is_due() ||
-           screens_poll_is_due();
+           screens_poll_is_due() || lending_poll_is_due();
 }
 
 static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)
@@ -98,6 +100,7 @@ static uint64_t poll(uint64_t now_ns)
 {
     defects_poll();
     isolation_poll();
+    balance_begin_round();
     paging_poll(now_ns);
     turns_poll(now_ns);
     load_poll(now_ns);
@@ -126,8 +129,10 @@ static uint64_t poll(uint64_t now_ns)
     python_due_ns = earlier(python_due_ns, desktop_poll(now_ns));
     uint64_t port_due_ns = port_poll(now_ns), signals_due_ns = signals_poll(now_ns);
     uint64_t network_due_ns = network_plan(now_ns);
+    uint64_t balance_due_ns = earlier(balance_poll(now_ns), load_due_ns());
     shares_poll(now_ns);
     nice_poll();
+    balance_choose();
     health_poll();
     uint64_t compaction_due_ns = compaction_poll(now_ns);
     uint64_t sweep_due_ns = sweep_poll(now_ns); /* last, as the others release frames */
@@ -136,7 +141,7 @@ static uint64_t poll(uint64_t now_ns)
     uint64_t due_ns = earlier(earlier(signals_due_ns, network_due_ns), boot_due_ns);
     due_ns = earlier(due_ns, earlier(throttle_due_ns(now_ns), screens_due_ns));
     due_ns = earlier(due_ns, earlier(dropping_due_ns, earlier(compaction_due_ns, sweep_due_ns)));
-    due_ns = earlier(due_ns, outage_due_ns);
+    due_ns = earlier(due_ns, earlier(outage_due_ns, balance_due_ns));
     return earlier(due_ns, earlier(port_due_ns, python_due_ns));
 }
 

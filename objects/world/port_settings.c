@@ -1,13 +1,15 @@
 /* `set isolation-on`, `set isolation-off`: switch process isolation. `set acknowledged`: the owner
  * has seen that the world was damaged (health.h) or has lost its objects (python/loss.h).
  * `set restored-N`: those of restore point N are back. `set reboot`, `set forced-reboot`: begin a
- * reboot (boot/boot.h). include/object_upgrade.h has three more.
+ * reboot (boot/boot.h). include/object_upgrade.h has three more. `set lend-always`: for tests,
+ * sets kernel.sched_lend_always in a world without files.
  *
  * The world says `p 1`, the version of this protocol, then `x 0`, or `r BYTES` with a reason. */
 #include "include/object_upgrade.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/isolation.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/space.h"
 #include "objects/session/port.h"
 #include "objects/world/boot/boot.h"
@@ -35,6 +37,10 @@ static const char *apply(struct word word)
         return loss_query_upgrade();
     if (word_is(word, OBJECT_UPGRADE_FINISH)) {
         loss_finish_upgrade();
+        return NULL;
+    }
+    if (word_is(word, "lend-always")) {
+        (void)sysctl_write(SYSCTL_SCHED_LEND_ALWAYS, "1", 1);
         return NULL;
     }
     struct word rest = word;

@@ -3,6 +3,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
 #include "objects/linux/entry/registers.h"
+#include "objects/linux/process/lending.h"
 
 struct isolation {
     bool is_off;
@@ -38,6 +39,7 @@ void isolation_poll(void)
 
 void isolation_switch(bool on)
 {
+    lending_recall_all();
     STATE(isolation).is_off = !on;
     isolation_start();
 }

@@ -83,5 +83,7 @@ void entry_on_tick(struct registers *registers);
 void entry_on_fault(struct registers *registers);
 /* A fault in the Linux layer itself, or the watchdog. */
 void entry_on_own_fault(struct registers *registers);
+/* Raises SIGTRAP for a single step that the current task has completed on another core. */
+void entry_raise_step(struct registers *registers);
 
 #endif

@@ -52,6 +52,7 @@ enum sysctl {
     SYSCTL_SCHED_RT_PERIOD_US,
     SYSCTL_SCHED_RT_RUNTIME_US,
     SYSCTL_SCHED_RR_TIMESLICE_MS,
+    SYSCTL_SCHED_LEND_ALWAYS, /* for tests: a hand-off to another core at every entry */
 };
 
 #define SYSCTLS_MAX 64

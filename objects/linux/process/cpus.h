@@ -23,9 +23,22 @@ unsigned cpus_count(void);
 unsigned cpus_count_of(const struct process *process);
 /* The affinity mask, within its process's count. Never 0. The current number is task->cpu. */
 uint32_t cpus_mask_of(const struct task *task);
-/* For `cpu` below cpus_count(). No time ever falls. */
+
+/* load.c has these two. For `cpu` below cpus_count(). No time ever falls. */
 struct cpu_times cpus_times(unsigned cpu);
 /* Whether programs that would gain from more cores have waited for one for several seconds. */
 bool cpus_are_short(void);
+
+/* The number under which a task last ran on core 0. */
+unsigned cpus_current(void);
+/* Keeps or changes task->cpu, to a number of its mask. If possible, that is not in `taken`. */
+void cpus_choose(struct task *task, uint32_t taken);
+/* Makes task->cpu the number of core 0. */
+void cpus_enter(const struct task *task);
+
+/* These read the cluster's setting. */
+void cpus_note_resume(void);
+void cpus_note_reboot(void);
+void cpus_note_exec(struct process *process);
 
 #endif

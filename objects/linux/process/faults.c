@@ -13,6 +13,8 @@
 #include "objects/linux/memory/vdso.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/paging/prefault.h"
+#include "objects/linux/process/balance.h"
+#include "objects/linux/process/calls.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
@@ -92,8 +94,7 @@ static bool answer_old_call(uint64_t call, uint64_t first, uint64_t second, uint
     case OLD_TIME:
         return first == 0 || program_give(first, &s, sizeof s);
     default:
-        return (first == 0 || program_give(first, none, sizeof *none)) &&
-               (second == 0 || program_give(second, none, sizeof *none));
+        return linux_getcpu(first, second) == 0;
     }
 }
 
@@ -191,6 +192,29 @@ static bool await_page(struct registers *registers, struct abi_fault *fault)
     return true;
 }
 
+static void raise_signal(struct registers *registers, const struct abi_fault *fault)
+{
+    struct task *task = task_current();
+    struct process *process = task->process;
+    task->fault = *fault;
+    task->fault.vector = fault->vector == ABI_FAULT_LOST ? PAGE_FAULT : fault->vector;
+    const struct signal_info info = fault_info(fault, registers);
+    bool is_handled = process->actions[info.number].handler > HANDLER_IGNORE &&
+                      (task->blocked & SIGNAL_BIT(info.number)) == 0;
+    if (is_handled || task->is_traced) {
+        signal_force(&info);
+    } else {
+        log_end(process, info.number, registers, fault);
+        core_end_process(&info);
+    }
+}
+
+void entry_raise_step(struct registers *registers)
+{
+    if (!task_is_ending(task_current()))
+        raise_signal(registers, &(struct abi_fault){.vector = DEBUG_TRAP});
+}
+
 void entry_on_fault(struct registers *registers)
 {
     struct abi_fault fault = fault_take();
@@ -208,24 +232,15 @@ void entry_on_fault(struct registers *registers)
     if (is_brought) {
         if (entry_watch.tick_is_due)
             entry_on_tick(registers);
+        else
+            balance_end_entry(registers);
         return;
     }
     struct task *task = task_current();
-    struct process *process = task->process;
     task->registers = registers;
-    if (!task_is_ending(task) && !old_call(registers, &fault)) { /* the OOM killer may end it */
-        task->fault = fault;
-        task->fault.vector = fault.vector == ABI_FAULT_LOST ? PAGE_FAULT : fault.vector;
-        const struct signal_info info = fault_info(&fault, registers);
-        bool is_handled = process->actions[info.number].handler > HANDLER_IGNORE &&
-                          (task->blocked & SIGNAL_BIT(info.number)) == 0;
-        if (is_handled || task->is_traced) {
-            signal_force(&info);
-        } else {
-            log_end(process, info.number, registers, &fault);
-            core_end_process(&info);
-        }
-    }
+    if (!task_is_ending(task) && !old_call(registers, &fault)) /* the OOM killer may end it */
+        raise_signal(registers, &fault);
     signals_deliver(registers, -1);
     task_rest(registers);
+    balance_end_entry(registers);
 }

@@ -37,6 +37,20 @@
 #define TURN_FIRST_NS 1000000ull /* time slice among control tasks */
 #define TURN_BRIEF_NS 250000ull  /* a throttled writer's slice: one small batch */
 
+/* Lending (balance.h). Under emulation, a hand-off costs two busy cores about 110 us. */
+#define ENTRY_COST_US 200
+#define CREDIT_US_MAX 3200       /* a burst of 16 entries keeps a task on core 0, */
+#define DEBT_US_MAX 10000        /* ... and one quiet time slice makes up for any burst */
+#define FUTILE_LOAN_NS 50000     /* a shorter loan has gained nothing, */
+#define FUTILE_LOAN_COST_US 1000 /* ... so it must be rare */
+#define LOAN_RETRY_NS 2000000ull /* after the kernel has refused one */
+#define LOAN_POLL_NS 50000000ull /* between looks at loans that nobody waits for */
+#define LOAN_CHARGE_NS 1000000   /* each charge searches the run queue */
+#define LOAN_PAGES_MAX 512       /* dirtied before throttling counts them: half an epoch */
+/* How far a lent thread may fall behind all waiting ones in CPU time, and be owed for it. */
+#define LOAN_LAG_NS (2 * TURN_NS)
+#define CPUS_SHORT_NS 4000000000ull /* of waiting for a core, before `status` suggests more */
+
 #define RT_PRIORITY_MAX 99
 #define CONTROL_PRIORITY 50 /* of control tasks: programs can choose to be above or below */
 #define RT_PERIOD_US 1000000

@@ -8,6 +8,9 @@
 
 #define LOAD_ONE 65536u /* a load of 1, as in sysinfo(2) */
 
+struct task;
+
+/* The times are those of CPU 0: see cpus_times. */
 struct load_counters {
     uint64_t user_ns, nice_ns;
     uint64_t system_ns; /* with the world's own threads */
@@ -29,6 +32,10 @@ unsigned load_count_tasks(unsigned *runnable);
 void load_poll(uint64_t now_ns);
 void load_note_turn(void);
 /* Accounts the CPU time that a task used in this round. */
-void load_charge(uint64_t user_ns, uint64_t system_ns, bool is_nice);
+void load_charge(const struct task *task, uint64_t user_ns, uint64_t system_ns);
+/* Likewise on another core. */
+void load_charge_lent(const struct task *task, uint64_t user_ns);
+/* When cpus_are_short may end without any other event, or ABI_NEVER. */
+uint64_t load_due_ns(void);
 
 #endif

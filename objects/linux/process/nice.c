@@ -3,6 +3,8 @@
 #include <linux/sched.h>
 
 #include "objects/core/state.h"
+#include "objects/linux/process/balance.h"
+#include "objects/linux/process/lending.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/task.h"
 
@@ -29,10 +31,10 @@ static int level_of(const struct task *task)
     return task->scheduling.policy == SCHED_IDLE ? IDLE_LEVEL : task->scheduling.nice;
 }
 
-/* The next task of the same user in the run queue, or NULL. */
-static const struct task *next_rival(const struct task *task)
+/* The first task of the same user in the run queue from `thread` on, or NULL. */
+static const struct task *find_rival(const struct task *task, const struct thread *thread)
 {
-    for (const struct thread *thread = task->thread->next; thread != NULL; thread = thread->next) {
+    for (; thread != NULL; thread = thread->next) {
         const struct task *other = task_of_thread(thread);
         if (other != NULL && other->thread == thread &&
             other->cred.uids[REAL] == task->cred.uids[REAL])
@@ -41,21 +43,46 @@ static const struct task *next_rival(const struct task *task)
     return NULL;
 }
 
+static const struct task *next_rival(const struct task *task)
+{
+    return find_rival(task, task->thread->next);
+}
+
+static const struct loan *next_lent_rival(const struct task *task, const struct loan *loan)
+{
+    do {
+        loan = loans_next(loan);
+    } while (loan != NULL && loan->task->cred.uids[REAL] != task->cred.uids[REAL]);
+    return loan;
+}
+
+/* Of `first` and its rivals, also the lent ones. */
+static int find_lowest_level(const struct task *first)
+{
+    int lowest = IDLE_LEVEL;
+    for (const struct task *task = first; task != NULL; task = next_rival(task))
+        lowest = level_of(task) < lowest ? level_of(task) : lowest;
+    for (const struct loan *loan = NULL; (loan = next_lent_rival(first, loan)) != NULL;)
+        lowest = level_of(loan->task) < lowest ? level_of(loan->task) : lowest;
+    return lowest;
+}
+
 static void choose(const struct task *first)
 {
     uint64_t least_ns = UINT64_MAX;
-    int lowest = IDLE_LEVEL;
     struct thread *chosen = NULL;
-    for (const struct task *task = first; task != NULL; task = next_rival(task)) {
+    for (const struct task *task = first; task != NULL; task = next_rival(task))
         least_ns = *lead_of(task) < least_ns ? *lead_of(task) : least_ns;
-        lowest = level_of(task) < lowest ? level_of(task) : lowest;
-    }
+    const uint64_t lag_ns = balance_lag_ns(least_ns);
+    least_ns -= lag_ns;
     for (const struct task *task = first; task != NULL; task = next_rival(task)) {
         *lead_of(task) -= least_ns;
-        if (chosen == NULL && (*lead_of(task) <= SLACK_NS || task_is_ending(task)))
+        if (chosen == NULL && (*lead_of(task) <= lag_ns + SLACK_NS || task_is_ending(task)))
             chosen = task->thread;
     }
-    STATE(nice_leads).lowest_level = lowest;
+    for (const struct loan *loan = NULL; (loan = next_lent_rival(first, loan)) != NULL;)
+        *lead_of(loan->task) -= *lead_of(loan->task) < least_ns ? *lead_of(loan->task) : least_ns;
+    STATE(nice_leads).lowest_level = find_lowest_level(first);
     thread_run_next(chosen);
 }
 
@@ -71,7 +98,9 @@ void nice_poll(void)
     const struct task *first = next == NULL ? NULL : task_of_thread(next), *other = first;
     if (first != NULL && first->thread != next) /* it has exited, and only cleans up */
         other = NULL;
-    while (other != NULL && level_of(other) == level_of(first))
+    /* Hand-offs cut time slices short, so taking turns would not be fair even among equals. */
+    const bool counts_equals = balance_is_active();
+    while (other != NULL && !counts_equals && level_of(other) == level_of(first))
         other = next_rival(other);
     if (STATE(nice_leads).is_contended != (other != NULL))
         STATE(nice_leads).is_contended = other != NULL;
@@ -79,12 +108,32 @@ void nice_poll(void)
         choose(first);
 }
 
+static uint64_t scale(const struct task *task, int lowest_level, uint64_t ns)
+{
+    uint64_t scaled_ns = ns < CHARGE_NS_MAX ? ns : CHARGE_NS_MAX;
+    for (int level = lowest_level; level < level_of(task); level++)
+        scaled_ns += scaled_ns / 4;
+    return scaled_ns;
+}
+
 void nice_end_turn(const struct task *task, uint64_t took_ns)
 {
-    if (!STATE(nice_leads).is_contended || task->thread->priority != 0)
+    if (STATE(nice_leads).is_contended && task->thread->priority == 0)
+        *lead_of(task) += scale(task, STATE(nice_leads).lowest_level, took_ns);
+}
+
+/* The lead is bounded, as the rivals may have no use for that core. */
+void nice_charge_lent(const struct task *task, uint64_t ns)
+{
+    const struct task *first = find_rival(task, threads_first_waiting());
+    if (first == NULL)
         return;
-    uint64_t scaled_ns = took_ns < CHARGE_NS_MAX ? took_ns : CHARGE_NS_MAX;
-    for (int level = STATE(nice_leads).lowest_level; level < level_of(task); level++)
-        scaled_ns += scaled_ns / 4;
-    *lead_of(task) += scaled_ns;
+    const int lowest = find_lowest_level(first);
+    if (*lead_of(task) < LOAN_LAG_NS + scale(task, lowest, CHARGE_NS_MAX))
+        *lead_of(task) += scale(task, lowest, ns);
+}
+
+uint64_t nice_lead_ns(const struct task *task)
+{
+    return *lead_of(task);
 }

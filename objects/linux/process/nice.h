@@ -10,8 +10,12 @@ struct task;
 
 void nice_begin_task(const struct task *task);
 /* After shares_poll: chooses among the runnable tasks of the user who is next. O(runnable threads).
- * It writes nothing while they all have the same nice value. */
+ * It writes nothing while they all have the same nice value, and none is lent. */
 void nice_poll(void);
 void nice_end_turn(const struct task *task, uint64_t took_ns);
+/* The task has run on another core. */
+void nice_charge_lent(const struct task *task, uint64_t ns);
+/* How much more weighted time it has had than its user's other tasks. */
+uint64_t nice_lead_ns(const struct task *task);
 
 #endif

@@ -21,8 +21,10 @@
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/census.h"
+#include "objects/linux/process/cpus.h"
 #include "objects/linux/process/groups.h"
 #include "objects/linux/process/init.h"
+#include "objects/linux/process/lending.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/tracee.h"
@@ -136,6 +138,7 @@ void process_set_exe(struct process *process, struct path image)
 {
     const struct credentials *cred = &process->cred;
     set_image(process, image);
+    cpus_note_exec(process);
     timers_end(process);
     if (cred->uids[EFFECTIVE] != cred->uids[REAL] || cred->gids[EFFECTIVE] != cred->gids[REAL] ||
         cred->has_gained)
@@ -335,6 +338,7 @@ void process_end(struct process *process, int status)
     process->ending = true;
     for (struct task *task = process->first; task != NULL; task = task->next)
         thread_wake(task->thread);
+    lending_recall_woken(); /* before a core dump, and before an outage counts as handled */
 }
 
 /* True: nobody will wait for it. */

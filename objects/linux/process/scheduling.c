@@ -23,6 +23,8 @@ static bool is_realtime(int class)
 
 void scheduling_inherit(struct task *child, const struct task *parent)
 {
+    child->excluded_cpus = parent->excluded_cpus;
+    child->cpu = parent->cpu;
     const struct scheduling *from = &parent->scheduling;
     if (from->resets_on_fork && is_realtime(from->policy)) {
         child->scheduling = (struct scheduling){.policy = SCHED_NORMAL};

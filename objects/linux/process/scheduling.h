@@ -14,7 +14,8 @@ struct scheduling {
     bool resets_on_fork;
 };
 
-/* At clone(2): copies the policy, priority and nice value, or applies SCHED_RESET_ON_FORK. */
+/* At clone(2): copies the affinity mask. Copies the policy, priority and nice value, or applies
+ * SCHED_RESET_ON_FORK. */
 void scheduling_inherit(struct task *child, const struct task *parent);
 /* Whether the current task may change the scheduling of a task with these credentials. */
 bool scheduling_may_change(const struct credentials *theirs);

@@ -1,6 +1,8 @@
 #include "objects/linux/process/shares.h"
 
 #include "objects/core/state.h"
+#include "objects/linux/process/balance.h"
+#include "objects/linux/process/lending.h"
 #include "objects/linux/process/task.h"
 
 /* A lead that is tolerated, so that light work keeps its order. */
@@ -63,6 +65,10 @@ static bool several_users_wait(void)
         if (user_of(thread) != user_of(first))
             return true;
     }
+    for (const struct loan *loan = NULL; first != NULL && (loan = loans_next(loan)) != NULL;) {
+        if (loan->task->cred.uids[REAL] != user_of(first))
+            return true;
+    }
     return false;
 }
 
@@ -91,9 +97,11 @@ static void choose(void)
     struct shares *all = &STATE(shares);
     uint64_t least_ns = 0;
     (void)find_least(0, &least_ns);
+    const uint64_t lag_ns = balance_lag_ns(least_ns);
+    least_ns -= lag_ns;
     for (struct share *entry = all->entries; entry < all->entries + all->used; entry++)
         entry->lead_ns -= entry->lead_ns < least_ns ? entry->lead_ns : least_ns;
-    thread_run_next(find_least(SLACK_NS, &least_ns));
+    thread_run_next(find_least(lag_ns + SLACK_NS, &least_ns));
 }
 
 void shares_poll(uint64_t now_ns)
@@ -119,4 +127,16 @@ void shares_note_turn(const struct thread *thread)
         return;
     all->is_charged = true;
     all->turn_user = user_of(thread);
+}
+
+/* The lead is bounded, as the waiting threads may have no use for that core. */
+void shares_charge_lent(const struct task *task, uint64_t ns)
+{
+    if (STATE(shares).is_contended && shares_lead_ns(task) < CHARGE_NS_MAX)
+        entry_for(task->cred.uids[REAL])->lead_ns += ns < CHARGE_NS_MAX ? ns : CHARGE_NS_MAX;
+}
+
+uint64_t shares_lead_ns(const struct task *task)
+{
+    return lead_of(task->cred.uids[REAL]);
 }

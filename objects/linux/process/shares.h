@@ -9,6 +9,7 @@
 
 #include <stdint.h>
 
+struct task;
 struct thread;
 
 /* In each round of the scheduler, before it chooses. O(runnable threads). It writes nothing while
@@ -16,5 +17,9 @@ struct thread;
 void shares_poll(uint64_t now_ns);
 /* Before `thread` runs. */
 void shares_note_turn(const struct thread *thread);
+/* The task has run on another core. */
+void shares_charge_lent(const struct task *task, uint64_t ns);
+/* How much more its user has computed than others. */
+uint64_t shares_lead_ns(const struct task *task);
 
 #endif

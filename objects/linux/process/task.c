@@ -16,7 +16,9 @@
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/process/balance.h"
 #include "objects/linux/process/fpu.h"
+#include "objects/linux/process/lending.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/nice.h"
 #include "objects/linux/process/realtime.h"
@@ -96,6 +98,7 @@ void task_enter(struct thread *thread)
     load_note_turn();
     if (task == NULL)
         return;
+    lending_enter(task);
     entered_ns = abi_clock();
     if (thread->priority != 0)
         turns_begin(thread, entered_ns, realtime_slice_ns(task));
@@ -154,21 +157,25 @@ uint64_t task_turn_ns(void)
 
 uint64_t task_cpu_ns(const struct task *task)
 {
+    lending_charge(task);
     return task->cpu_ns + (task == task_current() ? task_turn_ns() : 0);
 }
 
 bool task_is_runnable(const struct task *task)
 {
-    return task->thread->state == THREAD_RUNNABLE;
+    return task->thread->state == THREAD_RUNNABLE || lending_has(task);
 }
 
 void entry_on_tick(struct registers *registers)
 {
     struct task *task = task_current();
     task->registers = registers;
+    if (balance_begin_tick(registers))
+        return;
     throttle_yield(); /* also when nobody else waits: alarms and frames are looked at then */
     signals_deliver(registers, -1);
     task_rest(registers);
+    balance_end_entry(registers);
     if (!timers_count_computing(task->process))
         turns_omit_ticks();
 }

@@ -166,7 +166,7 @@ void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_n
     struct throttle *all = &STATE(throttle);
     struct throttle_task *entry = entry_of(task);
     const bool sleeps = task->thread->state == THREAD_PARKED && !entry->is_held &&
-                        !thread_awaits_page(task->thread);
+                        !thread_awaits_page(task->thread) && !task_is_runnable(task);
     const bool awaits_lock = sleeps && task->futex.where != NULL;
     /* A writer that only inherits a priority keeps its debt. */
     const bool is_realtime =
@@ -197,6 +197,23 @@ void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_n
         all->turns_left = CHARGED_TURNS;
     else if (all->turns_left > 0)
         all->turns_left--;
+}
+
+void throttle_end_loan(const struct task *task, uint32_t pages, uint64_t ran_ns)
+{
+    struct throttle *all = &STATE(throttle);
+    struct dirtying *dirtying = &entry_of(task)->dirtying;
+    const int64_t packed =
+        pages == 0 && dirtying->debt_pages == 0 ? -1 : abi_call(ABI_CALL_BACKLOG, 0, 0, 0);
+    if (packed < 0)
+        return;
+    struct abi_backlog backlog = abi_backlog_unpack((uint64_t)packed);
+    dirtying_charge(dirtying, pages, ran_ns, &backlog, abi_clock() < all->control_until_ns);
+    if (all->turns_left > 0) /* the faults since the last sample belong to the task on core 0 */
+        backlog.faults = all->backlog.faults;
+    all->backlog = backlog;
+    if (dirtying->debt_pages > 0)
+        all->turns_left = CHARGED_TURNS;
 }
 
 static bool may_wait(const struct task *task)
@@ -259,9 +276,14 @@ static bool control_task_awaits_lock(const struct process *process)
 
 void throttle_yield(void)
 {
+    thread_yield();
+    throttle_wait();
+}
+
+void throttle_wait(void)
+{
     const struct throttle *all = &STATE(throttle);
     const struct task *task = task_current();
-    thread_yield();
     if (task == NULL || !entry_of(task)->dirtying.is_heavy || task->thread->priority != 0 ||
         control_task_awaits_lock(task->process))
         return;

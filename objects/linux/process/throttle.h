@@ -29,7 +29,11 @@ bool throttle_is_paced(const struct task *task);
 void throttle_note_call(const struct task *task, uint64_t number);
 /* Charges the turn's pages. While all turns are short it makes no call and writes nothing. */
 void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_ns);
-/* As thread_yield; then a heavy writer waits. */
+/* Charges the pages that it has dirtied on another core. */
+void throttle_end_loan(const struct task *task, uint32_t pages, uint64_t ran_ns);
+/* If the current task is a heavy writer, it waits. */
+void throttle_wait(void);
+/* thread_yield, then throttle_wait. */
 void throttle_yield(void);
 /* Ends the task's wait, if it is in one. */
 void throttle_excuse(const struct task *task);

@@ -8,7 +8,9 @@
 #include "objects/core/state.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/balance.h"
 #include "objects/linux/process/calls.h"
+#include "objects/linux/process/lending.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/time/clock.h"
@@ -75,7 +77,9 @@ static void charge(const struct task *task, uint64_t cpu_ns)
     account->charged_ns = cpu_ns;
     account->system_ns += system_ns;
     account->owed_ns = less(owed_ns - system_ns, OWED_NS_MAX);
-    load_charge(ns - system_ns, system_ns, task->scheduling.nice > 0);
+    load_charge(task, ns - system_ns, system_ns);
+    if (task == task_current())
+        balance_earn(task_current(), ns - system_ns);
 }
 
 static void add(struct usage *sum, struct usage more)
@@ -295,7 +299,19 @@ void usage_end_turn(struct task *task)
 {
     charge(task, task->cpu_ns);
     task->ticks += task->thread->state == THREAD_RUNNABLE;
-    account_of_task(task)->waits += task->thread->state == THREAD_PARKED;
+    account_of_task(task)->waits += task->thread->state == THREAD_PARKED && !lending_has(task);
+}
+
+void usage_update(const struct task *task)
+{
+    charge(task, task_cpu_ns(task));
+}
+
+void usage_charge_lent(struct task *task, uint64_t ns)
+{
+    task->cpu_ns += ns;
+    account_of_task(task)->charged_ns += ns;
+    load_charge_lent(task, ns);
 }
 
 void usage_end_task(const struct task *task)

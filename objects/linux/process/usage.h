@@ -51,6 +51,10 @@ void usage_end_call(struct task *task, uint64_t number, int64_t result);
 void usage_note_fault(void);
 /* Call after adding the time slice to task->cpu_ns. */
 void usage_end_turn(struct task *task);
+/* Accounts the current task's time slice so far. */
+void usage_update(const struct task *task);
+/* Adds user time on another core, also to task->cpu_ns. */
+void usage_charge_lent(struct task *task, uint64_t ns);
 void usage_end_task(const struct task *task);
 /* Credits the parent with the usage of a child that it has waited for. */
 void usage_reap(struct process *parent, const struct process *child);

@@ -99,4 +99,5 @@ const struct sysctl_setting sysctl_table[SYSCTLS_MAX] = {
                                       RR_TIMESLICE_MS,
                                       1,
                                       RR_TIMESLICE_MS_MAX},
+    [SYSCTL_SCHED_LEND_ALWAYS] = {.path = "sys/kernel/sched_lend_always", 0, 0, 1},
 };

@@ -13,6 +13,7 @@
 #include "objects/linux/files/kmsg.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/paging/prefault.h"
+#include "objects/linux/process/balance.h"
 #include "objects/linux/process/throttle.h"
 #include "objects/linux/process/turns.h"
 #include "objects/linux/process/usage.h"
@@ -150,6 +151,7 @@ void entry_on_call(struct registers *registers)
         is_restart_error(result))
         signals_deliver(registers, number);
     task_rest(registers);
+    balance_end_entry(registers);
 }
 
 void calls_report(void)

@@ -164,7 +164,7 @@ void timers_send_for_cpu(int number)
 {
     struct task *task = task_current();
     const struct signal_info info = {.number = number, .code = SI_KERNEL};
-    const bool takes_it = task->process->tasks > 1 && task->thread->state == THREAD_RUNNABLE &&
+    const bool takes_it = task->process->tasks > 1 && task_is_runnable(task) &&
                           (task->blocked & SIGNAL_BIT(number)) == 0;
     (void)signal_send_info(task->process, takes_it ? task : NULL, &info);
 }

@@ -14,6 +14,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/process/cpus.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
@@ -217,6 +218,7 @@ static void finish_shutdown(void)
     console_log("the system reboots");
     STATE(boot).reboots++;
     init_new_boot_id();
+    cpus_note_reboot();
     if (arrival_has_settled())
         boot_begin();
     else
