@@ -32,10 +32,12 @@ class NodeWorld:
         with open(unused, "wb") as file:
             file.write(archive({"/bin/unused": b""}))
         self.cluster.command("create", "--nodes", 1, "--system", unused,
-                             "--world-memory", memory_mib)
+                             "--world-memory", memory_mib, "--cores", world.HAND_OFF or 1)
         self.cluster.start_node(1)
         lab.wait_until(self.alive, "the world runs", lab.START_S, pause_s=0.2)
         self.port = int(self.cluster.forward(7000).rsplit(":", 1)[1])
+        if world.HAND_OFF:
+            assert LinuxWorld.lend_always(self)
 
     def connect(self, first):
         return world.Client(self.port, first)

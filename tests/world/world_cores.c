@@ -1,5 +1,5 @@
 /* Other cores that never execute an instruction: ABI_CALL_LEND returns each thread late and
- * unchanged. WORLD_RUN_CORES=N and the command `cores N` set their number. Without either, the
+ * unchanged. HAND_OFF=N in the environment or `cores N` sets their number. Without either, the
  * calls fail as on an older kernel. The world stops if it breaks a rule of include/abi_cores.h.
  *
  *   cores N   the setting from the next resume on; 0: an older kernel
@@ -71,7 +71,7 @@ static void recall(const struct abi_slot *slot)
 
 int64_t call_cores(uint64_t number, uint64_t argument)
 {
-    const char *setting = cores.is_set ? NULL : getenv("WORLD_RUN_CORES");
+    const char *setting = cores.is_set ? NULL : getenv("HAND_OFF");
     if (setting != NULL)
         cores.count = (unsigned)strtoul(setting, NULL, 10);
     cores.is_set = true;
