@@ -161,7 +161,8 @@ void lending_recall(const struct task *task)
     if (loan->task != task)
         return;
     const struct abi_slot *slot = slot_of(loan);
-    (void)abi_call(ABI_CALL_RECALL, (uint64_t)slot, 0, 0);
+    const int64_t result = abi_call(ABI_CALL_RECALL, (uint64_t)slot, 0, 0);
+    (void)result; /* the slot is right in any case */
     read_slot(slot, loan->task);
     charge_up_to(loan, slot->ran_ns);
     throttle_end_loan(task, slot->faults, slot->ran_ns);
