@@ -37,11 +37,12 @@
  *   agent erase       built-in only: erase the stopped node's store, keys and partition table
  *   agent resize MIB  resize the stopped node's memory and disk for a world of MIB; a disk that
  *                     cannot grow is erased (cluster-sim/command/verbs/resize.h)
- *   agent set-sizes SIZE PROGRAMS MEMORY DISK
- *                     the same with each size in MiB, as DIR/cluster has them (since release 0.7)
- *   agent has-sizes SIZE PROGRAMS MEMORY DISK
+ *   agent set-sizes SIZE PROGRAMS MEMORY DISK [CORES]
+ *                     the same with each size in MiB, as DIR/cluster has them (since release 0.7).
+ *                     CORES is 1 if omitted; agents before release 0.14 refuse it
+ *   agent has-sizes SIZE PROGRAMS MEMORY DISK [CORES]
  *                     `error STALE` unless the node runs with these
- *   agent check-sizes SIZE PROGRAMS MEMORY DISK
+ *   agent check-sizes SIZE PROGRAMS MEMORY DISK [CORES]
  *                     built-in only: an error if the machine cannot hold them; changes nothing.
  *                     MEMORY may be 0. A built-in agent ignores it in the two requests above.
  *                     A line `staging short`: a full world's bundle would no longer fit

@@ -10,11 +10,13 @@
 
 struct agent_settings {
     /* These cannot be configured. */
-    uint32_t world_mib, program_mib, disk_mib;
-    uint32_t needs_restart; /* 1: the node runs with another network or memory */
+    uint32_t world_mib, program_mib, disk_mib, cores;
+    uint16_t needs_restart; /* 1: the node runs with another network, memory or limit */
+    uint16_t host_cores;    /* 0 on bare metal */
     uint8_t key[32];        /* the node's public key */
 
-    uint32_t memory_mib; /* 0 on bare metal */
+    uint32_t memory_mib;  /* 0 on bare metal */
+    uint32_t cores_limit; /* 0: none, as always on bare metal */
     uint8_t world_address[4];
     struct boot_network network; /* a change needs a higher `revision` */
     /* Reads as zeros, which change nothing. The agent stores it. Once a committed roster has its
@@ -34,6 +36,6 @@ struct agent_change {
     struct agent_settings read, wanted;
 };
 
-static_assert(sizeof(struct agent_settings) == 152, "layout of the agent's protocol");
+static_assert(sizeof(struct agent_settings) == 160, "layout of the agent's protocol");
 
 #endif

@@ -125,18 +125,21 @@ void builtin_serve_configure(struct builtin_agent *agent, struct builtin_request
 {
     const struct agent_settings now = settings_of(agent);
     struct builtin_settings *draft = builtin_settings_edit(agent);
-    uint32_t memory_mib;
+    struct member_machine machine;
     const char *why;
     const enum status status = member_configure(request->arguments, &now, &draft->module.parts,
-                                                &draft->seeds, &memory_mib, &why);
+                                                &draft->seeds, &machine, &why);
     if (status != STATUS_OK) {
         builtin_reply_error(agent, request, status, "%s", why);
     } else if (builtin_bundle_waits(agent)) {
         builtin_reply_error(agent, request, STATUS_BUSY,
                             "a bundle is staged; run `eidolon start` first");
-    } else if (memory_mib != 0) {
+    } else if (machine.memory_mib != 0) {
         builtin_reply_error(agent, request, STATUS_REFUSED,
                             "a bare-metal node uses all of its machine's memory");
+    } else if (machine.cores_limit != 0) {
+        builtin_reply_error(agent, request, STATUS_REFUSED,
+                            "a bare-metal node is limited by its machine's cores");
     } else if (!follow_network(&draft->module.parts)) {
         builtin_reply_error(agent, request, STATUS_REFUSED,
                             "the machine's own address must be a free one in the world's subnet");

@@ -122,6 +122,7 @@ struct agent_settings member_settings(const struct boot_owner_module *module)
     struct agent_settings settings = {
         .world_mib = (uint32_t)(module->config.world_memory_bytes >> 20),
         .program_mib = boot_config_program_mib(&module->config),
+        .cores = boot_config_cores(&module->config),
         .network = module->network,
     };
     derive_key(module->config.identity_seed, settings.key);
@@ -181,7 +182,7 @@ static void add_seed(struct agent_seeds *seeds, const uint8_t seed[KEY_BYTES])
 
 enum status member_configure(const char *base64, const struct agent_settings *now,
                              struct boot_owner_module *module, struct agent_seeds *seeds,
-                             uint32_t *memory_mib, const char **why)
+                             struct member_machine *machine, const char **why)
 {
     struct agent_change change;
     const struct agent_settings *wanted = &change.wanted;
@@ -194,7 +195,7 @@ enum status member_configure(const char *base64, const struct agent_settings *no
         status = check_change(&change, now, why);
     }
     if (status == STATUS_OK) {
-        *memory_mib = wanted->memory_mib;
+        *machine = (struct member_machine){wanted->memory_mib, wanted->cores_limit};
         memcpy(module->config.world_address, wanted->world_address, sizeof wanted->world_address);
         update_checksum(&module->config);
         module->network = wanted->network;

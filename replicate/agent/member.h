@@ -33,15 +33,20 @@ bool member_follow(struct boot_config *config, const struct roster *roster,
 /* The administrators, and `proposer` unless that is zeros. */
 struct owner_keys member_owners(const struct roster_head *head, const uint8_t proposer[32]);
 
-/* All but `disk_mib`, `memory_mib` and `needs_restart`, which are 0. */
+/* The settings of a node's virtual machine, as in struct agent_settings. */
+struct member_machine {
+    uint32_t memory_mib, cores_limit;
+};
+
+/* Those of the boot configuration and the network; the others are 0. */
 struct agent_settings member_settings(const struct boot_owner_module *module);
 
 /* Decode the argument of `agent configure` for a node that has `now`, and apply it to `module` and
- * `seeds`. *memory_mib is left to the caller. INVALID, STALE, REFUSED: *why explains it, and
+ * `seeds`. *machine is left to the caller. INVALID, STALE, REFUSED: *why explains it, and
  * nothing has changed. */
 MUST_CHECK enum status member_configure(const char *base64, const struct agent_settings *now,
                                         struct boot_owner_module *module, struct agent_seeds *seeds,
-                                        uint32_t *memory_mib, const char **why);
+                                        struct member_machine *machine, const char **why);
 
 /* Do both have the same address and network? */
 bool member_has_same_network(const struct agent_settings *one, const struct agent_settings *other);

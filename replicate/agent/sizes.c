@@ -2,6 +2,7 @@
  * A node uses all of its RAM, so only `check-sizes` looks at the requested memory. */
 #include <string.h>
 
+#include "include/abi_cores.h"
 #include "include/boot_owner.h"
 #include "include/disk_format.h"
 #include "replicate/agent/bundle.h"
@@ -9,7 +10,7 @@
 #include "replicate/agent/handlers.h"
 
 struct sizes {
-    unsigned world_mib, program_mib, memory_mib, disk_mib;
+    unsigned world_mib, program_mib, memory_mib, disk_mib, cores;
 };
 
 static uint64_t bytes_of(unsigned mib)
@@ -35,6 +36,7 @@ static struct sizes sizes_of(const struct builtin_module *module)
         .world_mib = mib_of(module->config.world_memory_bytes),
         .program_mib = boot_config_program_mib(&module->config),
         .disk_mib = owner_of(module).disk_mib,
+        .cores = boot_config_cores(&module->config),
     };
 }
 
@@ -42,17 +44,18 @@ static bool may_follow(const struct builtin_module *module, const struct sizes *
 {
     const struct sizes now = sizes_of(module);
     return sizes->world_mib >= now.world_mib && sizes->disk_mib >= now.disk_mib &&
-           sizes->program_mib <= sizes->world_mib &&
+           sizes->program_mib <= sizes->world_mib && sizes->cores >= 1 &&
+           sizes->cores <= ABI_CORES_MAX &&
            sizes->world_mib <= mib_of(boot_config_world_bytes_max(module->config.world_program)) &&
            bytes_of(sizes->disk_mib) >= disk_bytes_min(bytes_of(sizes->world_mib)) &&
            bytes_of(sizes->disk_mib) <= DISK_BYTES_MAX;
 }
 
-static bool take_mib(const char **text, unsigned *mib)
+static bool take_size(const char **text, unsigned *size)
 {
     uint64_t number = 0;
     const bool is_number = builtin_take_number(text, UINT32_MAX, &number);
-    *mib = (unsigned)number;
+    *size = (unsigned)number;
     return is_number;
 }
 
@@ -61,8 +64,10 @@ static bool parse_sizes(struct builtin_agent *agent, struct builtin_request *req
                         struct sizes *sizes)
 {
     const char *text = request->arguments;
-    if (take_mib(&text, &sizes->world_mib) && take_mib(&text, &sizes->program_mib) &&
-        take_mib(&text, &sizes->memory_mib) && take_mib(&text, &sizes->disk_mib) && *text == '\0' &&
+    sizes->cores = 1;
+    if (take_size(&text, &sizes->world_mib) && take_size(&text, &sizes->program_mib) &&
+        take_size(&text, &sizes->memory_mib) && take_size(&text, &sizes->disk_mib) &&
+        (*text == '\0' || take_size(&text, &sizes->cores)) && *text == '\0' &&
         may_follow(&agent->settings.module, sizes)) {
         return true;
     }
@@ -133,6 +138,7 @@ static void set_sizes(struct builtin_agent *agent, struct builtin_request *reque
     struct boot_owner owner = owner_of(module);
     module->config.world_memory_bytes = bytes_of(sizes->world_mib);
     memcpy(module->config.program_mib, &sizes->program_mib, sizeof module->config.program_mib);
+    boot_config_set_cores(&module->config, sizes->cores);
     builtin_update_checksum(&module->config);
     owner.disk_mib = sizes->disk_mib;
     owner.checksum = boot_owner_checksum(&owner);
@@ -198,7 +204,8 @@ void builtin_serve_has_sizes(struct builtin_agent *agent, struct builtin_request
         return;
     }
     if (agent->node == BUILTIN_NODE_RUNNING && sizes.world_mib == booted.world_mib &&
-        sizes.program_mib == booted.program_mib && sizes.disk_mib == booted.disk_mib) {
+        sizes.program_mib == booted.program_mib && sizes.disk_mib == booted.disk_mib &&
+        sizes.cores == booted.cores) {
         builtin_reply_ok(agent, request);
     } else {
         builtin_reply_error(agent, request, STATUS_STALE, "the node has other sizes");

@@ -21,6 +21,7 @@ static void mend_facts(struct backup_facts *facts)
     facts->name[sizeof facts->name - 1] = facts->release[sizeof facts->release - 1] = 0;
     facts->world_memory_mib = WORLD_MIB;
     facts->program_mib &= 1;
+    facts->extra_cores &= 1;
     facts->page_count %= 16;
     facts->timers_fixed &= 1;
     facts->time_server_port &= UINT16_MAX;

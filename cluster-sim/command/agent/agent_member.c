@@ -10,7 +10,9 @@
 #include "cluster-sim/command/agent/agent.h"
 #include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/sizes.h"
+#include "include/abi_cores.h"
 
 enum {
     BASE64 = sodium_base64_VARIANT_ORIGINAL,
@@ -208,6 +210,8 @@ static struct agent_settings settings_of(const struct agent *agent)
     struct agent_settings settings = member_settings(&agent->member.module.parts);
     settings.disk_mib = agent->cluster.disk_mib;
     settings.memory_mib = cluster_node_memory_mib(&agent->cluster, agent->node);
+    settings.cores_limit = agent->cluster.member[agent->node - 1].cores;
+    settings.host_cores = (uint16_t)cores_of_this_machine();
     settings.needs_restart = agent->process >= 0 && access(NODE_DIRECTORY_CHANGED, F_OK) == 0;
     return settings;
 }
@@ -222,19 +226,22 @@ static const char *serve_settings(const struct agent *agent)
 }
 
 static const char *store_settings(struct agent *agent, struct node_module *module,
-                                  uint32_t memory_mib)
+                                  struct member_machine machine)
 {
     static struct cluster changed;
     const struct agent_settings now = settings_of(agent), wanted = member_settings(&module->parts);
-    if (memory_mib == now.memory_mib && member_has_same_network(&now, &wanted)) {
+    if (machine.memory_mib == now.memory_mib && machine.cores_limit == now.cores_limit &&
+        member_has_same_network(&now, &wanted)) {
         return NULL;
     }
     changed = agent->cluster;
-    changed.memory_mib = memory_mib;
+    changed.memory_mib = machine.memory_mib;
+    changed.member[agent->node - 1].cores = machine.cores_limit;
     changed.member[agent->node - 1].memory_mib = 0;
     if (!hosts_take_network(&changed.hosts, wanted.world_address, &wanted.network) ||
-        (memory_mib != now.memory_mib && sizes_check(&changed) != OUTCOME_OK)) {
-        return refuse(STATUS_REFUSED, "the node cannot run with that network or memory");
+        machine.cores_limit > ABI_CORES_MAX ||
+        (machine.memory_mib != now.memory_mib && sizes_check(&changed) != OUTCOME_OK)) {
+        return refuse(STATUS_REFUSED, "the node cannot run with that network, memory or cores");
     }
     if (file_write(NODE_DIRECTORY_CHANGED, "", 0) != 0 || cluster_write(&changed, "cluster") != 0) {
         return fail_files();
@@ -252,12 +259,12 @@ static const char *serve_configure(struct agent *agent, const char *base64)
     struct node_module module = agent->member.module;
     struct agent_seeds seeds;
     read_seeds(&seeds);
-    uint32_t memory_mib;
+    struct member_machine machine;
     const char *why;
     const enum status status =
-        member_configure(base64, &now, &module.parts, &seeds, &memory_mib, &why);
+        member_configure(base64, &now, &module.parts, &seeds, &machine, &why);
     const char *failure =
-        status == STATUS_OK ? store_settings(agent, &module, memory_mib) : refuse(status, why);
+        status == STATUS_OK ? store_settings(agent, &module, machine) : refuse(status, why);
     if (failure == NULL && ((!sodium_is_zero(seeds.of[0], sizeof seeds.of[0]) &&
                              file_write(NODE_DIRECTORY_SEED, &seeds, sizeof seeds) != 0) ||
                             agent_member_update(agent) != 0)) {

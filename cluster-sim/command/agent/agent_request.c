@@ -21,6 +21,7 @@
 #include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/host_space.h"
 #include "cluster-sim/command/state/sizes.h"
+#include "include/abi_cores.h"
 #include "include/agent.h"
 #include "include/agent_rules.h"
 #include "include/boot_config.h"
@@ -215,11 +216,13 @@ static const char *resize(struct agent *agent, const char *text)
 static const char *answer_sizes(struct agent *agent, const char *text, bool sets)
 {
     static struct cluster sizes;
-    char more;
+    int used = 0;
     sizes = agent->cluster;
+    sizes.cores = 1;
     sizes.member[agent->node - 1].memory_mib = 0;
-    if (sscanf(text, "%9u %9u %9u %9u%c", &sizes.world_memory_mib, &sizes.program_mib,
-               &sizes.memory_mib, &sizes.disk_mib, &more) != 4 ||
+    if (sscanf(text, "%9u %9u %9u %9u%n %9u%n", &sizes.world_memory_mib, &sizes.program_mib,
+               &sizes.memory_mib, &sizes.disk_mib, &used, &sizes.cores, &used) < 4 ||
+        text[used] != '\0' || sizes.cores < 1 || sizes.cores > ABI_CORES_MAX ||
         sizes.world_memory_mib < agent->cluster.world_memory_mib ||
         sizes.disk_mib < agent->cluster.disk_mib || sizes.program_mib > sizes.world_memory_mib ||
         sizes_check(&sizes) != OUTCOME_OK) {

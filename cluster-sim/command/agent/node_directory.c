@@ -15,6 +15,7 @@
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/state/accel.h"
+#include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/node_identity.h"
@@ -87,6 +88,7 @@ static int write_files(const struct bundle *bundle)
     if (error == 0) {
         accel_settle(&cluster);
         accel_explain(cluster.accel);
+        cores_warn_host(&cluster, bundle->node, cores_of_this_machine());
         error = cluster_write(&cluster, "cluster");
     }
     return error == 0 ? node_identity_write(bundle->node, bundle->cluster_checksum) : error;

@@ -55,7 +55,8 @@ static bool has_older_sizes(const struct cluster *installed, const struct cluste
     /* A node's own memory is in the roster, which is not older. */
     const bool has_own_memory = offered->member[node - 1].memory_mib != 0;
     return (!has_own_memory && offered->memory_mib != installed->memory_mib) ||
-           offered->program_mib != installed->program_mib;
+           offered->program_mib != installed->program_mib ||
+           cluster_cores(offered) != cluster_cores(installed);
 }
 
 static bool has_other_kernel(const struct bundle *bundle)

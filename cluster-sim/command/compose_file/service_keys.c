@@ -20,7 +20,7 @@
 #include "cluster-sim/command/compose_file/volumes.h"
 
 static const char no_labels[] = "nothing reads labels";
-static const char no_cpu_limits[] = "services share the world's processor without limits";
+static const char no_cpu_limits[] = "services share the world's CPUs without limits";
 static const char only_memory_limit[] = "only a hard memory limit is applied";
 static const char for_swarm[] = "it is for Docker Swarm";
 static const char for_windows[] = "it is for Windows containers";

@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/base/limits.h"
 #include "include/abi.h"
+#include "include/abi_cores.h"
 
 static bool is_text(const char *text, size_t bytes)
 {
@@ -30,7 +31,7 @@ static enum status check_facts(const struct backup_facts *facts)
         facts->page_count <= pages_max(facts) && facts->timers_fixed <= 1 &&
         facts->time_server_port <= UINT16_MAX && facts->world_program <= UINT8_MAX &&
         facts->protection_keys <= 1 && facts->profile <= 1 && facts->cpu_level <= 1 &&
-        facts->program_mib <= facts->world_memory_mib &&
+        facts->program_mib <= facts->world_memory_mib && facts->extra_cores < ABI_CORES_MAX &&
         facts->owner_bytes <= BACKUP_KEY_BYTES_MAX && facts->public_bytes <= BACKUP_KEY_BYTES_MAX &&
         (facts->directory_bytes == 0 || (facts->directory_bytes > sizeof(struct backup_directory) &&
                                          facts->directory_bytes < facts->owner_bytes)) &&

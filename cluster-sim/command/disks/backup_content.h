@@ -52,7 +52,8 @@ struct backup_facts {
     uint32_t cpu_level;       /* enum boot_cpu_level */
     uint32_t program_mib;     /* as in struct cluster */
     uint32_t lost_pages;      /* damaged on all disks, so zeros here */
-    uint8_t reserved[36];     /* zero */
+    uint32_t extra_cores;     /* as in struct boot_config */
+    uint8_t reserved[32];     /* zero */
 };
 
 /* The inputs of the nodes' boot configurations, besides DIR/cluster. */

@@ -8,6 +8,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
+#include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/disk_format.h"
 
@@ -41,17 +42,17 @@ int grow_node_files(const struct cluster *cluster, unsigned node)
 }
 
 /* By the arguments of its QEMU. */
-static bool runs_with_memory(unsigned node, unsigned memory_mib)
+static bool runs_with(unsigned node, const char *option, const char *value)
 {
     static char arguments[COMMAND_SMALL_FILE_BYTES_MAX];
-    char path[NODE_PATH_BYTES], wanted[32];
+    char path[NODE_PATH_BYTES], wanted[16 + CORES_TOPOLOGY_BYTES];
     size_t bytes;
     pid_t pid;
     if (!process_alive(node_path(path, node, "qemu.pid"), &pid)) {
         return false;
     }
     (void)snprintf(path, sizeof path, "/proc/%ld/cmdline", (long)pid);
-    const int length = snprintf(wanted, sizeof wanted, "%c-m%c%u", 0, 0, memory_mib);
+    const int length = snprintf(wanted, sizeof wanted, "%c%s%c%s", 0, option, 0, value);
     return file_read(path, arguments, sizeof arguments, &bytes) == 0 &&
            memmem(arguments, bytes, wanted, (size_t)length + 1) != NULL;
 }
@@ -66,8 +67,14 @@ bool grow_is_done(const struct cluster *cluster, unsigned node)
         disk_read_boot_configuration(node_path(path, node, "boot.conf"), &boot) == 0 &&
         boot.world_memory_bytes >> 20 == cluster->world_memory_mib &&
         boot_config_program_mib(&boot) == cluster->program_mib &&
+        boot_config_cores(&boot) == cluster_cores(cluster) &&
         stat(node_path(path, node, "disk.img"), &about) == 0 &&
         about.st_size >> 20 >= cluster->disk_mib;
     explicit_bzero(&boot, sizeof boot);
-    return is_done && runs_with_memory(node, cluster_node_memory_mib(cluster, node));
+    char memory[16], topology[CORES_TOPOLOGY_BYTES];
+    (void)snprintf(memory, sizeof memory, "%u", cluster_node_memory_mib(cluster, node));
+    /* With one core, an earlier release may have started QEMU with another topology. */
+    return is_done && runs_with(node, "-m", memory) &&
+           (cluster_cores(cluster) == 1 ||
+            runs_with(node, "-smp", cores_topology(cluster_node_cores(cluster, node), topology)));
 }

@@ -214,8 +214,12 @@ enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node, c
 static enum status request_sizes(const struct cluster *cluster, unsigned node, const char *verb)
 {
     char line[80];
-    (void)snprintf(line, sizeof line, "agent %s %u %u %u %u", verb, cluster->world_memory_mib,
-                   cluster->program_mib, cluster_node_memory_mib(cluster, node), cluster->disk_mib);
+    const int used =
+        snprintf(line, sizeof line, "agent %s %u %u %u %u", verb, cluster->world_memory_mib,
+                 cluster->program_mib, cluster_node_memory_mib(cluster, node), cluster->disk_mib);
+    if (cluster->cores > 1) {
+        (void)snprintf(line + used, sizeof line - (size_t)used, " %u", cluster->cores);
+    }
     return request(node, line, COMMAND_AGENT_END_MS);
 }
 

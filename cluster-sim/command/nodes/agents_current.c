@@ -26,9 +26,12 @@ static enum status ask(unsigned node, const char *line)
 static enum status ask_sizes(const struct cluster *sizes, unsigned node)
 {
     char line[80];
-    (void)snprintf(line, sizeof line, "has-sizes %u %u %u %u", sizes->world_memory_mib,
-                   sizes->program_mib, cluster_node_memory_mib(sizes, node), sizes->disk_mib);
-    return ask(node, line);
+    (void)snprintf(line, sizeof line, "has-sizes %u %u %u %u %u", sizes->world_memory_mib,
+                   sizes->program_mib, cluster_node_memory_mib(sizes, node), sizes->disk_mib,
+                   sizes->cores);
+    const enum status answer = sizes->cores > 1 ? ask(node, line) : STATUS_REFUSED;
+    *strrchr(line, ' ') = '\0'; /* after a rollback, a built-in agent knows nothing of cores */
+    return answer == STATUS_REFUSED ? ask(node, line) : answer;
 }
 
 /* Has the node run on its disk ever since `about` was collected? */
@@ -52,9 +55,10 @@ static bool has_other_sizes(const struct cluster *cluster, unsigned node,
         /* An agent also refuses a memory that only earlier releases allowed. */
         return answer == STATUS_REFUSED && cluster->memory_mib >= sizes_memory_mib_least(cluster);
     }
-    /* Each roster renews the bundles, also during a `resize` or `node set --memory`. */
+    /* Each roster renews the bundles, also during a `resize` or `node set`. */
     if (cluster->generation != 0 &&
-        (access(RESIZING_FILE, F_OK) == 0 || cluster->member[node - 1].memory_mib != 0)) {
+        (access(RESIZING_FILE, F_OK) == 0 || cluster->member[node - 1].memory_mib != 0 ||
+         cluster->member[node - 1].cores != 0)) {
         return false;
     }
     const bool is_unreached =

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/accel.h"
+#include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
@@ -206,6 +207,7 @@ static enum outcome build_folder(const struct create_options *options, const cha
         strcpy(cluster.caller, "/");
     }
     text_shell_word(cluster.shown, sizeof cluster.shown, options->directory);
+    cores_warn_local(&cluster);
     struct cluster_secrets secrets = {.heartbeat_ms = options->heartbeat_ms, .election_timeout_ms = options->election_timeout_ms,
                                       .timers_fixed = options->timers_fixed,
                                       .is_finalized = kernel_named_can_finalize(),

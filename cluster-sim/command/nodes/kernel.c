@@ -85,6 +85,11 @@ bool kernel_lacks_roster(const char *kernel)
     return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "roster generation ");
 }
 
+bool kernel_lacks_cores(const char *kernel)
+{
+    return kernel_lacks_roster(kernel); /* both came with release 0.14 */
+}
+
 void kernel_hash(const char *kernel, char hash[KERNEL_HASH_TEXT_BYTES])
 {
     struct content content = {0};

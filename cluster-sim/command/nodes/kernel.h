@@ -53,6 +53,9 @@ MUST_CHECK bool kernel_lacks_vlan(const char *kernel);
 /* Is it a kernel of ours that knows no roster, as before release 0.14? */
 MUST_CHECK bool kernel_lacks_roster(const char *kernel);
 
+/* Is it a kernel of ours that uses only one core? */
+MUST_CHECK bool kernel_lacks_cores(const char *kernel);
+
 /* The hash by which an installed node names it; `unreadable`, which none reports, on failure. */
 void kernel_hash(const char *kernel, char hash[KERNEL_HASH_TEXT_BYTES]);
 MUST_CHECK bool kernel_has_hash(const char *kernel, const char *hash);

@@ -19,6 +19,7 @@
 #include "cluster-sim/command/state/node_module.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
+#include "include/abi_cores.h"
 #include "replicate/agent/member.h"
 
 enum { BASE64 = sodium_base64_VARIANT_ORIGINAL };
@@ -90,6 +91,7 @@ static int read_files(const struct cluster *cluster, unsigned node, struct agent
         *settings = member_settings(&module.parts);
         settings->disk_mib = cluster->disk_mib;
         settings->memory_mib = cluster_node_memory_mib(cluster, node);
+        settings->cores_limit = cluster->member[node - 1].cores;
     }
     explicit_bzero(&module, sizeof module);
     return error;
@@ -257,13 +259,14 @@ static bool find_new_sizes(const struct cluster *cluster, const struct settings_
     sizes->world_memory_mib = first->world_mib;
     sizes->program_mib = first->program_mib;
     sizes->disk_mib = first->disk_mib;
+    sizes->cores = first->cores;
     sizes->memory_mib = memory_mib != 0 ? memory_mib : sizes->memory_mib;
-    const bool is_same = sizes->world_memory_mib == cluster->world_memory_mib &&
-                         sizes->program_mib == cluster->program_mib &&
-                         sizes->disk_mib == cluster->disk_mib &&
-                         sizes->memory_mib == cluster->memory_mib;
+    const bool is_same =
+        sizes->world_memory_mib == cluster->world_memory_mib &&
+        sizes->program_mib == cluster->program_mib && sizes->disk_mib == cluster->disk_mib &&
+        cluster_cores(sizes) == cluster_cores(cluster) && sizes->memory_mib == cluster->memory_mib;
     if (!agree || is_same || first->world_mib < cluster->world_memory_mib ||
-        first->disk_mib < cluster->disk_mib) {
+        first->disk_mib < cluster->disk_mib || first->cores > ABI_CORES_MAX) {
         return false;
     }
     if (memory_mib == 0 && sizes->memory_mib < sizes_memory_mib_least(sizes)) {

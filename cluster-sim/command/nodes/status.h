@@ -119,6 +119,7 @@ struct node_status {
     uint64_t boot, uptime_ms;
     char disk_state[STATUS_WORD_BYTES];
     char time_source[STATUS_WORD_BYTES]; /* include/management.h; empty: as above */
+    uint64_t cores_configured, cores_online; /* 0: not reported, so one */
     char vlan[STATUS_WORD_BYTES]; /* as hosts_vlan_text; empty: the node can have none */
     char time_server[STATUS_WORD_BYTES]; /* `-`: it has none */
     char time_refusal[STATUS_WORD_BYTES];

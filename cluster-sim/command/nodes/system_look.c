@@ -48,6 +48,11 @@ void system_look_take_line(struct system_look *look, const char *line)
         look->supports_vlan = true;
     } else if (strcmp(line, "A 1") == 0) {
         look->admits_admins = true;
+    } else if (strncmp(line, "C ", 2) == 0) {
+        uint64_t cpus;
+        look->cpus = parse_number(line + 2, 1, UINT16_MAX, &cpus) ? (unsigned)cpus : 0;
+    } else if (strcmp(line, "W 1") == 0) {
+        look->waits_for_cpu = true;
     } else if (strcmp(line, "a 1") == 0) {
         look->python_starts = true;
     } else if (strncmp(line, "o ", 2) == 0) {

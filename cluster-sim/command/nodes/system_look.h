@@ -40,6 +40,8 @@ struct system_look {
         uint64_t bytes;
         char name[SYSTEM_PROGRAM_NAME_BYTES];
     } programs[SYSTEM_PROGRAMS_MAX];
+    unsigned cpus;      /* that new programs see; 0: the code is older than release 0.14 */
+    bool waits_for_cpu; /* programs would gain from more cores */
     bool admits_admins; /* since release 0.14 */
     bool supports_vlan; /* since release 0.13 */
     bool offers_tables; /* since release 0.11 */

@@ -75,7 +75,7 @@ int cluster_write(const struct cluster *cluster, const char *path)
     if (cluster->cores > 1) {
         length += snprintf(text + length, 512 - (size_t)length, "cores %u\n", cluster->cores);
     }
-    size_t bytes = (size_t)length + (has_roster ? member_lines_format(cluster, text + length) : 0);
+    size_t bytes = (size_t)length + member_lines_format(cluster, text + length);
     bytes += hosts_write_lines(&cluster->hosts, !has_roster, text + bytes);
     return file_write(path, text, bytes);
 }
@@ -114,6 +114,9 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
     }
     if (strcmp(key, "member") == 0) {
         return cluster->generation != 0 && member_lines_parse(cluster, value);
+    }
+    if (strcmp(key, "node_cores") == 0) {
+        return member_lines_parse_cores(cluster, value);
     }
     for (unsigned at = 0; at < sizeof numbers / sizeof numbers[0]; at++) {
         uint64_t number;

@@ -20,6 +20,7 @@ enum key {
     WORLD_MIB,
     PROGRAM_MIB,
     DISK_MIB,
+    CORES,
     CPU_LEVEL,
     WORLD_PROGRAM,
     NODE_MACS,
@@ -40,6 +41,7 @@ static const struct {
     [WORLD_MIB] = {"world_memory_mib", "resize", NULL},
     [PROGRAM_MIB] = {"program_mib", "resize", "--world-memory "},
     [DISK_MIB] = {"disk_mib", "resize", "--disk "},
+    [CORES] = {"cores", "resize", "--cores "},
     [CPU_LEVEL] = {"cpu_v3", NULL, NULL},
     [WORLD_PROGRAM] = {"world_program", "world renew", NULL},
     [NODE_MACS] = {"node_macs_only", NULL, NULL},
@@ -61,7 +63,7 @@ static struct values values_of(const struct cluster *cluster)
         [NODES] = cluster_size(cluster),          [WORLD_MIB] = cluster->world_memory_mib,
         [PROGRAM_MIB] = cluster->program_mib,     [CPU_LEVEL] = cluster->cpu_level,
         [WORLD_PROGRAM] = cluster->world_program, [NODE_MACS] = cluster->hosts.node_macs_only,
-        [DISK_MIB] = cluster->disk_mib,
+        [DISK_MIB] = cluster->disk_mib,           [CORES] = cluster_cores(cluster),
     };
     char vlan[VLAN_TEXT_BYTES];
     const char *const texts[KEYS] = {
@@ -119,6 +121,7 @@ static bool read_values(const struct cluster *cluster, unsigned node, struct val
         own.world_memory_mib = (unsigned)(config->world_memory_bytes >> 20);
         own.program_mib = boot_config_program_mib(config);
         read_disk_mib(node, &own.disk_mib);
+        own.cores = boot_config_cores(config);
         own.cpu_level = config->cpu_level;
         own.world_program = config->world_program;
         *values = values_of(&own);
@@ -150,7 +153,7 @@ static bool have_same_members(const struct cluster *a, const struct cluster *b)
         const struct cluster_member *of_a = &a->member[node - 1], *of_b = &b->member[node - 1];
         is_same &= memcmp(of_a->mac, of_b->mac, sizeof of_a->mac) == 0 &&
                    of_a->lead == of_b->lead && of_a->memory_mib == of_b->memory_mib &&
-                   of_a->agent_port == of_b->agent_port &&
+                   of_a->agent_port == of_b->agent_port && of_a->cores == of_b->cores &&
                    strcmp(a->hosts.names[node - 1], b->hosts.names[node - 1]) == 0;
     }
     return is_same;
@@ -188,6 +191,7 @@ enum outcome hand_edit_refuse(const struct cluster *cluster, const char *verb,
         [WORLD_MIB] = resizes,
         [PROGRAM_MIB] = resizes,
         [DISK_MIB] = resizes,
+        [CORES] = resizes,
         [ADDRESS] = network != NULL && network->world_address != NULL,
         [GATEWAY] = network != NULL && network->gateway != NULL,
         [RESOLVER] = network != NULL && network->resolver != NULL,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "include/abi_cores.h"
 
 static const char *const leads[] = {
     [ROSTER_LEAD_ANY] = "any", [ROSTER_LEAD_PREFER] = "prefer", [ROSTER_LEAD_AVOID] = "avoid"};
@@ -52,7 +53,19 @@ bool member_lines_parse(struct cluster *cluster, const char *value)
            strcmp(lead, member_lead_name(cluster, node)) == 0;
 }
 
-size_t member_lines_format(const struct cluster *cluster, char text[MEMBER_LINES_BYTES_MAX])
+bool member_lines_parse_cores(struct cluster *cluster, const char *value)
+{
+    unsigned node, cores;
+    char more;
+    if (sscanf(value, "%9u %9u%c", &node, &cores, &more) != 2 || !cluster_has(cluster, node) ||
+        cores < 1 || cores > ABI_CORES_MAX) {
+        return false;
+    }
+    cluster->member[node - 1].cores = cores;
+    return true;
+}
+
+static size_t format_roster(const struct cluster *cluster, char *text)
 {
     char *at = text + sprintf(text, "roster %llu\n", (unsigned long long)cluster->generation);
     FOR_EACH_NODE (node, cluster->members) {
@@ -62,6 +75,17 @@ size_t member_lines_format(const struct cluster *cluster, char text[MEMBER_LINES
         at += sprintf(at, "member %u %s %s %s %u %u %s\n", node, member_role_name(cluster, node),
                       member_lead_name(cluster, node), mac, member->memory_mib, member->agent_port,
                       cluster->hosts.count != 0 ? cluster->hosts.names[node - 1] : "-");
+    }
+    return (size_t)(at - text);
+}
+
+size_t member_lines_format(const struct cluster *cluster, char text[MEMBER_LINES_BYTES_MAX])
+{
+    char *at = text + (cluster->generation != 0 ? format_roster(cluster, text) : 0);
+    FOR_EACH_NODE (node, cluster->members) {
+        if (cluster->member[node - 1].cores != 0) {
+            at += sprintf(at, "node_cores %u %u\n", node, cluster->member[node - 1].cores);
+        }
     }
     return (size_t)(at - text);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "include/abi_cores.h"
 
 enum { NODE_LINES_BYTES_MAX = COMMAND_HOST_NAME_BYTES_MAX + 128 };
 
@@ -44,6 +45,9 @@ static bool parse_line(const char *line, struct member_settings *out)
     if (strcmp(key, "memory_mib") == 0) {
         return parse_unsigned(value, COMMAND_NODE_MEMORY_MIB_MAX, &member->memory_mib);
     }
+    if (strcmp(key, "cores") == 0) {
+        return parse_unsigned(value, ABI_CORES_MAX, &member->cores);
+    }
     if (strcmp(key, "machine") == 0) {
         member->machine = strcmp(value, "medium") == 0 ? MACHINE_MEDIUM : MACHINE_INSTALLED;
         return member->machine == MACHINE_MEDIUM || strcmp(value, "installed") == 0;
@@ -82,6 +86,9 @@ bool member_settings_format(const struct member_settings *settings,
         }
         if (member->memory_mib != 0) {
             at += sprintf(at, "node %u memory_mib %u\n", node, member->memory_mib);
+        }
+        if (member->cores != 0) {
+            at += sprintf(at, "node %u cores %u\n", node, member->cores);
         }
         if (member->machine != MACHINE_HOSTED) {
             at += sprintf(at, "node %u machine %s\n", node,

@@ -1,6 +1,7 @@
 /* The `settings` text of a roster (include/roster.h): what the command knows of each member.
  *
  *   node N host [USER@]HOST | node N agent_port P | node N memory_mib M | node N machine KIND
+ *   node N cores LIMIT
  *
  * Other lines are kept as they are. The text is untrusted: another administrator wrote it. */
 #ifndef EIDOLON_COMMAND_STATE_MEMBER_SETTINGS_H
@@ -15,6 +16,7 @@ struct member_settings {
         char host[COMMAND_HOST_NAME_BYTES_MAX]; /* empty in a local cluster */
         unsigned agent_port;                    /* 0: the cluster's */
         unsigned memory_mib;                    /* likewise */
+        unsigned cores;                         /* an upper limit; 0: none */
         enum machine_kind machine;
     } nodes[COMMAND_NODES_MAX];        /* node 1 first; zeros for a free number */
     char other[ROSTER_SETTINGS_BYTES]; /* whole lines, each with its newline */

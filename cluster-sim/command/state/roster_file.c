@@ -240,6 +240,7 @@ enum outcome roster_file_apply(struct cluster *cluster, const struct roster_draf
         memcpy(member->mac, head->nodes[node - 1].mac, sizeof member->mac);
         member->lead = head->nodes[node - 1].lead;
         member->memory_mib = setting->memory_mib;
+        member->cores = setting->cores;
         member->agent_port = setting->agent_port;
         text_copy(cluster->hosts.names[node - 1], sizeof setting->host, setting->host);
     }

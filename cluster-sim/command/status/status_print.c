@@ -10,6 +10,7 @@
 #include "cluster-sim/command/status/status_advice.h"
 #include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_control.h"
+#include "cluster-sim/command/status/status_cores.h"
 #include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_print.h"
 #include "cluster-sim/command/status/status_kernel.h"
@@ -175,6 +176,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     status_print_watchdogs(cluster, status);
     print_time(cluster, status);
     status_print_vlan(cluster, status);
+    status_print_cores(cluster, status);
     status_print_storage(cluster, status);
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         status_print_isolation(cluster, status);
@@ -214,6 +216,7 @@ static void print_node_json(const struct cluster *cluster, unsigned number, cons
     status_print_member_json(cluster, number, node);
     status_print_kernel_json(&node->kernel);
     status_print_node_vlan_json(node);
+    status_print_node_cores_json(node);
     status_past_print_node(&node->past, node->answered);
     status_print_store_json(&node->store);
     json_number_field("host_free_bytes", node->space.free_bytes, node->space.size_bytes != 0);
@@ -244,6 +247,7 @@ static void print_world_json(const struct cluster *cluster, const struct cluster
     status_print_copies_json(cluster, status);
     json_string_field("address", world_address(cluster), true);
     status_print_vlan_json(cluster, status);
+    status_print_cores_json(cluster, status);
     json_string_field("program", cluster->world_program == BOOT_WORLD_LINUX ? "linux" : "python", true);
     system_look_print_json(&status->system);
     status_print_services_json(&status->system);

@@ -8,6 +8,7 @@
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/member_lines.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/status/status_cores.h"
 #include "cluster-sim/command/status/status_members.h"
 #include "cluster-sim/command/status/status_print.h"
 
@@ -139,6 +140,22 @@ static void print_nodes(const struct cluster_status *status)
                    strcmp(one->disk_state, "ok") == 0 &&
                        (one->disk_health[0] == 0 || strcmp(one->disk_health, "ok") == 0));
         }
+    }
+}
+
+static void print_cores(const struct cluster_status *status)
+{
+    metric("eidolon_cores_configured", "gauge", "The cluster's number of cores for each node.");
+    sample("eidolon_cores_configured", 0, status_cores_configured(about, status));
+    metric("eidolon_node_cores_online", "gauge", "Cores that the node uses.");
+    FOR_EACH_NODE (node, about->members) {
+        if (status->nodes[node].answered) {
+            sample("eidolon_node_cores_online", node, status_cores_online(&status->nodes[node]));
+        }
+    }
+    if (status->system.cpus != 0) {
+        metric("eidolon_world_waits_for_cpu", "gauge", "1 if programs would gain from more cores.");
+        sample("eidolon_world_waits_for_cpu", 0, status->system.waits_for_cpu);
     }
 }
 
@@ -274,6 +291,7 @@ void status_print_prometheus(const struct cluster *cluster, const struct cluster
     print_conditions(status);
     print_nodes(status);
     print_members(status);
+    print_cores(status);
     if (status->host != 0 && host->memory_bytes != 0) {
         metric("eidolon_world_memory_used_bytes", "gauge", "Memory that the world uses.");
         sample("eidolon_world_memory_used_bytes", 0, host->memory_used);

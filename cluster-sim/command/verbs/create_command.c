@@ -154,6 +154,18 @@ static enum outcome take_cpu_level(const char *level, struct create_options *opt
     return OUTCOME_OK;
 }
 
+static enum outcome take_cores(const struct arguments *arguments, struct create_options *options)
+{
+    const char *kernel = getenv("EIDOLON_KERNEL");
+    TRY(cores_parse(arguments, &cores_option, &options->cores));
+    if (options->cores > 1 && kernel != NULL && kernel_lacks_cores(kernel)) {
+        return outcome_fail(
+            OUTCOME_USAGE,
+            "the kernel that EIDOLON_KERNEL names is too old for --cores; unset that variable");
+    }
+    return OUTCOME_OK;
+}
+
 static enum outcome create_command(const struct arguments *arguments)
 {
     struct create_options options = {
@@ -191,7 +203,7 @@ static enum outcome create_command(const struct arguments *arguments)
         TRY(time_server_parse(ntp, &options.time_server));
     }
     TRY(take_cpu_level(arguments_option(arguments, &cpu_option), &options));
-    TRY(cores_parse(arguments, &cores_option, &options.cores));
+    TRY(take_cores(arguments, &options));
     TRY(create_take_place(arguments, &options));
     TRY(check_hosts(arguments, &options));
     if (options.system != NULL) {

@@ -15,9 +15,12 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/world_tree.h"
+#include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/sizes.h"
+#include "cluster-sim/command/status/status_cores.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
+#include "include/agent_settings.h"
 
 static const struct command_option size_option = {
     "--size", "SIZE", .help = "the world's new size, as in 200G; at most 700G",
@@ -31,6 +34,9 @@ static const struct command_option world_memory_option = {
     .fallback = "unchanged"};
 static const struct command_option disk_option = {
     "--disk", "MIB", .help = "size of each node's disk", .fallback = "what the world needs"};
+static const struct command_option cores_option = {
+    "--cores", "N", .help = "processor cores of each node, 1 to 16; they may also become fewer",
+    .fallback = "unchanged"};
 
 enum { LOOK_MS = 100, OPTIONS_BYTES = 128 };
 
@@ -177,6 +183,28 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
     return check_releases(cluster, larger);
 }
 
+/* Kernels and agents must know of cores, also to go back to one. */
+static enum outcome check_cores(const struct cluster *cluster, const struct cluster *larger)
+{
+    if (cluster_cores(cluster) == 1 && cluster_cores(larger) == 1) {
+        return OUTCOME_OK;
+    }
+    FOR_EACH_NODE (node, cluster->members) {
+        const struct node_status *about = &status.nodes[node];
+        struct agent_settings settings;
+        if (about->answered && !status_node_knows_cores(about)) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "several cores need release 0.14, and node %u runs %s; nothing was "
+                                "changed; first: %s upgrade %s",
+                                node, about->release, command_name(), cluster->shown);
+        }
+        TRY(node_ops(cluster)->read_settings(cluster, node, &settings));
+        cores_warn_host(larger, node, settings.host_cores);
+    }
+    cores_warn_local(larger);
+    return OUTCOME_OK;
+}
+
 /* Sizes cannot shrink again, so all bare-metal machines must agree before DIR changes. */
 static enum outcome check_machines(const struct cluster *larger, bool sets_memory)
 {
@@ -214,6 +242,19 @@ static void report(const struct cluster *cluster)
         printf("the world has %u MiB of memory, each node %u, and a disk of %u\n",
                cluster->world_memory_mib, cluster->memory_mib, cluster->disk_mib);
     }
+}
+
+static void report_cores(const struct cluster *cluster)
+{
+    const unsigned cores = cluster_cores(cluster);
+    printf("the cluster is set to %u core%s for each node\n", cores, cores == 1 ? "" : "s");
+    system_look(is_unresponsive ? 0 : status.attach_port, COMMAND_RESIZE_MS, &status.system);
+    if (cores > 1 && status.system.cpus == cores) {
+        printf("programs that start from now on see %u CPUs; restart the others to let them use "
+               "more\n",
+               cores);
+    }
+    status_print_core_differences(cluster, &status);
 }
 
 /* Ask the current leader until the new size is committed: a failover may undo it. */
@@ -289,6 +330,7 @@ static enum outcome plan(struct cluster *sizes, const struct resize_request *req
     sizes->memory_mib =
         request->memory_mib != RESIZE_KEEP ? request->memory_mib : sizes->memory_mib;
     sizes->disk_mib = request->disk_mib != RESIZE_KEEP ? request->disk_mib : sizes->disk_mib;
+    sizes->cores = request->cores != 0 ? request->cores : sizes->cores;
     return sizes->disk_mib < disk_mib
                ? outcome_fail(OUTCOME_USAGE, "disks only grow: these have %u MiB", disk_mib)
                : sizes_check(sizes);
@@ -328,11 +370,17 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     add_option(options, "--memory", request->memory_mib);
     add_option(options, "--world-memory", request->world_memory_mib);
     add_option(options, "--disk", request->disk_mib);
+    add_option(options, "--cores", request->cores != 0 ? request->cores : RESIZE_KEEP);
     if (options[0] == 0) {
         return outcome_fail(OUTCOME_USAGE,
-                            "--size, --memory, --disk or --world-memory is missing; for example: "
-                            "%s resize %s --size 16G",
+                            "--cores, --size, --memory, --disk or --world-memory is missing; for "
+                            "example: %s resize %s --size 16G",
                             command_name(), cluster->shown);
+    }
+    if (cluster->world_program != BOOT_WORLD_LINUX && request->cores != 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a world of Python objects uses one core; see: %s help world renew",
+                            command_name());
     }
     if (cluster->world_program != BOOT_WORLD_LINUX) {
         return outcome_fail(OUTCOME_FAILED,
@@ -347,32 +395,40 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     TRY(check_own_memory(&larger));
     TRY(rolling_begin(cluster, &status, "resize", "it grows while it runs"));
     TRY(check(cluster, &larger));
+    TRY(check_cores(cluster, &larger));
     TRY(check_machines(&larger, request->memory_mib != RESIZE_KEEP));
     int error = file_write(RESIZING_FILE, "", 0);
     error = error != 0 ? error : cluster_write(&larger, "cluster");
-    return error == 0 ? resize(&larger, options)
-                      : outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
-                                     strerror(error));
+    if (error != 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
+                            strerror(error));
+    }
+    TRY(resize(&larger, options));
+    if (request->cores != 0) {
+        report_cores(&larger);
+    }
+    return OUTCOME_OK;
 }
 
 static enum outcome run_resize(struct cluster *cluster, const struct arguments *arguments)
 {
-    const struct resize_request request = {
+    struct resize_request request = {
         .size_mib = arguments_mib(arguments, &size_option, RESIZE_KEEP),
         .memory_mib = arguments_number(arguments, &memory_option, RESIZE_KEEP),
         .world_memory_mib = arguments_number(arguments, &world_memory_option, RESIZE_KEEP),
         .disk_mib = arguments_number(arguments, &disk_option, RESIZE_KEEP),
     };
+    TRY(cores_parse(arguments, &cores_option, &request.cores));
     return resize_cluster(cluster, &request);
 }
 
 const struct command cmd_resize = {
     .name = "resize",
     .form = "DIR [OPTIONS]",
-    .summary = "grow a running world, or change the memory of its nodes",
+    .summary = "grow a running world, or change its nodes' memory or cores",
     .details = "Restarts one node at a time, while the world runs. A world and its disks cannot "
                "shrink. Give at least one option. If it is interrupted, run it again.",
-    .options = {&size_option, &memory_option, &world_memory_option, &disk_option},
+    .options = {&size_option, &memory_option, &world_memory_option, &disk_option, &cores_option},
     .example = "resize demo --size 16G",
     .refresh = REFRESH_ALWAYS,
     .with = run_resize,

@@ -14,6 +14,7 @@
 /* The options of the command; RESIZE_KEEP: not given. */
 struct resize_request {
     unsigned size_mib, memory_mib, world_memory_mib, disk_mib;
+    unsigned cores; /* 0: not given */
 };
 
 /* USAGE: an invalid size, or less than the world has. NO_QUORUM: the cluster is stopped. DEGRADED:

@@ -295,6 +295,11 @@ static enum outcome check_fit(const struct cluster *cluster)
                             "nothing was changed; to remove it: %s vlan %s none",
                             command_name(), cluster->shown);
     }
+    if (cluster->cores > 1 && kernel_lacks_cores(KERNEL_NEXT)) {
+        progress("warning: that release uses one core of each node; the cluster keeps its setting "
+                 "of %u for a later upgrade",
+                 cluster->cores);
+    }
     return fits(cluster, KERNEL_NEXT, reason)
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_FAILED,

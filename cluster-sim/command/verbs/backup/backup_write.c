@@ -38,6 +38,7 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .digest = source->digest,
         .world_program = boot->world_program,
         .protection_keys = cluster->protection_keys,
+        .extra_cores = cluster_cores(cluster) - 1,
         .cpu_level = cluster->cpu_level,
         .profile = cluster->profile,
     };

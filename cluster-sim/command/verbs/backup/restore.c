@@ -193,6 +193,7 @@ static enum outcome create_heir(struct heir *heir)
         .accel = heir->options->accel,
         .world_program = facts->world_program,
         .protection_keys = facts->protection_keys,
+        .cores = facts->extra_cores + 1,
         .cpu_level = facts->cpu_level,
         .profile = facts->profile,
         .hosts = *hosts,

@@ -156,6 +156,7 @@ void copy_inherit_options(struct create_options *options, const struct cluster *
     options->world_memory_mib = from->world_memory_mib;
     options->program_mib = from->program_mib;
     options->disk_mib = from->disk_mib;
+    options->cores = from->cores;
     options->protection_keys = from->protection_keys;
     options->cpu_level = from->cpu_level;
     options->profile = from->profile;
@@ -176,6 +177,7 @@ static enum status make_cluster(void *context, struct world_source *source, bool
     struct create_options options = making->options;
     copy_inherit_options(&options, making->from, boot);
     options.heritage = &heritage;
+    options.cores = making->copy != NULL ? 1 : options.cores; /* a temporary copy is only read */
     if (making->copy != NULL && options.memory_mib > COPY_MEMORY_MIB && kernel_named_pages()) {
         options.memory_mib = COPY_MEMORY_MIB;
     }

@@ -3,6 +3,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/machine_kind.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
@@ -24,6 +25,10 @@ static const struct command_option set_lead_option = {"--lead", "prefer|any|avoi
                                                       .help = HELP_LEAD, .fallback = "unchanged"};
 static const struct command_option set_memory_option = {
     "--memory", "MIB", .help = "RAM of the node, which restarts", .fallback = "unchanged"};
+static const struct command_option cores_option = {
+    "--cores", "N",
+    .help = "limit on the cores of the node, which restarts; the cluster's number removes it",
+    .fallback = "unchanged"};
 static const struct command_option host_option = {
     "--host", "HOST", .help = "the new name, address or login of the same machine",
     .fallback = "unchanged"};
@@ -145,14 +150,22 @@ static enum outcome set_command(struct cluster *cluster, const struct arguments 
         .spare_after_s = arguments_number(arguments, &spare_after_option, 0),
     };
     TRY(parse_memory(cluster, arguments, &set_memory_option, &request.memory_mib));
+    TRY(cores_parse(arguments, &cores_option, &request.cores));
+    if (request.cores > cluster_cores(cluster)) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "a node cannot have more cores than its cluster, which has %u; first: "
+                            "%s resize %s --cores %u",
+                            cluster_cores(cluster), command_name(), cluster->shown, request.cores);
+    }
     TRY(check_host(cluster, request.host));
     if (arguments_has(arguments, &spare_after_option) && request.spare_after_s == 0) {
         return outcome_fail(OUTCOME_USAGE, "--spare-after takes 1 second or more");
     }
-    const bool is_for_node = request.host != NULL || request.has_lead || request.memory_mib != 0;
+    const bool is_for_node =
+        request.host != NULL || request.has_lead || request.memory_mib != 0 || request.cores != 0;
     if (is_for_node != (request.node != NULL) || (!is_for_node && request.spare_after_s == 0)) {
-        return outcome_fail(OUTCOME_USAGE, "name a NODE with --host, --memory or --lead; or give "
-                                           "--spare-after, which is for all nodes");
+        return outcome_fail(OUTCOME_USAGE, "name a NODE with --host, --cores, --memory or --lead; "
+                                           "or give --spare-after, which is for all nodes");
     }
     return set_member(cluster, &request);
 }
@@ -202,7 +215,8 @@ const struct command cmd_node_set = {
     .form = "DIR [NODE] [OPTIONS]",
     .summary = "change a node's settings, or the delay of spares",
     .details = "NODE is a number or a host. The world keeps running." HELP_RESUME,
-    .options = {&host_option, &set_memory_option, &set_lead_option, &spare_after_option},
+    .options = {&host_option, &cores_option, &set_memory_option, &set_lead_option,
+                &spare_after_option},
     .example = "node set demo 3 --lead avoid",
     .with = set_command,
 };

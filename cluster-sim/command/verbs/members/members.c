@@ -34,6 +34,7 @@ enum outcome members_read(const struct roster_draft *draft, const struct cluster
         memcpy(member->seed, draft->seeds.of[node - 1], sizeof member->seed);
         memcpy(member->host, setting->host, sizeof member->host);
         member->memory_mib = setting->memory_mib;
+        member->cores = setting->cores;
         member->agent_port = setting->agent_port;
         member->machine = status->nodes[node].machine;
     }
@@ -53,6 +54,7 @@ enum outcome members_commit(struct cluster *cluster, struct cluster_status *stat
         memcpy(draft->seeds.of[at], members[at].seed, sizeof members[at].seed);
         memcpy(setting->host, members[at].host, sizeof setting->host);
         setting->memory_mib = members[at].memory_mib;
+        setting->cores = members[at].cores;
         setting->agent_port = members[at].agent_port;
         setting->machine =
             members[at].machine == MACHINE_ERASED ? MACHINE_INSTALLED : members[at].machine;

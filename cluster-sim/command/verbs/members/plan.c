@@ -301,6 +301,7 @@ static enum outcome replace_node(struct planner *planner, unsigned old, const ch
                                             : join(planner, old, host, member->entry.role);
     joiner->entry.lead = member->entry.lead;
     joiner->memory_mib = member->memory_mib;
+    joiner->cores = keeps_host ? member->cores : 0;
     joiner->agent_port = keeps_host ? member->agent_port : 0;
     planner->plan->departing = node_set_of(old);
     end_step(planner);

@@ -22,7 +22,7 @@ struct plan_member {
     struct roster_node entry;
     uint8_t seed[32];
     char host[COMMAND_HOST_NAME_BYTES_MAX]; /* empty in a local cluster */
-    uint32_t memory_mib, agent_port;        /* 0: the cluster's */
+    uint32_t memory_mib, cores, agent_port; /* 0: the cluster's */
     uint32_t machine;                       /* enum machine_kind */
 };
 

@@ -60,6 +60,12 @@ static enum outcome edit_member(const struct cluster *cluster, const struct set_
                             "node %u runs on bare metal, and uses all its RAM; leave --memory out",
                             job.node);
     }
+    if (request->cores != 0 && member->machine != MACHINE_HOSTED) {
+        return outcome_fail(
+            OUTCOME_USAGE,
+            "node %u runs on bare metal, and is limited by its machine's cores; leave --cores out",
+            job.node);
+    }
     if (request->host != NULL) {
         char reason[REASON_BYTES_MAX];
         job.client = machines_connect(cluster, job.node, request->host, reason);
@@ -75,11 +81,14 @@ static enum outcome edit_member(const struct cluster *cluster, const struct set_
     if (request->memory_mib != 0) {
         member->memory_mib = request->memory_mib != cluster->memory_mib ? request->memory_mib : 0;
     }
+    if (request->cores != 0) {
+        member->cores = request->cores != cluster_cores(cluster) ? request->cores : 0;
+    }
     member->entry.lead = request->has_lead ? (uint8_t)request->lead : member->entry.lead;
     return OUTCOME_OK;
 }
 
-/* --- Memory --- */
+/* --- Memory and cores --- */
 
 /* Before the commit: a single voter that cannot start could never take it back. */
 static enum outcome check_memory(const struct cluster *cluster, unsigned memory_mib)
@@ -100,7 +109,7 @@ static enum outcome check_memory(const struct cluster *cluster, unsigned memory_
                : OUTCOME_OK;
 }
 
-static bool has_memory(const struct rolling *rolling, unsigned node)
+static bool has_sizes(const struct rolling *rolling, unsigned node)
 {
     const struct cluster *cluster = rolling->cluster;
     return node != job.node || node_ops(cluster)->check_sizes(cluster, node) == STATUS_OK ||
@@ -115,24 +124,25 @@ static enum outcome note_restart(const struct rolling *rolling, unsigned node, b
     return OUTCOME_OK;
 }
 
-static enum outcome apply_memory(struct cluster *cluster)
+static enum outcome apply_sizes(struct cluster *cluster)
 {
     struct agent_change change;
     struct rolling rolling = {.cluster = cluster,
                               .status = &job.status,
                               .verb = "node set",
                               .options = "",
-                              .is_changed = has_memory,
+                              .is_changed = has_sizes,
                               .prepare = note_restart};
     TRY(node_ops(cluster)->read_settings(cluster, job.node, &change.read));
     change.wanted = change.read;
     change.wanted.memory_mib = cluster_node_memory_mib(cluster, job.node);
+    change.wanted.cores_limit = cluster->member[job.node - 1].cores;
     TRY(node_ops(cluster)->configure(cluster, job.node, &change));
     const enum outcome outcome = rolling_run(&rolling);
     return rolling.blamed == 0
                ? outcome
                : outcome_fail(outcome,
-                              "node %u gets its memory at its next start, but node %u is "
+                              "node %u gets these settings at its next start, but node %u is "
                               "unhealthy: %s; fix that, then run this again",
                               job.node, rolling.blamed, rolling.reason);
 }
@@ -141,6 +151,7 @@ static enum outcome apply_memory(struct cluster *cluster)
 
 static enum outcome run_job(struct cluster *cluster, const struct set_request *request)
 {
+    const bool restarts = request->memory_mib != 0 || request->cores != 0;
     bool is_changed = false;
     TRY(begin(cluster, request));
     if (request->node != NULL) {
@@ -157,12 +168,12 @@ static enum outcome run_job(struct cluster *cluster, const struct set_request *r
     if (is_changed) {
         TRY(members_commit(cluster, &job.status, &job.draft, job.facts.members));
     }
-    if (request->memory_mib != 0) {
-        TRY(apply_memory(cluster));
+    if (restarts) {
+        TRY(apply_sizes(cluster));
     }
     if (request->node != NULL) {
         printf("node %u has these settings %s\n", job.node,
-               is_changed || request->memory_mib != 0 ? "now" : "already");
+               is_changed || restarts ? "now" : "already");
     }
     if (request->spare_after_s != 0) {
         printf("a spare replaces a voter after %u s of silence%s\n", request->spare_after_s,

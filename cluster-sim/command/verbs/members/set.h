@@ -9,7 +9,7 @@ struct set_request {
     const char *node; /* its number or host; NULL: only `spare_after_s` is set */
     const char *host;
     bool has_lead;
-    unsigned lead, memory_mib, spare_after_s;
+    unsigned lead, memory_mib, cores, spare_after_s;
 };
 
 /* All failures are reported. */

@@ -1,0 +1,24 @@
+/* Cores in `status`. Nothing here affects the cluster's state or the exit code. */
+#ifndef EIDOLON_COMMAND_STATUS_CORES_H
+#define EIDOLON_COMMAND_STATUS_CORES_H
+
+#include "cluster-sim/command/nodes/status.h"
+
+/* The leader's setting, or without a leader the directory's. */
+unsigned status_cores_configured(const struct cluster *cluster,
+                                 const struct cluster_status *status);
+/* For a node that has answered. */
+unsigned status_cores_online(const struct node_status *node);
+bool status_node_knows_cores(const struct node_status *node);
+
+/* Prints nothing if the cluster has one core, and that is enough. */
+void status_print_cores(const struct cluster *cluster, const struct cluster_status *status);
+/* Only the lines about nodes and programs that have another number than the cluster. */
+void status_print_core_differences(const struct cluster *cluster,
+                                   const struct cluster_status *status);
+
+/* Members of the world's JSON object, and of a node's. */
+void status_print_cores_json(const struct cluster *cluster, const struct cluster_status *status);
+void status_print_node_cores_json(const struct node_status *node);
+
+#endif
