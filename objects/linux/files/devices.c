@@ -1,4 +1,4 @@
-/* /dev, and the few files in /etc and /sys that programs ask for. */
+/* /dev, and the few files in /etc that programs ask for. */
 #include <asm-generic/errno.h>
 #include <linux/poll.h>
 #include <linux/stat.h>
@@ -161,20 +161,6 @@ void devices_init(void)
     add_text("/etc/passwd", "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n");
     add_text("/etc/group", "root:x:0:\nnogroup:x:65534:\n");
     add_text("/etc/nsswitch.conf", "hosts: files dns\n");
-    static const char *const of_processor[] = {"online",
-                                               "possible",
-                                               "present",
-                                               "kernel_max",
-                                               "cpu0/topology/core_id",
-                                               "cpu0/topology/physical_package_id",
-                                               "cpu0/topology/thread_siblings_list",
-                                               "cpu0/topology/core_siblings_list"};
-    for (unsigned i = 0; i < sizeof of_processor / sizeof *of_processor; i++) {
-        (void)snprintf(text, sizeof text, "/sys/devices/system/cpu/%s", of_processor[i]);
-        add_text(text, "0\n");
-    }
-    add_text("/sys/devices/system/cpu/cpu0/topology/thread_siblings", "1\n");
-    add_text("/sys/devices/system/cpu/cpu0/topology/core_siblings", "1\n");
     if (!exists("/etc/mtab"))
         (void)tree_make("/etc/mtab", S_IFLNK | 0777, "/proc/self/mounts", 17);
 }

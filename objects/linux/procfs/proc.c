@@ -48,7 +48,8 @@ static const struct proc_file *const tables[] = {[PROC_NONE] = none,
                                                  [PROC_NETWORK] = proc_network_files,
                                                  [PROC_SYSCTL] = proc_sysctl_files,
                                                  [PROC_SYSFS] = proc_sysfs_files,
-                                                 [PROC_NET_SYSCTL] = proc_net_sysctl_files};
+                                                 [PROC_NET_SYSCTL] = proc_net_sysctl_files,
+                                                 [PROC_SYSFS_CPU] = proc_sysfs_cpu_files};
 
 const struct proc_file *proc_file_of(const struct inode *inode)
 {
@@ -445,9 +446,10 @@ void proc_add_path(struct inode *dir, const char *path, enum proc_table table, u
                    int item)
 {
     struct inode *inode = proc_make_path(dir, path, tables[table][which].mode);
-    if (inode == NULL || inode->generator != 0 || (inode->size != 0 && table != PROC_SYSCTL))
+    const bool was_stored = table == PROC_SYSCTL || table == PROC_SYSFS_CPU; /* by older releases */
+    if (inode == NULL || inode->generator != 0 || (inode->size != 0 && !was_stored))
         return;
-    if (inode->size != 0) /* earlier releases stored some settings as plain files */
+    if (inode->size != 0 && !S_ISDIR(inode->mode))
         (void)inode_resize(inode, 0);
     inode->generator = (uint16_t)((unsigned)table << 8 | which);
     inode->item = item;
@@ -633,6 +635,7 @@ void generated_inodes_update(void)
     update_other_procs();
     proc_add_sysctl(volume_of_type(VOLUME_PROC)->root);
     sysfs_add(volume_of_type(VOLUME_SYSTEM)->root);
+    sysfs_add_cpus(volume_of_type(VOLUME_SYSTEM)->root);
     (void)proc_make_path(volume_of_type(VOLUME_SYSTEM)->root, "fs/cgroup", S_IFDIR | 0555);
     struct inode *kmsg =
         proc_make_path(volume_of_type(VOLUME_DEVICES)->root, "kmsg", file_kmsg.mode);

@@ -51,13 +51,15 @@ enum proc_table {
     PROC_NETWORK,
     PROC_SYSCTL,
     PROC_SYSFS,
-    PROC_NET_SYSCTL
+    PROC_NET_SYSCTL,
+    PROC_SYSFS_CPU
 };
 
 extern const struct file_operations file_filled;   /* for rows with `fill` */
 extern const struct file_operations file_changing; /* for rows with `changes` */
 extern const struct proc_file proc_process_files[], proc_system_files[], proc_network_files[];
 extern const struct proc_file proc_sysctl_files[], proc_sysfs_files[], proc_net_sysctl_files[];
+extern const struct proc_file proc_sysfs_cpu_files[];
 
 /* Rows of PROC_DIRECTORIES: the kinds of entries with numeric names. */
 enum proc_numbered { PROC_A_PROCESS, PROC_A_TASK, PROC_A_FILE, PROC_A_FILE_STATE };
@@ -141,6 +143,17 @@ int64_t proc_fill_arp(struct text *text, const struct inode *inode);
 void proc_add_sysctl(struct inode *root);
 void proc_add_net_sysctl(struct inode *root);
 void sysfs_add(struct inode *root);
+
+/* sysfs_cpu.c */
+void sysfs_add_cpus(struct inode *root);
+/* The CPUs that the reading process sees, as a count and as a mask. */
+unsigned proc_cpu_count(void);
+uint32_t proc_all_cpus(void);
+/* Add a line in the formats of cpuset(7). `cpus` is not 0, and has at most ABI_CORES_MAX bits. */
+void proc_add_cpu_mask(struct text *text, uint32_t cpus);
+void proc_add_cpu_list(struct text *text, uint32_t cpus);
+/* The size of the last-level cache; 0: CPUID describes none. */
+unsigned proc_last_cache_kib(void);
 
 /* proc_core.c */
 int64_t proc_fill_core_pattern(struct text *text, const struct inode *inode);

@@ -15,6 +15,7 @@
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/calls.h"
+#include "objects/linux/process/cpus.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/procfs/footprint.h"
@@ -113,7 +114,7 @@ static char state_of(const struct process *process, const struct task *task)
         return 'Z';
     if (thread_awaits_page(task->thread))
         return 'D';
-    return task->thread->state == THREAD_RUNNABLE ? 'R' : 'S';
+    return task_is_runnable(task) ? 'R' : 'S';
 }
 
 static uint64_t signals_with_action(const struct process *process, bool caught)
@@ -240,8 +241,13 @@ static int64_t fill_status(struct text *text, const struct inode *inode)
     add_signals(text, process, task);
     text_add(text, "Seccomp:\t%d\nSeccomp_filters:\t%u\n", task == NULL ? 0 : task->seccomp_mode,
              task == NULL ? 0 : seccomp_filter_count(task));
+    const uint32_t cpus = task == NULL ? (1u << cpus_count_of(process)) - 1 : cpus_mask_of(task);
+    text_add(text, "Cpus_allowed:\t");
+    proc_add_cpu_mask(text, cpus);
+    text_add(text, "Cpus_allowed_list:\t");
+    proc_add_cpu_list(text, cpus);
     text_add(text,
-             "Cpus_allowed:\t1\nCpus_allowed_list:\t0\nMems_allowed:\t00000000,00000001\n"
+             "Mems_allowed:\t00000000,00000001\n"
              "Mems_allowed_list:\t0\nvoluntary_ctxt_switches:\t%lu\n"
              "nonvoluntary_ctxt_switches:\t%lu\n",
              task == NULL ? 0 : usage_of_task(task).waits, task == NULL ? 0 : task->ticks);
@@ -282,12 +288,13 @@ static int64_t fill_stat(struct text *text, const struct inode *inode)
     text_add(text, "%lu %lu %lu %lu %lu %lu 0 0 ", bytes_of(process), pages_of(process),
              process_limit(process, RLIMIT_RSS), sizes.code_first, sizes.code_end,
              shows_addresses ? (unsigned long)STACK_END : 0);
-    text_add(text, "%lu %lu %lu %lu 0 0 0 %d 0 %u %u 0 0 0 ",
+    text_add(text, "%lu %lu %lu %lu 0 0 0 %d %u %u %u 0 0 0 ",
              task == NULL ? 0 : task->pending.bits & INT32_MAX,
              task == NULL ? 0 : task->blocked & INT32_MAX,
              signals_with_action(process, false) & INT32_MAX,
              signals_with_action(process, true) & INT32_MAX, process->exit_signal,
-             task == NULL ? 0 : task->thread->rt_priority, scheduling->policy);
+             task == NULL ? 0u : task->cpu, task == NULL ? 0 : task->thread->rt_priority,
+             scheduling->policy);
     if (shows_addresses)
         text_add(text, "%lu %lu %lu %lu %lu %lu %lu %d\n", sizes.data_first, sizes.data_end,
                  process->brk_start, process->arguments[0], process->arguments[1],

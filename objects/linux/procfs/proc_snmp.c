@@ -129,10 +129,13 @@ int64_t proc_fill_softnet(struct text *text, const struct inode *inode)
     enum { COLUMNS = 13 };
     const struct network_counts *counts = network_counts();
     (void)inode;
-    text_add(text, "%08x", (uint32_t)(counts->came.packets + counts->within.packets));
-    for (unsigned i = 1; i < COLUMNS; i++)
-        text_add(text, " 00000000");
-    text_add(text, "\n");
+    for (unsigned cpu = 0; cpu < proc_cpu_count(); cpu++) {
+        text_add(text, "%08x",
+                 cpu == 0 ? (uint32_t)(counts->came.packets + counts->within.packets) : 0);
+        for (unsigned i = 2; i < COLUMNS; i++)
+            text_add(text, " 00000000");
+        text_add(text, " %08x\n", cpu);
+    }
     return 0;
 }
 

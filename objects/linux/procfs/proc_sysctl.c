@@ -14,6 +14,8 @@
 #include "objects/linux/process/load.h"
 #include "objects/linux/procfs/proc.h"
 
+enum { INTERRUPTS = 3 }; /* its text is followed by a heading for each CPU */
+
 /* Nodes have the index of their row, so rows are added at the end, and a removed one is empty.
  * A path without a text is a setting of lib/sysctl.h. */
 static const struct {
@@ -22,7 +24,7 @@ static const struct {
     {"diskstats", ""},
     {"modules", ""},
     {"partitions", "major minor  #blocks  name\n\n"},
-    {"interrupts", "           CPU0       \n"},
+    [INTERRUPTS] = {"interrupts", "           "},
     {"tty/drivers", "/dev/tty             /dev/tty        5       0 system:/dev/tty\n"
                     "/dev/ptmx            /dev/ptmx       5       2 system\n"
                     "pty_slave            /dev/pts      136 0-1048575 pty:slave\n"},
@@ -135,14 +137,22 @@ static const struct {
 };
 
 /* Of /sys/devices/system/node, for libnuma. Rows are added at the end here, too. */
-static const char *const numa_files[][2] = {{"online", "0\n"},          {"possible", "0\n"},
-                                            {"node0/cpulist", "0\n"},   {"node0/cpumap", "1\n"},
-                                            {"node0/distance", "10\n"}, {"node0/meminfo", NULL}};
+enum { NUMA_CPU_LIST = 2, NUMA_CPU_MAP };
+static const char *const numa_files[][2] = {{"online", "0\n"},
+                                            {"possible", "0\n"},
+                                            [NUMA_CPU_LIST] = {"node0/cpulist", NULL},
+                                            [NUMA_CPU_MAP] = {"node0/cpumap", NULL},
+                                            {"node0/distance", "10\n"},
+                                            {"node0/meminfo", NULL}};
 
 static int64_t fill_numa(struct text *text, const struct inode *inode)
 {
     if (numa_files[inode->item][1] != NULL)
         text_add(text, "%s", numa_files[inode->item][1]);
+    else if (inode->item == NUMA_CPU_LIST)
+        proc_add_cpu_list(text, proc_all_cpus());
+    else if (inode->item == NUMA_CPU_MAP)
+        proc_add_cpu_mask(text, proc_all_cpus());
     else
         text_add(text, "Node 0 MemTotal:       %8lu kB\nNode 0 MemFree:        %8lu kB\n",
                  meminfo_read().total / 1024, meminfo_read().free / 1024);
@@ -165,6 +175,8 @@ static int64_t fill_constant(struct text *text, const struct inode *inode)
         sysctl_read(setting_of(inode), text);
     else
         text_add(text, "%s", constants[inode->item].text);
+    for (unsigned cpu = 0; inode->item == INTERRUPTS && cpu < proc_cpu_count(); cpu++)
+        text_add(text, "CPU%-8u%s", cpu, cpu + 1 == proc_cpu_count() ? "\n" : "");
     return 0;
 }
 

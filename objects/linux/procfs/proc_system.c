@@ -17,6 +17,7 @@
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/namespaces/uname.h"
 #include "objects/linux/process/census.h"
+#include "objects/linux/process/cpus.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/usage.h"
@@ -114,10 +115,29 @@ static int64_t fill_swaps(struct text *text, const struct inode *inode)
 
 /* --- Time --------------------------------------------------------------------------------------- */
 
+static struct cpu_times total_times(void)
+{
+    struct cpu_times total = {0};
+    for (unsigned cpu = 0; cpu < cpus_count(); cpu++) {
+        const struct cpu_times times = cpus_times(cpu);
+        total.user_ns += times.user_ns;
+        total.nice_ns += times.nice_ns;
+        total.system_ns += times.system_ns;
+        total.idle_ns += times.idle_ns;
+    }
+    return total;
+}
+
+static void add_times(struct text *text, struct cpu_times times)
+{
+    text_add(text, " %lu %lu %lu %lu 0 0 0 0 0 0\n", times.user_ns / NS_A_TICK,
+             times.nice_ns / NS_A_TICK, times.system_ns / NS_A_TICK, times.idle_ns / NS_A_TICK);
+}
+
 static int64_t fill_uptime(struct text *text, const struct inode *inode)
 {
     (void)inode;
-    const uint64_t ns = timeline_now_ns(TIMELINE_BOOT), idle_ns = load_counters()->idle_ns;
+    const uint64_t ns = timeline_now_ns(TIMELINE_BOOT), idle_ns = total_times().idle_ns;
     text_add(text, "%lu.%02lu %lu.%02lu\n", ns / NS_PER_S, ns % NS_PER_S / NS_A_TICK,
              idle_ns / NS_PER_S, idle_ns % NS_PER_S / NS_A_TICK);
     return 0;
@@ -130,10 +150,12 @@ static int64_t fill_times(struct text *text, const struct inode *inode)
     unsigned runnable;
     (void)inode;
     (void)load_count_tasks(&runnable);
-    for (unsigned i = 0; i < 2; i++)
-        text_add(text, "cpu%c %lu %lu %lu %lu 0 0 0 0 0 0\n", i == 0 ? ' ' : '0',
-                 counters->user_ns / NS_A_TICK, counters->nice_ns / NS_A_TICK,
-                 counters->system_ns / NS_A_TICK, counters->idle_ns / NS_A_TICK);
+    text_add(text, "cpu ");
+    add_times(text, total_times());
+    for (unsigned cpu = 0; cpu < proc_cpu_count(); cpu++) {
+        text_add(text, "cpu%u", cpu);
+        add_times(text, cpus_times(cpu));
+    }
     text_add(text,
              "intr 0 0 0 0 0 0 0 0 0 0 0 0 0\nctxt %lu\nbtime %lu\nprocesses %lu\n"
              "procs_running %u\nprocs_blocked 0\nsoftirq 0 0 0 0 0 0 0 0 0 0 0\n",
@@ -158,12 +180,8 @@ static int64_t fill_load(struct text *text, const struct inode *inode)
 
 /* --- The processor ------------------------------------------------------------------------------ */
 
-/* The processor may have AVX although this world does not; then CPUID lacks OSXSAVE. */
-static void add_flags(struct text *text)
+static void add_flags(struct text *text, uint64_t features)
 {
-    enum { OSXSAVE = 1 << 27 };
-    const bool has_avx = (cpu_features_word(1, 0, CPU_ECX) & OSXSAVE) != 0;
-    const uint64_t features = cpu_features_usable(cpu_features_read(), has_avx);
     text_add(text, "flags\t\t: fpu tsc cx8 cmov clflush mmx fxsr sse sse2");
     for (unsigned i = 0; i < CPU_FEATURES_COUNT; i++) {
         if ((features >> i & 1) != 0)
@@ -175,15 +193,28 @@ static void add_flags(struct text *text)
 /* The frequency is that of rdtsc, which counts nanoseconds in a world. */
 static int64_t fill_processor(struct text *text, const struct inode *inode)
 {
+    /* The processor may have AVX although this world does not; then CPUID lacks OSXSAVE. */
+    enum { OSXSAVE = 1 << 27 };
+    const bool has_avx = (cpu_features_word(1, 0, CPU_ECX) & OSXSAVE) != 0;
+    const uint64_t features = cpu_features_usable(cpu_features_read(), has_avx);
+    const unsigned count = proc_cpu_count(), cache_kib = proc_last_cache_kib();
     (void)inode;
-    text_add(text, "processor\t: 0\nvendor_id\t: Eidolon\ncpu family\t: 6\nmodel\t\t: 1\n"
-                   "model name\t: world\nstepping\t: 1\ncpu MHz\t\t: 1000.000\n"
-                   "cache size\t: 1024 KB\nphysical id\t: 0\nsiblings\t: 1\ncore id\t\t: 0\n"
-                   "cpu cores\t: 1\napicid\t\t: 0\ninitial apicid\t: 0\nfpu\t\t: yes\n"
-                   "fpu_exception\t: yes\ncpuid level\t: 13\nwp\t\t: yes\n");
-    add_flags(text);
-    text_add(text, "bogomips\t: 2000.00\nclflush size\t: 64\ncache_alignment\t: 64\n"
-                   "address sizes\t: 46 bits physical, 48 bits virtual\npower management:\n\n");
+    for (unsigned cpu = 0; cpu < count; cpu++) {
+        text_add(text,
+                 "processor\t: %u\nvendor_id\t: Eidolon\ncpu family\t: 6\nmodel\t\t: 1\n"
+                 "model name\t: world\nstepping\t: 1\ncpu MHz\t\t: 1000.000\n",
+                 cpu);
+        if (cache_kib != 0)
+            text_add(text, "cache size\t: %u KB\n", cache_kib);
+        text_add(text,
+                 "physical id\t: 0\nsiblings\t: %u\ncore id\t\t: %u\n"
+                 "cpu cores\t: %u\napicid\t\t: %u\ninitial apicid\t: %u\nfpu\t\t: yes\n"
+                 "fpu_exception\t: yes\ncpuid level\t: 13\nwp\t\t: yes\n",
+                 count, cpu, count, cpu, cpu);
+        add_flags(text, features);
+        text_add(text, "bogomips\t: 2000.00\nclflush size\t: 64\ncache_alignment\t: 64\n"
+                       "address sizes\t: 46 bits physical, 48 bits virtual\npower management:\n\n");
+    }
     return 0;
 }
 

@@ -13,6 +13,7 @@
  *   `y 0`, `y 1`   whether there is Python; `y 2`: yes, and the system has another version
  *   `a 1`          the prestarted interpreter is still initializing
  *   `g 1`, `g 0`   whether a graphical session starts at boot; absent in code without screens
+ *   `C COUNT`      the CPUs that new programs see; `W 1`: programs would gain from more cores
  *   `k NUMBER`     a cold reboot took the files of that restore point
  *
  * An interrupted `system` upload is removed and may be retried; `files` keeps complete files. */
@@ -26,6 +27,7 @@
 #include "objects/linux/files/random.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
+#include "objects/linux/process/cpus.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/session/port.h"
 #include "objects/world/boot/arrival.h"
@@ -225,6 +227,9 @@ static void begin_system(struct connection *connection, struct words words)
     }
     if (bytes == 0) {
         report_memory_and_boot(connection);
+        say_line(connection, "C %llu\n", cpus_count());
+        if (cpus_are_short())
+            say_line(connection, "W %llu\n", 1);
         say_line(connection, "s 1\nV 1\nA 1\ng %llu\n", screen_starts_at_boot());
         say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
         if (arrival_cold_point() != 0)
