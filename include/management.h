@@ -191,6 +191,8 @@
  *                 (for each one that the node has; since release 0.10) include/condition.h
  *   vlan setting ID:ADDRESS/PREFIX|none
  *                 (of a node on a host; since release 0.13) include/vlan.h
+ *   cores configured N online N
+ *                 (only if several are configured; since release 0.14)
  *   throttled pid N name NAME
  *                 (only while the world throttles a heavy writer) struct abi_throttled
  *   notice overdue 0|1 reason TEXT

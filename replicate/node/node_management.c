@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "include/abi_backlog.h"
+#include "include/machine_cores.h"
 #include "include/management.h"
 #include "include/release.h"
 #include "replicate/node/node_internal.h"
@@ -191,6 +192,14 @@ static void report_vlan(const struct node *node, const struct node_answer *answe
     }
 }
 
+static void report_cores(const struct node *node, const struct node_answer *answer)
+{
+    if (boot_config_cores(node->boot) > 1) {
+        node_say(answer, "cores configured %u online %u", boot_config_cores(node->boot),
+                 node->machine->cores != NULL ? node->machine->cores->online : 1);
+    }
+}
+
 static void say_behind(const struct node *node, const struct node_answer *answer,
                        const struct group_facts *group)
 {
@@ -335,6 +344,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
     node_say(answer, "memory used %llu of %llu", (ull)world.present_pages * ABI_PAGE_BYTES, (ull)world.memory_bytes);
     node_say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
     report_vlan(node, answer);
+    report_cores(node, answer);
     say_paging(node, answer);
     repair_say_status(node, answer);
     keeper_say_status(node, answer);

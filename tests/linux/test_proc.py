@@ -1,6 +1,7 @@
 """Figures of the whole world in /proc and /sys, and the kernel log."""
 
 import os
+import pathlib
 import unittest
 
 from linux_world import LinuxWorld
@@ -113,6 +114,17 @@ class Proc(unittest.TestCase):
     def test_the_numa_node_has_all_memory(self):
         self.assertEqual(self.do("figure('/sys/devices/system/node/node0/meminfo', 'MemTotal:')"),
                          self.do("figure('/proc/meminfo', 'MemTotal:')"))
+
+    def test_the_caches_are_those_of_the_processor(self):
+        names = "level", "type", "size", "ways_of_associativity", "coherency_line_size"
+        caches = pathlib.Path("/sys/devices/system/cpu")
+        of_host = {tuple((cache / name).read_text() for name in names)
+                   for cache in caches.glob("cpu*/cache/index*")}
+        listed = self.do(f"os.listdir('{caches}/cpu0/cache')")
+        self.assertIn("index0", listed)
+        for index in listed:
+            self.assertIn(tuple(self.do(f"text('{caches}/cpu0/cache/{index}/{name}')")
+                                for name in names), of_host)
 
     def test_kmsg_reports_an_oom_kill_and_lost_records_to_root_only(self):
         opens = "os.open('/dev/kmsg', os.O_RDONLY | os.O_NONBLOCK)"

@@ -12,8 +12,9 @@
 
 static void test_member_settings_unknown_lines_are_kept(void **state)
 {
-    static const char text[] = "node 2 host root@b\nnode 2 agent_port 7011\nnode 5 memory_mib 512\n"
-                               "node 5 machine medium\nnode 2 rack 7\nlater setting\n";
+    static const char text[] =
+        "node 2 host root@b\nnode 2 agent_port 7011\nnode 5 memory_mib 512\n"
+        "node 5 cores 2\nnode 5 machine medium\nnode 2 rack 7\nlater setting\n";
     struct member_settings settings;
     char again[ROSTER_SETTINGS_BYTES];
     (void)state;
@@ -29,7 +30,7 @@ static void test_member_settings_invalid_values_are_refused(void **state)
     static const char *const texts[] = {
         "node 0 host a",       "node 6 host a",        "node -1 host a",  "node 1 host",
         "node 1 host -v",      "node 1 host a/b",      "node 1 host a b", "node 1 agent_port 65536",
-        "node 1 memory_mib 0", "node 1 machine cloud",
+        "node 1 memory_mib 0", "node 1 machine cloud", "node 1 cores 17",
     };
     struct member_settings settings;
     (void)state;
@@ -64,9 +65,14 @@ static void test_member_lines_gaps_and_roles_are_kept(void **state)
     assert_int_equal(cluster_voters(&cluster), node_set_of(2));
     assert_int_equal(cluster_node_memory_mib(&cluster, 2), 256);
     assert_int_equal(cluster_agent_port(&cluster, 5), 7011);
+    assert_false(member_lines_parse_cores(&cluster, "3 2"));
+    assert_false(member_lines_parse_cores(&cluster, "5 17"));
+    assert_true(member_lines_parse_cores(&cluster, "5 2"));
+    assert_int_equal(cluster_node_cores(&cluster, 5), 1);
     (void)member_lines_format(&cluster, text);
-    assert_string_equal(text, "roster 7\nmember 2 voter prefer 020000000002 0 0 b\n"
-                              "member 5 spare avoid 020000000005 512 7011 root@e\n");
+    assert_string_equal(text,
+                        "roster 7\nmember 2 voter prefer 020000000002 0 0 b\n"
+                        "member 5 spare avoid 020000000005 512 7011 root@e\nnode_cores 5 2\n");
 }
 
 static void test_member_lines_invalid_ones_are_refused(void **state)

@@ -261,6 +261,21 @@ static void test_sizes_erase_only_a_store_that_cannot_grow(void **state)
     assert_int_equal(fake.disk[0], 1);
 }
 
+static void test_sizes_carry_the_cores(void **state)
+{
+    enum { BYTE = 348 }; /* docs/formats.md */
+    size_t bytes;
+    (void)state;
+    expect("agent has-sizes 32 0 0 128 0", "error REFUSED");
+    expect("agent has-sizes 32 0 0 128 17", "error REFUSED");
+    resize("agent set-sizes 32 0 0 128 16");
+    assert_int_equal(((const uint8_t *)builtin_agent_module(fake.agent, &bytes))[BYTE], 0xf0);
+    expect("agent has-sizes 32 0 0 128 16", "ok\n");
+    expect("agent has-sizes 32 0 0 128", "error STALE");
+    resize("agent set-sizes 32 0 0 128");
+    expect("agent has-sizes 32 0 0 128 1", "ok\n");
+}
+
 static void test_sizes_beyond_the_machine_are_refused(void **state)
 {
     (void)state;
@@ -304,6 +319,7 @@ int main(void)
         AGENT_TEST(test_has_keys_compares_the_digest),
         AGENT_TEST(test_time_server_is_applied_and_kept),
         AGENT_TEST(test_sizes_erase_only_a_store_that_cannot_grow),
+        AGENT_TEST(test_sizes_carry_the_cores),
         AGENT_TEST(test_sizes_beyond_the_machine_are_refused),
         AGENT_TEST(test_sizes_never_erase_the_only_copy),
     };

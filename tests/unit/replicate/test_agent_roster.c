@@ -211,8 +211,8 @@ static void test_agent_configure_applies_once_and_at_the_next_boot(void **state)
 static void test_agent_configure_refuses_what_the_node_cannot_have(void **state)
 {
     (void)state;
-    struct agent_change bad[7];
-    for (unsigned at = 0; at < 7; at++) {
+    struct agent_change bad[9];
+    for (unsigned at = 0; at < 9; at++) {
         bad[at] = read_settings();
         bad[at].wanted.network.revision++;
     }
@@ -223,7 +223,9 @@ static void test_agent_configure_refuses_what_the_node_cannot_have(void **state)
     bad[4].wanted.network.ssh_only ^= 1;
     bad[5].wanted.memory_mib = 512;
     bad[6].wanted.disk_mib++;
-    for (unsigned at = 0; at < 7; at++) {
+    bad[7].wanted.cores++;
+    bad[8].wanted.cores_limit = 1;
+    for (unsigned at = 0; at < 9; at++) {
         configure(&bad[at], "error REFUSED");
     }
     expect("agent configure AAAA", "error INVALID");
