@@ -68,7 +68,7 @@ static bool is_movable(const struct task *task)
     const struct process *process = task->process;
     return task->thread->priority == 0 && !task->is_traced && !process->is_builtin &&
            !throttle_is_paced(task) && !signal_is_due(task) && process->space != NULL &&
-           !(STATE(balance).has_stale_code && true);
+           !(STATE(balance).has_stale_code && process->tasks > 1);
 }
 
 static unsigned free_cores(void)
