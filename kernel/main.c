@@ -23,6 +23,7 @@
 #include "include/release.h"
 #include "kernel/agent/agent.h"
 #include "kernel/boot_info.h"
+#include "kernel/cores/jobs.h"
 #include "kernel/cores/start.h"
 #include "kernel/cpu_faults.h"
 #include "kernel/epitaph.h"
@@ -286,6 +287,7 @@ static struct node *create_node(const struct boot *given)
     require(world_memory_init(boot->world_memory_bytes, key), "the world's page tables",
             "give the node more memory");
     struct machine *machine = machine_init(boot);
+    jobs_attach(machine);
     if (node_create(&node, machine, boot, reason) != STATUS_OK) {
         fail(reason);
     }

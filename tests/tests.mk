@@ -80,6 +80,7 @@ $(addprefix $(build)/asan/tests/unit/test_,stopped_rewind page_rescue): $(call o
 	cluster-sim/command/disks/page_view.c \
 	cluster-sim/command/disks/store_file.c)
 $(build)/asan/tests/unit/test_page_rescue: test_uses := -Wl,--wrap=log_open
+$(build)/asan/tests/unit/test_lookahead: test_uses := -Wl,--wrap=fake_machine_init
 $(build)/asan/tests/unit/test_disk_cache: $(call objects_of,asan, \
 	cluster-sim/command/state/disk_cache.c)
 $(build)/asan/tests/unit/test_selfcheck_judging: $(call objects_of,asan, \

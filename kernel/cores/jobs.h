@@ -4,7 +4,7 @@
 
 #include "include/machine.h"
 
-/* Gives `machine` its job functions. Call it before node_create, and only if another core runs. */
+/* Gives `machine` its job functions, if another core runs. Call it before node_create. */
 void jobs_attach(struct machine *machine);
 
 #endif
