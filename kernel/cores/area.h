@@ -43,7 +43,7 @@ static_assert(offsetof(struct core_area, user_rsp) == AREA_USER_RSP, "entry.S");
 static_assert(offsetof(struct core_area, tables.task_state.rsp) == AREA_KERNEL_RSP, "entry.S");
 
 /* Constant after cores_start. */
-struct core_set {
+struct started_cores {
     struct core_area *areas[ABI_CORES_MAX]; /* by number; core 0 has none */
     unsigned count, configured;
     unsigned wake_vector;
@@ -51,7 +51,7 @@ struct core_set {
     bool is_emulated, has_tsc_aux;
 };
 
-extern struct core_set core_set;
+extern struct started_cores core_set;
 
 /* Not on core 0. */
 static inline struct core_area *core_own_area(void)

@@ -20,7 +20,7 @@ enum {
 /* entry.S: load both, run ring 3 until it traps, and save both. */
 void core_enter(struct trap_frame *frame, uint8_t *fpu, bool has_avx);
 
-struct core_set core_set = {.count = 1, .configured = 1};
+struct started_cores core_set = {.count = 1, .configured = 1};
 
 unsigned core_count(void)
 {
