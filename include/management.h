@@ -44,6 +44,9 @@
  *   dirty-age N   while the world runs on this node, close an epoch that has been dirty for N microseconds (100..10000000; 0: as usual), until this node's
  *                 next boot: to measure what snapshots cost
  *
+ *   hold-core N   for tests: the next core that has to stop its thread does so N ms late (up to
+ *                 3600000). UNSUPPORTED on a node with one core
+ *
  *   scrub         verify all stored blocks at full speed, and repair what is damaged. The line `store`
  *                 of the status tells how far that is
  *

@@ -9,6 +9,8 @@
 #include "drivers/timer.h"
 #include "drivers/watchdog/watchdog.h"
 #include "include/abi_paging.h"
+#include "kernel/cores/hardware.h"
+#include "kernel/cores/lending.h"
 #include "kernel/cores/start.h"
 #include "kernel/epitaph.h"
 #include "kernel/isolation.h"
@@ -25,6 +27,37 @@ enum { SYSCALL_INSTRUCTION_BYTES = 2 };
 
 static const struct loop_agent *agent; /* NULL: there is none */
 static bool node_has_ended;
+static struct lending *lending; /* NULL: the node has one core */
+
+void loop_set_cores(struct lending *threads, struct machine_cores *cores)
+{
+    user_cores = cores;
+    __atomic_store_n(&lending, threads, __ATOMIC_RELEASE);
+}
+
+bool lending_core_step(unsigned core)
+{
+    struct lending *threads = __atomic_load_n(&lending, __ATOMIC_ACQUIRE);
+    return threads != NULL && lending_step(threads, core);
+}
+
+static void poll_cores(void)
+{
+    if (lending != NULL) {
+        lending_poll(lending);
+    }
+}
+
+static void halt(void)
+{
+    if (user_cores == NULL) {
+        processor_idle();
+        return;
+    }
+    user_cores->unlock(user_cores);
+    processor_idle();
+    user_cores->lock(user_cores);
+}
 
 static bool is_world_address(uint64_t address)
 {
@@ -46,7 +79,9 @@ static void handle_call(struct node *node, struct user_registers *registers)
         return;
     }
     registers->rip -= SYSCALL_INSTRUCTION_BYTES;
-    if (node_world_call(node, registers->rax, arguments, &result)) {
+    if (lending_has_call(registers->rax) && has_programs(node)
+            ? lending_call(lending, registers, &result)
+            : node_world_call(node, registers->rax, arguments, &result)) {
         registers->rip += SYSCALL_INSTRUCTION_BYTES;
         registers->rax = result;
     }
@@ -101,6 +136,16 @@ static bool preempt_after_outage(struct node *node, struct user_registers *regis
     return node_world_runnable(node);
 }
 
+/* Nor before it has recalled the threads that have returned from other cores. */
+static bool preempt_after_return(struct node *node, struct user_registers *registers)
+{
+    isolation_switch.traps_leave = true;
+    if (user_is_foreign(registers)) {
+        programs_preempt(node, registers);
+    }
+    return node_world_runnable(node);
+}
+
 /* Ring 3 until an interrupt (the timer is armed), or until the world cannot go on. */
 static void take_turn(struct node *node, struct user_registers *registers)
 {
@@ -109,11 +154,17 @@ static void take_turn(struct node *node, struct user_registers *registers)
             !preempt_after_outage(node, registers)) {
             return;
         }
+        if (user_cores != NULL && user_cores->has_returned &&
+            !preempt_after_return(node, registers)) {
+            return;
+        }
+        core_set_cpu_number(registers->cpu_number % ABI_CORES_MAX);
         struct user_exit exit = user_run(registers, node_world_abi(node));
         if (is_interrupt(&exit)) {
             return;
         }
         handle_exit(node, registers, &exit);
+        poll_cores();
         if (!node_world_runnable(node)) {
             return;
         }
@@ -322,9 +373,11 @@ void loop_run(struct node *node, bool is_emulated)
         const uint64_t agent_ns = run_agent();
         node_tick(node);
         heed_power_button(node);
+        poll_cores();
         uint64_t deadline_ns = node_deadline_ns(node);
         if (deadline_ns <= timer_now_ns()) {
             node_tick(node); /* what the first one made due: dearer behind a turn of the world, which the timer would have to end */
+            poll_cores();
             deadline_ns = node_deadline_ns(node);
         }
         net_flush();
@@ -351,7 +404,7 @@ void loop_run(struct node *node, bool is_emulated)
                 continue;
             }
             timer_arm(deadline_ns);
-            processor_idle();
+            halt();
         }
     }
 }

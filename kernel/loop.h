@@ -15,6 +15,10 @@
 MUST_CHECK enum status loop_start(struct node *node, const struct boot_config *boot,
                                   const struct boot_network *network);
 
+struct lending;
+/* On a node with several cores, before loop_run. Both are borrowed for ever. */
+void loop_set_cores(struct lending *threads, struct machine_cores *cores);
+
 /* The built-in agent, as the loop sees it. */
 struct loop_agent {
     /* Once in each round, as in loop_run_without_node. */

@@ -26,6 +26,8 @@
 #include "kernel/cores/jobs.h"
 #include "kernel/cores/start.h"
 #include "kernel/cpu_faults.h"
+#include "kernel/cores/hardware.h"
+#include "kernel/cores/lending.h"
 #include "kernel/epitaph.h"
 #include "kernel/installer/installer.h"
 #include "kernel/isolation.h"
@@ -290,6 +292,12 @@ static struct node *create_node(const struct boot *given)
     jobs_attach(machine);
     if (node_create(&node, machine, boot, reason) != STATUS_OK) {
         fail(reason);
+    }
+    if (core_count() > 1) {
+        struct lending *lending = lending_create(machine, node, memory_physical);
+        require(lending != NULL ? STATUS_OK : STATUS_NO_MEMORY, "the other cores",
+                "give the node more memory");
+        loop_set_cores(lending, machine->cores);
     }
     create_pool(machine);
     isolation_choose();

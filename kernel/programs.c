@@ -5,6 +5,7 @@
 
 #include "drivers/processor.h"
 #include "include/abi.h"
+#include "include/abi_cores.h"
 #include "include/abi_defects.h"
 #include "include/abi_overlap.h"
 #include "include/abi_paging.h"
@@ -13,6 +14,7 @@
 #include "kernel/trap.h"
 #include "kernel/user_access.h"
 #include "kernel/world_memory.h"
+#include "replicate/node/node_cores.h"
 #include "replicate/world/world_rules.h"
 
 enum { ENTRIES = 512, PLACES_AROUND = 16 };
@@ -28,13 +30,14 @@ static struct heap_pages heap_of(const struct node *node)
 
 /* --- A page that the processor's tables lack --- */
 
-static void show(const struct space_view *view, uint64_t address, uint64_t entry)
+static bool show(const struct space_view *view, uint64_t address, uint64_t entry)
 {
     struct spaces *spaces = world_memory_spaces();
     bool write = (entry & ABI_ENTRY_WRITABLE) != 0 && world_memory_writable(user_page_of(entry)) &&
                  spaces_have_room(spaces);
     bool execute = (entry & ABI_ENTRY_NO_EXECUTE) == 0 && space_is_free(address);
-    space_show(spaces, view, address, world_memory_frame_of(user_page_of(entry)), write, execute);
+    return space_show(spaces, view, address, world_memory_frame_of(user_page_of(entry)), write,
+                      execute);
 }
 
 /* Fault-around: also map the resident neighbouring pages. */
@@ -47,8 +50,7 @@ static void show_around(const struct heap_pages *heap, const struct space_view *
     }
     uint64_t first = address & ~(PLACES_AROUND * ABI_PAGE_BYTES - 1);
     for (uint64_t at = first; at < first + PLACES_AROUND * ABI_PAGE_BYTES; at += ABI_PAGE_BYTES) {
-        uint64_t entry;
-        memcpy(&entry, entries + at / ABI_PAGE_BYTES % ENTRIES * sizeof entry, sizeof entry);
+        const uint64_t entry = user_entry_at(entries, at / ABI_PAGE_BYTES);
         if (at < ABI_PROGRAMS_END && !space_shows(world_memory_spaces(), view, at) &&
             world_rules_entry_maps(heap, entry) &&
             world_memory_page_frame(NULL, user_page_of(entry)) != NULL) {
@@ -64,8 +66,7 @@ static void show_ahead(const struct heap_pages *heap, const struct space_view *v
     const uint8_t *entries = world_memory_page_frame(NULL, table);
     for (unsigned i = 1; entries != NULL && i < PLACES_AROUND; i++) {
         const uint64_t at = address + i * ABI_PAGE_BYTES, index = at / ABI_PAGE_BYTES % ENTRIES;
-        uint64_t entry;
-        memcpy(&entry, entries + index * sizeof entry, sizeof entry);
+        const uint64_t entry = user_entry_at(entries, index);
         if (index == 0 || at >= ABI_PROGRAMS_END || !world_rules_entry_maps(heap, entry) ||
             (entry & ABI_ENTRY_WRITABLE) == 0 || !world_memory_writable(user_page_of(entry)) ||
             !spaces_have_room(world_memory_spaces())) {
@@ -75,6 +76,18 @@ static void show_ahead(const struct heap_pages *heap, const struct space_view *v
     }
 }
 
+static bool has_right(uint32_t page, bool write)
+{
+    return write ? world_memory_writable(page) : world_memory_page_frame(NULL, page) != NULL;
+}
+
+static bool can_grant(const struct user_access *access, bool overlaps, uint32_t page, bool write)
+{
+    return spaces_have_room(world_memory_spaces()) &&
+           space_look_only_adds(world_memory_spaces(), access->registers->space, overlaps) &&
+           (has_right(page, write) || node_cores_can_grant(access->node, page, write));
+}
+
 /* Make the page resident, and writable if need be. False: a miss, or the world cannot continue. */
 static bool touch(struct user_access *access, uint32_t page, bool write)
 {
@@ -82,8 +95,7 @@ static bool touch(struct user_access *access, uint32_t page, bool write)
         node_world_wait_for_room(access->node);
         return false;
     }
-    bool there = write ? world_memory_writable(page) : world_memory_page_frame(NULL, page) != NULL;
-    return there || user_access_touch(access, page, write);
+    return has_right(page, write) || user_access_touch(access, page, write);
 }
 
 /* A page is there, and may not be used as the kernel uses it: only QEMU does that to ring 3. */
@@ -110,13 +122,19 @@ static bool fill(struct user_access *access, const struct user_exit *exit)
         (execute && (entry & ABI_ENTRY_NO_EXECUTE) != 0)) {
         return false;
     }
-    if (!touch(access, user_page_of(entry), write)) {
-        return true;
+    if (access->only_grants && !can_grant(access, target.overlaps, user_page_of(entry), write)) {
+        return false;
+    }
+    if (!touch(access, user_page_of(entry), write) ||
+        !space_may_look(world_memory_spaces(), registers->space)) {
+        return !access->only_grants;
     }
     const struct space_view view =
         target.overlaps ? space_look_overlapping(world_memory_spaces(), registers->space, address)
                         : space_look(world_memory_spaces(), registers->space, address);
-    show(&view, address, entry);
+    if (!show(&view, address, entry)) {
+        return !access->only_grants;
+    }
     if (write) {
         show_ahead(&access->heap, &view, table, address);
     } else {
@@ -143,26 +161,25 @@ static bool probe(struct user_access *access, const struct user_exit *exit)
 
 /* Emulate RDTSC, which is disabled in ring 3 but which programs use from startup. It returns the
  * world's clock, which is monotonic across failovers. */
-static bool report_counter(struct node *node, struct user_registers *registers)
+static bool report_counter(struct user_access *access, struct user_registers *registers)
 {
     static const uint8_t rdtsc[2] = {0x0f, 0x31}, rdtscp[3] = {0x0f, 0x01, 0xf9};
     const uint64_t nothing[4] = {0};
-    struct user_access access = user_access_begin(node, registers, USER_MISS_WAITS);
     uint8_t bytes[3] = {0};
     uint64_t clock_ns;
-    if (!user_access_read(&access, registers->rip, bytes, 2)) {
-        return user_access_missed(&access);
+    if (!user_access_read(access, registers->rip, bytes, 2)) {
+        return user_access_missed(access);
     }
     bool with_processor = memcmp(bytes, rdtscp, 2) == 0 &&
-                          user_access_read(&access, registers->rip, bytes, 3) &&
+                          user_access_read(access, registers->rip, bytes, 3) &&
                           bytes[2] == rdtscp[2];
     if (!with_processor && memcmp(bytes, rdtsc, sizeof rdtsc) != 0) {
-        return user_access_missed(&access);
+        return user_access_missed(access);
     }
-    if (node_world_call(node, ABI_CALL_CLOCK, nothing, &clock_ns)) {
+    if (node_world_call(access->node, ABI_CALL_CLOCK, nothing, &clock_ns)) {
         registers->rax = (uint32_t)clock_ns;
         registers->rdx = clock_ns >> 32;
-        registers->rcx = with_processor ? 0 : registers->rcx;
+        registers->rcx = with_processor ? registers->cpu_number % ABI_CORES_MAX : registers->rcx;
         registers->rip += with_processor ? sizeof rdtscp : sizeof rdtsc;
     }
     return true;
@@ -314,8 +331,11 @@ bool programs_handle(struct node *node, struct user_registers *registers,
     if (exit->vector == TRAP_VECTOR_PAGE_FAULT && handle_page_fault(node, registers, exit)) {
         return true;
     }
-    if (exit->vector == TRAP_VECTOR_PROTECTION && report_counter(node, registers)) {
-        return true;
+    if (exit->vector == TRAP_VECTOR_PROTECTION) {
+        struct user_access access = user_access_begin(node, registers, USER_MISS_WAITS);
+        if (report_counter(&access, registers)) {
+            return true;
+        }
     }
     if (!is_for_handler(node, registers, exit)) {
         return false;
@@ -327,6 +347,19 @@ bool programs_handle(struct node *node, struct user_registers *registers,
     registers->rip -= bytes;
     report_fault(node, registers, exit, bytes);
     return true;
+}
+
+bool programs_serve_lent(struct node *node, struct user_registers *registers,
+                         const struct user_exit *exit, bool only_grants)
+{
+    struct user_access access =
+        user_access_begin(node, registers, only_grants ? USER_MISS_GIVES_UP : USER_MISS_MAY_REPORT);
+    access.only_grants = only_grants;
+    if (exit->vector == TRAP_VECTOR_PAGE_FAULT) {
+        return !is_by_kernel(exit) && fill(&access, exit) && !user_access_must_report(&access);
+    }
+    return exit->vector == TRAP_VECTOR_PROTECTION && report_counter(&access, registers) &&
+           !user_access_missed(&access);
 }
 
 /* --- Time --- */
@@ -544,6 +577,12 @@ bool programs_call(struct node *node, struct user_registers *registers, uint64_t
     }
     const struct heap_pages heap = heap_of(node);
     int64_t refusal = world_rules_check_programs_call(&heap, registers->space, number, arguments);
+    if (refusal == 0 && number == ABI_CALL_FORGET &&
+        !space_may_forget(world_memory_spaces(), registers->space)) {
+        registers->rip -= SYSCALL_BYTES; /* it is repeated when the late core has stopped */
+        *result = number;
+        return true;
+    }
     *result = refusal == 0 && number == ABI_CALL_ISOLATE ? user_isolation : (uint64_t)refusal;
     return refusal != 0 || carry_out(registers, number, arguments);
 }

@@ -1,8 +1,8 @@
 /* Kernel support for a world's programs (include/abi.h, version 2). It fills shadow page tables
  * from the world's tables, and forwards other traps to the world's handlers.
  *
- * Each trap takes bounded time, whatever the world's memory contains. Called only by kernel/loop.c,
- * for worlds of ABI_VERSION_PROGRAMS or later. */
+ * Each trap takes bounded time, whatever the world's memory contains. Called by kernel/loop.c and
+ * kernel/cores/, for worlds of ABI_VERSION_PROGRAMS or later. */
 #ifndef EIDOLON_KERNEL_PROGRAMS_H
 #define EIDOLON_KERNEL_PROGRAMS_H
 
@@ -20,6 +20,11 @@ bool programs_call(struct node *node, struct user_registers *registers, uint64_t
  * is an ordinary fault of the world's own code. */
 bool programs_handle(struct node *node, struct user_registers *registers,
                      const struct user_exit *exit);
+
+/* Handle an exception of a lent thread, without the world's handlers. `only_grants`: on its
+ * own core. True: it can go on, perhaps after the world has waited. */
+bool programs_serve_lent(struct node *node, struct user_registers *registers,
+                         const struct user_exit *exit, bool only_grants);
 
 /* When to preempt the world for its next timer tick; UINT64_MAX: never. A tick that is due while
  * the world's own code runs is retried soon. */

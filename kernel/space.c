@@ -81,7 +81,10 @@ static uint32_t take_table(struct spaces *spaces, struct space *space)
     spaces->free_tables--;
     spaces->next_table[table] = space->first;
     space->first = table;
+    space->table_count++;
+    spaces->pinned_tables += space->pins != 0;
     memset(spaces->tables[table], 0, PAGE_BYTES);
+    __atomic_thread_fence(__ATOMIC_RELEASE); /* another core may walk it once it is linked */
     return table;
 }
 
@@ -97,34 +100,41 @@ bool spaces_is_far(const struct spaces *spaces, uint64_t address)
     return address - ABI_FAR_BASE < spaces->far_bytes;
 }
 
+static void invalidate_other_cores(struct space *space)
+{
+    CHECK(space->pins == 0);
+    space->coherent = 0;
+}
+
 static void drop_space(struct spaces *spaces, struct space *space)
 {
     if (space->first == NONE) {
         return;
     }
+    invalidate_other_cores(space);
     if (space == spaces->current) {
         spaces->config.leave();
         spaces->current = NULL;
     }
-    uint32_t last = NONE, count = 0;
+    uint32_t last = NONE;
     for (uint32_t table = space->first; table != NONE; table = spaces->next_table[table]) {
         spaces->uses[table].groups = 0;
         last = table;
-        count++;
     }
     spaces->next_table[last] = spaces->free_table;
     spaces->free_table = space->first;
-    spaces->free_tables += count;
+    spaces->free_tables += space->table_count;
+    space->table_count = 0;
     space->first = NONE;
     space->life++;
 }
 
-/* The one that was entered longest ago. NULL: there is none but `besides`. */
+/* The unpinned one that was entered longest ago. NULL: there is none but `besides`. */
 static struct space *oldest(struct spaces *spaces, const struct space *besides)
 {
     struct space *oldest = NULL;
     for (struct space *space = spaces->spaces; space < spaces->spaces + SPACES_MAX; space++) {
-        if (space->first != NONE && space != besides &&
+        if (space->first != NONE && space != besides && space->pins == 0 &&
             (oldest == NULL || space->used < oldest->used)) {
             oldest = space;
         }
@@ -167,8 +177,7 @@ static bool is_of(const struct space *space, uint64_t root)
     return space->first != NONE && space->root == root;
 }
 
-/* NULL: `root` has none. */
-static struct space *space_of(struct spaces *spaces, uint64_t root)
+struct space *spaces_look_up(struct spaces *spaces, uint64_t root)
 {
     uint16_t *hint = &spaces->hints[root / PAGE_BYTES % SPACE_HINTS];
     for (uint16_t at = 0; at < SPACES_MAX && !is_of(&spaces->spaces[*hint], root); at++) {
@@ -193,7 +202,7 @@ static struct space *make_place(struct spaces *spaces)
 /* The space of `root`, with room for `tables` more; made if it is not there. */
 static struct space *find_space(struct spaces *spaces, uint64_t root, uint32_t tables)
 {
-    struct space *found = space_of(spaces, root);
+    struct space *found = spaces_look_up(spaces, root);
     while (spaces->free_tables < tables + (found == NULL ? TABLES_FIXED : 0)) {
         struct space *victim = oldest(spaces, found);
         if (victim == NULL) { /* this space uses all tables: empty it */
@@ -215,6 +224,12 @@ static void finish_removals(struct spaces *spaces)
     if (spaces->removed_end != 0) {
         spaces_sweep(spaces, NULL, NULL);
     }
+}
+
+struct space *spaces_obtain(struct spaces *spaces, uint64_t root)
+{
+    finish_removals(spaces);
+    return find_space(spaces, root, 0);
 }
 
 uint64_t spaces_enter(struct spaces *spaces, uint64_t root)
@@ -288,8 +303,9 @@ struct space_view space_look_overlapping(struct spaces *spaces, uint64_t root, u
 }
 
 /* The entry for `address` has lost a right. The window shows all of the first root entry. */
-static void note_stale(struct spaces *spaces, const struct space *space, uint64_t address)
+static void note_stale(struct spaces *spaces, struct space *space, uint64_t address)
 {
+    invalidate_other_cores(space);
     if (space != spaces->current) {
         return;
     }
@@ -359,7 +375,7 @@ static void add_record(struct spaces *spaces, const struct space_view *view, uin
     spaces->record_of[frame] = at;
 }
 
-void space_show(struct spaces *spaces, const struct space_view *view, uint64_t address,
+bool space_show(struct spaces *spaces, const struct space_view *view, uint64_t address,
                 uint32_t frame, bool write, bool execute)
 {
     const uint64_t physical = frame_physical(spaces->config.pieces, frame);
@@ -367,8 +383,11 @@ void space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
     uint64_t old = *entry & ~(ENTRY_ACCESSED | ENTRY_DIRTY);
     uint64_t now = physical | ENTRY_PRESENT | ENTRY_USER | (write ? ENTRY_WRITABLE : 0) |
                    (execute ? 0 : ENTRY_NO_EXECUTE);
-    if (old == now) {
-        return;
+    /* Granting write access needs no invalidation, as the processor rereads the entry on a denied
+     * write. Invalidating would cost an emulator some of its translations. */
+    bool misleads = (old & ENTRY_PRESENT) != 0 && (old | ENTRY_WRITABLE) != now;
+    if (old == now || (misleads && !space_may_forget(spaces, spaces->spaces[view->space].root))) {
+        return old == now;
     }
     bool has_record =
         (old & (ENTRY_PRESENT | ENTRY_WRITABLE)) == (ENTRY_PRESENT | ENTRY_WRITABLE) &&
@@ -380,12 +399,10 @@ void space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
         note_shown(spaces, view, address, frame, physical);
     }
     *entry = now | (write ? ENTRY_DIRTY : 0); /* it may replace one that was written through */
-    /* Granting write access needs no invalidation, as the processor rereads the entry on a denied
-     * write. Invalidating would cost an emulator some of its translations. */
-    bool misleads = (old & ENTRY_PRESENT) != 0 && (old | ENTRY_WRITABLE) != now;
     if (misleads) {
         note_stale(spaces, &spaces->spaces[view->space], address);
     }
+    return true;
 }
 
 /* The last table for `address`; NONE: there is none. */
@@ -405,7 +422,7 @@ static uint32_t find_table(const struct spaces *spaces, const struct space *spac
 bool space_find(struct spaces *spaces, uint64_t root, uint64_t address, uint32_t *frame)
 {
     finish_removals(spaces);
-    const struct space *space = address < ABI_PROGRAMS_END ? space_of(spaces, root) : NULL;
+    const struct space *space = address < ABI_PROGRAMS_END ? spaces_look_up(spaces, root) : NULL;
     const uint32_t table = space != NULL ? find_table(spaces, space, address) : NONE;
     if (table == NONE || (*entry_of(spaces, table, address) & ENTRY_PRESENT) == 0) {
         return false;
@@ -415,7 +432,7 @@ bool space_find(struct spaces *spaces, uint64_t root, uint64_t address, uint32_t
 }
 
 /* Only groups that were filled since they were last emptied are visited. */
-static void forget_in_table(struct spaces *spaces, const struct space *space, uint32_t table,
+static void forget_in_table(struct spaces *spaces, struct space *space, uint32_t table,
                             uint64_t address, uint64_t end)
 {
     const uint64_t group_bytes = GROUP_ENTRIES * PAGE_BYTES;
@@ -439,7 +456,7 @@ static void forget_in_table(struct spaces *spaces, const struct space *space, ui
 
 void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64_t bytes)
 {
-    struct space *space = space_of(spaces, root);
+    struct space *space = spaces_look_up(spaces, root);
     if (space == NULL) {
         return;
     }
@@ -499,6 +516,7 @@ bool spaces_take_dirty(struct spaces *spaces, uint32_t frame)
             continue;
         }
         if ((*entry & ENTRY_DIRTY) != 0) {
+            invalidate_other_cores(&spaces->spaces[spaces->records[*link].space]);
             *entry &= ~ENTRY_DIRTY;
             is_dirty = true;
         }
@@ -519,6 +537,7 @@ static void clear_entry(struct spaces *spaces, uint32_t table, uint32_t number)
 void spaces_remove(struct spaces *spaces, uint32_t frame)
 {
     const uint32_t shown = spaces->shown[frame];
+    CHECK(spaces->pinned_tables == 0);
     spaces_protect(spaces, frame);
     if (shown == SHOWN_OFTEN) {
         spaces->shown[frame] = SHOWN_REMOVED;
@@ -556,7 +575,8 @@ static void sweep_group(struct spaces *spaces, uint32_t table, uint32_t first,
 /* It also clears the entries of removed frames, and without `used` does only that. */
 void spaces_sweep(struct spaces *spaces, void (*used)(void *context, uint32_t frame), void *context)
 {
-    for (const struct space *space = spaces->spaces; space < spaces->spaces + SPACES_MAX; space++) {
+    for (struct space *space = spaces->spaces; space < spaces->spaces + SPACES_MAX; space++) {
+        invalidate_other_cores(space);
         for (uint32_t table = space->first; table != NONE; table = spaces->next_table[table]) {
             for (uint32_t left = spaces->uses[table].groups; left != 0; left &= left - 1) {
                 const uint32_t first = (uint32_t)__builtin_ctz(left) * GROUP_ENTRIES;

@@ -83,8 +83,8 @@ struct space_view space_look_overlapping(struct spaces *spaces, uint64_t root, u
 /* Whether `address`, which is in the view, is mapped. */
 bool space_shows(struct spaces *spaces, const struct space_view *view, uint64_t address);
 /* Map `frame` at `address`. `write` requires that the world may write to it now, and
- * spaces_have_room. */
-void space_show(struct spaces *spaces, const struct space_view *view, uint64_t address,
+ * spaces_have_room. False: it would replace a mapping, and space_may_forget says no. */
+bool space_show(struct spaces *spaces, const struct space_view *view, uint64_t address,
                 uint32_t frame, bool write, bool execute);
 /* Whether another writable mapping fits. If not, the epoch has to end first. */
 bool spaces_have_room(const struct spaces *spaces);
@@ -106,6 +106,30 @@ void spaces_sweep(struct spaces *spaces, void (*used)(void *context, uint32_t fr
 bool space_find(struct spaces *spaces, uint64_t root, uint64_t address, uint32_t *frame);
 /* Invalidate all spaces, as the world's tables may have changed. */
 void spaces_drop(struct spaces *spaces);
+
+/* --- Other cores (space_pins.c) ---
+ *
+ * A space is *pinned* while another core runs in it. It may gain rights then, but loses none. No
+ * space may be pinned during spaces_protect, _take_dirty, _remove, _sweep and _drop. */
+
+struct space_pin {
+    unsigned core;
+    /* Stops a set of cores and unpins their spaces. False: not now. */
+    bool (*stop)(void *context, uint32_t cores);
+    void *context;
+    /* Results: */
+    const uint64_t *closed; /* the root */
+    bool is_stale;          /* the core has to flush its TLB, even if it was here last */
+};
+
+/* False: too many tables are pinned. */
+bool spaces_pin(struct spaces *spaces, uint64_t root, struct space_pin *pin);
+void spaces_unpin(struct spaces *spaces, uint64_t root, unsigned core);
+/* Ask before space_forget; before space_look. They stop the cores in the way. False: not now. */
+bool space_may_forget(struct spaces *spaces, uint64_t root);
+bool space_may_look(struct spaces *spaces, uint64_t root);
+/* Would space_look, or space_look_overlapping, leave all in place that core 0 may be using? */
+bool space_look_only_adds(struct spaces *spaces, uint64_t root, bool overlaps);
 
 /* All invariants, O(tables). For tests. `writable`: may the world write to that frame now? */
 void spaces_check(const struct spaces *spaces, bool (*writable)(uint32_t frame));

@@ -82,7 +82,7 @@ static void check_closed(const struct spaces *spaces, const struct space *space,
 
 void spaces_check(const struct spaces *spaces, bool (*writable)(uint32_t frame))
 {
-    uint32_t tables = 0, records = 0;
+    uint32_t tables = 0, pinned = 0, records = 0;
     for (const struct space *space = spaces->spaces; space < spaces->spaces + SPACES_MAX; space++) {
         if (space->first == NONE) {
             continue;
@@ -95,9 +95,13 @@ void spaces_check(const struct spaces *spaces, bool (*writable)(uint32_t frame))
         for (unsigned level = 0; level < LEVELS; level++) {
             check_closed(spaces, space, level);
         }
+        CHECK(listed == space->table_count);
+        pinned += space->pins != 0 ? listed : 0;
         tables += listed;
     }
     CHECK(tables + spaces->free_tables == spaces->table_count - 1);
+    CHECK(pinned == spaces->pinned_tables);
+    CHECK(pinned + TABLES_LEAST < spaces->table_count);
     for (uint32_t at = spaces->free_record; at != NONE; at = spaces->records[at].next) {
         records++;
     }

@@ -11,7 +11,8 @@
  *   5. The three tables on the path to address 0 exist twice. A closed one has the entries of its
  *      open twin, except that it leads to the next closed one, and omits the world's own memory.
  *   6. Only in an overlapping space does a closed table have entries in that range, and the open
- *      root an entry for the window, which leads to the second closed table. */
+ *      root an entry for the window, which leads to the second closed table.
+ *   7. At least TABLES_LEAST tables belong to no pinned space. */
 #ifndef EIDOLON_KERNEL_SPACE_PRIVATE_H
 #define EIDOLON_KERNEL_SPACE_PRIVATE_H
 
@@ -42,6 +43,9 @@ struct space {
     uint32_t first;                        /* its tables; NONE: there is no such space */
     uint32_t open[LEVELS], closed[LEVELS]; /* on the way to address 0, the root first */
     bool overlaps;
+    uint16_t table_count;
+    uint16_t pins;     /* a bit for each other core that runs in it */
+    uint16_t coherent; /* ... for each that has flushed its TLB since it last lost a right */
 };
 
 /* The reverse mapping of one writable entry. */
@@ -76,10 +80,20 @@ struct spaces {
     uint32_t removed_first, removed_end; /* all that are SHOWN_REMOVED are among these frames */
     uint64_t far_bytes;                  /* of the far window; 0: the world has none */
     uint64_t clock;
+    uint32_t pinned_tables;                      /* of all pinned spaces */
+    bool (*stop)(void *context, uint32_t cores); /* struct space_pin */
+    void *stop_context;
     struct space *current; /* the processor uses its tables; NULL: the kernel's own */
     struct space spaces[SPACES_MAX];
     uint16_t hints[SPACE_HINTS]; /* by a root: where its space was found last */
 };
+
+static_assert(SPACE_TABLES_MAX <= UINT16_MAX, "struct space counts them");
+
+/* NULL: `root` has no space. */
+struct space *spaces_look_up(struct spaces *spaces, uint64_t root);
+/* It is made if need be, and maps no removed frame. */
+struct space *spaces_obtain(struct spaces *spaces, uint64_t root);
 
 static inline uint64_t entry_for(const struct spaces *spaces, uint32_t table)
 {

@@ -6,6 +6,7 @@
 #include "drivers/processor.h"
 #include "include/abi.h"
 #include "include/check.h"
+#include "include/machine_cores.h"
 #include "kernel/fpu_image.h"
 #include "kernel/isolation.h"
 #include "kernel/limits.h"
@@ -26,6 +27,7 @@ void user_enter(struct user_registers *registers);
 void user_save(struct user_registers *registers, const struct trap_frame *frame);
 
 static struct user_exit last_exit;
+struct machine_cores *user_cores;
 
 /* For kernel/user.S and trap.S, as of the registers that run: do bases of segments belong to them, and which `syscall`
  * instructions are calls? Those that end in [first, end); others lead to the handler. */
@@ -153,7 +155,13 @@ struct user_exit user_run(struct user_registers *registers, uint32_t abi)
     load_handlers(registers);
     sanitise(registers);
     isolation_enter(registers, user_has_bases);
-    user_enter(registers);
+    if (user_cores == NULL) {
+        user_enter(registers);
+    } else {
+        user_cores->unlock(user_cores);
+        user_enter(registers);
+        user_cores->lock(user_cores);
+    }
     bool was_program = isolation_leave();
     if (user_has_bases) {
         registers->keys = was_program ? USER_KEYS_CLOSED : 0;

@@ -70,6 +70,9 @@ bool user_has_cpu_v3(void);
  * Interrupts are handled before it returns. The caller sees to the world's pages. */
 struct user_exit user_run(struct user_registers *registers, uint32_t abi);
 
+/* user_run releases their node lock while ring 3 runs. NULL: the node has one core. */
+extern struct machine_cores *user_cores;
+
 /* --- user_state.c --- */
 
 /* This node's method: ABI_ISOLATION_ROOTS, unless isolation_choose has found a faster one. */

@@ -7,8 +7,6 @@
 #include "kernel/space.h"
 #include "kernel/world_memory.h"
 
-enum { ENTRIES = 512 };
-
 static bool takes_miss(const struct user_access *access)
 {
     const struct user_registers *registers = access->registers;
@@ -59,11 +57,7 @@ static inline const uint8_t *frame_of(struct user_access *access, uint32_t page)
 static inline uint64_t read_word(struct user_access *access, uint32_t table, uint64_t number)
 {
     const uint8_t *frame = frame_of(access, table);
-    uint64_t word = 0;
-    if (frame != NULL) {
-        memcpy(&word, frame + number % ENTRIES * sizeof word, sizeof word);
-    }
-    return word;
+    return frame != NULL ? user_entry_at(frame, number) : 0;
 }
 
 uint64_t user_access_entry(struct user_access *access, struct user_target target, uint32_t *table)

@@ -23,6 +23,7 @@ struct user_access {
     const struct user_registers *registers;
     struct heap_pages heap; /* the pages that a space may map */
     enum user_miss at_miss;
+    bool only_grants; /* on another core: nothing may be evicted, read from disk or waited for */
     enum node_touch outcome;
     uint32_t missed_page; /* with NODE_TOUCH_MISS and NODE_TOUCH_LOST */
     bool missed_write;
@@ -64,6 +65,13 @@ static inline struct user_target user_target_of(const struct user_registers *reg
 static inline uint32_t user_page_of(uint64_t entry)
 {
     return (uint32_t)((entry & ABI_ENTRY_PLACE) / ABI_PAGE_BYTES);
+}
+
+/* Entry `number` of a table of the world, read once: another core may be writing to it. */
+static inline uint64_t user_entry_at(const uint8_t *table, uint64_t number)
+{
+    const uint64_t *entries = (const void *)table;
+    return __atomic_load_n(&entries[number % (ABI_PAGE_BYTES / sizeof *entries)], __ATOMIC_ACQUIRE);
 }
 
 /* Asks the node for `page`, which the world's segments allow. True: it is ready. */

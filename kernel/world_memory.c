@@ -154,6 +154,7 @@ static void set_record(uint32_t page, volatile uint64_t *record, uint64_t entry)
     const uint64_t lost = old & ~entry;
     const uint64_t gained = ~old & entry & ENTRY_NO_EXECUTE;
     CHECK(old != 0);
+    __atomic_thread_fence(__ATOMIC_RELEASE); /* core 0 may use the page at once */
     volatile uint64_t *copy = is_fixed(page) ? NULL : own_tables_find(&memory.tables, page);
     if (copy != NULL) {
         *copy = entry != 0 ? entry | (*copy & ENTRY_ACCESSED) : 0;
@@ -183,7 +184,9 @@ const uint8_t *world_memory_use(uint32_t page)
     if (entry == 0) {
         return NULL;
     }
-    *record = entry | ENTRY_ACCESSED;
+    if ((entry & ENTRY_ACCESSED) == 0) { /* core 0 may be setting the dirty bit meanwhile */
+        __atomic_fetch_or(record, ENTRY_ACCESSED, __ATOMIC_RELAXED);
+    }
     return memory_direct(entry & ENTRY_ADDRESS);
 }
 

@@ -124,11 +124,13 @@ $(addprefix $(build)/asan/tests/unit/test_catchup_,giver taker): $(build)/asan/t
 
 # Programs beside a world's own code: the kernel's part of it, over a world that stands in for a node.
 programs_parts := tests/unit/kernel/programs_world.c $(programs_sources)
+lending_parts := tests/unit/kernel/programs_cores.c $(lending_sources) $(programs_parts)
+$(build)/asan/tests/unit/test_core_lending: $(call objects_of,asan,$(lending_parts))
 $(build)/asan/tests/unit/test_programs: $(call objects_of,asan,$(programs_parts))
 $(build)/asan/tests/unit/test_programs_paging: $(call objects_of,asan,$(programs_parts))
-$(build)/asan/tests/unit/test_space: $(call objects_of,asan,kernel/space_check.c)
+$(build)/asan/tests/unit/test_space: $(call objects_of,asan,kernel/space_check.c kernel/space_pins.c)
 $(build)/asan/tests/unit/test_world_memory: $(call objects_of,asan, \
-	$(addprefix kernel/,frame_pool.c own_tables.c space.c space_check.c))
+	$(addprefix kernel/,frame_pool.c own_tables.c space.c space_check.c space_pins.c))
 $(build)/fuzz/tests/fuzz/fuzz_installer: $(build)/fuzz/tests/unit/support/fake_installer.c.o
 $(build)/fuzz/tests/fuzz/fuzz_programs: $(call objects_of,fuzz,$(programs_parts))
 

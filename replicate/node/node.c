@@ -426,6 +426,7 @@ static void resume_world(struct node *node)
 
 void node_tick(struct node *node)
 {
+    node_cores_tick(node);
     node_disk_retry_tick(node);
     node_roster_tick(node);
     if (node_awaits_repair(node)) {
@@ -448,15 +449,15 @@ void node_tick(struct node *node)
         node_arp_tick(node);
         repair_tick(node);
     }
-    if (node_takes_part(node) && node->filling) {
+    if (node_takes_part(node) && node->filling && world_is_settled(node->world)) {
         node_fill_step(node);
     }
     if (node_takes_part(node) && !node->filling) {
         node_paging_tick(node);
     }
     if (node_takes_part(node) && node->leading && !node->filling && !world_hosting(node->world) &&
-        node_features_allow_resume(node) && node_arp_is_claimed(node) &&
-        node_locks_allow_resume(node)) {
+        world_is_settled(node->world) && node_features_allow_resume(node) &&
+        node_arp_is_claimed(node) && node_locks_allow_resume(node)) {
         resume_world(node);
     }
     if (node_takes_part(node)) {
@@ -499,7 +500,7 @@ static uint64_t parts_deadline_ns(const struct node *node)
     if (!node_takes_part(node)) {
         return node_disk_retry_deadline_ns(node);
     }
-    if (node->filling && !node->fill_waits) {
+    if (node->filling && !node->fill_waits && world_is_settled(node->world)) {
         return 0;
     }
     uint64_t deadline = earlier(group_deadline_ns(node->group), peers_deadline_ns(node->peers));
@@ -527,7 +528,8 @@ static uint64_t parts_deadline_ns(const struct node *node)
 
 uint64_t node_deadline_ns(const struct node *node)
 {
-    return earlier(parts_deadline_ns(node), node_roster_deadline_ns(node));
+    return earlier(earlier(parts_deadline_ns(node), node_roster_deadline_ns(node)),
+                   node_cores_deadline_ns(node));
 }
 
 bool node_majority(const struct node *node)

@@ -194,6 +194,10 @@ static enum status apply(void *context, uint64_t index, uint64_t term, bool own,
     if (node->restarting) {
         return STATUS_OK;
     }
+    if (!world_is_settled(node->world) ||
+        (entry->type == GROUP_ENTRY_RESET && !machine_cores_stop(node->machine))) {
+        return STATUS_BUSY;
+    }
     if (entry->type == GROUP_ENTRY_EPOCH &&
         (entry->world == MOMENT_LIST_WORLD || entry->world == GROUP_ROSTER_WORLD)) {
         return apply_record(node, index, term, entry, body);

@@ -57,7 +57,7 @@ static void begin_checkpoint(struct node *node)
         world_hold_freezes(node->world, true);
         return;
     }
-    if (image_is_torn(world_image(node->world))) {
+    if (image_is_torn(world_image(node->world)) || !world_is_settled(node->world)) {
         return;
     }
     struct checkpoint checkpoint = {0};

@@ -15,6 +15,7 @@
 #include "replicate/node/node.h"
 #include "replicate/node/node_arp.h"
 #include "replicate/node/node_conditions.h"
+#include "replicate/node/node_cores.h"
 #include "replicate/node/node_disk_retry.h"
 #include "replicate/node/node_features.h"
 #include "replicate/node/node_finalize.h"
@@ -30,6 +31,7 @@
 #include "replicate/node/repair.h"
 #include "replicate/store/store.h"
 #include "replicate/world/clocks.h"
+#include "replicate/world/world_cores.h"
 #include "replicate/world/world_paging.h"
 
 /* A planned move, as the node that hosted sees it (table in node_move.c). */
@@ -205,6 +207,7 @@ struct node {
     struct node_features features;
     struct node_clock clock;
     struct node_outage outage;
+    struct node_cores cores;
     struct node_events events;
     struct node_conditions conditions;
     struct node_health health;

@@ -529,6 +529,11 @@ static void command_metrics(struct node *node, const struct node_answer *answer)
         node_say(answer, "metric peers_links_silent %llu", (ull)peers.links_silent);
         node_say(answer, "metric peers_hellos_refused %llu", (ull)peers.hellos_refused);
     }
+    if (node->machine->cores != NULL) {
+        node_cores_report(node, answer);
+        say_histogram(answer, "cores_stop", &node->machine->cores->counts.stops);
+        say_histogram(answer, "cores_lock", &node->machine->cores->counts.lock_waits);
+    }
     const struct world_times *times = world_times(node->world);
     say_histogram(answer, "world_freeze", &times->freeze);
     say_histogram(answer, "world_capture", &times->capture);
@@ -675,6 +680,8 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
         command_probe_begin(node, &answer, text + 6);
     } else if (strncmp(text, "dirty-age ", 10) == 0) {
         command_dirty_age(node, &answer, text + 10);
+    } else if (strncmp(text, "hold-core ", 10) == 0) {
+        node_cores_hold(node, &answer, text + 10);
     } else if (strncmp(text, "keep-checkpoint ", 16) == 0 && part) {
         command_keep_checkpoint(node, &answer, text + 16);
     } else if (strncmp(text, "arp ", 4) == 0) {

@@ -16,7 +16,8 @@ static uint64_t now_ns(const struct world *world)
 bool dry_run_begin(struct world *world)
 {
     if (world->hosting || world->record.life != WORLD_LIFE_RUNNING || image_is_torn(world->image) ||
-        world->committed == world->dry_runs.epoch || now_ns(world) < world->dry_runs.due_ns) {
+        world->committed == world->dry_runs.epoch || now_ns(world) < world->dry_runs.due_ns ||
+        !world_is_settled(world)) {
         return false;
     }
     *world->before_dry_run = *world;

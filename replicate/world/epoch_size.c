@@ -69,7 +69,8 @@ void epoch_size_grow(struct world *world)
 void epoch_size_review(struct world *world, uint64_t now_ns)
 {
     struct epoch_size *size = &world->size;
-    if (now_ns - size->sampled_ns < EPOCH_SAMPLE_MS * NS_PER_MS || world->record.waiting != 0) {
+    const bool is_idle = world->record.waiting != 0 && !machine_cores_have_threads(world->machine);
+    if (now_ns - size->sampled_ns < EPOCH_SAMPLE_MS * NS_PER_MS || is_idle) {
         return;
     }
     size->sampled_ns = now_ns;

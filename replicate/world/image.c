@@ -167,7 +167,6 @@ static void make_dirty(struct image *image, struct page *entry)
     image_set_state(image, entry, PAGE_DIRTY);
     entry->is_touched = true;
     image->dirty[image->dirty_count++] = entry;
-    image_protect_page(image, entry);
 }
 
 /* May one more page become DIRTY? `entry` may be NULL. */
@@ -207,6 +206,7 @@ enum status image_touch_write(struct image *image, uint32_t page)
     if (entry->hash != 0) {
         image_shadow_take(image, entry);
     }
+    image_protect_page(image, entry); /* after the copy, as another core may write at once */
     return STATUS_OK;
 }
 
@@ -304,6 +304,7 @@ static enum status discard_unread(struct image *image, struct page *entry)
     }
     if (status == STATUS_OK) {
         make_dirty(image, entry);
+        image_protect_page(image, entry);
     }
     return status;
 }

@@ -110,6 +110,13 @@ enum image_pressure image_pressure(const struct image *image);
 /* Is the page saved, not locked, and not written since it was read? Only those are throttled. */
 bool image_is_first_write(const struct image *image, uint32_t page);
 
+/* Can the page be touched without an eviction, a read or a checkpoint? */
+bool image_can_grant(const struct image *image, uint32_t page, bool write);
+/* An eviction needs stopped cores (include/machine_cores.h). If one is late, the call that needed
+ * the frame is BUSY, and the eviction is owed until image_finish_eviction. */
+bool image_owes_eviction(const struct image *image);
+void image_finish_eviction(struct image *image);
+
 /* Learn from the machine which pages were used. Each eviction does so, too. */
 void image_sweep(struct image *image);
 /* Treat a cached page as one that is used again and again; `is_own`: by the world's own code. */

@@ -110,6 +110,9 @@ static void note_swept(void *user, uint32_t page, bool by_program)
 
 void image_sweep(struct image *image)
 {
+    if (!machine_cores_stop(image->machine)) {
+        return; /* the accessed bits stay for the next one */
+    }
     image->sweeps++;
     image->added_since_sweep = 0;
     if (image->machine->pages_sweep != NULL) {
@@ -205,6 +208,10 @@ static bool evict_oldest(struct image *image, enum page_queue queue, uint32_t *l
 static void evict_batch(struct image *image)
 {
     uint32_t count = 0, locks_left = image->locks.table.root != 0 ? LOCKS_STEP_ENTRIES : 0;
+    image->owes_eviction = !machine_cores_stop(image->machine);
+    if (image->owes_eviction) {
+        return;
+    }
     while (count < EVICTION_PAGES && image->queues[QUEUE_SPARE].count > 0) {
         count += evict_oldest(image, QUEUE_SPARE, &locks_left);
     }
@@ -230,6 +237,19 @@ bool image_make_room(struct image *image)
         image_sweep(image);
     }
     return image_free_frames(image) > 0;
+}
+
+bool image_owes_eviction(const struct image *image)
+{
+    return image->owes_eviction;
+}
+
+void image_finish_eviction(struct image *image)
+{
+    image->owes_eviction &= image_free_frames(image) == 0;
+    if (image->owes_eviction) {
+        evict_batch(image);
+    }
 }
 
 /* -- entries and frames -- */

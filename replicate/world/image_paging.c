@@ -42,6 +42,12 @@ enum status image_find(struct image *image, uint32_t page, struct page_sums *out
     return image_is_complete(image) ? STATUS_OK : source->find(source->context, page, out);
 }
 
+/* Why image_add_entry has failed. */
+static enum status lack_of_frames(const struct image *image)
+{
+    return image->owes_eviction ? STATUS_BUSY : STATUS_NO_MEMORY;
+}
+
 enum status image_load_sums(struct image *image, uint32_t page, struct page **out)
 {
     struct page *entry = image_entry(image, page);
@@ -57,7 +63,7 @@ enum status image_load_sums(struct image *image, uint32_t page, struct page **ou
         entry = image_add_entry(image, page, &sums);
     }
     *out = entry;
-    return entry != NULL ? STATUS_OK : STATUS_NO_MEMORY;
+    return entry != NULL ? STATUS_OK : lack_of_frames(image);
 }
 
 enum status image_load(struct image *image, uint32_t page, uint32_t ahead, struct page **out)
@@ -82,7 +88,7 @@ enum status image_load(struct image *image, uint32_t page, uint32_t ahead, struc
     }
     entry = entry != NULL ? entry : image_add_entry(image, page, &sums);
     if (entry == NULL) {
-        return STATUS_NO_MEMORY;
+        return lack_of_frames(image);
     }
     if (entry->hash != sums.hash) {
         return STATUS_CORRUPT;
@@ -267,6 +273,14 @@ bool image_admits(struct image *image, uint32_t pages)
     return admits;
 }
 
+bool image_can_grant(const struct image *image, uint32_t page, bool write)
+{
+    const struct page *entry = image_entry(image, page);
+    const bool is_here = entry != NULL ? entry->state != PAGE_STORED
+                                       : image_is_complete(image) && image_free_frames(image) > 0;
+    return is_here && (!write || !image_entry_needs_room(entry) || image_room(image) > 0);
+}
+
 enum image_pressure image_pressure(const struct image *image)
 {
     const uint32_t unsaved = image->queues[QUEUE_UNSAVED].count;
@@ -429,6 +443,10 @@ enum status image_scrub_step(struct image *image)
     image->scrubbed = image->scrubbed % image->entries_made + 1;
     struct page *entry = &image->entries[image->scrubbed];
     if (entry->frame == NULL || image_scrub_page(image, entry->number) == STATUS_OK) {
+        return STATUS_OK;
+    }
+    if (!machine_cores_stop(image->machine)) {
+        image->scrubbed--; /* the next step takes it again */
         return STATUS_OK;
     }
     return image_drop_damaged(image, entry) ? STATUS_STALE : STATUS_CORRUPT;

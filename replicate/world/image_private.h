@@ -5,6 +5,7 @@
 #define EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 
 #include "include/abi_locks.h"
+#include "include/machine_cores.h"
 #include "replicate/world/delta.h"
 #include "replicate/world/image.h"
 #include "replicate/world/lookahead.h"
@@ -119,6 +120,7 @@ struct image {
 
     uint32_t generation; /* of changes now; the checkpoint under way has all others */
     bool is_starved;     /* a change was refused, and no checkpoint has ended since */
+    bool owes_eviction;
 
     struct page *reserved[EPOCH_PAGES_WIDE];
     uint32_t reserved_count;

@@ -10,7 +10,7 @@
  *   1. committed <= epoch; flights are the epochs committed+1..epoch, oldest first; on a standby there are none.
  *   2. While hosting, `record` belongs to the open epoch; committed_record to `committed`.
  *   3. On a standby, image and record are exactly those of `committed` (NO-TEAR), except between
- *      the steps of a large delta (image_is_torn). */
+ *      the steps of a large delta (image_is_torn), and until world_is_settled. */
 #include "replicate/world/world.h"
 
 #include <stdio.h>
@@ -198,6 +198,7 @@ static enum status apply_items(struct world *world, const struct delta *delta)
 enum status world_apply_delta(struct world *world, size_t bytes)
 {
     CHECK(!world->hosting);
+    CHECK(world_is_settled(world));
     uint64_t began_ns = world->machine->now_ns(world->machine->context);
     struct delta delta;
     enum status status = delta_decode(world->delta_buffer, bytes, world->boot->world_memory_bytes, &delta);
@@ -237,6 +238,7 @@ enum status world_reset(struct world *world, uint64_t epoch)
         return STATUS_STALE;
     }
     CHECK(world->flight_count == 0); /* it was asked for while the world was stopped and drained */
+    world_cores_drop(world);
     image_clear(world->image);
     epoch_size_begin(world);
     gate_discard(world->gate);
@@ -414,6 +416,7 @@ static void end_suspension(struct world *world, uint32_t kind)
     world->record.stop_code = 0;
     memset(world->record.stop_reason, 0, sizeof world->record.stop_reason);
     world->wake = world->freeze_asked = true;
+    world_cores_drop(world);
     announce_resume(world, kind);
 }
 
@@ -451,6 +454,7 @@ void world_host(struct world *world)
     CHECK(!world->hosting);
     CHECK(world->flight_count == 0);
     CHECK(!image_is_torn(world->image));
+    CHECK(world_is_settled(world));
     uint64_t now = world->machine->now_ns(world->machine->context);
     bool ran_here = world->record.host_node == world->boot->node_number;
     uint32_t kind = ran_here && !world->hosted_before ? ABI_RESUME_POWER : ABI_RESUME_TAKEOVER;
@@ -490,8 +494,7 @@ void world_step_down(struct world *world)
         return;
     }
     world->machine->world_address_hold(world->machine->context, false);
-    image_undo_open(world->image);
-    image_undo_closed(world->image);
+    world_cores_roll_back(world);
     world->undone_epochs += world->flight_count;
     world->flight_count = 0;
     gate_discard(world->gate);
@@ -506,7 +509,7 @@ void world_step_down(struct world *world)
     world->epoch = world->committed;
     bool segments_changed = memcmp(world->record.segments, world->committed_record.segments, sizeof world->record.segments) != 0;
     world->record = world->committed_record;
-    if (segments_changed) {
+    if (segments_changed && world_is_settled(world)) {
         image_refresh_rights(world->image);
     }
     /* The clocks go on: whoever hosts next has them, too. */

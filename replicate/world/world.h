@@ -99,7 +99,8 @@ MUST_CHECK enum status world_reset(struct world *world, uint64_t epoch);
 /* Everything committed is applied and this node leads: resume the world, or give birth to it if there is none. One that went back to
  * a moment in the last epoch lives a new history from here on. */
 void world_host(struct world *world);
-/* This node no longer leads: take back everything that is not committed. Afterwards the image is an exact standby. */
+/* This node no longer leads: take back everything that is not committed.
+ * The image is that of the committed epoch once world_is_settled. */
 void world_step_down(struct world *world);
 bool world_hosting(const struct world *world);
 /* The last part of `epoch`, which this node submitted, is committed. */

@@ -22,14 +22,17 @@ static uint64_t failure(int64_t number)
 
 bool world_wait_over(const struct world *world)
 {
-    return world->wake || world_clock_ns(world) >= world->record.wait_deadline_ns;
+    const struct machine_cores *cores = world->machine->cores;
+    return world->wake || (cores != NULL && cores->has_returned) ||
+           world_clock_ns(world) >= world->record.wait_deadline_ns;
 }
 
 bool world_runnable(const struct world *world)
 {
     if (!world->hosting || world->record.life != WORLD_LIFE_RUNNING || world->paused || world->blocked ||
         world->awaits != WORLD_AWAITS_NOTHING || image_capture_excludes_world(world->image) ||
-        world_outage_holds(&world->outage)) {
+        world_outage_holds(&world->outage) || machine_cores_are_late(world->machine) ||
+        world->cores.owes_undo) {
         return false;
     }
     return world->record.waiting == 0 || world_wait_over(world);
@@ -98,7 +101,9 @@ static uint64_t call_commit(struct world *world, uint64_t epoch)
 static uint64_t call_backlog(const struct world *world)
 {
     static_assert(EPOCHS_IN_FLIGHT_MAX <= ABI_BACKLOG_IN_FLIGHT_MASK, "the count fits");
-    const uint64_t dirtied = world->write_faults + world->pages_written_ahead;
+    const struct machine_cores *cores = world->machine->cores;
+    const uint64_t dirtied =
+        world_cores_dirtied(world) - (cores != NULL ? cores->counts.dirtied : 0);
     return abi_backlog_pack((struct abi_backlog){.faults = (uint32_t)dirtied,
                                                  .in_flight = world->flight_count,
                                                  .committed = world->committed});
@@ -304,7 +309,7 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
     case ABI_CALL_CODE:
         return world_code_read(world, arguments, result);
     case ABI_CALL_RENEW:
-        return world_code_exchange(world, arguments, result);
+        return machine_cores_stop(world->machine) && world_code_exchange(world, arguments, result);
     case ABI_CALL_UNDO:
         return world_undo(world, arguments, result);
     case ABI_CALL_REPORT:

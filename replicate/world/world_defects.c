@@ -33,6 +33,7 @@ static bool may_undo(const struct world *world)
 static void return_to_freeze(struct world *world)
 {
     struct abi_receive_info receive;
+    world_cores_drop(world);
     world_finish_capture(world); /* or image_undo_open would discard part of a closed epoch */
     image_undo_open(world->image);
     memcpy(world->registers, world->record.registers, sizeof world->registers);
@@ -55,6 +56,11 @@ bool world_undo(struct world *world, const uint64_t arguments[4], uint64_t *resu
     if (!may_undo(world)) {
         *result = (uint64_t)-ABI_EAGAIN;
         return true;
+    }
+    if (!machine_cores_stop(world->machine)) {
+        world->cores.owes_undo = true;
+        memmove(world->cores.undo_arguments, arguments, sizeof world->cores.undo_arguments);
+        return false;
     }
     read_world(world, ABI_INFO_ADDRESS, page, sizeof page);
     read_world(world, ABI_UNDO_ADDRESS, &undo.count, sizeof undo.count);

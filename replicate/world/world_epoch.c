@@ -153,9 +153,10 @@ static uint64_t age_due_ns(const struct world *world, bool waiting)
     }
     uint64_t latest = since + ms(QUIET_DIRTY_AGE_MS);
     latest += sleeps_long(world, waiting) ? 0 : ms(QUIET_DELAY_MS);
-    uint64_t runs_since = world->woke_ns > since ? world->woke_ns : since;
+    const bool has_lent = machine_cores_have_threads(world->machine);
+    uint64_t runs_since = world->woke_ns > since && !has_lent ? world->woke_ns : since;
     uint64_t computed = runs_since + computing_age_ns(world);
-    bool computes = world->record.waiting == 0; /* who is about to wake has not begun */
+    bool computes = world->record.waiting == 0 || has_lent; /* who is about to wake has not begun */
     return computes && computed < latest ? computed : latest;
 }
 
@@ -208,6 +209,7 @@ static uint64_t freeze_due_ns(const struct world *world)
     if (output_pending(world)) {
         return output_due_ns(world, waiting);
     }
+    waiting = waiting && !machine_cores_have_threads(world->machine);
     if (!waiting && world->dirty_age_us != 0) {
         return world->dirty_since_ns + world->dirty_age_us * 1000u;
     }
@@ -374,7 +376,8 @@ void world_tick(struct world *world)
     }
     epoch_size_review(world, now_ns(world));
     world_outage_update(world, world_outage_is_limited(world) && is_up_to_date(world));
-    if (!world->freezes_held && pipeline_has_room(world) && freeze_due_ns(world) <= now_ns(world) && log_has_room(world)) {
+    if (!world->freezes_held && pipeline_has_room(world) && freeze_due_ns(world) <= now_ns(world) &&
+        log_has_room(world) && world_cores_save(world)) {
         freeze_epoch(world);
     }
     if (world->flight_count == 0) {
@@ -403,6 +406,13 @@ uint64_t world_deadline_ns(const struct world *world)
     if (world->flight_count > 0 && world_newest_flight(world)->state != FLIGHT_COMMITTING) {
         deadline = now + ms(RUNNING_OUTPUT_INTERVAL_MS); /* refused for lack of room */
     }
+    if (machine_cores_are_late(world->machine)) {
+        return deadline; /* the core wakes us */
+    }
+    const bool has_lent = machine_cores_have_threads(world->machine);
+    if (has_lent && image_dirty_pages(world->image) > DIRTY_PAGES_MAX && deadline == UINT64_MAX) {
+        deadline = now + ms(EPOCH_SAMPLE_MS); /* for epoch_size_review */
+    }
     if (pipeline_has_room(world) && !world->freezes_held) {
         uint64_t due = freeze_due_ns(world);
         if (due <= now && !log_has_room(world)) {
@@ -420,6 +430,7 @@ uint64_t world_deadline_ns(const struct world *world)
     }
     if (!runnable && world->record.life == WORLD_LIFE_RUNNING && world->record.waiting != 0 && !world->paused &&
         !image_capture_excludes_world(world->image) && !world_outage_holds(&world->outage) &&
+        !(has_lent && world->blocked) &&
         world->awaits == WORLD_AWAITS_NOTHING && world->record.wait_deadline_ns != UINT64_MAX) {
         uint64_t clock = world_clock_ns(world);
         uint64_t left = world->record.wait_deadline_ns > clock ? world->record.wait_deadline_ns - clock : 0;

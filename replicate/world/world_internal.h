@@ -11,6 +11,7 @@
 #include "replicate/world/shared_clock.h"
 #include "replicate/world/world.h"
 #include "replicate/world/world_clock.h"
+#include "replicate/world/world_cores.h"
 #include "replicate/world/world_keys.h"
 #include "replicate/world/world_outage.h"
 #include "replicate/world/world_paging.h"
@@ -69,6 +70,7 @@ struct world {
     struct world_clock clock;        /* of the running world or, on a standby, of what its host runs */
     atomic_uint clock_sequence;      /* shared_clock.h */
     struct world_outage outage;
+    struct world_cores cores;
 
     bool is_dry_run;                 /* then `hosting` is set, too */
     struct world *before_dry_run;    /* a copy of all this */

@@ -334,6 +334,14 @@ static void write_ahead(struct world *world, uint32_t page)
     }
 }
 
+bool world_can_grant(const struct world *world, uint32_t page, bool write)
+{
+    const struct image *image = world->image;
+    return image_can_grant(image, page, write) &&
+           (!write ||
+            (world_has_room(world) && !(image_is_first_write(image, page) && throttles(world))));
+}
+
 enum world_touch world_touch(struct world *world, uint32_t page, bool write, bool may_tell)
 {
     struct image *image = world->image;

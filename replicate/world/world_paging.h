@@ -19,6 +19,8 @@ struct abi_locks world_paging_locks(const struct world *world);
 /* As enum node_touch and the node_world_* functions (replicate/node/node.h). */
 enum world_touch { WORLD_TOUCH_READY, WORLD_TOUCH_WAITS, WORLD_TOUCH_MISS, WORLD_TOUCH_LOST };
 enum world_touch world_touch(struct world *world, uint32_t page, bool write, bool may_tell);
+/* Would that be READY, without an eviction or I/O? */
+bool world_can_grant(const struct world *world, uint32_t page, bool write);
 bool world_awaits_page(const struct world *world);
 bool world_takes_miss(const struct world *world, bool of_program, uint64_t rip);
 /* Throttle writers after so many first writes to pages; 0: no limit. A lower quota begins a new count. */

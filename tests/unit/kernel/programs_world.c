@@ -10,6 +10,7 @@
 #include "kernel/space.h"
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
+#include "replicate/node/node_cores.h"
 
 enum page_state { ABSENT, STORED, CLEAN, DIRTY };
 enum { TURNS_MAX = 20 };
@@ -185,6 +186,30 @@ bool node_world_call(struct node *node, uint64_t number, const uint64_t argument
     CHECK(number == ABI_CALL_CLOCK);
     *result = 0x1234567890ull;
     return true;
+}
+
+bool node_cores_epoch_is_full(const struct node *node)
+{
+    (void)node;
+    return dirty >= WORLD_DIRTY_MAX;
+}
+
+bool node_cores_can_grant(const struct node *node, uint32_t page, bool write)
+{
+    return states[page] != STORED && !(write && node_cores_epoch_is_full(node));
+}
+
+uint64_t node_cores_dirtied(const struct node *node)
+{
+    (void)node;
+    return dirty;
+}
+
+void *node_cores_dirty_bytes(struct node *node, uint64_t address)
+{
+    (void)node;
+    const uint64_t offset = address - ABI_WORLD_BASE;
+    return states[offset / ABI_PAGE_BYTES] == DIRTY ? frames + offset : NULL;
 }
 
 /* --- The world --- */

@@ -225,6 +225,36 @@ void programs_count_time(struct node *node, struct user_registers *registers, ui
 }
 
 struct isolation_switch isolation_switch;
+struct machine_cores *user_cores;
+
+void core_set_cpu_number(uint32_t cpu)
+{
+    (void)cpu;
+}
+
+bool user_is_foreign(const struct user_registers *registers)
+{
+    return registers->keys != 0;
+}
+
+bool lending_call(struct lending *threads, struct user_registers *registers, uint64_t *result)
+{
+    (void)threads, (void)registers;
+    *result = 0;
+    return true;
+}
+
+void lending_poll(struct lending *threads)
+{
+    (void)threads;
+    fail(); /* this node has one core */
+}
+
+bool lending_step(struct lending *threads, unsigned number)
+{
+    (void)threads, (void)number;
+    return false;
+}
 
 bool node_world_has_outage(const struct node *node)
 {
