@@ -33,11 +33,12 @@ struct machine_cores {
     void (*unlock)(struct machine_cores *cores);
     void (*lock)(struct machine_cores *cores);
 
-    unsigned online;   /* including core 0 */
-    unsigned lent;     /* threads */
-    bool has_returned; /* one of them awaits ABI_CALL_RECALL */
-    bool is_late;      /* a core has yet to stop, and the world waits for it */
-    uint64_t hold_ns;  /* set by tests: the next core that is asked to stop is this late */
+    unsigned online;        /* including core 0 */
+    unsigned lent;          /* threads */
+    bool has_returned;      /* one of them awaits ABI_CALL_RECALL */
+    bool is_late;           /* a core has yet to stop, and the world waits for it */
+    uint64_t hold_ns;       /* set by tests: the next core that is asked to stop is this late */
+    uint64_t held_until_ns; /* ... and may stop from then on */
     struct machine_cores_counts counts;
 };
 

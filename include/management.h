@@ -45,7 +45,7 @@
  *                 next boot: to measure what snapshots cost
  *
  *   hold-core N   for tests: the next core that has to stop its thread does so N ms late (up to
- *                 3600000). UNSUPPORTED on a node with one core
+ *                 3600000). It ends an earlier hold. UNSUPPORTED on a node with one core
  *
  *   scrub         verify all stored blocks at full speed, and repair what is damaged. The line `store`
  *                 of the status tells how far that is

@@ -153,13 +153,14 @@ static void ask_to_stop(struct lending *lending, unsigned number)
     struct lent_core *core = lending_core(lending, number);
     unsigned expected = CORE_STARTING;
     if (lending->shared.hold_ns != 0) {
-        core->held_until_ns = core_now_ns() + lending->shared.hold_ns;
+        core->is_held = true;
+        lending->shared.held_until_ns = core_now_ns() + lending->shared.hold_ns;
         lending->shared.hold_ns = 0;
     }
-    if (core->held_until_ns != 0 && core_now_ns() < core->held_until_ns) {
+    if (core->is_held && core_now_ns() < lending->shared.held_until_ns) {
         return;
     }
-    core->held_until_ns = 0;
+    core->is_held = false;
     if (atomic_compare_exchange_strong(&core->state, &expected, CORE_STOPPED)) {
         (void)charge_wait(lending, core->started_ns); /* the thread has waited in vain */
     } else if (expected == CORE_RUNNING && !atomic_exchange(&core->must_stop, true)) {
@@ -173,7 +174,7 @@ static void collect(struct lending *lending)
     FOR_EACH_CORE(number, lending->active)
     {
         struct lent_core *core = lending_core(lending, number);
-        if (core->state != CORE_STOPPED || core->held_until_ns != 0) {
+        if (core->state != CORE_STOPPED || core->is_held) {
             continue;
         }
         lending->active &= ~(1u << number);

@@ -55,8 +55,8 @@ struct lent_core {
     /* Core 0 only. */
     _Alignas(64) uint64_t slot; /* its address in the world; 0: the core is free */
     enum abi_return returned;
-    bool is_unsaved;
-    uint64_t started_ns, held_until_ns;
+    bool is_unsaved, is_held;
+    uint64_t started_ns;
 
     _Alignas(64) atomic_uint state;
     atomic_bool must_stop;

@@ -108,6 +108,7 @@ void node_cores_report(const struct node *node, const struct node_answer *answer
     } metrics[] = {
         {"lent", cores->lent},
         {"late", cores->is_late},
+        {"hold_pending", cores->hold_ns != 0},
         {"lends", cores->counts.lends},
         {"refusals", cores->counts.refusals},
         {"returns", cores->counts.returns},
@@ -131,6 +132,7 @@ void node_cores_hold(struct node *node, const struct node_answer *answer, const 
         node_fail(answer, STATUS_UNSUPPORTED, "this node has only one core");
     } else {
         node->machine->cores->hold_ns = hold_ms * NS_PER_MS;
+        node->machine->cores->held_until_ns = 0;
         node_say(answer, "ok");
     }
 }
