@@ -207,9 +207,7 @@ static enum outcome build_folder(const struct create_options *options, const cha
         strcpy(cluster.caller, "/");
     }
     text_shell_word(cluster.shown, sizeof cluster.shown, options->directory);
-    if (!options->is_bootstrap) {
-        cores_warn_local(&cluster);
-    }
+    cores_warn_local(&cluster);
     struct cluster_secrets secrets = {.heartbeat_ms = options->heartbeat_ms, .election_timeout_ms = options->election_timeout_ms,
                                       .timers_fixed = options->timers_fixed,
                                       .is_finalized = kernel_named_can_finalize(),

@@ -41,7 +41,6 @@ struct create_options {
     unsigned profile;               /* likewise */
     const char *system;             /* the tar of its Linux system, already checked (system_file.h); NULL: none */
     bool system_is_ready;           /* it is the small one with Python, which many clusters have */
-    bool is_bootstrap;              /* it only boots the world of another cluster */
     const char *settings;           /* that go with it (settings.h) */
     size_t settings_bytes;
     struct hosts hosts;             /* count 0: all nodes on this machine; otherwise as many as `nodes` */

@@ -43,18 +43,18 @@ class Local(lab.TestCase):
     def test_resize_follows_the_hint_and_only_new_programs_see_more(self):
         cluster = self.cluster(nodes=1, system="small")
         self.assertEqual(shell(cluster, VIEW), view_of(1))
-        shell(cluster, "for n in 1 2; do setsid awk 'BEGIN {for (;;);}' & done >/dev/null 2>&1")
+        shell(cluster, "trap '' HUP; for n in 1 2; do awk 'BEGIN {for (;;);}' >&- 2>&- & done")
         await_line(cluster, f"resize {cluster.directory} --cores 2")
         cluster.wait_ok()
         shell(cluster, "killall awk")
-        count = "import os; print(os.cpu_count())"
-        self.assertEqual(cluster.execute(count).strip(), "1")
+        shell(cluster, "mkfifo /ask /answer; cd /sys/devices/system/cpu; trap '' HUP; "
+                       "(read go </ask; read all <online; echo $all cpu* >/answer) >&- 2>&- &")
 
         self.assertIn("from now on see 3 CPUs", cluster.command("resize", "--cores", 3))
         self.assertNotIn("restarts", cluster.try_command("resize", "--cores", 3).stderr)
         await_cores(cluster.status, 3, 3)
         self.assertEqual(shell(cluster, VIEW), view_of(3))
-        self.assertEqual(cluster.execute(count).strip(), "1")
+        self.assertEqual(shell(cluster, "echo >/ask; cat /answer"), ["0", "cpu0"])
         self.assertEqual(shell(cluster, "taskset 5 grep Cpus /proc/self/status | cut -f2; "
                                         "taskset 4 cut -d' ' -f39 /proc/self/stat; "
                                         "cat /sys/devices/system/cpu/cpu2/cache/*/shared_cpu_map"),

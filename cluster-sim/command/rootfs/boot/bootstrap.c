@@ -105,7 +105,7 @@ int bootstrap_boot(const struct cluster *cluster, const struct create_options *o
     steps.options.settings = text;
     steps.options.directory = BOOTSTRAP;
     steps.options.nodes = 1;
-    steps.options.is_bootstrap = true;
+    steps.options.cores = 1; /* a template serves any cluster, and its CPU count only grows */
     steps.options.hosts = (struct hosts){.count = 0};
     steps.options.accel = placement_local_accel(cluster);
     steps.options.system_is_ready = false;

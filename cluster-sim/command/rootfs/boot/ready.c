@@ -46,17 +46,13 @@ static uint64_t sum_of_file(const char *path)
     return got == 0 ? sum : 0;
 }
 
-/* The C library has chosen its functions by the processor that it found, and Python keeps its
- * number of CPUs. 0: there is no key. */
+/* The C library has chosen its functions by the processor that it found. 0: there is no key. */
 static uint64_t key_of(const struct cluster *cluster, const char *kernel)
 {
     const char *processor = accel_processor(cluster);
-    const uint64_t parts[] = {sum_of_file(kernel),
-                              sum_of_file(SYSTEM_FILE),
-                              hash64(0, processor, strlen(processor)),
-                              !placement_of(cluster)->has_agents && accel_tries_kvm(cluster),
-                              cluster->world_memory_mib,
-                              cluster_cores(cluster)};
+    const uint64_t parts[] = {
+        sum_of_file(kernel), sum_of_file(SYSTEM_FILE), hash64(0, processor, strlen(processor)),
+        !placement_of(cluster)->has_agents && accel_tries_kvm(cluster), cluster->world_memory_mib};
     return parts[0] == 0 || parts[1] == 0 ? 0 : hash64(0, parts, sizeof parts);
 }
 
