@@ -274,11 +274,11 @@ static struct space_view look(struct spaces *spaces, struct space *space, uint64
     uint32_t table = space->closed[0];
     for (unsigned level = 0; level < LEVELS; level++) {
         const uint64_t number = address >> (39 - 9 * level) & (ENTRIES - 1);
-        uint64_t *entry = &spaces->tables[table][number];
+        volatile uint64_t *entry = &spaces->tables[table][number];
         if ((*entry & ENTRY_PRESENT) == 0) {
             *entry = entry_for(spaces, take_table(spaces, space));
             if (table == space->closed[level] && space_is_free(address)) {
-                spaces->tables[space->open[level]][number] = *entry;
+                *(volatile uint64_t *)&spaces->tables[space->open[level]][number] = *entry;
             }
         }
         table = table_at(spaces, *entry);

@@ -77,6 +77,7 @@ void world_paging_restart(struct world *world, const struct image_sums *sums,
                           const struct stale_pages *stale)
 {
     CHECK(!world->hosting);
+    CHECK(world_is_settled(world));
     world->paging->miss_count = world->paging->fetch_count = 0;
     world->paging->failure = STATUS_OK;
     image_restart(world->image, sums, stale);
