@@ -3,7 +3,7 @@
  * calls fail as on an older kernel. The world stops if it breaks a rule of include/abi_cores.h.
  *
  *   cores N   the setting from the next resume on; 0: an older kernel
- *   stall N   1: threads stay lent until they are recalled; 0: they return again
+ *   stall N   1: threads seem to compute until they are recalled; 0: they return again
  *   loans     prints how many threads are lent, and how many have been */
 #include <stdio.h>
 #include <stdlib.h>
@@ -65,6 +65,8 @@ static void recall(const struct abi_slot *slot)
             continue;
         if (memcmp(slot, &loan->copy, sizeof *slot) != 0)
             stop_world("it has written to a lent slot");
+        if (cores.stalls)
+            loan->slot->ran_ns += world_clock() - loan->began_ns;
         *loan = cores.loans[--cores.lent];
     }
 }
