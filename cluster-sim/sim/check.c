@@ -154,7 +154,11 @@ static void check_amnesia(struct sim_node *node, const struct group_facts *facts
 static void check_boundary(struct sim_node *node, const struct world_facts *facts)
 {
     const struct world *world = node->node->world;
-    bool moved = node->was_host || node->checked_epoch != facts->epoch;
+    bool moved = node->was_host || node->was_unsettled || node->checked_epoch != facts->epoch;
+    node->was_unsettled = !world_is_settled(world);
+    if (node->was_unsettled) {
+        return;
+    }
     if (!facts->host && moved && facts->committed > 0 && image_digest(world->image) + world_record_hash(&world->record) != facts->digest) {
         sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR, "NO-TEAR node %u, a standby, has not the pages and registers of epoch %llu", node->number,
                  (unsigned long long)facts->committed);

@@ -209,6 +209,7 @@ static enum status submit(void *context, struct block_request *request)
 {
     struct sim_node *node = context;
     struct sim *sim = node->sim;
+    sim_cores_require_first(node, "uses the disk");
     if (node->disk.outstanding == REQUESTS_MAX) {
         return STATUS_FULL;
     }

@@ -10,6 +10,8 @@ enum { WHOLE_PERCENT = 10, WHOLE_FRAMES = 8192, NO_SWEEP_PERCENT = 15 };
 
 struct frame {
     uint8_t bytes[SIM_PAGE_BYTES];
+    struct frame *next_unused;
+    uint64_t serial;
     uint32_t at; /* in the pool's list */
     bool is_accessed, is_dirty;
 };
@@ -30,6 +32,24 @@ static uint8_t *page_frame(void *context, uint32_t page)
     return (uint8_t *)frame_of(context, page);
 }
 
+static struct frame *allocate(struct sim_pool *pool)
+{
+    struct frame *frame = pool->unused;
+    if (frame == NULL) {
+        frame = malloc(sizeof *frame);
+        CHECK(frame != NULL);
+    } else {
+        pool->unused = frame->next_unused;
+    }
+    return frame;
+}
+
+static void recycle(struct sim_pool *pool, struct frame *frame)
+{
+    frame->next_unused = pool->unused;
+    pool->unused = frame;
+}
+
 static enum status page_add(void *context, uint32_t page)
 {
     struct sim_node *node = context;
@@ -37,9 +57,8 @@ static enum status page_add(void *context, uint32_t page)
     if (node->pool.count + node->pool.lent_count == node->machine.frames_max) {
         return STATUS_NO_MEMORY;
     }
-    struct frame *frame = calloc(1, sizeof *frame);
-    CHECK(frame != NULL);
-    frame->at = node->pool.count++;
+    struct frame *frame = allocate(&node->pool);
+    *frame = (struct frame){.serial = ++node->pool.serial, .at = node->pool.count++};
     node->pool.pages[frame->at] = page;
     node->frames[page] = (uint8_t *)frame;
     return STATUS_OK;
@@ -52,7 +71,7 @@ static void release(struct sim_node *node, uint32_t page)
     const uint32_t last = node->pool.pages[--node->pool.count];
     node->pool.pages[frame->at] = last;
     frame_of(node, last)->at = frame->at;
-    free(frame);
+    recycle(&node->pool, frame);
     node->frames[page] = NULL;
     node->rights[page] = PAGE_NONE;
 }
@@ -65,6 +84,7 @@ static bool is_in_spaces(const struct sim_node *node, uint32_t page)
 static void page_remove(void *context, uint32_t page)
 {
     struct sim_node *node = context;
+    sim_cores_require_first(node, "evicts a page");
     if (is_in_spaces(node, page)) {
         spaces_remove(node->spaces, page);
     }
@@ -77,6 +97,7 @@ static void page_protect(void *context, uint32_t page, enum page_rights rights)
     struct sim_node *node = context;
     CHECK(frame_of(node, page) != NULL);
     if (is_in_spaces(node, page) && node->rights[page] == PAGE_WRITE && rights != PAGE_WRITE) {
+        sim_cores_require_first(node, "takes a right away");
         spaces_protect(node->spaces, page);
     }
     node->rights[page] = (uint8_t)rights;
@@ -86,6 +107,7 @@ static void page_protect(void *context, uint32_t page, enum page_rights rights)
 static bool page_take_dirty(void *context, uint32_t page)
 {
     struct sim_node *node = context;
+    sim_cores_require_first(node, "clears a dirty bit");
     CHECK(node->rights[page] == PAGE_WRITE);
     const bool by_world = frame_of(node, page)->is_dirty;
     frame_of(node, page)->is_dirty = false;
@@ -97,8 +119,7 @@ static uint8_t *frame_lend(void *context)
 {
     struct sim_node *node = context;
     CHECK(node->pool.count + node->pool.lent_count < node->machine.frames_max);
-    struct frame *frame = malloc(sizeof *frame);
-    CHECK(frame != NULL);
+    struct frame *frame = allocate(&node->pool);
     frame->at = node->pool.lent_count++;
     node->pool.lent[frame->at] = frame;
     return (uint8_t *)frame;
@@ -110,7 +131,7 @@ static void frame_return(void *context, uint8_t *bytes)
     struct frame *frame = (void *)bytes, *last = node->pool.lent[--node->pool.lent_count];
     last->at = frame->at;
     node->pool.lent[last->at] = last;
-    free(frame);
+    recycle(&node->pool, frame);
 }
 
 static void pages_flush(void *context)
@@ -119,10 +140,25 @@ static void pages_flush(void *context)
     node->pool.needs_flush = false;
 }
 
+struct sweep {
+    void (*used)(void *user, uint32_t page, bool by_program);
+    void *user;
+};
+
+static void report_frame(void *context, uint32_t frame)
+{
+    const struct sweep *sweep = context;
+    sweep->used(sweep->user, frame, true);
+}
+
 static void pages_sweep(void *context, void (*used)(void *user, uint32_t page, bool by_program),
                         void *user)
 {
-    const struct sim_node *node = context;
+    struct sim_node *node = context;
+    sim_cores_require_first(node, "clears accessed bits");
+    if (node->sim->parallel.thread_pages != 0) {
+        spaces_sweep(node->spaces, report_frame, &(struct sweep){used, user});
+    }
     for (uint32_t at = 0; at < node->pool.count; at++) {
         const uint32_t page = node->pool.pages[at];
         struct frame *frame = frame_of(node, page);
@@ -190,6 +226,11 @@ uint8_t *sim_frame_use(struct sim_node *node, uint32_t page, bool write)
     return frame->bytes;
 }
 
+uint64_t sim_frame_serial(const struct sim_node *node, uint32_t page)
+{
+    return frame_of(node, page) != NULL ? frame_of(node, page)->serial : 0;
+}
+
 void sim_frames_drop(struct sim_node *node)
 {
     while (node->pool.count > 0) {
@@ -197,6 +238,9 @@ void sim_frames_drop(struct sim_node *node)
     }
     while (node->pool.lent_count > 0) {
         free(node->pool.lent[--node->pool.lent_count]);
+    }
+    while (node->pool.unused != NULL) {
+        free(allocate(&node->pool));
     }
     free(node->pool.pages);
     free((void *)node->pool.lent);

@@ -17,6 +17,8 @@
 
 enum { LIVENESS_SECONDS = 40, JOBS_MAX = 64, MINUTES_MAX = 10000, RARE_PERCENT = 3, RESTLESS_PAUSE_MS = 200, STORM_INTERVAL_MS = 400 };
 
+#define FAILOVERS "cut,one-way,crash,freeze,move,aimed,loss"
+
 /* A named mixture; 0: chosen by the seed. */
 static const struct scenario {
     const char *name, *faults;
@@ -79,6 +81,22 @@ static const struct scenario {
     {.name = "spread-rot", .faults = "none", .pause_ms = 2000, .moments = true,
      .script = sim_spread_rot_run, .prepare = sim_spread_rot_prepare},
     {.name = "sizes", .faults = "none", .pause_ms = 2000, .moments = true, .script = sim_sizes_run, .prepare = sim_sizes_prepare},
+    {.name = "cores", .faults = "all", .interval_ms = 700, .pause_ms = 300,
+     .prepare = sim_cores_prepare},
+    {.name = "cores-undo", .faults = FAILOVERS, .interval_ms = 1200, .pause_ms = 300,
+     .defects = true, .prepare = sim_cores_prepare},
+    {.name = "cores-rewinds", .faults = "all", .interval_ms = 2000, .pause_ms = 300,
+     .moments = true, .prepare = sim_cores_prepare},
+    {.name = "cores-outages", .faults = FAILOVERS ",hung-disk", .interval_ms = 1200,
+     .pause_ms = 300, .prepare = sim_cores_outages_prepare},
+    {.name = "cores-full", .faults = FAILOVERS ",slow-disk", .interval_ms = 900, .pause_ms = 600,
+     .prepare = sim_cores_full_prepare},
+    {.name = "cores-large", .faults = FAILOVERS ",disk-loss", .interval_ms = 900, .pause_ms = 600,
+     .prepare = sim_cores_large_prepare},
+    {.name = "cores-paging", .faults = "all", .interval_ms = 1200, .pause_ms = 600,
+     .prepare = sim_cores_paging_prepare},
+    {.name = "cores-held", .faults = "none", .pause_ms = 1000, .script = sim_cores_held_run,
+     .prepare = sim_cores_held_prepare},
 };
 
 struct options {
@@ -105,7 +123,8 @@ static void print_usage(FILE *to)
     fprintf(to, "\nfaults, separated by commas: crash cut one-way flap freeze disk-loss power loss move disk-error full-disk rot lying-flush slow-disk\n"
                     "  old-disk alter clock aimed hung-disk all none flip (not in all)\n--trace -: to standard error\n"
                     "exit codes: 0 held, 1 usage, 2 liveness, 3 the code crashed, 11 GATE, 12 ONE-STORY, 13 NO-TEAR, 14 DURABLE, 15 NO-AMNESIA,\n"
-                    "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD, 22 TIME, 23 SLOTS, 24 ROSTER\n");
+                    "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD, 22 TIME, 23 SLOTS, 24 ROSTER,\n"
+                    "  25 CORES\n");
 }
 
 static int usage(const char *what)
@@ -166,6 +185,7 @@ void sim_create(struct sim *into, uint64_t seed, unsigned nodes, uint64_t second
         into->checkpoint_interval_ms = 0;
     }
     into->heavy = into->heavy || (!has_passes && sim_chance(into, RARE_PERCENT));
+    into->heavy &= into->parallel.thread_pages == 0; /* the threads have those pages */
     into->pause_ms = into->pause_ms != 0 ? into->pause_ms : pause_ms;
     into->fault_interval_ms = into->fault_interval_ms != 0 ? into->fault_interval_ms : interval_ms;
     if (into->rosters.are_used) {
@@ -336,6 +356,7 @@ static int run_seed(const struct options *options, uint64_t seed)
         }
         printf(", %llu reads, %llu told misses, %llu surveys, %llu repairs", (unsigned long long)sim.paging.reads,
                (unsigned long long)sim.paging.told_misses, (unsigned long long)sim.paging.surveys, (unsigned long long)sim.paging.repairs);
+        sim_cores_print(&sim);
         print_bytes(&sim);
         printf("\n");
     }

@@ -301,6 +301,7 @@ static enum status link_send(void *context, unsigned peer, unsigned lane, const 
     struct sim_node *node = context;
     struct sim *sim = node->sim;
     struct sim_link *link = link_of(sim, node->number, peer, lane);
+    sim_cores_require_first(node, "uses the network");
     if (!link->up) {
         return STATUS_CLOSED;
     }

@@ -78,6 +78,7 @@ static void judge_line(struct sim_node *node, const char *line)
 static void node_log_line(void *context, enum log_level level, const char *line)
 {
     struct sim_node *node = context;
+    sim_cores_require_first(node, "writes to the log");
     if (level != LOG_DEBUG) {
         sim_note(node->sim, node->number, "%s", line);
         sim_moments_line(node, line);
@@ -165,7 +166,8 @@ static void look_after(struct sim_node *node)
 static void check_restart(struct sim_node *node)
 {
     bool image = strstr(node->restart_why, "digest") != NULL || strstr(node->restart_why, "hash") != NULL || strstr(node->restart_why, "comes next") != NULL;
-    if (!node->damaged && (image || !node->member.is_new) && !node_is_removed(node->node)) {
+    if (!node->damaged && (image || !node->member.is_new) && !node_is_removed(node->node) &&
+        !sim_cores_are_stuck(node)) {
         sim_fail(node->sim, SIM_EXIT_INVARIANT + (image ? SIM_ONE_STORY : SIM_DURABLE), "%s node %u, whose disk is whole, starts anew: %s",
                  image ? "ONE-STORY" : "DURABLE", node->number, node->restart_why);
     }
@@ -184,7 +186,9 @@ static void loop(struct sim *sim, void *context, uint64_t generation)
     }
     node->turns++;
     bool fills = node->node->filling;
+    sim_jobs_advance(node);
     node_tick(node->node);
+    sim_cores_poll(node);
     sim_clock_turn(node); /* before the program reads it */
     if (fills && !node->node->fill_waits) {
         node->frozen_until_ns = sim->now_ns + sim->fill_step_ns;
@@ -252,11 +256,13 @@ void sim_boot(struct sim_node *node)
     sim_disk_attach(node);
     sim_net_attach(node);
     sim_world_attach(node);
+    sim_cores_choose(node);
     node->entropy = sim_random(sim);
     sim_note(sim, node->number, "boots, life %llu", (unsigned long long)node->life);
     enum status status = node_create(&node->node, &node->machine, &node->boot, reason);
     CHECK(status == STATUS_OK);
     raft_heap_bound(SIM_NODES_MAX * (size_t)RAFT_HEAP_BYTES_MAX); /* the heap of a process is that of all its nodes */
+    sim_cores_attach(node);
     sim_lan_attach(node);
     sim_roster_attach(node);
     node_start(node->node);
@@ -331,6 +337,7 @@ void sim_power_off(struct sim_node *node)
     node->life++;
     sim_net_node_off(node);
     sim_disk_power_cut(node);
+    sim_cores_drop(node);
     give_memory_back(node);
     sim_frames_drop(node);
 }

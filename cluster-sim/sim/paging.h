@@ -46,6 +46,8 @@ struct sim_paging {
 struct sim_pool {
     uint32_t *pages; /* that have a frame */
     void **lent;     /* frames that hold shadows */
+    void *unused;    /* a list; as in RAM, a late job may still read these frames */
+    uint64_t serial; /* of the frame that was added last */
     uint32_t count, lent_count;
     bool needs_flush;
 };
@@ -55,6 +57,8 @@ void sim_frames_create(struct sim_node *node);
 void sim_frames_attach(struct sim_node *node);
 /* The frame of `page`, for an access by the world. */
 uint8_t *sim_frame_use(struct sim_node *node, uint32_t page, bool write);
+/* It differs each time that `page` gets a frame. 0: it has none. */
+uint64_t sim_frame_serial(const struct sim_node *node, uint32_t page);
 void sim_frames_drop(struct sim_node *node);
 void sim_frames_destroy(struct sim_node *node);
 

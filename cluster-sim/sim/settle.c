@@ -77,6 +77,7 @@ static void check_equal(struct sim *sim)
             sim_fail(sim, SIM_EXIT_INVARIANT + SIM_DURABLE, "DURABLE quiet, node %u has not all that the outside saw", i);
         }
         sim_worker_check(&sim->nodes[i]);
+        sim_scheduler_check(&sim->nodes[i]);
     }
 }
 

@@ -6,7 +6,7 @@
  * program in the world; client.c its clients outside and what they remember; fault.c, damage.c, aim.c, half_dead.c what goes wrong and when;
  * check.c, clock.c, raft.c, promise.c, settle.c the invariants; restore_points.c the world's past;
  * failover.c, stalls.c the speed and the accuracy of failure detection; paging.h lists the files for paging,
- * rosters.h those for changing members. */
+ * rosters.h those for changing members, cores.h those for several cores. */
 #ifndef EIDOLON_CLUSTER_SIM_SIM_H
 #define EIDOLON_CLUSTER_SIM_SIM_H
 
@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster-sim/sim/cores.h"
 #include "cluster-sim/sim/lan.h"
 #include "cluster-sim/sim/paging.h"
 #include "cluster-sim/sim/rosters.h"
@@ -39,7 +40,8 @@ enum {
 #define SIM_SECOND 1000000000ull
 
 /* Exit codes; 10 + k is invariant k. */
-enum sim_invariant { SIM_GATE = 1, SIM_ONE_STORY, SIM_NO_TEAR, SIM_DURABLE, SIM_NO_AMNESIA, SIM_BOUND, SIM_VERIFY, SIM_IDLE, SIM_RAFT, SIM_LINEARIZABLE, SIM_HEARD, SIM_TIME, SIM_SLOTS, SIM_ROSTER };
+enum sim_invariant { SIM_GATE = 1, SIM_ONE_STORY, SIM_NO_TEAR, SIM_DURABLE, SIM_NO_AMNESIA, SIM_BOUND, SIM_VERIFY, SIM_IDLE, SIM_RAFT, SIM_LINEARIZABLE, SIM_HEARD, SIM_TIME, SIM_SLOTS, SIM_ROSTER,
+                     SIM_CORES };
 enum { SIM_EXIT_OK = 0, SIM_EXIT_USAGE = 1, SIM_EXIT_LIVENESS = 2, SIM_EXIT_CRASH = 3, SIM_EXIT_INVARIANT = 10 };
 
 /* What can go wrong; a run enables a set of these bits. */
@@ -187,6 +189,11 @@ struct sim_node {
     struct sim_pool pool;
     struct sim_survey survey;
     struct spaces *spaces;           /* of its present life; NULL: the scenario has none */
+    unsigned core_count;
+    struct sim_cores *cores;         /* NULL: it has one, or is off */
+    uint32_t forgotten_pages[SIM_THREADS]; /* unmapped since that thread was lent; 0: none */
+    struct sim_job jobs[MACHINE_JOBS_MAX];
+    unsigned job_count;
     bool holds_address;
     uint64_t held_at_ns;
     uint64_t wake_ns;                /* of the scheduled wake; UINT64_MAX: none */
@@ -202,7 +209,7 @@ struct sim_node {
     /* Checkers. */
     uint64_t checked_commit, checked_epoch, checked_term, checked_first, checked_last, checked_start, checked_configuration,
         checked_superblock;
-    bool was_leader, was_host;
+    bool was_leader, was_host, was_unsettled;
     uint64_t flipped_life;           /* in which a bit of its memory flipped; 0: it is right again */
     struct sim_promise promise;
     uint64_t candidate_ns;           /* it raised its term last, by its clock; 0: not in this life */
@@ -269,6 +276,7 @@ struct sim {
     uint64_t world_bytes;
     void (*prepare)(struct sim *sim); /* chooses `world_bytes` and `paging`; NULL: the world fits */
     struct sim_paging paging;
+    struct sim_parallel parallel;
     struct sim_lan lan;
     uint64_t index_base;             /* log entries and epochs before the run */
     uint64_t uptime_ns;              /* of all machines when it begins; 0: by the seed */
@@ -381,7 +389,23 @@ void sim_disk_flip(struct sim_node *node, uint64_t place);      /* a bit of the 
 void sim_disk_destroy(struct sim_node *node);
 
 /* -- spaces.c -- */
+#define SIM_FRAMES 0x100000000ull /* "physical" */
+#define SIM_WINDOW 0x7f0000000000ull
+#define SIM_PROGRAM_RIP 0x400000
+/* The node that the kernel's functions without a context refer to. */
+extern struct sim_node *sim_running;
+uint64_t sim_physical(const void *memory);
 void sim_spaces_attach(struct sim_node *node);
+uint64_t sim_space_root(unsigned space);
+/* As an MMU: the last entry for `address`, with its accessed and dirty bits set. 0: none. */
+uint64_t sim_space_walk(uint64_t tables, uint64_t address, bool write);
+/* The world edits its tables, or calls ABI_CALL_FORGET. False: it has to repeat that. */
+bool sim_space_map(struct sim_node *node, unsigned space, uint32_t page, bool is_present);
+bool sim_space_forget(struct sim_node *node, unsigned space, uint32_t page);
+/* Core 0 enters more spaces than the kernel has tables for. */
+void sim_spaces_crowd(struct sim_node *node);
+/* As sim_space_touch, in a given space. */
+uint8_t *sim_space_access(struct sim_node *node, unsigned space, uint64_t address, bool write);
 /* The page at `address` as a program sees it that reads or writes there. NULL: it cannot go on now. */
 uint8_t *sim_space_touch(struct sim_node *node, uint64_t address, bool write);
 /* As ring 3 does, with the faults that it takes. False: it cannot go on now. */
@@ -432,6 +456,7 @@ uint64_t sim_request_key(uint64_t client, uint64_t request);
 /* The program's state in the node's image, as captured; zeros before its birth. False: it is on a damaged disk. */
 bool sim_world_state(struct sim_node *node, struct sim_state *out);
 const struct sim_worker *sim_world_worker(const uint8_t *registers);
+const struct sim_scheduler *sim_world_scheduler(const uint8_t *registers);
 
 /* -- clock.c -- */
 /* Hardware clocks are set to something; counters run apart a little. */

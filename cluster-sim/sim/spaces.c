@@ -1,6 +1,6 @@
 /* Simulates programs' memory accesses. It runs kernel/programs.c and kernel/space.c on this node's
  * pages, with a world that maps pages on demand. Each page of the world is mapped in two address
- * spaces, at the same offset from WINDOW. */
+ * spaces, at the same offset from SIM_WINDOW. */
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
@@ -20,14 +20,13 @@ enum {
     OWN_PAGES = SPACES * TABLES + 1,
     TURNS_MAX = 12,
     FORGET_ONE_OF = 16,
+    CROWD_SPACES = 12,
 };
 
-#define FRAMES 0x100000000ull /* "physical" */
-#define WINDOW 0x7f0000000000ull
 #define OWN (ABI_WORLD_BASE + SIM_WORLD_BYTES - OWN_PAGES * ABI_PAGE_BYTES)
 #define FAULT_AT (OWN + SPACES * TABLES * ABI_PAGE_BYTES)
 
-static struct sim_node *running; /* whose turn it is: the kernel has one world */
+struct sim_node *sim_running;
 static struct stale stale;
 
 /* --- What the kernel asks of the node that runs --- */
@@ -35,7 +34,7 @@ static struct stale stale;
 uint8_t *world_memory_page_frame(void *context, uint32_t page)
 {
     (void)context;
-    return running->frames[page];
+    return sim_running->frames[page];
 }
 
 const uint8_t *world_memory_use(uint32_t page)
@@ -55,20 +54,20 @@ uint32_t world_memory_page_in(uint32_t frame)
 
 bool world_memory_writable(uint32_t page)
 {
-    return running->rights[page] == PAGE_WRITE;
+    return sim_running->rights[page] == PAGE_WRITE;
 }
 
 struct spaces *world_memory_spaces(void)
 {
-    return running->spaces;
+    return sim_running->spaces;
 }
 
 static void *reserve(size_t bytes, size_t alignment)
 {
-    return running->machine.reserve(running, bytes, alignment);
+    return sim_running->machine.reserve(sim_running, bytes, alignment);
 }
 
-static uint64_t physical(const void *memory)
+uint64_t sim_physical(const void *memory)
 {
     return (uint64_t)memory;
 }
@@ -80,16 +79,18 @@ static void leave(void)
 
 static void pages_replaced(void *context)
 {
-    spaces_drop(((struct sim_node *)context)->spaces);
+    sim_running = context;
+    memset(sim_running->forgotten_pages, 0, sizeof sim_running->forgotten_pages);
+    spaces_drop(sim_running->spaces);
 }
 
 void sim_spaces_attach(struct sim_node *node)
 {
     static const uint64_t none[512];
-    static const struct frame_piece pieces[2] = {{FRAMES, 0, SIM_WORLD_BYTES / 4096}};
+    static const struct frame_piece pieces[2] = {{SIM_FRAMES, 0, SIM_WORLD_BYTES / 4096}};
     const struct spaces_config config = {
         .reserve = reserve,
-        .physical = physical,
+        .physical = sim_physical,
         .leave = leave,
         .frames = SIM_WORLD_BYTES / 4096,
         .pieces = pieces,
@@ -98,14 +99,14 @@ void sim_spaces_attach(struct sim_node *node)
         .own_first = none,
         .stale = &stale,
     };
-    running = node;
+    sim_running = node;
     CHECK(spaces_create(&node->spaces, &config) == STATUS_OK);
     node->machine.pages_replaced = pages_replaced;
 }
 
 /* --- The world's tables --- */
 
-static uint64_t root_of(unsigned space)
+uint64_t sim_space_root(unsigned space)
 {
     return OWN + space * TABLES * ABI_PAGE_BYTES;
 }
@@ -129,8 +130,8 @@ static uint64_t entry_for(uint64_t address)
 /* The page of `address` stands in `space`, or, with `rights` 0, nothing does. */
 static bool map(struct sim_node *node, unsigned space, uint64_t address, uint64_t rights)
 {
-    uint64_t seen = WINDOW + (address - ABI_WORLD_BASE), table = root_of(space);
-    uint64_t last = table + (3 + ((seen - WINDOW) >> 21)) * ABI_PAGE_BYTES;
+    uint64_t seen = SIM_WINDOW + (address - ABI_WORLD_BASE), table = sim_space_root(space);
+    uint64_t last = table + (3 + ((seen - SIM_WINDOW) >> 21)) * ABI_PAGE_BYTES;
     const uint64_t next[] = {table + ABI_PAGE_BYTES, table + 2 * ABI_PAGE_BYTES, last};
     for (unsigned level = 0; level < 3; level++) {
         if (!put_entry(node, table, seen >> (39 - 9 * level) & 511, entry_for(next[level]))) {
@@ -142,10 +143,35 @@ static bool map(struct sim_node *node, unsigned space, uint64_t address, uint64_
     return put_entry(node, last, seen >> 12 & 511, rights == 0 ? 0 : entry_for(page) | rights);
 }
 
+bool sim_space_map(struct sim_node *node, unsigned space, uint32_t page, bool is_present)
+{
+    return map(node, space, ABI_WORLD_BASE + page * ABI_PAGE_BYTES,
+               is_present ? ABI_ENTRY_OWN | ABI_ENTRY_WRITABLE : 0);
+}
+
+bool sim_space_forget(struct sim_node *node, unsigned space, uint32_t page)
+{
+    const uint64_t arguments[4] = {SIM_WINDOW + page * ABI_PAGE_BYTES, ABI_PAGE_BYTES};
+    struct user_registers registers = {.space = sim_space_root(space)};
+    uint64_t result;
+    sim_running = node;
+    return programs_call(node->node, &registers, ABI_CALL_FORGET, arguments, &result) &&
+           result == 0;
+}
+
+void sim_spaces_crowd(struct sim_node *node)
+{
+    sim_running = node;
+    for (uint64_t i = 1; i <= CROWD_SPACES; i++) {
+        (void)spaces_enter(node->spaces, OWN - i * ABI_PAGE_BYTES);
+    }
+}
+
 /* Do the world's tables have the page of `address` now? */
 static bool is_mapped(struct sim_node *node, unsigned space, uint64_t address)
 {
-    uint64_t last = root_of(space) + (3 + ((address - ABI_WORLD_BASE) >> 21)) * ABI_PAGE_BYTES;
+    uint64_t last =
+        sim_space_root(space) + (3 + ((address - ABI_WORLD_BASE) >> 21)) * ABI_PAGE_BYTES;
     const uint32_t page = (uint32_t)((last - ABI_WORLD_BASE) / ABI_PAGE_BYTES);
     uint64_t entries[512];
     if (node->frames[page] != NULL) {
@@ -158,15 +184,16 @@ static bool is_mapped(struct sim_node *node, unsigned space, uint64_t address)
 
 /* --- The processor --- */
 
-static uint64_t look_up(uint64_t tables, uint64_t address, bool write)
+uint64_t sim_space_walk(uint64_t tables, uint64_t address, bool write)
 {
     for (unsigned shift = 39;; shift -= 9) {
         uint64_t *place = &((uint64_t *)tables)[address >> shift & 511], entry = *place;
-        if (shift == 12 && write && (entry & ENTRY_WRITABLE) != 0) {
-            *place |= ENTRY_DIRTY;
+        if ((entry & ENTRY_PRESENT) == 0) {
+            return 0;
         }
-        if ((entry & ENTRY_PRESENT) == 0 || shift == 12) {
-            return (entry & ENTRY_PRESENT) == 0 ? 0 : entry;
+        if (shift == 12) {
+            *place |= ENTRY_ACCESSED | (write && (entry & ENTRY_WRITABLE) != 0 ? ENTRY_DIRTY : 0);
+            return *place;
         }
         tables = entry & ENTRY_ADDRESS;
     }
@@ -183,40 +210,41 @@ static bool handle(struct sim_node *node, unsigned space, uint64_t address, bool
            map(node, space, address, ABI_ENTRY_OWN | (write ? ABI_ENTRY_WRITABLE : 0));
 }
 
-/* Now and then the world takes a page away again, so that its entries change. */
-static bool forget_some(struct sim_node *node, struct user_registers *registers, unsigned space,
-                        uint64_t address)
+/* Now and then the world takes a page away again, so that its entries change. With threads the call
+ * may have to be repeated, so scheduler.c makes it. */
+static bool forget_some(struct sim_node *node, unsigned space, uint32_t page)
 {
-    const uint64_t seen = WINDOW + ((address - ABI_WORLD_BASE) & ~(ABI_PAGE_BYTES - 1));
-    const uint64_t arguments[4] = {seen, ABI_PAGE_BYTES};
-    uint64_t result;
-    if (sim_below(node->sim, FORGET_ONE_OF) != 0) {
+    if (node->sim->parallel.thread_pages != 0 || sim_below(node->sim, FORGET_ONE_OF) != 0) {
         return true;
     }
-    return map(node, space, address, 0) &&
-           programs_call(node->node, registers, ABI_CALL_FORGET, arguments, &result);
+    return sim_space_map(node, space, page, false) && sim_space_forget(node, space, page);
 }
 
 uint8_t *sim_space_touch(struct sim_node *node, uint64_t address, bool write)
 {
-    const unsigned space = (unsigned)(address >> 12 & 1);
-    const uint64_t seen = WINDOW + (address - ABI_WORLD_BASE);
+    return sim_space_access(node, (unsigned)(address >> 12 & 1), address, write);
+}
+
+uint8_t *sim_space_access(struct sim_node *node, unsigned space, uint64_t address, bool write)
+{
+    const uint64_t seen = SIM_WINDOW + (address - ABI_WORLD_BASE);
     const struct user_exit fault = {.vector = TRAP_VECTOR_PAGE_FAULT,
                                     .error = FAULT_USER | (write ? (uint64_t)FAULT_WRITE : 0),
                                     .address = seen};
-    const struct user_registers program = {.rip = 0x400000,
+    const struct user_registers program = {.rip = SIM_PROGRAM_RIP,
                                            .foreign_handler = 1,
                                            .own_first = 1,
                                            .own_end = 2,
                                            .fault_handler = 1,
                                            .fault_at = FAULT_AT,
-                                           .space = root_of(space)};
-    running = node;
+                                           .space = sim_space_root(space)};
+    sim_running = node;
     for (unsigned turn = 0; turn < TURNS_MAX; turn++) {
         struct user_registers registers = program;
-        uint64_t entry = look_up(spaces_enter(node->spaces, root_of(space)), seen, write);
+        uint64_t entry =
+            sim_space_walk(spaces_enter(node->spaces, sim_space_root(space)), seen, write);
         if (entry != 0 && (!write || (entry & ENTRY_WRITABLE) != 0)) {
-            uint32_t page = (uint32_t)(((entry & ENTRY_ADDRESS) - FRAMES) / ABI_PAGE_BYTES);
+            uint32_t page = (uint32_t)(((entry & ENTRY_ADDRESS) - SIM_FRAMES) / ABI_PAGE_BYTES);
             if (page != (address - ABI_WORLD_BASE) / ABI_PAGE_BYTES || node->frames[page] == NULL ||
                 !is_mapped(node, space, address) || (write && node->rights[page] != PAGE_WRITE)) {
                 sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR,
@@ -224,7 +252,7 @@ uint8_t *sim_space_touch(struct sim_node *node, uint64_t address, bool write)
                          node->number, page);
                 return NULL;
             }
-            return forget_some(node, &registers, space, address) ? node->frames[page] : NULL;
+            return forget_some(node, space, page) ? node->frames[page] : NULL;
         }
         CHECK(programs_handle(node->node, &registers, &fault));
         if (!node_world_runnable(node->node) ||

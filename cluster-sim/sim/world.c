@@ -39,7 +39,9 @@ static const uint8_t elf_of_version_2[2 * 4096] = {
 
 const uint8_t *sim_world_elf(const struct sim *sim)
 {
-    return sim->defects || sim->paging.small_pools ? elf_of_version_2 : elf_of_version_1;
+    const bool has_threads = sim->parallel.thread_pages != 0;
+    return sim->defects || sim->paging.small_pools || has_threads ? elf_of_version_2
+                                                                  : elf_of_version_1;
 }
 
 size_t sim_world_elf_bytes(void)
@@ -58,6 +60,9 @@ struct program {
     uint64_t produced;       /* what the frame of step 5 will be */
     struct sim_worker worker;
     struct sim_sweep sweep;
+    uint8_t unused[256];     /* the kernel reads some of struct user_registers */
+    struct sim_scheduler scheduler;
+    uint64_t undoing;        /* the sound sequence plus one, while ABI_CALL_UNDO waits for a core */
 };
 
 static_assert(sizeof(struct program) <= WORLD_REGISTERS_BYTES, "it fits the registers");
@@ -157,6 +162,11 @@ const struct sim_worker *sim_world_worker(const uint8_t *registers)
     return &((const struct program *)(const void *)registers)->worker;
 }
 
+const struct sim_scheduler *sim_world_scheduler(const uint8_t *registers)
+{
+    return &((const struct program *)(const void *)registers)->scheduler;
+}
+
 /* Mostly little, now and then much, rarely so much that an epoch has many parts. */
 static void plan_work(struct program *program, bool heavy)
 {
@@ -227,7 +237,8 @@ static bool step_wait(struct sim_node *node, struct program *program)
         program->step = STEP_TAKE;
         return true;
     }
-    if (sim_worker_step(node, &program->worker, info.resumed)) {
+    if (sim_scheduler_plan(node, &program->scheduler, info.resumed, program->done) ||
+        sim_worker_step(node, &program->worker, info.resumed)) {
         return true;
     }
     const uint64_t arguments[4] = {UINT64_MAX, info.resumed, 0, 0};
@@ -434,6 +445,9 @@ static bool step(struct sim_node *node, struct program *program)
     if (heap == 0) {
         return false;
     }
+    if (sim_scheduler_step(node, &program->scheduler)) {
+        return true;
+    }
     if (sim_sweep_is_due(node->sim, &program->sweep, program->done)) {
         return sim_sweep_step(node, &program->sweep);
     }
@@ -462,7 +476,7 @@ static bool step(struct sim_node *node, struct program *program)
 enum { DEFECT_ONE_OF = 300 }; /* steps */
 
 /* A defect overwrites the state, and asks for the undo. If the kernel refuses, it repairs the state. */
-static void suffer_defect(struct sim_node *node)
+static void suffer_defect(struct sim_node *node, struct program *program)
 {
     const uint64_t heap = heap_of(node), arguments[4] = {heap, 8, 0, 0}, garbage = sim_below(node->sim, 1u << 30) | 1ull << 40;
     const uint64_t place = heap + offsetof(struct sim_state, sequence);
@@ -470,7 +484,10 @@ static void suffer_defect(struct sim_node *node)
     if (heap == 0 || !sim_world_get(node, place, &sound, sizeof sound) || !sim_world_put(node, place, &garbage, sizeof garbage)) {
         return;
     }
+    sound = program->undoing != 0 ? program->undoing - 1 : sound;
+    program->undoing = sound + 1; /* an undo restores the registers */
     if (node_world_call(node->node, ABI_CALL_UNDO, arguments, &result)) {
+        program->undoing = 0;
         CHECK(result == (uint64_t)-ABI_EAGAIN);
         memcpy(frame_at(node, place, true) + place % 4096, &sound, sizeof sound);
     }
@@ -493,13 +510,16 @@ uint64_t sim_world_run(struct sim_node *node)
     while (done < limit && node->sim->failed == 0 && !node->restart_asked && node_world_runnable(node->node)) {
         struct program *program = (struct program *)(void *)node_world_registers(node->node);
         done++;
-        if (node->sim->defects && sim_below(node->sim, DEFECT_ONE_OF) == 0) {
-            suffer_defect(node);
+        if (node->sim->defects &&
+            (program->undoing != 0 || sim_below(node->sim, DEFECT_ONE_OF) == 0)) {
+            suffer_defect(node, program);
         } else if (!step(node, program)) {
             break;
         }
         bound_epoch(node);
+        sim_cores_interleave(node);
     }
+    sim_cores_poll(node);
     return 1000ull * done;
 }
 

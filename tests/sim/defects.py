@@ -5,6 +5,8 @@ A file raft/NAME is a source of the raft library: without a replacement the chan
 the file's)."""
 from collections import namedtuple
 
+import core_defects
+
 Defect = namedtuple("Defect", "name edits scenarios")
 
 
@@ -281,4 +283,6 @@ DEFECTS = [
             "aimed", "crossed"),
     patch("patch_10", "timeout.c", "candidate_state.in_pre_vote = r->pre_vote", "crossed", "one-way"),
     patch("patch_15", "replication.c", "if (last_new_entry > r->commit_index)", "busy:5"),
+    *(several("cores_" + name, edits, scenario + "::5")
+      for name, scenario, edits in core_defects.DEFECTS),
 ]
