@@ -15,6 +15,7 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/rmap.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/writable_code.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/credentials.h"
 
@@ -130,6 +131,7 @@ static void unshare_range(struct inode *inode, uint64_t first, uint64_t end)
 
 size_t inode_write(struct inode *inode, uint64_t at, const void *from, size_t bytes)
 {
+    writable_code_note_write(inode);
     if (inode->pages.may_have_clones && bytes > PAGE_BYTES)
         unshare_range(inode, at / PAGE_BYTES, PAGE_UP(at + bytes) / PAGE_BYTES);
     size_t done = 0;

@@ -58,7 +58,8 @@ struct inode {
     struct pipe_packets *packets; /* of the pipe in `bound`; NULL: it never had any */
     bool is_unmapped;             /* no region maps it; false: not known */
     bool is_locked;               /* by SHM_LOCK */
-    uint8_t reserved[14];
+    uint8_t mapped_rights;        /* PROT_... bits that mappings may have (writable_code.c) */
+    uint8_t reserved[13];
 };
 
 struct dentry {

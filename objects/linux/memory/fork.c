@@ -6,6 +6,7 @@
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/region_slab.h"
 #include "objects/linux/memory/space_internal.h"
+#include "objects/linux/memory/writable_code.h"
 
 /* The part of a region from `at` up to `end`. */
 static bool copy_region(struct space *from, struct space *to, const struct region *region,
@@ -22,6 +23,7 @@ static bool copy_region(struct space *from, struct space *to, const struct regio
     if (copy->inode != NULL)
         copy->inode->open_count++;
     regions_add(&to->regions, copy);
+    writable_code_note_region(to, copy);
     to->bytes += end - at;
     if (at > region->first)
         space_merge_regions(to, at);

@@ -7,6 +7,7 @@
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/region_slab.h"
 #include "objects/linux/memory/space_internal.h"
+#include "objects/linux/memory/writable_code.h"
 
 const struct region *space_region(const struct space *space, uint64_t at)
 {
@@ -113,6 +114,7 @@ int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
     if (region->inode != NULL)
         region->inode->is_unmapped = false;
     regions_add(&space->regions, region);
+    writable_code_note_region(space, region);
     space->bytes += bytes;
     space_merge_regions(space, at + bytes);
     space_merge_regions(space, at);
@@ -170,6 +172,7 @@ int64_t space_protect(struct space *space, uint64_t at, uint64_t bytes, unsigned
         at = region->end;
         if (region->prot != rights) {
             region->prot = rights;
+            writable_code_note_region(space, region);
             tables_protect(&space->tables, region->first, region->end, rights);
         }
         if (at >= end)

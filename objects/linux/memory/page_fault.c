@@ -33,7 +33,7 @@ static enum outcome fault_in_zeros(struct space *space, const struct region *reg
 {
     uint64_t frames = memcg_take_frames(&count, CHARGE_ANON);
     for (uint64_t i = 0; i < count; i++)
-        entry[i] = tables_entry_for(frames + i * PAGE_BYTES, region->prot, true);
+        tables_store(&entry[i], tables_entry_for(frames + i * PAGE_BYTES, region->prot, true));
     space->tables.held += count;
     return count == 0 ? NO_MEMORY : DONE;
 }
@@ -62,8 +62,8 @@ static enum outcome fault_in_file(struct space *space, const struct region *regi
         if (frame == 0)
             continue; /* a hole is filled when somebody looks there */
         frame_share(frame);
-        entry[i] =
-            tables_entry_for(frame, region->prot, region->shared && !pages_is_cloned(pages, frame));
+        const bool own = region->shared && !pages_is_cloned(pages, frame);
+        tables_store(&entry[i], tables_entry_for(frame, region->prot, own));
         space->tables.held++;
     }
     return DONE;

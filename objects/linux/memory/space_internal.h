@@ -20,7 +20,8 @@ struct space {
     uint64_t users; /* processes */
     uint64_t was_cleared;
     uint64_t future_locks;
-    uint64_t reserved[2];
+    uint64_t writable_code; /* see writable_code.c */
+    uint64_t reserved[1];
 };
 
 /* Merges the region that ends at `at` with the one that begins there, if they are alike. */

@@ -10,6 +10,7 @@
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/regions.h"
 #include "objects/linux/paging/paging.h"
+#include "objects/linux/process/lending.h"
 
 #define TOP_SHIFT 39 /* of an address, to its place in the first table */
 #define LAST_SHIFT 12
@@ -109,7 +110,7 @@ uint64_t *tables_make_entry(struct tables *tables, uint64_t at)
             uint64_t made = take_table(tables);
             if (made == 0)
                 return NULL;
-            *entry |= abi_place_of(made) | ENTRY_PRESENT | ENTRY_WRITABLE;
+            tables_store(entry, *entry | abi_place_of(made) | ENTRY_PRESENT | ENTRY_WRITABLE);
         }
         table = tables_frame(*entry);
     }
@@ -131,6 +132,7 @@ static void trim(struct tables *tables, uint64_t table, int shift, uint64_t base
         trim(tables, below, shift - 9, at, first, end);
         if (at < first || at + covers > end)
             continue;
+        lending_recall_space(tables->root);
         *entry &= ABI_ENTRY_OVERLAPS;
         frames_release(below, 1);
         tables->count--;
@@ -152,6 +154,7 @@ bool tables_begin(struct tables *tables)
 void tables_end(struct tables *tables)
 {
     CHECK(tables->held == 0);
+    lending_recall_space(tables->root);
     tables_trim(tables, 0, PROGRAMS_END);
     if (tables->root == used_root)
         tables_use(NULL);
@@ -212,14 +215,17 @@ void tables_set_locks(const struct tables *tables, uint64_t first, uint64_t end,
     uint64_t at = first;
     for (uint64_t *entry; (entry = tables_next(tables, &at, end)) != NULL; at += PAGE_BYTES) {
         if (((*entry & ENTRY_LOCKED) != 0) != is_locked)
-            *entry = is_locked ? add_lock(tables, at, *entry) : drop_lock(tables, at, *entry);
+            tables_store(entry,
+                         is_locked ? add_lock(tables, at, *entry) : drop_lock(tables, at, *entry));
     }
 }
 
 void tables_replace(const struct tables *tables, uint64_t at, uint64_t *entry, uint64_t value)
 {
     const uint64_t before = *entry;
-    *entry = (before & ENTRY_LOCKED) != 0 ? add_lock(tables, at, value) : value;
+    if (tables_frame(value) != tables_frame(before)) /* or two threads would see different frames */
+        lending_recall_space(tables->root);
+    tables_store(entry, (before & ENTRY_LOCKED) != 0 ? add_lock(tables, at, value) : value);
     (void)drop_lock(tables, at, before);
 }
 
@@ -268,6 +274,7 @@ static bool visit_table(const struct tables *tables, uint64_t table, int shift, 
 
 bool tables_visit(const struct tables *tables, uint64_t *at, frame_visitor *visit)
 {
+    lending_recall_space(tables->root);
     return visit_table(tables, tables->root, TOP_SHIFT, 0, at, visit);
 }
 
@@ -332,8 +339,10 @@ void tables_drop_quietly(struct tables *tables, uint64_t first, uint64_t end, ui
                          uint64_t *highest)
 {
     uint64_t at = first, run = 0, run_pages = 0;
-    for (uint64_t *entry = tables_next(tables, &at, end); entry != NULL;
-         entry = step(tables, entry, &at, end)) {
+    uint64_t *entry = tables_next(tables, &at, end);
+    if (entry != NULL)
+        lending_recall_space(tables->root);
+    for (; entry != NULL; entry = step(tables, entry, &at, end)) {
         uint64_t frame = tables_frame(*entry);
         if ((*entry & ENTRY_PRESENT) != 0) {
             *lowest = at < *lowest ? at : *lowest;
@@ -359,8 +368,9 @@ void tables_protect(struct tables *tables, uint64_t first, uint64_t end, unsigne
          entry = step(tables, entry, &at, end)) {
         /* What is writable now comes with the next fault, which knows whether others see it. */
         uint64_t before = *entry;
-        *entry = tables_entry_for(tables_frame(before), rights, (before & ENTRY_WRITABLE) != 0) |
-                 (before & ENTRY_LOCKED);
+        const bool own = (before & ENTRY_WRITABLE) != 0;
+        tables_store(entry,
+                     tables_entry_for(tables_frame(before), rights, own) | (before & ENTRY_LOCKED));
         if (*entry == before || (before & ENTRY_PRESENT) == 0)
             continue;
         lowest = at < lowest ? at : lowest;
@@ -376,6 +386,7 @@ bool tables_move(struct tables *tables, uint64_t from, uint64_t bytes, uint64_t 
         if (tables_make_entry(tables, at - from + to) == NULL)
             return false;
     }
+    lending_recall_space(tables->root);
     uint64_t at = from;
     for (uint64_t *entry; (entry = tables_next(tables, &at, end)) != NULL; at += PAGE_BYTES) {
         *tables_entry(tables, at - from + to) =
@@ -391,6 +402,7 @@ bool tables_copy(struct tables *from, struct tables *to, uint64_t first, uint64_
 {
     uint64_t at = first, lowest = end, highest = 0;
     bool done = true;
+    lending_recall_space(from->root);
     for (uint64_t *entry = tables_next(from, &at, end); entry != NULL;
          entry = step(from, entry, &at, end)) {
         uint64_t *other = tables_make_entry(to, at);

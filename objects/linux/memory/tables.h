@@ -2,7 +2,11 @@
  * reads them (ABI_CALL_SPACE).
  *
  * An entry is HELD while it references a frame. It is also PRESENT, unless under PROT_NONE.
- * A LOCKED entry has a lock on its frame (frame_locks.h), and keeps the tables above it locked. */
+ * A LOCKED entry has a lock on its frame (frame_locks.h), and keeps the tables above it locked.
+ *
+ * Other cores walk the tables, and use the pages, while the Linux layer runs. So the functions here
+ * recall the space's threads (lending.h) before they free, move or share a page or a table. A mere
+ * change of rights needs no recall: tables_forget returns when no core has the old ones. */
 #ifndef OBJECTS_LINUX_MEMORY_TABLES_H
 #define OBJECTS_LINUX_MEMORY_TABLES_H
 
@@ -28,6 +32,12 @@ struct tables {
 #define ENTRY_HELD (1ull << 9)
 #define ENTRY_LOCKED (1ull << 10)
 #define ENTRY_NO_EXECUTE (1ull << 63)
+
+/* Writes an entry at once, and after the content of its frame. */
+static inline void tables_store(uint64_t *entry, uint64_t value)
+{
+    __atomic_store_n(entry, value, __ATOMIC_RELEASE);
+}
 
 /* Allocates the root. False: out of memory. */
 bool tables_begin(struct tables *tables);

@@ -4,6 +4,7 @@
 #include "objects/core/state.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/writable_code.h"
 #include "objects/linux/process/cpus.h"
 #include "objects/linux/process/lending.h"
 #include "objects/linux/process/nice.h"
@@ -68,7 +69,8 @@ static bool is_movable(const struct task *task)
     const struct process *process = task->process;
     return task->thread->priority == 0 && !task->is_traced && !process->is_builtin &&
            !throttle_is_paced(task) && !signal_is_due(task) && process->space != NULL &&
-           !(STATE(balance).has_stale_code && process->tasks > 1);
+           !(STATE(balance).has_stale_code &&
+             writable_code_pins(process->space, process->tasks > 1));
 }
 
 static unsigned free_cores(void)

@@ -7,9 +7,11 @@
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/tables.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/calls.h"
+#include "objects/linux/process/lending.h"
 
 bool process_may_access(const struct process *process, unsigned by)
 {
@@ -46,6 +48,8 @@ int64_t process_copy(const struct process *process, uint64_t at, void *buffer, s
         if (region == NULL || region->first > at + done || region->prot == 0 ||
             !space_fault(process->space, at + done, writes, false))
             break;
+        if (writes && (region->prot & PROT_EXEC) != 0) /* see writable_code.h */
+            lending_recall_space(space_tables(process->space)->root);
         if (writes)
             memcpy(chunk, (char *)buffer + done, count);
         space_enter(process->space);
@@ -73,6 +77,7 @@ int64_t process_copy_by_force(const struct process *process, uint64_t at, void *
         uint64_t frame = space_force_frame(process->space, at + done);
         if (frame == 0)
             break;
+        lending_recall_space(space_tables(process->space)->root); /* it may be code */
         memcpy((char *)frame + offset, chunk, count);
         done += count;
     }

@@ -18,6 +18,7 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/rmap.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/writable_code.h"
 #include "objects/linux/paging/paging.h"
 
 static _Alignas(4096) uint8_t memory[SMALL_TREE_PAGES][PAGE_BYTES];
@@ -151,6 +152,11 @@ void rmap_unmap(const struct inode *inode, uint64_t first, uint64_t end)
 {
     (void)inode, (void)first, (void)end;
     abort();
+}
+
+void writable_code_note_write(const struct inode *inode)
+{
+    (void)inode;
 }
 
 void rmap_replace(const struct inode *inode, uint64_t first, uint64_t end, const uint64_t *old,
