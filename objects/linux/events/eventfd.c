@@ -9,6 +9,7 @@
 #include "objects/linux/events/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/lib/text.h"
+#include "objects/linux/memory/program_memory.h"
 
 #define COUNTER_MAX (UINT64_MAX - 1)
 enum { EFD_SEMAPHORE = 1 };
@@ -38,7 +39,7 @@ static int64_t eventfd_write(struct file *file, const void *data, size_t bytes)
     uint64_t more;
     if (bytes < sizeof more)
         return -EINVAL;
-    memcpy(&more, data, sizeof more);
+    program_copy(&more, data, sizeof more);
     if (more == UINT64_MAX)
         return -EINVAL;
     if (more > COUNTER_MAX - counter->value)
@@ -68,6 +69,7 @@ KEPT(067)
 static const struct file_operations eventfd_kind = {.name = "[eventfd]",
                                                     .mode = 0600,
                                                     .read = eventfd_read,
+                                                    .tolerates_races = true,
                                                     .write = eventfd_write,
                                                     .poll = eventfd_ready,
                                                     .close = free_state,

@@ -63,13 +63,21 @@ static uint32_t lookups_of(const struct inode *ring)
     return (uint32_t)(ring->size / sizeof(struct io_event) - 1);
 }
 
+/* Only the indexes. Each takes a single access: a thread may fetch results on another core. */
 static struct ring_head head_of(const struct inode *ring)
 {
-    struct ring_head head;
-    (void)inode_read(ring, 0, &head, sizeof head);
-    head.first %= lookups_of(ring);
-    head.end %= lookups_of(ring);
-    return head;
+    const volatile struct ring_head *head = (void *)pages_find(&ring->pages, 0);
+    if (head == NULL)
+        return (struct ring_head){0};
+    return (struct ring_head){.first = head->first % lookups_of(ring),
+                              .end = head->end % lookups_of(ring)};
+}
+
+static void set_index(struct inode *ring, size_t offset, uint32_t index)
+{
+    const uint64_t frame = inode_page(ring, 0, true);
+    if (frame != 0)
+        __atomic_store_n((uint32_t *)(frame + offset), index, __ATOMIC_RELEASE);
 }
 
 static uint32_t results_of(const struct inode *ring)
@@ -205,7 +213,7 @@ static void put_result(struct inode *ring, const struct io_event *result)
 {
     uint32_t end = head_of(ring).end, next = (end + 1) % lookups_of(ring);
     (void)inode_write(ring, (end + 1) * sizeof *result, result, sizeof *result);
-    (void)inode_write(ring, offsetof(struct ring_head, end), &next, sizeof next);
+    set_index(ring, offsetof(struct ring_head, end), next);
     task_event(ring);
 }
 
@@ -281,7 +289,7 @@ static int64_t give_results(struct inode *ring, int64_t most, uint64_t to)
         (void)inode_read(ring, (first + 1) * sizeof result, &result, sizeof result);
         if (!program_give(to + (uint64_t)given * sizeof result, &result, sizeof result))
             return given > 0 ? given : -EFAULT;
-        (void)inode_write(ring, offsetof(struct ring_head, first), &next, sizeof next);
+        set_index(ring, offsetof(struct ring_head, first), next);
     }
     return given;
 }

@@ -105,6 +105,7 @@ KEPT(130)
 const struct file_operations file_regular = {.seeks = true,
                                              .mode = S_IFREG | 0644,
                                              .read = regular_read,
+                                             .tolerates_races = true,
                                              .write = regular_write,
                                              .ioctl = regular_control};
 
@@ -155,6 +156,8 @@ static int64_t move_chunk_at(struct file *file, uint64_t at, size_t bytes, uint6
     void *to = writes ? NULL : program_write(at, &reached);
     if (reached == 0 && bytes > 0)
         return -EFAULT;
+    if (writes && !file->kind->tolerates_races)
+        programs_stop_writing();
     int64_t moved = writes ? file->kind->write(&elsewhere, from, reached)
                            : file->kind->read(&elsewhere, to, reached);
     if (moved > 0 && file->inode != NULL)

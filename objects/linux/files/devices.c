@@ -82,8 +82,11 @@ static int64_t write_full(struct file *file, const void *data, size_t bytes)
 }
 
 KEPT(132)
-static const struct file_operations null_kind = {
-    .seeks = true, .mode = S_IFCHR | 0666, .read = read_nothing, .write = write_away};
+static const struct file_operations null_kind = {.seeks = true,
+                                                 .mode = S_IFCHR | 0666,
+                                                 .read = read_nothing,
+                                                 .tolerates_races = true,
+                                                 .write = write_away};
 KEPT(133)
 static const struct file_operations full_kind = {
     .seeks = true, .mode = S_IFCHR | 0666, .read = read_zeros, .write = write_full};

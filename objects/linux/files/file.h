@@ -18,6 +18,9 @@ struct file_operations {
     const char *name; /* shown in /proc if there is no inode; NULL: use the type */
     bool seeks;       /* it is seekable */
     bool has_no_end;  /* lseek(2) refuses SEEK_END */
+    /* `write` is safe while another core changes the data. If not, all programs stop for it. `read`
+     * must never depend on what its buffer holds, nor leave a secret there for a moment. */
+    bool tolerates_races;
     int64_t (*open)(struct file *file); /* optional */
     uint32_t mode;                      /* st_mode if there is no inode */
     int64_t (*read)(struct file *file, void *buffer, size_t bytes);

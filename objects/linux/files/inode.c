@@ -171,11 +171,11 @@ static void shrink(struct inode *inode, uint64_t bytes)
     const uint64_t frame = end == 0 ? 0 : pages_find(&inode->pages, number);
     inode->size = bytes;
     inode->pages.has_stale_tail = pages_is_cloned(&inode->pages, frame);
-    if (!inode->pages.has_stale_tail && frame != 0)
-        memset((char *)frame + end, 0, PAGE_BYTES - end);
     if (inode->pages.has_stale_tail && pages_mapping_count(&inode->pages, frame) > 0)
         rmap_unmap(inode, number, number + 1);
     (void)spaces_forget_file(inode);
+    if (!inode->pages.has_stale_tail && frame != 0)
+        memset((char *)frame + end, 0, PAGE_BYTES - end);
     drop_pages(inode, PAGE_UP(bytes) / PAGE_BYTES, PAGES_NONE);
 }
 

@@ -93,12 +93,20 @@ int64_t path_find(int from, uint64_t path, bool follow, struct path_lookup *look
 
 int64_t path_find_flags(int from, uint64_t path, int flags, struct path_lookup *lookup)
 {
-    char first = 0;
-    bool can_be_empty = (flags & AT_EMPTY_PATH) != 0;
-    if (can_be_empty && path != 0 && !program_take(&first, path, 1))
-        return -EFAULT;
-    if (!can_be_empty || first != 0)
-        return path_find(from, path, (flags & AT_SYMLINK_NOFOLLOW) == 0, lookup);
+    char text[PATH_BYTES_MAX];
+    if (path == 0 && (flags & AT_EMPTY_PATH) != 0)
+        return path_find_copied(from, "", flags, lookup);
+    int64_t bytes = program_take_text(text, path, sizeof text);
+    return bytes < 0 ? bytes : path_find_copied(from, text, flags, lookup);
+}
+
+int64_t path_find_copied(int from, const char *path, int flags, struct path_lookup *lookup)
+{
+    if ((flags & AT_EMPTY_PATH) == 0 || *path != 0) {
+        const bool follow = (flags & AT_SYMLINK_NOFOLLOW) == 0;
+        int64_t error = resolve_from(from, path, follow, 0, NULL, lookup);
+        return error == 0 && lookup->inode == NULL ? -ENOENT : error;
+    }
     struct path location = *process_cwd(process_current());
     int64_t error = from == AT_FDCWD ? 0 : file_location(file_or_path_of(from), &location);
     *lookup = (struct path_lookup){.inode = location.inode, .mount = location.mount};

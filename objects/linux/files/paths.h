@@ -15,6 +15,8 @@ int64_t path_resolve(int from, uint64_t path, bool follow, struct path_lookup *l
 int64_t path_find(int from, uint64_t path, bool follow, struct path_lookup *lookup);
 /* `flags` as the calls with `at` have them: AT_EMPTY_PATH, AT_SYMLINK_NOFOLLOW. */
 int64_t path_find_flags(int from, uint64_t path, int flags, struct path_lookup *lookup);
+/* Likewise, for a path that the caller has copied from user memory. */
+int64_t path_find_copied(int from, const char *path, int flags, struct path_lookup *lookup);
 
 /* As path_resolve, within `bounds` (struct search). */
 int64_t path_resolve_within(int from, uint64_t path, bool follow, uint32_t bounds,

@@ -46,12 +46,11 @@ int64_t argv_import(struct argv *argv, uint64_t at)
     size_t before = argv->bytes;
     int64_t error = 0;
     for (bool ended = false; error == 0 && !ended;) {
-        size_t chunk = PAGE_BYTES - at % PAGE_BYTES;
-        const char *text = program_read(at, &chunk);
-        const char *end = text == NULL ? NULL : memchr(text, 0, chunk);
-        ended = end != NULL;
-        chunk = ended ? (size_t)(end - text) + 1 : chunk;
-        if (text == NULL)
+        char text[PAGE_BYTES];
+        const int64_t length = program_take_text(text, at, sizeof text);
+        ended = length >= 0;
+        const size_t chunk = ended ? (size_t)length + 1 : sizeof text;
+        if (length == -EFAULT)
             error = -EFAULT;
         else if (argv->bytes - before + chunk > ARGUMENT_BYTES_MAX)
             error = -E2BIG;

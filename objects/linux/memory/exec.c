@@ -319,7 +319,7 @@ static int64_t find_file(int from, uint64_t user_at, int flags, struct loading *
     int64_t bytes = program_take_text(path, user_at, sizeof path);
     if (bytes < 0)
         return bytes;
-    int64_t error = path_find_flags(from, user_at, flags, &lookup);
+    int64_t error = path_find_copied(from, path, flags, &lookup);
     if (error == 0)
         error = may_run(&lookup);
     if (error != 0)

@@ -13,10 +13,13 @@
 
 #define HEADERS_MAX 1170 /* in 64 KiB, as on Linux */
 
+/* A shared mapping can change the file between any two readings, so each one is checked. */
 static Elf64_Ehdr header_of(const struct inode *inode)
 {
     Elf64_Ehdr header = {.e_phnum = 0};
     (void)inode_read(inode, 0, &header, sizeof header);
+    if (header.e_phnum > HEADERS_MAX)
+        header.e_phnum = 0;
     return header;
 }
 
@@ -47,7 +50,7 @@ int64_t image_check(const struct inode *inode)
     if (memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 || header.e_ident[EI_CLASS] != ELFCLASS64 ||
         header.e_machine != EM_X86_64 || (header.e_type != ET_EXEC && header.e_type != ET_DYN) ||
         header.e_phentsize != sizeof(Elf64_Phdr) || header.e_phnum == 0 ||
-        header.e_phnum > HEADERS_MAX || header.e_phoff > inode->size ||
+        header.e_phoff > inode->size ||
         header.e_phnum * sizeof(Elf64_Phdr) > inode->size - header.e_phoff)
         return -ENOEXEC;
     for (unsigned i = 0; i < header.e_phnum && header.e_type == ET_EXEC; i++) {
@@ -143,8 +146,11 @@ int64_t image_map(struct space *space, struct inode *inode, uint64_t from, struc
         if (header.e_phoff >= segment.p_offset &&
             header.e_phoff - segment.p_offset < segment.p_filesz)
             image->headers = base + segment.p_vaddr + (header.e_phoff - segment.p_offset);
-        if (header.e_type == ET_EXEC && is_in_world(&segment))
+        if (header.e_type == ET_EXEC && is_in_world(&segment)) {
+            if (!may_overlap(&segment))
+                return -ENOMEM;
             space_let_overlap(space);
+        }
         error = map_segment(space, inode, &segment, base);
     }
     return error;

@@ -5,6 +5,7 @@
 
 #include "include/abi_overlap.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/lending.h"
 
 void *program_pointer(uint64_t at, size_t bytes)
 {
@@ -35,12 +36,42 @@ void *program_write(uint64_t to, size_t *bytes)
     return *bytes == 0 && wanted > 0 ? NULL : program_pointer(to, *bytes);
 }
 
+void programs_stop_writing(void)
+{
+    lending_recall_all();
+}
+
+void program_copy(void *to, const void *from, size_t bytes)
+{
+    typedef volatile uint32_t __attribute__((aligned(1), may_alias)) any_u32;
+    typedef volatile uint64_t __attribute__((aligned(1), may_alias)) any_u64;
+    if (bytes == sizeof(uint32_t))
+        *(any_u32 *)to = *(const any_u32 *)from;
+    else if (bytes == sizeof(uint64_t))
+        *(any_u64 *)to = *(const any_u64 *)from;
+    else
+        memcpy(to, from, bytes);
+    __asm__ volatile("" : : "r"(to) : "memory");
+}
+
+int64_t program_compare_and_swap(uint64_t at, uint32_t expected, uint32_t value)
+{
+    size_t bytes = sizeof value;
+    uint32_t *word = at % sizeof value == 0 ? program_write(at, &bytes) : NULL;
+    if (word == NULL)
+        return -EFAULT;
+    if (__sync_bool_compare_and_swap(word, expected, value))
+        return 0;
+    programs_stop_writing();
+    return -EAGAIN;
+}
+
 bool program_take(void *to, uint64_t from, size_t bytes)
 {
     size_t got = bytes;
     const void *at = program_read(from, &got);
     if (at != NULL && got > 0)
-        memcpy(to, at, got);
+        program_copy(to, at, got);
     return got == bytes;
 }
 
@@ -49,7 +80,7 @@ bool program_give(uint64_t to, const void *from, size_t bytes)
     size_t room = bytes;
     void *at = program_write(to, &room);
     if (at != NULL && room > 0)
-        memcpy(at, from, room);
+        program_copy(at, from, room);
     return room == bytes;
 }
 
@@ -74,14 +105,14 @@ int64_t program_take_text(char *to, uint64_t from, size_t bytes_max)
     for (size_t done = 0; done < bytes_max;) {
         size_t chunk = PAGE_BYTES - (from + done) % PAGE_BYTES;
         chunk = chunk < bytes_max - done ? chunk : bytes_max - done;
-        const char *at = program_read(from + done, &chunk);
+        const volatile char *at = program_read(from + done, &chunk);
         if (at == NULL)
             return -EFAULT;
-        const char *end = memchr(at, 0, chunk);
-        memcpy(to + done, at, end == NULL ? chunk : (size_t)(end - at) + 1);
-        if (end != NULL)
-            return (int64_t)(done + (size_t)(end - at));
-        done += chunk;
+        for (const size_t end = done + chunk; done < end; done++) {
+            to[done] = *at++;
+            if (to[done] == 0)
+                return (int64_t)done;
+        }
     }
     return -ENAMETOOLONG;
 }

@@ -101,6 +101,7 @@ static int64_t wait_while(uint64_t word, const struct futex_key *key, uint32_t v
     uint32_t now;
     if (bits == 0)
         return -EINVAL;
+    __atomic_thread_fence(__ATOMIC_SEQ_CST); /* a waker sees what the caller stored before */
     if (!program_take(&now, word, sizeof now))
         return -EFAULT;
     return now != value ? -EAGAIN : wait(key, deadline_ns, bits);
@@ -176,16 +177,18 @@ static int64_t change(uint64_t word, uint32_t operation)
         return -ENOSYS;
     if ((operation >> 28 & FUTEX_OP_OPARG_SHIFT) != 0)
         argument = 1u << (argument & 31);
-    if (!program_take(&before, word, sizeof before))
-        return -EFAULT;
-    uint32_t after = kind == FUTEX_OP_SET    ? argument
-                     : kind == FUTEX_OP_ADD  ? before + argument
-                     : kind == FUTEX_OP_OR   ? before | argument
-                     : kind == FUTEX_OP_ANDN ? before & ~argument
-                                             : before ^ argument;
-    if (!program_give(word, &after, sizeof after))
-        return -EFAULT;
-    return compare((int32_t)before, how, part_of(operation, 0));
+    int64_t error;
+    do {
+        if (!program_take(&before, word, sizeof before))
+            return -EFAULT;
+        uint32_t after = kind == FUTEX_OP_SET    ? argument
+                         : kind == FUTEX_OP_ADD  ? before + argument
+                         : kind == FUTEX_OP_OR   ? before | argument
+                         : kind == FUTEX_OP_ANDN ? before & ~argument
+                                                 : before ^ argument;
+        error = program_compare_and_swap(word, before, after);
+    } while (error == -EAGAIN);
+    return error != 0 ? error : compare((int32_t)before, how, part_of(operation, 0));
 }
 
 /* --- Locks that have an owner ----------------------------------------------------------------- */
@@ -218,20 +221,24 @@ static int64_t wait_for_lock(uint64_t word, const struct futex_key *key, struct 
 static int64_t lock(uint64_t word, const struct futex_key *key, bool waits, uint64_t deadline_ns)
 {
     const struct task *self = task_current();
-    uint32_t value;
-    if (!program_take(&value, word, sizeof value))
-        return -EFAULT;
-    uint32_t owner = value & FUTEX_TID_MASK;
-    if (owner == tid_of(self))
-        return -EDEADLK;
-    if (owner != 0 && !waits)
-        return -EAGAIN;
-    if (owner != 0 && pid_to_task((int)owner) == NULL)
-        return -ESRCH;
-    value = owner == 0 ? value | tid_of(self) : value | FUTEX_WAITERS;
-    if (!program_give(word, &value, sizeof value))
-        return -EFAULT;
-    return owner == 0 ? 0 : wait_for_lock(word, key, pid_to_task((int)owner)->thread, deadline_ns);
+    uint32_t value, owner;
+    int64_t error;
+    do {
+        if (!program_take(&value, word, sizeof value))
+            return -EFAULT;
+        owner = value & FUTEX_TID_MASK;
+        if (owner == tid_of(self))
+            return -EDEADLK;
+        if (owner != 0 && !waits)
+            return -EAGAIN;
+        if (owner != 0 && pid_to_task((int)owner) == NULL)
+            return -ESRCH;
+        const uint32_t added = owner == 0 ? tid_of(self) : FUTEX_WAITERS;
+        error = program_compare_and_swap(word, value, value | added);
+    } while (error == -EAGAIN);
+    if (error != 0 || owner == 0)
+        return error;
+    return wait_for_lock(word, key, pid_to_task((int)owner)->thread, deadline_ns);
 }
 
 /* The first of those with the highest priority, which may have changed during the wait. */
@@ -253,7 +260,8 @@ static void make_owner(struct task *heir)
     thread_wake(heir->thread);
 }
 
-/* The top waiter owns it from now on. `marks` go into the word. */
+/* The top waiter owns it from now on. `marks` go into the word. A store suffices: in user mode,
+ * only its owner changes a PI futex that has one. */
 static int64_t hand_over(uint64_t word, const struct futex_key *key, uint32_t marks)
 {
     struct task *next = top_waiter(key);
@@ -295,6 +303,7 @@ static int64_t requeue_to_lock(const struct futex_key *key, uint32_t count, uint
                                const struct futex_key *lock_key)
 {
     uint32_t value, moved = 0;
+    programs_stop_writing(); /* the lock must keep its owner while the waiters move */
     if (!program_take(&value, word, sizeof value) || !program_give(word, &value, sizeof value))
         return -EFAULT;
     const int owner = pid_to_id((int)(value & FUTEX_TID_MASK));
@@ -338,17 +347,22 @@ static void wake_one(uint64_t word)
 static void leave_lock(const struct task *task, uint64_t word, bool has_heir, bool pending)
 {
     uint32_t value;
-    if (word % sizeof value != 0 || !program_take(&value, word, sizeof value))
-        return;
-    if (pending && !has_heir && value == 0)
-        wake_one(word);
-    if ((value & FUTEX_TID_MASK) != tid_of(task))
-        return;
-    value = (value & FUTEX_WAITERS) | FUTEX_OWNER_DIED;
     struct futex_key key;
-    if (has_heir && find_key(word, false, &key))
-        (void)hand_over(word, &key, FUTEX_OWNER_DIED);
-    else if (program_give(word, &value, sizeof value) && (value & FUTEX_WAITERS) != 0)
+    int64_t error;
+    do {
+        if (word % sizeof value != 0 || !program_take(&value, word, sizeof value))
+            return;
+        if (pending && !has_heir && value == 0)
+            wake_one(word);
+        if ((value & FUTEX_TID_MASK) != tid_of(task))
+            return;
+        if (has_heir && find_key(word, false, &key)) {
+            (void)hand_over(word, &key, FUTEX_OWNER_DIED);
+            return;
+        }
+        error = program_compare_and_swap(word, value, (value & FUTEX_WAITERS) | FUTEX_OWNER_DIED);
+    } while (error == -EAGAIN);
+    if (error == 0 && (value & FUTEX_WAITERS) != 0)
         wake_one(word);
 }
 

@@ -54,7 +54,7 @@ int64_t process_copy(const struct process *process, uint64_t at, void *buffer, s
             memcpy(chunk, (char *)buffer + done, count);
         space_enter(process->space);
         void *there = program_pointer(at + done, count);
-        memcpy(writes ? there : chunk, writes ? chunk : there, count);
+        program_copy(writes ? there : chunk, writes ? chunk : there, count);
         space_enter(before);
         if (!writes)
             memcpy((char *)buffer + done, chunk, count);

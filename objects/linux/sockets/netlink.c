@@ -8,6 +8,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/sockets/filter.h"
 
@@ -212,6 +213,7 @@ static int64_t netlink_send(struct socket *socket, const void *data, size_t byte
                         : 0;
     if (error != 0 || bytes == 0)
         return error != 0 ? error : -ENODATA;
+    programs_stop_writing();
     take_port(socket);
     struct netlink_socket *netlink = netlink_of(socket);
     int earlier_failure = netlink->failure;

@@ -169,6 +169,7 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
 KEPT(112)
 static const struct file_operations socket_operations = {.mode = S_IFSOCK | 0777,
                                                          .read = socket_read,
+                                                         .tolerates_races = true,
                                                          .write = socket_write,
                                                          .poll = socket_ready,
                                                          .due_ns = socket_due_ns,

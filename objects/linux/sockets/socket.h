@@ -98,7 +98,8 @@ struct ancillary {
 };
 
 /* Like Linux's proto_ops, but never blocking: on -EAGAIN the caller waits for the file's events.
- * Pointers are to the Linux layer's memory, or to validated user memory. */
+ * Pointers are to the Linux layer's memory, or to validated user memory. So `send` calls
+ * programs_stop_writing before it examines its data, and `receive` never reads its buffer. */
 struct socket_operations {
     int64_t (*bind)(struct socket *socket, const struct address *address);
     int64_t (*listen)(struct socket *socket, int backlog);

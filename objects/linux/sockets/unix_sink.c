@@ -5,6 +5,7 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/sockets/unix.h"
 
 struct unix_sink {
@@ -45,6 +46,7 @@ bool unix_sink_take(const struct end *to, const void *data, size_t bytes)
 {
     if (to != STATE(unix_sink).end)
         return false;
+    programs_stop_writing();
     STATE(unix_sink).reader(data, bytes);
     return true;
 }

@@ -118,6 +118,7 @@ static bool put(struct line *line, char letter)
     return true;
 }
 
+/* If another core changes `text` meanwhile, a character at worst lacks its output processing. */
 int64_t line_write(struct line *line, const char *text, size_t bytes)
 {
     bool changes = (line->modes.c_oflag & OPOST) != 0;

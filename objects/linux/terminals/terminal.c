@@ -165,6 +165,7 @@ static void program_close(struct file *file)
 KEPT(120)
 static const struct file_operations program_kind = {.mode = S_IFCHR | 0620,
                                                     .read = programs_read,
+                                                    .tolerates_races = true,
                                                     .write = programs_write,
                                                     .poll = program_ready,
                                                     .due_ns = program_due_ns,
@@ -427,6 +428,7 @@ static int64_t user_open(struct file *file)
 KEPT(122)
 static const struct file_operations user_kind = {.mode = S_IFCHR | 0666,
                                                  .read = user_read,
+                                                 .tolerates_races = true,
                                                  .write = user_write,
                                                  .poll = user_ready,
                                                  .ioctl = terminal_user_ioctl,
