@@ -137,8 +137,9 @@ $(build)/fuzz/tests/fuzz/fuzz_programs: $(call objects_of,fuzz,$(programs_parts)
 # Memory of Linux programs in a world, with a piece of the test as the world's heap.
 $(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan, \
 	$(addprefix objects/linux/memory/,fork.c frame_locks.c frames.c mappings.c page_fault.c \
-		regions.c region_slab.c space.c sweep.c tables.c zone.c) \
+		regions.c region_slab.c space.c sweep.c tables.c writable_code.c zone.c) \
 	objects/linux/process/shortage.c)
+$(build)/asan/tests/unit/test_program_memory: $(build)/asan/objects/linux/memory/program_memory.c.o
 $(build)/asan/tests/unit/test_dirtying: $(call objects_of,asan,objects/linux/process/dirtying.c)
 
 $(build)/asan/tests/unit/test_relay: $(call objects_of,asan, \

@@ -28,9 +28,11 @@
 #include "objects/linux/memory/space_internal.h"
 #include "objects/linux/memory/stack.h"
 #include "objects/linux/memory/sweep.h"
+#include "objects/linux/memory/writable_code.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/credentials.h"
+#include "objects/linux/process/lending.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/process/usage.h"
 
@@ -183,6 +185,24 @@ bool pages_is_cloned(const struct pages *pages, uint64_t frame)
 void inode_release(struct inode *inode)
 {
     (void)inode;
+}
+
+/* A space with a thread on another core, and that thread's view of the page at ANYWHERE. */
+static struct space *lent;
+static uint64_t lent_entry;
+
+void lending_recall_space(uint64_t root)
+{
+    if (lent == NULL || lent->tables.root != root)
+        return;
+    assert_int_equal(*tables_entry(&lent->tables, ANYWHERE), lent_entry);
+    assert_true(frame_user_count(tables_frame(lent_entry)) > 0);
+    lent = NULL;
+}
+
+void lending_recall_all(void)
+{
+    lent = NULL;
 }
 
 static uint64_t chance(uint64_t below)
@@ -735,6 +755,89 @@ static void test_truncation_visits_regions_only_of_a_mapped_file(void **state)
     space_release(child);
 }
 
+/* --- Other cores ------------------------------------------------------------------------------ */
+
+static struct space *space_with(struct region what)
+{
+    struct space *space = space_new();
+    assert_int_equal(space_map(space, ANYWHERE, 4 * TABLE_COVERS, true, &what), ANYWHERE);
+    return space;
+}
+
+/* The previous one must have been recalled. */
+static struct space *lend(struct space *space)
+{
+    assert_null(lent);
+    assert_true(space_reach(space, ANYWHERE, false));
+    lent_entry = *tables_entry(&space->tables, ANYWHERE);
+    return lent = space;
+}
+
+static void test_threads_are_recalled_before_a_page_goes(void **state)
+{
+    (void)state;
+    struct space *space = space_with((struct region){.prot = PROT_READ | PROT_WRITE});
+    struct space *child = space_fork(lend(space));
+    assert_true(space_reach(lend(space), ANYWHERE, true));
+    assert_true(space_move(lend(space), ANYWHERE, PAGE_BYTES, ANYWHERE + TABLE_COVERS));
+    space_forget_pages(lend(space), ANYWHERE + TABLE_COVERS, PAGE_BYTES);
+    tables_trim(&lend(space)->tables, ANYWHERE + TABLE_COVERS, PROGRAMS_END);
+    assert_int_equal(space_unmap(lend(space), ANYWHERE, PAGE_BYTES), 0);
+    space_release(lend(child));
+    assert_null(lent);
+    space_release(space);
+}
+
+static void test_new_pages_and_rights_recall_nobody(void **state)
+{
+    (void)state;
+    struct space *space = lend(space_with((struct region){.prot = PROT_READ}));
+    assert_int_equal(space_protect(space, ANYWHERE, 2 * TABLE_COVERS, PROT_WRITE), 0);
+    assert_true(space_reach(space, ANYWHERE, true));
+    assert_true(space_reach(space, ANYWHERE + TABLE_COVERS, true));
+    assert_non_null(lent);
+    lent = NULL;
+    space_release(space);
+}
+
+static void test_file_mapped_both_ways_pins_both_spaces(void **state)
+{
+    (void)state;
+    file_first = frames_take(FILE_PAGES);
+    file = (struct inode){.open_count = 1, .size = PAGE_BYTES};
+    const struct region code = {.prot = PROT_EXEC, .inode = &file};
+    const struct region data = {.prot = PROT_WRITE, .inode = &file, .shared = true};
+    struct space *runner = space_with(code), *writer = space_with(data); /* before any question */
+    assert_true(writable_code_pins(runner, false) && writable_code_pins(writer, false));
+    space_release(runner);
+    space_release(writer);
+
+    runner = space_with(code);
+    space_release(space_with((struct region){.prot = PROT_WRITE, .inode = &file}));
+    assert_false(writable_code_pins(lend(runner), true));
+    writable_code_note_write(&file);
+    (void)lend(runner);
+    writer = space_with(data);
+    assert_null(lent);
+    assert_true(writable_code_pins(runner, false) && writable_code_pins(writer, false));
+    space_release(runner);
+    space_release(writer);
+}
+
+static void test_own_writable_code_pins_only_threads(void **state)
+{
+    (void)state;
+    struct space *space = space_with((struct region){.prot = PROT_EXEC});
+    assert_false(writable_code_pins(space, true));
+    assert_int_equal(space_protect(lend(space), ANYWHERE, PAGE_BYTES, PROT_WRITE | PROT_EXEC), 0);
+    assert_null(lent);
+    struct space *child = space_fork(space);
+    assert_true(writable_code_pins(space, true) && writable_code_pins(child, true));
+    assert_false(writable_code_pins(space, false));
+    space_release(child);
+    space_release(space);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -770,6 +873,13 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_truncation_visits_regions_only_of_a_mapped_file,
                                         set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_threads_are_recalled_before_a_page_goes, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_new_pages_and_rights_recall_nobody, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_file_mapped_both_ways_pins_both_spaces, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_own_writable_code_pins_only_threads, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
