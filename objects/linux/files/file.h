@@ -19,7 +19,7 @@ struct file_operations {
     bool seeks;       /* it is seekable */
     bool has_no_end;  /* lseek(2) refuses SEEK_END */
     /* `write` is safe while another core changes the data. If not, all programs stop for it. `read`
-     * must never depend on what its buffer holds, nor leave a secret there for a moment. */
+     * must never depend on what its buffer holds, nor use it as scratch space. */
     bool tolerates_races;
     int64_t (*open)(struct file *file); /* optional */
     uint32_t mode;                      /* st_mode if there is no inode */
