@@ -80,9 +80,9 @@ class Local(lab.TestCase):
         (place / "passphrase").write_text("a long passphrase\n")
         secret = "--passphrase-file", place / "passphrase"
         cluster.command("backup", place / "backup", *secret)
-        cluster.command("snapshot", "now")
+        cluster.command("history", "keep", "kept")
         self.assertExit(lab.eidolon("restore", place / "backup", place / "restored", *secret), OK)
-        cluster.command("restore", place / "clone", "--at", "now")
+        cluster.command("restore", place / "clone", "--at", "kept")
         for name in "restored", "clone":
             lines = (place / name / "cluster").read_text().splitlines()
             self.assertEqual([line for line in lines if "cores" in line], ["cores 2"])
