@@ -1,6 +1,7 @@
 """The programs of tests/programs/cores in a world."""
 
 import os
+import re
 import subprocess
 
 import runtimes
@@ -11,6 +12,11 @@ SOURCES = os.path.join(ROOT, "tests", "programs", "cores")
 
 def shell(cluster, script):
     return cluster.command("shell", "--", "sh", "-ec", script, timeout_s=600)
+
+
+def metrics(cluster, node):
+    text = cluster.command("node", "manage", node, "metrics")
+    return {name: int(value) for name, value in re.findall(r"^metric (\w+) (\d+)", text, re.M)}
 
 
 class ParallelCase(TestCase):
