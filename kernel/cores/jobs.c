@@ -2,8 +2,6 @@
  * QUEUED or DONE back to FREE (core 0). Only QUEUED is contended. */
 #include "kernel/cores/jobs.h"
 
-#include <stdatomic.h>
-
 #include "include/check.h"
 #include "kernel/cores/hardware.h"
 
@@ -11,24 +9,34 @@
 enum { FREE, RUNNING, DONE, QUEUED };
 
 static struct {
-    _Atomic uint64_t states[MACHINE_JOBS_MAX];
+    uint64_t states[MACHINE_JOBS_MAX];
     struct machine_job *jobs[MACHINE_JOBS_MAX];
     uint64_t submitted;
-    _Atomic uint32_t idle; /* a bit for each core that found no job, and was not woken since */
+    uint32_t idle; /* a bit for each core that found no job, and was not woken since */
 } queue;
+
+static uint64_t state_of(unsigned place)
+{
+    return __atomic_load_n(&queue.states[place], __ATOMIC_SEQ_CST);
+}
+
+static bool change_state(unsigned place, uint64_t from, uint64_t to)
+{
+    return __sync_bool_compare_and_swap(&queue.states[place], from, to);
+}
 
 static void submit(void *context, struct machine_job *job)
 {
     (void)context;
-    for (job->place = 0; atomic_load(&queue.states[job->place]) != FREE; job->place++) {
+    for (job->place = 0; state_of(job->place) != FREE; job->place++) {
         CHECK(job->place + 1 < MACHINE_JOBS_MAX);
     }
     queue.jobs[job->place] = job;
-    atomic_store(&queue.states[job->place], QUEUED + queue.submitted++);
-    const uint32_t idle = atomic_load(&queue.idle);
+    __atomic_store_n(&queue.states[job->place], QUEUED + queue.submitted++, __ATOMIC_SEQ_CST);
+    const uint32_t idle = __atomic_load_n(&queue.idle, __ATOMIC_SEQ_CST);
     if (idle != 0) { /* the last one is the least likely to have got a thread meanwhile */
         const unsigned core = 31 - (unsigned)__builtin_clz(idle);
-        atomic_fetch_and(&queue.idle, ~(1u << core));
+        __atomic_fetch_and(&queue.idle, ~(1u << core), __ATOMIC_SEQ_CST);
         core_wake(core);
     }
 }
@@ -36,10 +44,9 @@ static void submit(void *context, struct machine_job *job)
 static enum machine_job_state reclaim(void *context, struct machine_job *job)
 {
     (void)context;
-    uint64_t state = atomic_load(&queue.states[job->place]);
+    uint64_t state = state_of(job->place);
     CHECK(state != FREE);
-    if (state == RUNNING ||
-        !atomic_compare_exchange_strong(&queue.states[job->place], &state, FREE)) {
+    if (state == RUNNING || !change_state(job->place, state, FREE)) {
         return MACHINE_JOB_RUNNING;
     }
     return state == DONE ? MACHINE_JOB_DONE : MACHINE_JOB_NOT_BEGUN;
@@ -48,7 +55,7 @@ static enum machine_job_state reclaim(void *context, struct machine_job *job)
 void jobs_attach(struct machine *machine)
 {
     if (core_count() > 1) {
-        atomic_store(&queue.idle, (1u << core_count()) - 2);
+        __atomic_store_n(&queue.idle, (1u << core_count()) - 2, __ATOMIC_SEQ_CST);
         machine->job_submit = submit;
         machine->job_reclaim = reclaim;
     }
@@ -58,9 +65,9 @@ bool jobs_core_step(unsigned core)
 {
     uint64_t oldest = UINT64_MAX;
     unsigned place = 0;
-    atomic_fetch_or(&queue.idle, 1u << core); /* before the search, or a wake-up is lost */
+    __atomic_fetch_or(&queue.idle, 1u << core, __ATOMIC_SEQ_CST); /* first, or a wake-up is lost */
     for (unsigned at = 0; at < MACHINE_JOBS_MAX; at++) {
-        const uint64_t state = atomic_load(&queue.states[at]);
+        const uint64_t state = state_of(at);
         if (state >= QUEUED && state < oldest) {
             oldest = state;
             place = at;
@@ -69,10 +76,10 @@ bool jobs_core_step(unsigned core)
     if (oldest == UINT64_MAX) {
         return false;
     }
-    atomic_fetch_and(&queue.idle, ~(1u << core));
-    if (atomic_compare_exchange_strong(&queue.states[place], &oldest, RUNNING)) {
+    __atomic_fetch_and(&queue.idle, ~(1u << core), __ATOMIC_SEQ_CST);
+    if (change_state(place, oldest, RUNNING)) {
         queue.jobs[place]->run(queue.jobs[place]);
-        atomic_store(&queue.states[place], DONE);
+        __atomic_store_n(&queue.states[place], DONE, __ATOMIC_SEQ_CST);
     }
     return true;
 }

@@ -1,5 +1,5 @@
-/* Jobs that check and encrypt a checkpoint's pages ahead of the loop. They work on copies: a program
- * could change a frame under a job, and change it back before the next capture. */
+/* Jobs that check and encrypt a checkpoint's pages ahead of the loop. They work on copies: a
+ * program could change a frame under a job, and change it back before the next capture. */
 #include "replicate/store/store_private.h"
 #include "replicate/world/page_check.h"
 

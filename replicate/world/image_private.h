@@ -1,6 +1,6 @@
 /* What the files of the image share: image.c (content, writes), image_capture.c (closing an epoch),
  * image_shadows.c (old content, undo), image_follower.c (deltas), image_cache.c (entries,
- * eviction), image_paging.c (source, checkpoints), image_jobs.c, image_locks.c and image_check.c. */
+ * eviction), image_paging.c (source, checkpoints), image_jobs.c, image_locks.c, image_check.c. */
 #ifndef EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 #define EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 

@@ -1,6 +1,6 @@
 /* Other cores work ahead of the event loop on a series of batches (docs/cores-design.md).
  *
- * The loop goes through the batches in order. It uses a job's result if that is ready, and otherwise
+ * The loop goes through the batches in order. It uses a job's result if it is ready, and otherwise
  * does the work itself, as with one core. So it never waits, and may abandon a series at any time.
  *
  * A job's buffer is not reused while it runs, however late. But its input may change under it: the

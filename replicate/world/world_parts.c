@@ -1,5 +1,5 @@
-/* Encrypting the parts of a finished delta, in the loop or by jobs ahead of it. Each attempt has its
- * own nonce. */
+/* Encrypting the parts of a finished delta, in the loop or by jobs ahead of it. Each attempt has
+ * its own nonce. */
 #include "include/machine_cores.h"
 #include "replicate/world/world_internal.h"
 

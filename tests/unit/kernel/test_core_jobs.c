@@ -20,7 +20,7 @@ struct counted {
 static struct machine machine;
 static unsigned online;
 static sem_t wakes[CORES], ran;
-static atomic_bool is_over;
+static _Atomic bool is_over;
 
 unsigned core_count(void)
 {
