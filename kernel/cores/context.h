@@ -70,6 +70,7 @@ static inline void core_context_from_frame(struct core_context *context,
         .r13 = frame->r13,
         .r14 = frame->r14,
         .r15 = frame->r15,
+        .own = context->program.own,
         .rip = frame->rip,
         .flags = (frame->rflags & RFLAGS_OF_LINUX) | RFLAGS_ALWAYS_ONE | RFLAGS_INTERRUPT,
     };

@@ -36,6 +36,7 @@ static void test_core_context_keeps_each_valid_register(void **state)
         ((uint8_t *)&before.program)[i] = (uint8_t)(i + 1);
     }
     before.program.flags = 0x240fd7;
+    after.program.own = before.program.own;
     const struct trap_frame frame = core_context_to_frame(&before);
     core_context_from_frame(&after, &frame);
     assert_memory_equal(&after.program, &before.program, sizeof before.program);
