@@ -1,12 +1,11 @@
 """Whatever needs stopped cores, while threads write on them: also if a core is late."""
 
 import os
-import re
 import signal
 import time
 
 from lab import ROOT, wait_until
-from parallel import ParallelCase, shell
+from parallel import ParallelCase, metrics, shell
 
 PLANTED_KERNEL = os.path.join(ROOT, "build", "tests", "linux_planted_kernel.elf")
 FOR_GOOD_MS = 3600000
@@ -17,7 +16,7 @@ LAST_WORDS = "starts anew: a processor core does not respond"
 class Stops(ParallelCase):
     def begin(self, work="20000 1000 64", **options):
         self.compile("checksums")
-        self.load = f"/app/checksums threads 2 {work} none"
+        self.load = f"/app/checksums processes 2 {work} none"
         self.nodes = self.world(cores=2, **options)
         shell(self.nodes, f": >/sums; setsid {self.load} 1000000 >>/sums 2>&1 </dev/null &")
         return self.nodes.wait_host()
@@ -26,9 +25,7 @@ class Stops(ParallelCase):
         return self.nodes.command("node", "manage", node, line)
 
     def metrics(self, node):
-        text = self.manage(node, "metrics")
-        pairs = re.findall(r"(?:metric|histogram) (\w+) (?:.* max_ns )?(\d+)", text)
-        return {name: int(value) for name, value in pairs}
+        return metrics(self.nodes, node)
 
     def hold(self, node, ms):
         """Returns when a core is held."""
@@ -66,7 +63,7 @@ class Stops(ParallelCase):
         self.assert_work_goes_on()
 
     def test_a_leader_bears_a_late_core_and_hands_over_for_a_stuck_one(self):
-        leader = self.begin(nodes=3, heartbeat=100, election_timeout=1500)
+        leader = self.begin(nodes=3, election_timeout=1500)
         self.hold(leader, 500)
         self.assert_work_goes_on()
         self.assertEqual(self.nodes.host(), leader)
