@@ -60,7 +60,7 @@ static void lock(struct machine_cores *shared)
         return;
     }
     const uint64_t since_ns = core_now_ns();
-    lending->loop_wants_lock = true;
+    STORE(&lending->loop_wants_lock, true);
     for (unsigned ms = 0; !core_spin_until(gets_lock, lending, 1000000); ms++) {
         if (ms == CORES_RESTART_MS) {
             lending->machine->restart(lending->machine->context,
@@ -68,7 +68,7 @@ static void lock(struct machine_cores *shared)
             break;
         }
     }
-    lending->loop_wants_lock = false;
+    STORE(&lending->loop_wants_lock, false);
     histogram_add(&shared->counts.lock_waits, charge_wait(lending, since_ns));
 }
 
@@ -161,9 +161,9 @@ static void ask_to_stop(struct lending *lending, unsigned number)
         return;
     }
     core->is_held = false;
-    if (atomic_compare_exchange_strong(&core->state, &expected, CORE_STOPPED)) {
+    if (COMPARE_EXCHANGE(&core->state, &expected, CORE_STOPPED)) {
         (void)charge_wait(lending, core->started_ns); /* the thread has waited in vain */
-    } else if (expected == CORE_RUNNING && !atomic_exchange(&core->must_stop, true)) {
+    } else if (expected == CORE_RUNNING && !EXCHANGE(&core->must_stop, true)) {
         core_wake(number);
     }
 }
@@ -174,7 +174,7 @@ static void collect(struct lending *lending)
     FOR_EACH_CORE(number, lending->active)
     {
         struct lent_core *core = lending_core(lending, number);
-        if (core->state != CORE_STOPPED || core->is_held) {
+        if (LOAD(&core->state) != CORE_STOPPED || core->is_held) {
             continue;
         }
         lending->active &= ~(1u << number);
@@ -201,7 +201,7 @@ static bool have_stopped(void *context)
     const struct core_set *set = context;
     FOR_EACH_CORE(number, set->members)
     {
-        if (lending_core(set->lending, number)->state != CORE_STOPPED) {
+        if (LOAD(&lending_core(set->lending, number)->state) != CORE_STOPPED) {
             return false;
         }
     }
@@ -218,7 +218,7 @@ static bool stop_cores(void *context, uint32_t cores)
     }
     const uint64_t since_ns = core_now_ns();
     const bool was_late = lending->shared.is_late;
-    lending->loop_awaits_stop = true;
+    STORE(&lending->loop_awaits_stop, true);
     FOR_EACH_CORE(number, cores)
     {
         ask_to_stop(lending, number);
@@ -227,7 +227,7 @@ static bool stop_cores(void *context, uint32_t cores)
         (void)core_spin_until(have_stopped, &(struct core_set){lending, cores},
                               LENDING_STOP_SPIN_NS);
     }
-    lending->loop_awaits_stop = false; /* before the last look, or a wake-up is lost */
+    STORE(&lending->loop_awaits_stop, false); /* before the last look, or a wake-up is lost */
     collect(lending);
     cores &= lending->active;
     lending->late |= cores;
@@ -311,8 +311,8 @@ static void start(struct lending *lending, unsigned number)
     lending->active |= 1u << number;
     core->trap.vector = NO_TRAP; /* one that came after `prepare` recurs */
     core->has_reported_full = false;
-    core->must_stop = false;
-    core->state = CORE_STARTING;
+    STORE(&core->must_stop, false);
+    STORE(&core->state, CORE_STARTING);
     core_wake(number);
 }
 
@@ -504,7 +504,7 @@ struct lending *lending_create(struct machine *machine, struct node *node,
     lending->machine = machine;
     lending->node = node;
     lending->physical = physical;
-    lending->is_locked = true;
+    STORE(&lending->is_locked, true);
     for (size_t i = 0; i < others; i++) {
         lending->cores[i].root = roots + i * ABI_PAGE_BYTES / sizeof *roots;
         lending->cores[i].view.keys = USER_KEYS_CLOSED;

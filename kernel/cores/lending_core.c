@@ -56,8 +56,9 @@ struct lock_attempt {
 static bool attempt_has_ended(void *context)
 {
     struct lock_attempt *attempt = context;
-    attempt->has_lock = !attempt->lending->loop_wants_lock && lending_try_lock(attempt->lending);
-    return attempt->has_lock || attempt->core->must_stop;
+    attempt->has_lock =
+        !LOAD(&attempt->lending->loop_wants_lock) && lending_try_lock(attempt->lending);
+    return attempt->has_lock || LOAD(&attempt->core->must_stop);
 }
 
 static bool serve_under_lock(struct lending *lending, struct lent_core *core)
@@ -100,7 +101,7 @@ static bool serve_here(struct lending *lending, struct lent_core *core)
 static bool begin_run(struct lending *lending, struct lent_core *core)
 {
     unsigned expected = CORE_STARTING;
-    if (!atomic_compare_exchange_strong(&core->state, &expected, CORE_RUNNING)) {
+    if (!COMPARE_EXCHANGE(&core->state, &expected, CORE_RUNNING)) {
         return false;
     }
     if (core->must_flush) {
@@ -120,8 +121,8 @@ static void end_run(struct lending *lending, struct lent_core *core)
         core_load_root(0);
         core->must_flush = true;
     }
-    core->state = CORE_STOPPED;
-    if (!lending->loop_awaits_stop) {
+    STORE(&core->state, CORE_STOPPED);
+    if (!LOAD(&lending->loop_awaits_stop)) {
         core_wake(0);
     }
 }
@@ -129,10 +130,10 @@ static void end_run(struct lending *lending, struct lent_core *core)
 bool lending_step(struct lending *lending, unsigned number)
 {
     struct lent_core *core = lending_core(lending, number);
-    if (core->state != CORE_RUNNING && !begin_run(lending, core)) {
+    if (LOAD(&core->state) != CORE_RUNNING && !begin_run(lending, core)) {
         return false;
     }
-    if (!core->must_stop) {
+    if (!LOAD(&core->must_stop)) {
         core->trap = core_run(&core->thread);
         if (serve_here(lending, core)) {
             core->trap.vector = NO_TRAP;

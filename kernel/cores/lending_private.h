@@ -18,8 +18,6 @@
 #ifndef EIDOLON_KERNEL_CORES_LENDING_PRIVATE_H
 #define EIDOLON_KERNEL_CORES_LENDING_PRIVATE_H
 
-#include <stdatomic.h>
-
 #include "kernel/cores/hardware.h"
 #include "kernel/cores/lending.h"
 #include "kernel/programs.h"
@@ -38,6 +36,13 @@ enum {
     LENDING_SLOW_BURST_NS = 20 * 1000 * 1000,
     LENDING_PAUSE_NS_MAX = 1000 * 1000 * 1000,
 };
+
+/* For the members that are marked as atomic. */
+#define LOAD(at) __atomic_load_n(at, __ATOMIC_SEQ_CST)
+#define STORE(at, value) __atomic_store_n(at, value, __ATOMIC_SEQ_CST)
+#define EXCHANGE(at, value) __atomic_exchange_n(at, value, __ATOMIC_SEQ_CST)
+#define COMPARE_EXCHANGE(at, expected, value) \
+    __atomic_compare_exchange_n(at, expected, value, false, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST)
 
 enum core_state { CORE_STOPPED, CORE_STARTING, CORE_RUNNING };
 enum { NO_TRAP = TRAP_VECTOR_FIRST };
@@ -58,8 +63,9 @@ struct lent_core {
     bool is_unsaved, is_held;
     uint64_t started_ns;
 
-    _Alignas(64) atomic_uint state;
-    atomic_bool must_stop;
+    /* Atomic. */
+    _Alignas(64) unsigned state;
+    bool must_stop;
 };
 
 struct lending {
@@ -71,8 +77,10 @@ struct lending {
     uint64_t late_since_ns;
     uint64_t repaid_ns; /* when slow waits will be back within their share */
 
-    _Alignas(64) atomic_bool is_locked;
-    atomic_bool loop_wants_lock, loop_awaits_stop;
+    /* Atomic. */
+    _Alignas(64) bool is_locked;
+    bool loop_wants_lock, loop_awaits_stop;
+
     struct lent_core cores[]; /* from core 1 on */
 };
 
@@ -83,13 +91,12 @@ static inline struct lent_core *lending_core(struct lending *lending, unsigned n
 
 static inline bool lending_try_lock(struct lending *lending)
 {
-    return !atomic_load_explicit(&lending->is_locked, memory_order_relaxed) &&
-           !atomic_exchange(&lending->is_locked, true);
+    return !LOAD(&lending->is_locked) && !EXCHANGE(&lending->is_locked, true);
 }
 
 static inline void lending_unlock(struct lending *lending)
 {
-    atomic_store_explicit(&lending->is_locked, false, memory_order_release);
+    __atomic_store_n(&lending->is_locked, false, __ATOMIC_RELEASE);
 }
 
 /* Handle the core's trap, under the node lock. Arguments and result as for programs_serve_lent. */

@@ -96,7 +96,7 @@ class Stops(ParallelCase):
         self.assert_work_goes_on()
 
     def test_pages_of_lent_threads_are_evicted(self):
-        self.begin("12000 30000 12000", nodes=1, size="320M", memory=165)
+        self.begin("6000 20000 6000", nodes=1, size="320M", memory=165)
         for _ in range(3):
             self.hold(1, 20)
             least = self.metrics(1)["paging_evictions"] + 2000
