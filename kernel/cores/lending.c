@@ -171,8 +171,7 @@ static void ask_to_stop(struct lending *lending, unsigned number)
 /* Take over the threads of all cores that have stopped. */
 static void collect(struct lending *lending)
 {
-    FOR_EACH_CORE(number, lending->active)
-    {
+    FOR_EACH_CORE (number, lending->active) {
         struct lent_core *core = lending_core(lending, number);
         if (LOAD(&core->state) != CORE_STOPPED || core->is_held) {
             continue;
@@ -199,8 +198,7 @@ struct core_set {
 static bool have_stopped(void *context)
 {
     const struct core_set *set = context;
-    FOR_EACH_CORE(number, set->members)
-    {
+    FOR_EACH_CORE (number, set->members) {
         if (LOAD(&lending_core(set->lending, number)->state) != CORE_STOPPED) {
             return false;
         }
@@ -219,8 +217,7 @@ static bool stop_cores(void *context, uint32_t cores)
     const uint64_t since_ns = core_now_ns();
     const bool was_late = lending->shared.is_late;
     STORE(&lending->loop_awaits_stop, true);
-    FOR_EACH_CORE(number, cores)
-    {
+    FOR_EACH_CORE (number, cores) {
         ask_to_stop(lending, number);
     }
     if (!was_late) {
@@ -250,16 +247,14 @@ static void save_all(struct machine_cores *shared)
 {
     struct lending *lending = lending_of(shared);
     CHECK(lending->active == 0);
-    FOR_EACH_CORE(number, lending->taken)
-    {
+    FOR_EACH_CORE (number, lending->taken) {
         save(lending, lending_core(lending, number));
     }
 }
 
 static void drop_all(struct machine_cores *shared)
 {
-    FOR_EACH_CORE(number, lending_of(shared)->taken)
-    {
+    FOR_EACH_CORE (number, lending_of(shared)->taken) {
         release(lending_of(shared), number);
     }
 }
@@ -329,13 +324,11 @@ void lending_poll(struct lending *lending)
     if (!stop_cores(lending, lending->late)) {
         return;
     }
-    FOR_EACH_CORE(number, ready_cores(lending))
-    {
+    FOR_EACH_CORE (number, ready_cores(lending)) {
         prepare(lending, number);
     }
     if (ready_cores(lending) != 0 && node_cores_may_start(lending->node)) {
-        FOR_EACH_CORE(number, ready_cores(lending))
-        {
+        FOR_EACH_CORE (number, ready_cores(lending)) {
             if (lending_core(lending, number)->is_unsaved) {
                 start(lending, number);
             }
@@ -348,8 +341,7 @@ void lending_poll(struct lending *lending)
 /* 0: it is not lent. */
 static unsigned core_of(struct lending *lending, uint64_t slot)
 {
-    FOR_EACH_CORE(number, lending->taken)
-    {
+    FOR_EACH_CORE (number, lending->taken) {
         if (lending_core(lending, number)->slot == slot) {
             return number;
         }
@@ -361,8 +353,7 @@ static unsigned core_of(struct lending *lending, uint64_t slot)
 static unsigned choose_core(struct lending *lending, uint64_t space)
 {
     const uint32_t free = ((1u << lending->shared.online) - 2) & ~lending->taken;
-    FOR_EACH_CORE(number, free)
-    {
+    FOR_EACH_CORE (number, free) {
         if (lending_core(lending, number)->view.space == space) {
             return number;
         }
