@@ -10,13 +10,13 @@ from parallel import ParallelCase, metrics, shell
 PLANTED_KERNEL = os.path.join(ROOT, "build", "tests", "linux_planted_kernel.elf")
 FOR_GOOD_MS = 3600000
 RESTART_S = 10
-LAST_WORDS = "starts anew: a processor core does not respond"
+LAST_WORDS = "a processor core does not respond"
 
 
 class Stops(ParallelCase):
     def begin(self, work="20000 1000 64", **options):
         self.compile("checksums")
-        self.load = f"/app/checksums processes 2 {work} none"
+        self.load = f"/app/checksums threads 2 {work} none"
         self.nodes = self.world(cores=2, **options)
         shell(self.nodes, f": >/sums; setsid {self.load} 1000000 >>/sums 2>&1 </dev/null &")
         return self.nodes.wait_host()
