@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import tempfile
 
 import compat
 import earlier_releases
@@ -76,7 +77,7 @@ class Local(lab.TestCase):
         wait_until(lambda: 'cores_online{cluster="c",node="1"} 1' in
                    cluster.command("status", "-o", "prometheus"), "the metric")
 
-        place = pathlib.Path(self.folder())
+        place = pathlib.Path(cluster.directory).parent
         (place / "passphrase").write_text("a long passphrase\n")
         secret = "--passphrase-file", place / "passphrase"
         cluster.command("backup", place / "backup", *secret)
@@ -97,7 +98,8 @@ class Local(lab.TestCase):
         allowed = os.sched_getaffinity(0)
         self.addCleanup(os.sched_setaffinity, 0, allowed)
         os.sched_setaffinity(0, [min(allowed)])
-        result = lab.eidolon("create", f"{self.folder()}/c", "--cores", 2)
+        place = self.enterContext(tempfile.TemporaryDirectory())
+        result = lab.eidolon("create", f"{place}/c", "--cores", 2)
         self.assertExit(result, OK, "6 cores in all, and this machine has 1")
         self.assertEqual(result.stderr.count("cores in all"), 1)
 
