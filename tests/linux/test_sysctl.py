@@ -45,6 +45,12 @@ class Sysctl(PythonTest):
             self.assertEqual(self.world.value(f"sysctl({name!r}, {value!r}) and sysctl({name!r})"),
                              str(str(value).split()))
 
+    def test_the_schedulers_settings_have_files(self):
+        for name, value in (("rt_period_us", 1000000), ("rt_runtime_us", 900000),
+                            ("rr_timeslice_ms", 50), ("lend_always", 1)):
+            call = f"sysctl('kernel.sched_{name}'"
+            self.assertEqual(self.world.value(f"{call}, {value}) and {call})"), f"['{value}']")
+
     def test_limits_take_effect(self):
         for name, low, high, call, error in EFFECTS:
             outcomes = [self.world.value(f"sysctl({name!r}, {value!r}) and outcome(libc.{call})")

@@ -134,6 +134,10 @@ static const struct {
     {"sys/vm/zone_reclaim_mode", NULL},
     {"sys/kernel/numa_balancing", NULL},
     {"sys/kernel/kptr_restrict", NULL},
+    {"sys/kernel/sched_rt_period_us", NULL},
+    {"sys/kernel/sched_rt_runtime_us", NULL},
+    {"sys/kernel/sched_rr_timeslice_ms", NULL},
+    {"sys/kernel/sched_lend_always", NULL},
 };
 
 /* Of /sys/devices/system/node, for libnuma. Rows are added at the end here, too. */
