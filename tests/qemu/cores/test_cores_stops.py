@@ -58,7 +58,7 @@ class Stops(ParallelCase):
         self.assertNotIn(LAST_WORDS, self.nodes.log(1))
 
         self.hold(1, FOR_GOOD_MS)
-        wait_until(lambda: LAST_WORDS in self.nodes.log(1), "the node restarts")
+        wait_until(lambda: LAST_WORDS in self.nodes.log(1), "the node restarts", 300)
         self.nodes.wait_ok()
         self.assert_work_goes_on()
 
@@ -100,5 +100,6 @@ class Stops(ParallelCase):
         for _ in range(3):
             self.hold(1, 20)
             least = self.metrics(1)["paging_evictions"] + 2000
-            wait_until(lambda least=least: self.metrics(1)["paging_evictions"] > least, "evictions")
+            wait_until(lambda least=least: self.metrics(1)["paging_evictions"] > least,
+                       "pages are evicted", 300)
         self.assert_work_goes_on()

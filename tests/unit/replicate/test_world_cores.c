@@ -38,6 +38,11 @@ static void drop(struct machine_cores *all)
     all->lent = 0;
 }
 
+static void ignore(struct machine_cores *all)
+{
+    (void)all;
+}
+
 static void pass(uint64_t ms)
 {
     sides_pass(sides, ms);
@@ -57,7 +62,8 @@ static int set_up(void **state)
     pass(2000);
     sides_commit(sides, leader, &sides->side[1], SIDES_LOG_MAX);
     assert_true(side_poke(leader, DATA, "new", 4));
-    cores = (struct machine_cores){.stop = stop, .save = save, .drop = drop, .lent = 1};
+    cores = (struct machine_cores){
+        .stop = stop, .save = save, .drop = drop, .unlock = ignore, .lock = ignore, .lent = 1};
     leader->fake.machine.cores = &cores;
     is_held = true;
     saves = 0;
