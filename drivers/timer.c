@@ -1,7 +1,6 @@
 /* Intel 8254 datasheet for the interval timer; ACPI Specification 6.4, 4.8.3.3 for the other one; MC146818 datasheet for the real-time clock. */
 #include "drivers/timer.h"
 
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -308,19 +307,20 @@ void timer_share(void)
 
 uint64_t timer_now_ns(void)
 {
-    static _Atomic uint64_t latest_ns;
+    static uint64_t latest_ns;
     if (counter_scale == 0) {
         return 0;
     }
     uint64_t now_ns = (uint64_t)((unsigned __int128)(read_tsc() - counter_base) * counter_scale >> SCALE_SHIFT);
     /* A counter may step back when a virtual machine moves between processors; time may not. */
-    uint64_t last_ns = atomic_load(&latest_ns);
+    uint64_t last_ns = __atomic_load_n(&latest_ns, __ATOMIC_SEQ_CST);
     while ((int64_t)(now_ns - last_ns) > 0) {
         if (!is_shared) {
-            atomic_store_explicit(&latest_ns, now_ns, memory_order_relaxed);
+            latest_ns = now_ns;
             return now_ns;
         }
-        if (atomic_compare_exchange_weak(&latest_ns, &last_ns, now_ns)) {
+        if (__atomic_compare_exchange_n(&latest_ns, &last_ns, now_ns, true, __ATOMIC_SEQ_CST,
+                                        __ATOMIC_SEQ_CST)) {
             return now_ns;
         }
     }

@@ -1,6 +1,5 @@
 #include "kernel/epitaph.h"
 
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -100,9 +99,9 @@ static void record(const char *text)
 /* Returns the text of the first failure on any core. No caller returns, so it stays valid. */
 static const char *first_failure(const char *text)
 {
-    static const char *_Atomic first;
-    const char *earlier = NULL;
-    return atomic_compare_exchange_strong(&first, &earlier, text) ? text : earlier;
+    static const char *first;
+    const char *earlier = __sync_val_compare_and_swap(&first, NULL, text);
+    return earlier != NULL ? earlier : text;
 }
 
 static _Noreturn void fail_on_other_core(const char *text)

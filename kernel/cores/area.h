@@ -13,8 +13,6 @@
 
 #ifndef __ASSEMBLER__
 
-#include <stdatomic.h>
-
 #include "kernel/cores/hardware.h"
 #include "kernel/trap.h"
 
@@ -25,7 +23,7 @@ struct core_area {
     unsigned number;
 
     /* At boot, the core answers each new `question` with its counter. */
-    atomic_uint question, answer;
+    _Atomic unsigned question, answer;
     uint64_t counter, features;
 
     /* Only the core itself uses these. */
@@ -33,10 +31,11 @@ struct core_area {
     bool has_avx;
     bool must_step; /* core_run has consumed a wake-up */
 
-    /* The waker sets `is_woken` and then reads `needs_interrupt`; the core does the reverse. All
+    /* The waker counts `wake_ups` and then reads `needs_interrupt`; the core does the reverse. All
      * four accesses are sequentially consistent, so at least one side sees the other. */
-    atomic_bool is_woken, needs_interrupt;
-    atomic_bool has_failed;
+    _Atomic unsigned wake_ups;
+    _Atomic bool needs_interrupt;
+    _Atomic bool has_failed;
 };
 
 static_assert(offsetof(struct core_area, user_rsp) == AREA_USER_RSP, "entry.S");

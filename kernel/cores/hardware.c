@@ -114,7 +114,11 @@ static struct user_exit run_ring_3(struct core_context *context)
 
 static bool take_wake_up(struct core_area *area)
 {
-    return area->is_woken && atomic_exchange(&area->is_woken, false);
+    if (area->wake_ups == 0) {
+        return false;
+    }
+    area->wake_ups = 0;
+    return true;
 }
 
 struct user_exit core_run(struct core_context *context)
@@ -128,8 +132,8 @@ struct user_exit core_run(struct core_context *context)
     load_cpu_number(&area->cpu, context->cpu);
     area->needs_interrupt = true;
     const struct user_exit exit =
-        area->is_woken ? (struct user_exit){.vector = TRAP_VECTOR_FIRST} : run_ring_3(context);
-    atomic_store_explicit(&area->needs_interrupt, false, memory_order_relaxed);
+        area->wake_ups != 0 ? (struct user_exit){.vector = TRAP_VECTOR_FIRST} : run_ring_3(context);
+    area->needs_interrupt = false;
     if (exit.vector == TRAP_VECTOR_FIRST && take_wake_up(area)) {
         area->must_step = true;
     }
@@ -145,7 +149,7 @@ void core_wake(unsigned core)
     if (core == 0) {
         CHECK(core_set.count > 1);
         apic_send(core_set.first_apic_id, core_set.wake_vector);
-    } else if (!atomic_exchange(&area->is_woken, true) && area->needs_interrupt) {
+    } else if (area->wake_ups++ == 0 && area->needs_interrupt) {
         apic_send(area->apic_id, core_set.wake_vector);
     }
 }
@@ -171,13 +175,13 @@ bool core_spin_until(bool (*is_done)(void *context), void *context, uint64_t tim
 
 static bool is_woken(void *area)
 {
-    return ((struct core_area *)area)->is_woken;
+    return ((struct core_area *)area)->wake_ups != 0;
 }
 
 static void halt_until_woken(struct core_area *area)
 {
     area->needs_interrupt = true;
-    while (!area->is_woken) {
+    while (area->wake_ups == 0) {
         processor_idle();
     }
     area->needs_interrupt = false;

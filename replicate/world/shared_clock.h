@@ -7,34 +7,32 @@
 #ifndef EIDOLON_REPLICATE_SHARED_CLOCK_H
 #define EIDOLON_REPLICATE_SHARED_CLOCK_H
 
-#include <stdatomic.h>
-
 #include "include/machine.h"
 #include "replicate/world/world_clock.h"
 
 /* These two enclose each change while threads may be lent. Returns the time of the change. */
-static inline uint64_t shared_clock_begin_change(atomic_uint *sequence,
+static inline uint64_t shared_clock_begin_change(_Atomic unsigned *sequence,
                                                  const struct machine *machine)
 {
-    atomic_fetch_add(sequence, 1);
+    ++*sequence;
     return machine->now_ns(machine->context);
 }
 
-static inline void shared_clock_end_change(atomic_uint *sequence)
+static inline void shared_clock_end_change(_Atomic unsigned *sequence)
 {
-    atomic_fetch_add(sequence, 1);
+    ++*sequence;
 }
 
 /* False: it is being changed. */
-static inline bool shared_clock_read(const atomic_uint *sequence,
+static inline bool shared_clock_read(const _Atomic unsigned *sequence,
                                      const volatile struct world_clock *clock,
                                      const struct machine *machine, bool wall, uint64_t *ns)
 {
-    const unsigned before = atomic_load(sequence);
+    const unsigned before = *sequence;
     const struct world_clock copy = *clock;
     const uint64_t now_ns = machine->now_ns(machine->context);
-    atomic_thread_fence(memory_order_acquire);
-    if (before % 2 != 0 || atomic_load(sequence) != before) {
+    __atomic_thread_fence(__ATOMIC_ACQUIRE);
+    if (before % 2 != 0 || *sequence != before) {
         return false;
     }
     *ns = wall ? world_clock_wall_at(&copy, now_ns) : world_clock_at(&copy, now_ns);

@@ -68,7 +68,7 @@ struct world {
     uint64_t reset_epoch;            /* the world began anew then; 0: not in this boot */
     bool clock_guessed;              /* when it was resumed last, nobody knew what its clocks showed */
     struct world_clock clock;        /* of the running world or, on a standby, of what its host runs */
-    atomic_uint clock_sequence;      /* shared_clock.h */
+    _Atomic unsigned clock_sequence; /* shared_clock.h */
     struct world_outage outage;
     struct world_cores cores;
 

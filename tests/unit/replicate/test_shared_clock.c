@@ -11,7 +11,7 @@
 #include "replicate/world/shared_clock.h"
 
 static struct world_clock shared = {.at_ns = 100, .world_ns = 1000, .wall_ns = 5000};
-static atomic_uint sequence;
+static _Atomic unsigned sequence;
 static void (*meanwhile)(void); /* runs once, inside the next reading of the machine's clock */
 
 static uint64_t read_counter(void *context)
