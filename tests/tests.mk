@@ -132,7 +132,7 @@ $(build)/asan/tests/unit/test_space: $(call objects_of,asan,kernel/space_check.c
 $(build)/asan/tests/unit/test_world_memory: $(call objects_of,asan, \
 	$(addprefix kernel/,frame_pool.c own_tables.c space.c space_check.c space_pins.c))
 $(build)/fuzz/tests/fuzz/fuzz_installer: $(build)/fuzz/tests/unit/support/fake_installer.c.o
-$(build)/fuzz/tests/fuzz/fuzz_programs: $(call objects_of,fuzz,$(programs_parts))
+$(build)/fuzz/tests/fuzz/fuzz_programs: $(call objects_of,fuzz,$(lending_parts))
 
 # Memory of Linux programs in a world, with a piece of the test as the world's heap.
 $(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan, \

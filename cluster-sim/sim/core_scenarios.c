@@ -1,11 +1,15 @@
 /* The scenarios whose nodes have several cores. */
 #include <stdio.h>
+#include <string.h>
 
 #include "cluster-sim/sim/script.h"
 #include "replicate/node/node_cores.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/world/image_private.h"
+#include "replicate/world/world_internal.h"
 
-enum { FEW_PAGES = 40, PAGED_PAGES = 100, BRIEF_HOLD_MS = 500, DRAIN_MS = 150, SLACK_MS = 1000 };
+enum { FEW_PAGES = 40, PAGED_PAGES = 100, STALL_MS = 800 };
+enum { BRIEF_HOLD_MS = 500, DRAIN_MS = 150, SLACK_MS = 1000 };
 
 static void prepare(struct sim *sim, uint32_t thread_pages)
 {
@@ -39,10 +43,50 @@ void sim_cores_paging_prepare(struct sim *sim)
     prepare(sim, PAGED_PAGES);
 }
 
+/* An outage without a failover, so threads stay lent. */
+static void stall_all_disks(struct sim *sim, void *context, uint64_t argument)
+{
+    if (sim->healed) {
+        return;
+    }
+    sim_note(sim, 0, "FAULT no disk answers for %d ms", STALL_MS);
+    for (unsigned number = 1; number <= sim->node_count; number++) {
+        sim->nodes[number].disk.hung_until_ns = sim->now_ns + STALL_MS * SIM_MS;
+    }
+    sim_at(sim, STALL_MS * SIM_MS + sim_below(sim, 2 * SIM_SECOND), stall_all_disks, context,
+           argument);
+}
+
 void sim_cores_outages_prepare(struct sim *sim)
 {
     prepare(sim, FEW_PAGES);
     sim->parallel.limits_outages = true;
+    sim_at(sim, SIM_SECOND, stall_all_disks, NULL, 0);
+}
+
+static void note(struct sim_parallel *parallel, bool holds, const char *word)
+{
+    if (holds && strstr(parallel->situations, word) == NULL) {
+        const size_t used = strlen(parallel->situations);
+        (void)snprintf(parallel->situations + used, sizeof parallel->situations - used, " %s",
+                       word);
+    }
+}
+
+void sim_cores_note_situations(const struct sim_node *node)
+{
+    struct sim_parallel *parallel = &node->sim->parallel;
+    const struct world *world = node->node->world;
+    if (machine_cores_have_threads(&node->machine)) {
+        note(parallel, world->blocked, "full-epoch");
+        note(parallel, image_capture_is_large(world->image), "large-epoch");
+        note(parallel, world->image->hot_left > 0, "hot-pages");
+        note(parallel, world->paused, "pause");
+        note(parallel, world_outage_holds(&world->outage), "outage");
+        note(parallel, !world_is_settled(world), "late-step-down");
+        note(parallel, world->cores.owes_undo, "late-undo");
+        note(parallel, image_owes_eviction(world->image), "late-eviction");
+    }
 }
 
 void sim_cores_print(const struct sim *sim)
@@ -52,6 +96,7 @@ void sim_cores_print(const struct sim *sim)
         printf(", %llu accesses by other cores, %llu late stops, %llu audits, %llu jobs",
                (unsigned long long)parallel->accesses, (unsigned long long)parallel->late_stops,
                (unsigned long long)parallel->audits, (unsigned long long)parallel->jobs);
+        printf(", threads met:%s", parallel->situations);
     }
 }
 

@@ -210,6 +210,18 @@ struct user_exit core_run(struct core_context *context)
     return exit;
 }
 
+static void check_may_run(const struct core *core)
+{
+    const struct sim_node *node = core->node;
+    const struct world *world = node->node->world;
+    const bool is_paused = !world->hosting || world->paused;
+    if (is_paused || world_outage_holds(&world->outage) || world_outage_is_pending(world)) {
+        sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_CORES,
+                 "CORES node %u: core %u runs a thread although the world %s", node->number,
+                 core->number, is_paused ? "does not run here" : "has not handled an outage");
+    }
+}
+
 void core_wake(unsigned number)
 {
     if (number == 0) {
@@ -218,6 +230,9 @@ void core_wake(unsigned number)
     }
     struct core *core = &sim_running->cores->cores[number];
     CHECK(number < core_count());
+    if (core->is_halted) {
+        check_may_run(core);
+    }
     maybe_hold(core);
     core->has_interrupt = true;
     core->is_halted = false;
@@ -255,17 +270,6 @@ bool core_spin_until(bool (*is_done)(void *context), void *context, uint64_t tim
 
 /* --- Core 0 --- */
 
-/* NULL: threads may run. */
-static const char *reason_to_stop(const struct world *world)
-{
-    if (!world->hosting || world->paused) {
-        return "the world is paused, or runs elsewhere";
-    }
-    return world_outage_holds(&world->outage) || world_outage_is_pending(world)
-               ? "the world has not handled an outage"
-               : NULL;
-}
-
 void sim_cores_poll(struct sim_node *node)
 {
     if (node->cores == NULL || node->restart_asked) {
@@ -273,14 +277,24 @@ void sim_cores_poll(struct sim_node *node)
     }
     sim_running = node;
     lending_poll(node->cores->lending);
+    sim_cores_note_situations(node);
     for (unsigned number = 1; number < node->core_count; number++) {
         const struct core *core = &node->cores->cores[number];
-        const bool runs_on = core->is_in_ring_3 && !core->has_interrupt;
-        const char *reason = runs_on ? reason_to_stop(node->node->world) : NULL;
-        if (reason != NULL) {
-            sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_CORES,
-                     "CORES node %u: core %u runs a thread although %s", node->number, number,
-                     reason);
+        if (core->is_in_ring_3 && !core->has_interrupt) {
+            check_may_run(core);
+        }
+    }
+}
+
+void sim_cores_check_eviction(struct sim_node *node, uint32_t page)
+{
+    sim_cores_require_first(node, "evicts a page");
+    for (unsigned number = 1; node->cores != NULL && number < node->core_count; number++) {
+        const struct core *core = &node->cores->cores[number];
+        if (core->is_in_ring_3 && sim_mmu_caches(&core->mmu, page)) {
+            sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR,
+                     "NO-TEAR node %u: page %u is evicted while core %u runs with it in its TLB",
+                     node->number, page, number);
         }
     }
 }

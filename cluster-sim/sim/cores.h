@@ -26,6 +26,7 @@ struct sim_parallel {
     bool limits_outages;
     bool all_have_cores; /* otherwise a node sometimes boots with one */
     uint64_t accesses, late_stops, audits, jobs;
+    char situations[128]; /* that lent threads have met, as words */
 };
 
 /* --- cores.c: kernel/cores/hardware.h, with a coroutine for each core --- */
@@ -42,6 +43,7 @@ void sim_cores_interleave(struct sim_node *node);
 bool sim_cores_call(struct sim_node *node, uint64_t number, uint64_t argument, uint64_t *result);
 /* The node does something that no other core may do. */
 void sim_cores_require_first(struct sim_node *node, const char *action);
+void sim_cores_check_eviction(struct sim_node *node, uint32_t page);
 /* Deschedules a core that is in ring 3. False: none is. */
 bool sim_cores_hold_one(struct sim_node *node, uint64_t duration_ns);
 /* Has a core been held for so long that the node may restart? */
@@ -56,6 +58,7 @@ struct sim_mmu {
     } tlb[SIM_TLB_ENTRIES];
 };
 
+bool sim_mmu_caches(const struct sim_mmu *mmu, uint32_t page);
 /* Executes one instruction. False: it traps, and `exit` says why. */
 bool sim_mmu_execute(struct sim_node *node, struct sim_mmu *mmu, struct abi_program *thread,
                      uint8_t *fpu, struct user_exit *exit);
@@ -121,6 +124,7 @@ void sim_cores_paging_prepare(struct sim *sim);
 void sim_cores_outages_prepare(struct sim *sim);
 void sim_cores_held_prepare(struct sim *sim);
 void sim_cores_held_run(struct sim *sim);
+void sim_cores_note_situations(const struct sim_node *node);
 void sim_cores_print(const struct sim *sim);
 
 #endif

@@ -84,7 +84,7 @@ static bool is_in_spaces(const struct sim_node *node, uint32_t page)
 static void page_remove(void *context, uint32_t page)
 {
     struct sim_node *node = context;
-    sim_cores_require_first(node, "evicts a page");
+    sim_cores_check_eviction(node, page);
     if (is_in_spaces(node, page)) {
         spaces_remove(node->spaces, page);
     }

@@ -87,7 +87,7 @@ static const struct scenario {
      .defects = true, .prepare = sim_cores_prepare},
     {.name = "cores-rewinds", .faults = "all", .interval_ms = 2000, .pause_ms = 300,
      .moments = true, .prepare = sim_cores_prepare},
-    {.name = "cores-outages", .faults = FAILOVERS ",hung-disk", .interval_ms = 1200,
+    {.name = "cores-outages", .faults = FAILOVERS, .interval_ms = 2000,
      .pause_ms = 300, .prepare = sim_cores_outages_prepare},
     {.name = "cores-full", .faults = FAILOVERS ",slow-disk", .interval_ms = 900, .pause_ms = 600,
      .prepare = sim_cores_full_prepare},

@@ -28,6 +28,12 @@ static const struct sim_tlb_entry *translate(const struct sim_node *node, struct
     return cached;
 }
 
+bool sim_mmu_caches(const struct sim_mmu *mmu, uint32_t page)
+{
+    const uint64_t entry = mmu->tlb[page % SIM_TLB_ENTRIES].entry;
+    return (entry & ENTRY_ADDRESS) == SIM_FRAMES + page * ABI_PAGE_BYTES;
+}
+
 /* NULL: the access is allowed. */
 static const char *find_violation(const struct sim_node *node, const struct sim_tlb_entry *cached,
                                   unsigned thread, struct sim_instruction instruction)

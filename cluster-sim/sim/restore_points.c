@@ -135,7 +135,8 @@ void sim_check_moments(struct sim_node *node)
     if (keeper->list.rewind.epoch > past->epoch) {
         note_rewind(node, &keeper->list);
     }
-    if (past->epoch == 0 || node->node->filling || world->flight_count > 0) {
+    if (past->epoch == 0 || node->node->filling || world->flight_count > 0 ||
+        !world_is_settled(world)) {
         return;
     }
     if (checkpoint->epoch == past->epoch) {

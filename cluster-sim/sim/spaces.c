@@ -206,7 +206,7 @@ static bool handle(struct sim_node *node, unsigned space, uint64_t address, bool
     struct abi_fault told;
     return sim_world_get(node, FAULT_AT, &told, sizeof told) &&
            sim_world_put(node, FAULT_AT + offsetof(struct abi_fault, open), &taken, sizeof taken) &&
-           told.vector != ABI_FAULT_MISS &&
+           told.vector != ABI_FAULT_MISS && node_world_runnable(node->node) &&
            map(node, space, address, ABI_ENTRY_OWN | (write ? ABI_ENTRY_WRITABLE : 0));
 }
 
@@ -255,8 +255,8 @@ uint8_t *sim_space_access(struct sim_node *node, unsigned space, uint64_t addres
             return forget_some(node, space, page) ? node->frames[page] : NULL;
         }
         CHECK(programs_handle(node->node, &registers, &fault));
-        if (!node_world_runnable(node->node) ||
-            (registers.rip == 1 && !handle(node, space, address, write))) {
+        if ((registers.rip == 1 && !handle(node, space, address, write)) ||
+            !node_world_runnable(node->node)) {
             return NULL;
         }
     }

@@ -42,6 +42,9 @@ seed("owner", "crowd", *[[0, 128 + n, n, 0] for n in range(9)], [3, 1, 9, 0], by
 # A root, a way down through two tables, a page: [table, number, entry]; then touched, frozen, touched again.
 way = [0, 0, 1, 1, 0, 2, 2, 0, 3 | 128, 3, 0, 40 | 128]
 seed("programs", "one_page", [4], way, [7 | 8, 0, 0, 1, 7 | 8, 0, 0, 2, 6, 0, 0])
+# Fill a slot, lend it, fault on core 1, freeze, fault again, recall.
+seed("programs", "lent", [4], way, [65, 60, 8, 1, 0, 0, 0], [97, 0, 60], [145, 0, 6, 0, 0], [1],
+     [145, 2, 6, 0, 0], [97, 1, 60])
 seed("programs", "circle", [2, 0, 0, 0, 0, 1, 128], [6, 0, 0, 7 | 8, 0, 0, 4, 1, 6, 0, 0])
 
 front = struct.pack("<3Q", 0x0101, 0x0102, 5)

@@ -4,6 +4,7 @@ LENDING = "kernel/cores/lending.c"
 WORLD = "replicate/world/world_cores.c"
 NODE = "replicate/node/node_cores.c"
 LOOKAHEAD = "replicate/world/lookahead.c"
+CACHE = "replicate/world/image_cache.c"
 SPACE = "kernel/space.c"
 
 # Without these assertions, only the simulator's model can notice a missing stop.
@@ -30,7 +31,8 @@ DEFECTS = [
     ("6_forget_does_not_stop", "cores", NO_PIN_CHECKS + [
         ("kernel/programs.c", "refusal == 0 && number == ABI_CALL_FORGET", "false")]),
     ("6_eviction_does_not_stop", "cores-paging", NO_PIN_CHECKS + [
-        ("replicate/world/image_cache.c", "= !machine_cores_stop(image->machine);", "= false;")]),
+        (CACHE, "= !machine_cores_stop(image->machine);", "= false;"),
+        (CACHE, "if (!machine_cores_stop(image->machine))", "if (false)")]),
     ("6_used_space_is_dropped", "cores", [(SPACE, "besides && space->pins == 0", "besides")]),
     ("6_no_flush", "cores-full", [(LENDING, "pin.is_stale || ", "")]),
     ("7_other_core_reads_disk", "cores-paging", [
@@ -38,7 +40,7 @@ DEFECTS = [
     ("8_loop_waits", "cores", [(LENDING, "LENDING_STOP_SPIN_NS", "1000 * LENDING_STOP_SPIN_NS")]),
     ("8_no_hand_over", "cores-held", [(NODE, "        hand_over(node);\n", "")]),
     ("18_running_job_is_used", "cores-full", [
-        (LOOKAHEAD, "[MACHINE_JOB_RUNNING] = SLOT_SUBMITTED", "[MACHINE_JOB_RUNNING] = SLOT_DONE")]),
+        (LOOKAHEAD, "RUNNING] = SLOT_SUBMITTED", "RUNNING] = SLOT_DONE")]),
     ("18_old_result_is_used", "cores-full", [(LOOKAHEAD, "slot->batch = NO_BATCH;", "")]),
     ("hot_capture_races", "cores-large", [
         (WORLD, "!image_capture_excludes_world(world->image)", "true")]),

@@ -34,16 +34,18 @@ DEFECTS = [
         "gate_resume(world->gate, gate_transmit_released(world->gate), gate_console_released(world->gate));", "moves", "one-way"),
     own("old_host_keeps_address", "replicate/world/world.c", "    world->machine->world_address_hold(world->machine->context, false);\n", "", "one-way", "moves"),
     # -- undo and resume --
-    own("undo_forgotten", "replicate/world/world.c", "    image_undo_closed(world->image);\n", "", "one-way"),
+    own("undo_forgotten", "replicate/world/world_cores.c",
+        "    image_undo_closed(world->image);\n", "", "one-way"),
     own("undo_oldest_first", "replicate/world/image_shadows.c", "old_page_at(image, --image->old_count));",
         "old_page_at(image, 0));\n        image->old_first++, image->old_count--;", "deposed", "one-way"),
-    own("undo_open_epoch_forgotten", "replicate/world/world.c", "    image_undo_open(world->image);\n", "", "deposed", "one-way"),
+    own("undo_open_epoch_forgotten", "replicate/world/world_cores.c",
+        "    image_undo_open(world->image);\n", "", "deposed", "one-way"),
     own("defect_not_undone", "replicate/world/world_defects.c", "    image_undo_open(world->image);\n", "", "defects"),
     own("defect_keeps_registers", "replicate/world/world_defects.c",
         "    memcpy(world->registers, world->record.registers, sizeof world->registers);\n", "", "defects"),
     # An undo during a capture is left to test_world_one_story: one step captures a simulated epoch.
-    own("record_kept_at_step_down", "replicate/world/world.c", "    world->record = world->committed_record;\n    if (segments_changed) {\n        image_refresh_rights(world->image);\n    }\n    /* The clocks",
-        "    if (segments_changed) {\n        image_refresh_rights(world->image);\n    }\n    /* The clocks", "deposed"),
+    own("record_kept_at_step_down", "replicate/world/world.c",
+        "world->record = world->committed_record;", "", "deposed"),
     own("registers_not_resumed", "replicate/world/world.c", "    memcpy(world->registers, world->record.registers, sizeof world->registers);\n", "", "mix"),
     own("parts_not_applied_again", "consensus/group_step.c", "            group->apply_again = true;\n", "", "deposed"),
     # -- programs beside the world's own code --
@@ -199,7 +201,7 @@ DEFECTS = [
     own("elections_without_backoff", "consensus/group_election.c", "timeout_ms *= 2;",
         "timeout_ms += 0;", "slow"),
     own("address_taken_without_a_probe", "replicate/node/node.c",
-        " && node_arp_is_claimed(node)", "", "placement"),
+        "node_arp_is_claimed(node) &&", "", "placement"),
     own("world_stays_without_gateway", "replicate/node/node_placement.c",
         '"reaches the gateway"', "NULL", "placement"),
     # -- time --
