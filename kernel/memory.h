@@ -22,7 +22,7 @@ void *memory_reserve_raw(size_t bytes, size_t alignment);
 /* Reserve whole zeroed pages, and map them at `address`, above the image. Or memory_too_small. */
 void memory_reserve_at(uint64_t address, size_t bytes);
 
-/* The physical address of a page of RAM for real mode, which is never reserved. 0: there is none. */
+/* The physical address of a page of RAM for real mode, which is never reserved. 0: none. */
 uint64_t memory_low_page(void);
 
 /* The machine's usable RAM. */

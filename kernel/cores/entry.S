@@ -1,4 +1,4 @@
-/* Ring 3 entry and exit on the other cores. Exceptions and interrupts come through kernel/trap.S. */
+/* Ring 3 entry and exit on the other cores. Traps come through kernel/trap.S. */
 #include "kernel/cores/area.h"
 #include "kernel/fpu_image.h"
 #include "kernel/trap_frame.inc"

@@ -85,7 +85,7 @@ class Boot(TestCase):
 
     def test_x2apic_with_a_missing_and_a_different_core_runs_on_the_rest(self):
         self.create(4)
-        table = pathlib.Path(self.folder(), "madt")
+        table = pathlib.Path(self.machine.directory).with_name("madt")
         table.write_bytes(madt(0, 9, 2, 1, 1))
         iso = make_iso(self.machine, "acpi -x APIC /madt\nwrmsr 0x1b 0xfee00d00", files=[table])
         self.power_on("2,maxcpus=3 -device Westmere-x86_64-cpu,socket-id=0,core-id=2,thread-id=0,"
@@ -102,7 +102,8 @@ class Boot(TestCase):
         self.machine.command("image", 1, "--iso", iso)
         for smp, qemu in ("2", DEBIAN_QEMU), (f"3 -bios {UEFI}", QEMU):
             self.power_on(smp, iso, qemu=qemu)
-            self.wait_log(f"{smp[0]} of 3 configured are online; ACPI lists {smp[0]}; they are emul")
+            self.wait_log(f"{smp[0]} of 3 configured are online; ACPI lists {smp[0]}; "
+                          "they are emulated")
             self.machine.start()
             self.ask("system_powerdown")
             wait_until(lambda: self.machine.node(1)["pid"] is None, "the machine is off")
