@@ -157,7 +157,7 @@ static int64_t move_chunk_at(struct file *file, uint64_t at, size_t bytes, uint6
     if (reached == 0 && bytes > 0)
         return -EFAULT;
     if (writes && !file->kind->tolerates_races)
-        programs_stop_writing();
+        programs_stop_writing(from, reached);
     int64_t moved = writes ? file->kind->write(&elsewhere, from, reached)
                            : file->kind->read(&elsewhere, to, reached);
     if (moved > 0 && file->inode != NULL)

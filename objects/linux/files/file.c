@@ -412,7 +412,7 @@ static int64_t write_once(struct file *file, const void *own, uint64_t from, siz
     if (reached < bytes && (reached == 0 || !in_parts))
         return -EFAULT;
     if (own == NULL && !file->kind->tolerates_races)
-        programs_stop_writing();
+        programs_stop_writing(data, reached);
     int64_t taken = file->kind->write(file, data, reached);
     if (taken > 0 && file->inode != NULL)
         inotify_notify(file->inode, IN_MODIFY);

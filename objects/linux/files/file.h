@@ -18,7 +18,7 @@ struct file_operations {
     const char *name; /* shown in /proc if there is no inode; NULL: use the type */
     bool seeks;       /* it is seekable */
     bool has_no_end;  /* lseek(2) refuses SEEK_END */
-    /* `write` is safe while another core changes the data. If not, all programs stop for it. `read`
+    /* `write` is safe while another core changes the data. If not, its writers are recalled. `read`
      * must never depend on what its buffer holds, nor use it as scratch space. */
     bool tolerates_races;
     int64_t (*open)(struct file *file); /* optional */

@@ -5,6 +5,7 @@
 
 #include "include/abi_overlap.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/tables.h"
 #include "objects/linux/process/lending.h"
 
 void *program_pointer(uint64_t at, size_t bytes)
@@ -36,9 +37,21 @@ void *program_write(uint64_t to, size_t *bytes)
     return *bytes == 0 && wanted > 0 ? NULL : program_pointer(to, *bytes);
 }
 
-void programs_stop_writing(void)
+void programs_stop_writing(const void *buffer, size_t bytes)
 {
-    lending_recall_all();
+    const struct space *space = space_entered();
+    if (lending_cpus() == 0 || space == NULL)
+        return;
+    uint64_t at = (uint64_t)buffer;
+    if (at >= ABI_OVERLAP_WINDOW && at < ABI_OVERLAP_WINDOW + ABI_OVERLAP_END)
+        at -= ABI_OVERLAP_WINDOW;
+    for (const struct region *region = space_region(space, at);
+         region != NULL && region->first < at + bytes; region = region->next) {
+        if (region->shared || region->inode != NULL) /* even a private one shows the file's pages */
+            lending_recall_all();
+        else
+            lending_recall_space(space_tables(space)->root);
+    }
 }
 
 void program_copy(void *to, const void *from, size_t bytes)
@@ -62,7 +75,7 @@ int64_t program_compare_and_swap(uint64_t at, uint32_t expected, uint32_t value)
         return -EFAULT;
     if (__sync_bool_compare_and_swap(word, expected, value))
         return 0;
-    programs_stop_writing();
+    programs_stop_writing(word, sizeof *word);
     return -EAGAIN;
 }
 

@@ -32,9 +32,9 @@ bool program_give(uint64_t to, const void *from, size_t bytes);
  * -EAGAIN: it has another. Then programs_stop_writing was called, so one more attempt suffices. */
 int64_t program_compare_and_swap(uint64_t at, uint32_t expected, uint32_t value);
 
-/* No program changes any memory until the caller yields. It recalls all threads from other cores,
- * so it is for rare calls. */
-void programs_stop_writing(void);
+/* No program changes the buffer until the caller yields. It recalls the threads that could, so it
+ * is for rare calls. The buffer is from program_read, or the Linux layer's own. */
+void programs_stop_writing(const void *buffer, size_t bytes);
 
 /* memcpy from or to memory that programs can write. The compiler cannot turn a use of the copy into
  * a second read, and a word takes a single access. */

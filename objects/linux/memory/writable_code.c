@@ -4,6 +4,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space_internal.h"
 #include "objects/linux/process/lending.h"
+#include "objects/linux/process/task.h"
 
 #define WRITE_AND_EXEC (PROT_WRITE | PROT_EXEC)
 
@@ -69,8 +70,13 @@ void writable_code_note_region(struct space *space, const struct region *region)
 
 void writable_code_note_write(const struct inode *inode)
 {
-    if ((inode->mapped_rights & PROT_EXEC) != 0 && !inode->is_unmapped)
-        lending_recall_all();
+    if ((inode->mapped_rights & PROT_EXEC) == 0)
+        return;
+    for (const struct loan *loan = NULL; (loan = loans_next(loan)) != NULL;) {
+        const struct space *space = loan->task->process->space;
+        if (space != NULL && (rights_in_space(space, inode) & PROT_EXEC) != 0)
+            lending_recall_space(space->tables.root);
+    }
 }
 
 static void start_tracking(void)

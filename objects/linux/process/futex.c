@@ -7,6 +7,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/calls.h"
+#include "objects/linux/process/lending.h"
 #include "objects/linux/process/realtime.h"
 #include "objects/linux/time/clock.h"
 
@@ -303,7 +304,7 @@ static int64_t requeue_to_lock(const struct futex_key *key, uint32_t count, uint
                                const struct futex_key *lock_key)
 {
     uint32_t value, moved = 0;
-    programs_stop_writing(); /* the lock must keep its owner while the waiters move */
+    lending_recall_all(); /* the lock must keep its owner while the waiters move */
     if (!program_take(&value, word, sizeof value) || !program_give(word, &value, sizeof value))
         return -EFAULT;
     const int owner = pid_to_id((int)(value & FUTEX_TID_MASK));

@@ -144,7 +144,7 @@ static uint32_t run(const struct socket *socket, const struct filter_input *pack
 bool filter_passes(const struct socket *socket, const void *data, size_t *bytes)
 {
     if (socket->filter != NULL)
-        programs_stop_writing(); /* until the message is copied */
+        programs_stop_writing(data, *bytes); /* until the message is copied */
     uint32_t kept = run(socket, &(const struct filter_input){.data = data, .bytes = *bytes});
     *bytes = kept < *bytes ? kept : *bytes;
     return kept > 0;

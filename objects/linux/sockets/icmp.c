@@ -63,7 +63,7 @@ bool icmp_is_blocked(const struct socket *socket, const uint8_t *packet)
 
 bool icmp_may_send(const struct socket *socket, const uint8_t *message, size_t bytes)
 {
-    programs_stop_writing(); /* until the message is copied */
+    programs_stop_writing(message, bytes); /* until the message is copied */
     return socket->type == SOCK_RAW ||
            (bytes >= ECHO_HEAD_BYTES && message[1] == 0 &&
             message[0] == (socket->family == AF_INET ? ICMP_ECHO : ICMP6_ECHO_REQUEST));

@@ -213,7 +213,7 @@ static int64_t netlink_send(struct socket *socket, const void *data, size_t byte
                         : 0;
     if (error != 0 || bytes == 0)
         return error != 0 ? error : -ENODATA;
-    programs_stop_writing();
+    programs_stop_writing(data, bytes);
     take_port(socket);
     struct netlink_socket *netlink = netlink_of(socket);
     int earlier_failure = netlink->failure;

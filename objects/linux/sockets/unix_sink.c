@@ -46,7 +46,7 @@ bool unix_sink_take(const struct end *to, const void *data, size_t bytes)
 {
     if (to != STATE(unix_sink).end)
         return false;
-    programs_stop_writing();
+    programs_stop_writing(data, bytes);
     STATE(unix_sink).reader(data, bytes);
     return true;
 }

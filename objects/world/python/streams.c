@@ -75,7 +75,7 @@ int64_t streams_write(enum stream stream, uint64_t from, uint64_t bytes)
         const char *text = program_read(from + done, &part);
         if (text == NULL)
             return -EFAULT;
-        programs_stop_writing();
+        programs_stop_writing(text, part);
         done += (uint64_t)say(stream, text, part);
     }
     task_current()->seat.stream = stream;

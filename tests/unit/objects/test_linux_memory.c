@@ -34,6 +34,7 @@
 #include "objects/linux/process/credentials.h"
 #include "objects/linux/process/lending.h"
 #include "objects/linux/process/shortage.h"
+#include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
 
 enum { HEAP_PAGES = 8192, WINDOW = 1200, SPACES = 3, STEPS = 30000, FILE_PAGES = 40 };
@@ -200,9 +201,13 @@ void lending_recall_space(uint64_t root)
     lent = NULL;
 }
 
-void lending_recall_all(void)
+const struct loan *loans_next(const struct loan *previous)
 {
-    lent = NULL;
+    static struct process process;
+    static struct task task = {.process = &process};
+    static const struct loan loan = {.task = &task};
+    process.space = lent;
+    return previous == NULL && lent != NULL ? &loan : NULL;
 }
 
 static uint64_t chance(uint64_t below)

@@ -11,17 +11,30 @@
 #include <cmocka.h>
 
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/memory/space.h"
+#include "objects/linux/memory/space_internal.h"
 #include "objects/linux/process/lending.h"
 
 static volatile uint32_t memory[2];
 static volatile uint32_t addend;
 static volatile int steps_left;
-static unsigned recalls;
+static unsigned recalls, recalls_of_all;
+static struct space own;
+static struct region regions[2] = {{.end = PROGRAMS_END}};
 
 struct space *space_entered(void)
 {
-    return NULL;
+    return &own;
+}
+
+const struct tables *space_tables(const struct space *space)
+{
+    return &space->tables;
+}
+
+const struct region *space_region(const struct space *space, uint64_t at)
+{
+    (void)space;
+    return at < regions[0].end ? &regions[0] : NULL;
 }
 
 bool space_reach(struct space *space, uint64_t address, bool writes)
@@ -30,8 +43,19 @@ bool space_reach(struct space *space, uint64_t address, bool writes)
     return true;
 }
 
+uint32_t lending_cpus(void)
+{
+    return 2;
+}
+
 void lending_recall_all(void)
 {
+    recalls_of_all++;
+}
+
+void lending_recall_space(uint64_t root)
+{
+    (void)root;
     recalls++;
 }
 
@@ -97,11 +121,26 @@ static void test_compare_and_swap_loses_no_update_and_recalls_when_it_fails(void
     assert_int_equal(program_compare_and_swap((uintptr_t)memory + 1, 0, 1), -EFAULT);
 }
 
+static void test_only_a_buffer_that_reaches_shared_memory_stops_other_spaces(void **state)
+{
+    (void)state;
+    const uint64_t border = ABI_WORLD_BASE + PAGE_BYTES; /* in a space that overlaps */
+    regions[0] = (struct region){.end = border, .next = &regions[1]};
+    regions[1] = (struct region){.first = border, .end = border + PAGE_BYTES, .shared = true};
+    for (size_t bytes = 1; bytes <= 2; bytes++) {
+        recalls = recalls_of_all = 0;
+        programs_stop_writing(program_pointer(border - 1, bytes), bytes);
+        assert_int_equal(recalls, 1);
+        assert_int_equal(recalls_of_all, bytes - 1);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_text_that_loses_its_nul_is_terminated_at_its_length),
         cmocka_unit_test(test_compare_and_swap_loses_no_update_and_recalls_when_it_fails),
+        cmocka_unit_test(test_only_a_buffer_that_reaches_shared_memory_stops_other_spaces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
