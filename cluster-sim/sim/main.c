@@ -123,8 +123,8 @@ static void print_usage(FILE *to)
     fprintf(to, "\nfaults, separated by commas: crash cut one-way flap freeze disk-loss power loss move disk-error full-disk rot lying-flush slow-disk\n"
                     "  old-disk alter clock aimed hung-disk all none flip (not in all)\n--trace -: to standard error\n"
                     "exit codes: 0 held, 1 usage, 2 liveness, 3 the code crashed, 11 GATE, 12 ONE-STORY, 13 NO-TEAR, 14 DURABLE, 15 NO-AMNESIA,\n"
-                    "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD, 22 TIME, 23 SLOTS, 24 ROSTER,\n"
-                    "  25 CORES\n");
+                    "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD,\n"
+                    "  22 TIME, 23 SLOTS, 24 ROSTER, 25 CORES\n");
 }
 
 static int usage(const char *what)
