@@ -3,7 +3,7 @@
 import shutil
 
 import world
-from parallel import ParallelCase, shell
+from parallel import ParallelCase, metrics, shell
 
 
 class Scheduling(ParallelCase):
@@ -13,3 +13,4 @@ class Scheduling(ParallelCase):
         for case in "masks", "exclusion", "priority", "stops", "freezer", "limits", "states":
             with self.subTest(case):
                 self.assertEqual(shell(cluster, f"/app/lending {case} || true"), "done\n")
+        self.assertGreater(metrics(cluster, 1)["cores_lends"], 0)
