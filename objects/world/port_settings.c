@@ -11,6 +11,7 @@
 #include "objects/linux/entry/isolation.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/lending.h"
 #include "objects/session/port.h"
 #include "objects/world/boot/boot.h"
 #include "objects/world/health.h"
@@ -58,6 +59,7 @@ static const char *apply(struct word word)
     if (word_is(word, "isolation-off") && spaces_overlap())
         return "a running program has fixed addresses above 256 MiB, which needs isolation; "
                "stop it first";
+    lending_recall_all(); /* other cores run only isolated programs */
     isolation_switch(word_is(word, "isolation-on"));
     return isolation_state() == ABI_HEALTH_OLD_KERNEL
                ? "it takes effect only on nodes of release 0.4.0 or later"

@@ -3,7 +3,6 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
 #include "objects/linux/entry/registers.h"
-#include "objects/linux/process/lending.h"
 
 struct isolation {
     bool is_off;
@@ -39,7 +38,6 @@ void isolation_poll(void)
 
 void isolation_switch(bool on)
 {
-    lending_recall_all();
     STATE(isolation).is_off = !on;
     isolation_start();
 }
