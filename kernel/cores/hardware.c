@@ -88,6 +88,9 @@ static bool take_single_step(void)
 
 static struct user_exit run_ring_3(struct core_context *context)
 {
+    if (context->program.rip >= ABI_PROGRAMS_END) { /* the world needs to know where it is */
+        return (struct user_exit){.vector = TRAP_VECTOR_INVALID};
+    }
     struct trap_frame frame = core_context_to_frame(context);
     load_segments(context);
     core_enter(&frame, context->fpu, context->has_avx);

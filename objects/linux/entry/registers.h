@@ -85,5 +85,8 @@ void entry_on_fault(struct registers *registers);
 void entry_on_own_fault(struct registers *registers);
 /* Raises SIGTRAP for a single step that the current task has completed on another core. */
 void entry_raise_step(struct registers *registers);
+/* Handles the fault of a task that has jumped beyond PROGRAM_END there, as to the vsyscall page. It
+ * cannot repeat that on core 0. Otherwise it does nothing. */
+void entry_handle_far_jump(struct registers *registers);
 
 #endif

@@ -163,6 +163,8 @@ static bool run_elsewhere(struct task *task, struct registers *registers)
             return was_lent;
         if (result == ABI_RETURN_STEPPED)
             entry_raise_step(registers);
+        else
+            entry_handle_far_jump(registers);
         throttle_wait();
         signals_deliver(registers, -1);
         task_rest(registers);

@@ -21,10 +21,12 @@
 #include "objects/linux/tracing/core.h"
 
 #define DEBUG_TRAP 1
+#define PROTECTION_FAULT 13
 #define PAGE_FAULT 14
 #define X87_FAULT 16
 #define SSE_FAULT 19
 #define FAULT_WRITES 2 /* in its error code */
+#define FAULT_BY_USER 4
 #define FAULT_EXECUTES 16
 
 /* From now on there may be another one. */
@@ -213,6 +215,20 @@ void entry_raise_step(struct registers *registers)
 {
     if (!task_is_ending(task_current()))
         raise_signal(registers, &(struct abi_fault){.vector = DEBUG_TRAP});
+}
+
+void entry_handle_far_jump(struct registers *registers)
+{
+    const uint64_t rip = registers->rip;
+    if (rip < PROGRAM_END || task_is_ending(task_current()))
+        return;
+    const bool is_canonical = rip >> 47 == 0 || ~rip >> 47 == 0;
+    struct abi_fault fault = {.vector = PROTECTION_FAULT};
+    if (is_canonical)
+        fault = (struct abi_fault){
+            .vector = PAGE_FAULT, .error = FAULT_BY_USER | FAULT_EXECUTES, .address = rip};
+    if (!old_call(registers, &fault))
+        raise_signal(registers, &fault);
 }
 
 void entry_on_fault(struct registers *registers)
