@@ -37,7 +37,7 @@ static void begin(const char *name, int leaves_core_0)
     printf("%s: ", name);
     for (unsigned a, b = 0, c, d; leaves_core_0 && b >> 24 == 0;) {
         getppid();
-        __cpuid(1, a, b, c, d);
+        __get_cpuid(1, &a, &b, &c, &d);
     }
 }
 
