@@ -75,6 +75,17 @@ class Lending(unittest.TestCase):
     def test_a_lent_thread_continues_after_a_live_update(self):
         self.check_progress_after(lambda: (self.world.renew(), self.world.command("stall 0")))
 
+    def test_waiting_for_a_core_is_reported_until_there_is_another(self):
+        def is_reported():
+            return "\nW 1\n" in self.world.look()
+
+        self.resume(cores=1)
+        self.assertFalse(is_reported())
+        self.start("progress", "ready\n")
+        world.wait_until(is_reported, "programs wait")
+        self.resume(cores=2)
+        world.wait_until(lambda: not is_reported(), "none waits")
+
     def check_shares(self, children, expected):
         """world_run's clock counts only what the world computes, whatever the machine's load."""
         printed = self.world.run(f"/lending share {children}")

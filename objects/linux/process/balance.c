@@ -46,8 +46,7 @@ void balance_earn(struct task *task, uint64_t user_ns)
 void balance_end_loan(struct task *task, uint64_t ran_ns)
 {
     balance_earn(task, ran_ns);
-    if (ran_ns < FUTILE_LOAN_NS)
-        add_credit(task, -FUTILE_LOAN_COST_US);
+    add_credit(task, ran_ns < FUTILE_LOAN_NS ? -FUTILE_LOAN_COST_US : -LOAN_COST_US);
 }
 
 /* --- Conditions ------------------------------------------------------------------------------- */

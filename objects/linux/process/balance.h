@@ -1,6 +1,6 @@
 /* Load balancing: which threads are lent to other cores (lending.h), and for how long.
  *
- * - A task earns credit by user time, and pays ENTRY_COST_US for each system call and fault. It is
+ * - A task earns credit by user time, and pays for each system call, fault and loan. It is
  *   lent while it has credit, a core is free, and a waiting thread can run beside it.
  * - Never lent: real-time threads, traced ones, the world's own Python with its control tasks,
  *   paced writers (throttle.h), and under emulation those whose code another thread can write.

@@ -37,8 +37,9 @@
 #define TURN_FIRST_NS 1000000ull /* time slice among control tasks */
 #define TURN_BRIEF_NS 250000ull  /* a throttled writer's slice: one small batch */
 
-/* Lending (balance.h). Under emulation, a hand-off costs two busy cores about 110 us. */
+/* Lending (balance.h). Under emulation, a hand-off costs each busy core 100 to 200 us. */
 #define ENTRY_COST_US 200
+#define LOAN_COST_US 300         /* in addition, so that loans are rare where they barely pay */
 #define CREDIT_US_MAX 3200       /* a burst of 16 entries keeps a task on core 0, */
 #define DEBT_US_MAX 10000        /* ... and one quiet time slice makes up for any burst */
 #define FUTILE_LOAN_NS 50000     /* a shorter loan has gained nothing, */
