@@ -18,6 +18,7 @@ import runtimes  # noqa: E402
 
 COMPUTE = "/app/checksums processes 1 20000 20000 4 none 1"
 CALL = "/app/checksums processes 1 600000 10 4 getppid 1"
+COPY = "[ -e /a ] || dd if=/dev/urandom of=/a bs=64k count=512; cp /a /b; cp /a /c; rm /b /c"
 GZIP = "cat /app/checksums /app/checksums | gzip -9 | md5sum"
 PYTHON = "python3 -c 'print(sum(len(str(i)) for i in range(600000)))'"
 REDIS_CLIENT = "redis-benchmark -q -c 8 -t incr -n 5000"
@@ -58,6 +59,7 @@ LOADS = [
     ("only calls", 0.9, together(CALL, CALL)),
     ("starting programs", 0.9, "seq 300 | xargs -n1 -P2 /bin/true"),
     ("writers of 2,000 pages each", 0.9, "/app/checksums threads 2 20000 5000 2000 none 1"),
+    ("copies of a large file", 1.25, COPY),
     ("redis, client outside", 0.9, redis_from_outside),
     ("redis, client inside", 0.9, redis_from_inside),
 ]

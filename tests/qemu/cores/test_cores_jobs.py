@@ -1,23 +1,22 @@
 """Other cores capture and encrypt for replication, and what they made can be read again."""
 
 from lab import TestCase, wait_until
-from parallel import shell
-from transfers import counters
+from parallel import metrics, shell
 
 WRITE = "dd if=/dev/urandom of=/seed bs=64k count=16 2>/dev/null; cat /seed /seed /seed /seed >"
 CHECKSUMS = "md5sum /checkpointed /logged"
 
 
 class Jobs(TestCase):
-    def repeat_until_counted(self, cluster, work, *metrics):
+    def repeat_until_counted(self, cluster, work, *names):
         """On a busy host, core 0 may do a whole round alone."""
         def counted():
             work()
-            after = counters(cluster, 1)
-            return all(after[name] > before[name] for name in metrics)
+            after = metrics(cluster, 1)
+            return all(after[name] > before[name] for name in names)
 
-        before = counters(cluster, 1)
-        wait_until(counted, f"another core adds to {metrics}", 300)
+        before = metrics(cluster, 1)
+        wait_until(counted, f"another core adds to {names}", 300)
 
     def test_results_of_jobs_survive_a_kill(self):
         cluster = self.cluster(nodes=1, cores=2)
