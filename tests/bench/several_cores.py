@@ -52,7 +52,7 @@ LOADS = [
     ("a computation beside calls", 0.9, together(COMPUTE, CALL)),
     ("two of gzip", 1.5, together(GZIP, GZIP)),
     ("two of python", 0.9, together(PYTHON, PYTHON)),
-    ("make -j2", 1.5, "cd /app; make -sBj2; md5sum *.o"),
+    ("make -j2", 1.5, "cd /app; make -rsBj2; md5sum *.o"),
     ("a call each 400,000 steps", 0.9, "/app/checksums threads 2 600 400000 4 getppid 1"),
     ("a call each 80,000 steps", 0.9, "/app/checksums threads 2 3000 80000 4 getppid 1"),
     ("a call each 20,000 steps", 0.9, "/app/checksums threads 2 12000 20000 4 getppid 1"),
