@@ -31,7 +31,7 @@ struct abi_slot {
     uint64_t fs_base, gs_base;
     uint64_t space;                  /* as for ABI_CALL_SPACE */
     uint64_t ran_ns;                 /* the kernel adds the thread's processor time */
-    uint32_t faults;                 /* and its writes to clean pages, which ABI_CALL_BACKLOG omits */
+    uint32_t faults;                 /* and its write faults, which ABI_CALL_BACKLOG omits */
     uint16_t cpu;                    /* for rdtscp and rdpid */
     uint16_t returned;               /* enum abi_return; ends ABI_CALL_WAIT, and causes a tick */
     uint8_t fpu[ABI_SLOT_FPU_BYTES]; /* in the standard format of xsave */

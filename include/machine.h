@@ -2,7 +2,8 @@
  *
  * The kernel implements it with drivers, the simulator with models, unit tests with fakes. Nothing behind it calls back
  * from inside one of these functions: completions and arrivals are delivered by the event loop, one at a time, each handler
- * running to completion. There are no threads and no locks on this side of the seam. */
+ * running to completion. Other cores enter this side only under the node lock
+ * (include/machine_cores.h), to read the clocks, or in jobs. */
 #ifndef EIDOLON_MACHINE_H
 #define EIDOLON_MACHINE_H
 

@@ -104,6 +104,8 @@ static const char *first_failure(const char *text)
     return earlier != NULL ? earlier : text;
 }
 
+static bool giving_up; /* core 0 has begun to report a failure */
+
 static _Noreturn void fail_on_other_core(const char *text)
 {
     char line[EPITAPH_TEXT_BYTES_MAX];
@@ -112,19 +114,18 @@ static _Noreturn void fail_on_other_core(const char *text)
         processor_stop();
     }
     record(line);
-    cores_report_failure();
+    cores_report_failure(&giving_up);
 }
 
 void epitaph_write_and_reset(const char *text)
 {
-    static bool giving_up;
     if (core_self() != 0) {
         fail_on_other_core(text);
     }
     if (giving_up) {
         processor_reset(); /* the words of the first failure are the ones that count */
     }
-    giving_up = true;
+    __atomic_store_n(&giving_up, true, __ATOMIC_SEQ_CST);
     text = first_failure(text);
     record(text);
     cores_stop();

@@ -128,7 +128,8 @@ lending_parts := tests/unit/kernel/programs_cores.c $(lending_sources) $(program
 $(build)/asan/tests/unit/test_core_lending: $(call objects_of,asan,$(lending_parts))
 $(build)/asan/tests/unit/test_programs: $(call objects_of,asan,$(programs_parts))
 $(build)/asan/tests/unit/test_programs_paging: $(call objects_of,asan,$(programs_parts))
-$(build)/asan/tests/unit/test_space: $(call objects_of,asan,kernel/space_check.c kernel/space_pins.c)
+$(build)/asan/tests/unit/test_space: $(call objects_of,asan,kernel/space_check.c \
+	kernel/space_pins.c)
 $(build)/asan/tests/unit/test_world_memory: $(call objects_of,asan, \
 	$(addprefix kernel/,frame_pool.c own_tables.c space.c space_check.c space_pins.c))
 $(build)/fuzz/tests/fuzz/fuzz_installer: $(build)/fuzz/tests/unit/support/fake_installer.c.o

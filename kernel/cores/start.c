@@ -293,11 +293,11 @@ void cores_stop(void)
 
 /* Only an NMI reaches core 0 while it waits for this core. It may interrupt anything, so core 0
  * might hang; then this core resets the machine. */
-void cores_report_failure(void)
+void cores_report_failure(const bool *is_known)
 {
     core_own_area()->has_failed = true;
     __asm__ volatile("wbinvd" : : : "memory"); /* a reset discards this core's caches */
-    if (apic_start_core()) {
+    if (apic_start_core() && !__atomic_load_n(is_known, __ATOMIC_SEQ_CST)) {
         apic_send(core_set.first_apic_id, APIC_NMI);
     }
     for (const uint64_t until_ns = after_us(REPORT_US_MAX); timer_now_ns() < until_ns;) {

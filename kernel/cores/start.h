@@ -14,7 +14,8 @@ unsigned cores_count_listed(void);
  * another core than 0 it does nothing. */
 void cores_stop(void);
 
-/* On another core, after its epitaph: make core 0 log it and restart the node. */
-_Noreturn void cores_report_failure(void);
+/* On another core, after its epitaph: make core 0 log it and restart the node.
+ * Core 0 is not interrupted if it has set *is_known, as after a broadcast machine check. */
+_Noreturn void cores_report_failure(const bool *is_known);
 
 #endif

@@ -17,7 +17,7 @@ import redis_world  # noqa: E402
 import runtimes  # noqa: E402
 
 COMPUTE = "/app/checksums processes 1 20000 20000 4 none 1"
-CALL = "/app/checksums processes 1 600000 10 4 getppid 1"
+CALL = "/app/checksums processes 1 300000 10 4 getppid 1"
 COPY = "[ -e /a ] || dd if=/dev/urandom of=/a bs=64k count=512; cp /a /b; cp /a /c; rm /b /c"
 GZIP = "cat /app/checksums /app/checksums | gzip -9 | md5sum"
 PYTHON = "python3 -c 'print(sum(len(str(i)) for i in range(600000)))'"

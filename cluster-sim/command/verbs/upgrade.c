@@ -296,8 +296,8 @@ static enum outcome check_fit(const struct cluster *cluster)
                             command_name(), cluster->shown);
     }
     if (cluster->cores > 1 && kernel_lacks_cores(KERNEL_NEXT)) {
-        progress("warning: that release uses one core of each node; the cluster keeps its setting "
-                 "of %u for a later upgrade",
+        progress("warning: that release uses one core of each node, and fixed election timers; the "
+                 "cluster keeps its setting of %u for a later upgrade",
                  cluster->cores);
     }
     return fits(cluster, KERNEL_NEXT, reason)

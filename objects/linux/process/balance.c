@@ -16,7 +16,7 @@
 struct balance {
     uint64_t resumes;         /* and undos, plus one, when the kernel was last asked */
     uint64_t retry_ns;        /* the kernel has refused a loan: none before then. 0: over */
-    uint64_t active_until_ns; /* 0: over */
+    uint64_t active_until_ns; /* 0: over, and no thread is lent */
     uint64_t realtime_seen_ns;
     uint32_t realtime_cpus; /* of pinned real-time threads, as of then */
     uint8_t other_cores;    /* of this node */
@@ -138,12 +138,14 @@ bool balance_lacks_core(void)
 static int try_to_lend(struct task *task)
 {
     if ((task->lending_credit_us <= 0 && !STATE(balance).lends_always) || free_cores() == 0 ||
-        threads_rest || (task->registers->flags & FLAG_TRAP) != 0)
+        threads_rest || (task->registers->flags & FLAG_TRAP) != 0 ||
+        entry_keys != ENTRY_RETURNS_ISOLATED)
         return -1;
     const uint32_t cpus = useful_cpus(task);
     if (cpus == 0 || !is_movable(task))
         return -1;
     cpus_choose(task, ~cpus);
+    STATE(balance).active_until_ns |= 1; /* `refresh` extends it */
     const int result = lending_run(task);
     if (result < 0) {
         cpus_enter(task);
@@ -172,12 +174,15 @@ static bool run_elsewhere(struct task *task, struct registers *registers)
     }
 }
 
-void balance_end_entry(struct registers *registers)
+void balance_end_entry(struct task *task, struct registers *registers)
 {
-    if (STATE(balance).other_cores == 0)
+    const struct balance *all = &STATE(balance);
+    if (all->other_cores == 0)
         return;
-    struct task *task = task_current();
     add_credit(task, -ENTRY_COST_US);
+    /* Under emulation, the calls below would add a fifth to a short system call. */
+    if (task->lending_credit_us <= 0 && all->active_until_ns == 0 && !all->lends_always)
+        return;
     lending_recall_woken();
     (void)run_elsewhere(task, registers);
 }

@@ -17,7 +17,7 @@ struct registers;
 struct task;
 
 /* Last in an entry. The current task may run on another core before this returns. */
-void balance_end_entry(struct registers *registers);
+void balance_end_entry(struct task *task, struct registers *registers);
 /* First in a tick. True: the task has made way by running on another core, and need not yield. */
 bool balance_begin_tick(struct registers *registers);
 

@@ -249,7 +249,7 @@ void entry_on_fault(struct registers *registers)
         if (entry_watch.tick_is_due)
             entry_on_tick(registers);
         else
-            balance_end_entry(registers);
+            balance_end_entry(task_current(), registers);
         return;
     }
     struct task *task = task_current();
@@ -258,5 +258,5 @@ void entry_on_fault(struct registers *registers)
         raise_signal(registers, &fault);
     signals_deliver(registers, -1);
     task_rest(registers);
-    balance_end_entry(registers);
+    balance_end_entry(task_current(), registers);
 }

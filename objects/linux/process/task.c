@@ -175,7 +175,7 @@ void entry_on_tick(struct registers *registers)
     throttle_yield(); /* also when nobody else waits: alarms and frames are looked at then */
     signals_deliver(registers, -1);
     task_rest(registers);
-    balance_end_entry(registers);
+    balance_end_entry(task, registers);
     if (!timers_count_computing(task->process))
         turns_omit_ticks();
 }

@@ -151,7 +151,7 @@ void entry_on_call(struct registers *registers)
         is_restart_error(result))
         signals_deliver(registers, number);
     task_rest(registers);
-    balance_end_entry(registers);
+    balance_end_entry(task, registers);
 }
 
 void calls_report(void)

@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+import tempfile
 
 import runtimes
 from lab import ROOT, TestCase
@@ -21,7 +22,7 @@ def metrics(cluster, node):
 
 class ParallelCase(TestCase):
     def setUp(self):
-        self.app = os.path.join(self.folder(), "app")
+        self.app = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "app")
         os.mkdir(self.app)
 
     def compile(self, name, *flags):

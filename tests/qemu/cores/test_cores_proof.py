@@ -53,7 +53,7 @@ class Proof(ChecksumsCase):
         subprocess.run([f"{ROOT}/third-party/setup.sh", "packages-languages"], check=True)
         self.compile("checksums")
         subprocess.run(["go", "build", "-o", f"{self.app}/go", f"{SOURCES}/checksums.go"],
-                       check=True, env={**os.environ, "GOCACHE": self.folder()})
+                       check=True, env={**os.environ, "GOCACHE": f"{self.app}.cache"})
         subprocess.run(["javac", "-d", self.app, f"{SOURCES}/Checksums.java"], check=True)
         cluster = self.world(runtimes.java(self.app), cores=3, memory=512, heartbeat=200,
                              election_timeout=2000)
@@ -101,7 +101,7 @@ class Proof(ChecksumsCase):
         shell(cluster, "killall checksums go java")
         cluster.wait_equal_digests()
         for node in 1, 2, 3:
-            self.assertNotRegex(cluster.log(node), "starts anew|another digest|CHECK")
+            self.assertNotRegex(cluster.log(node), "does not respond|another digest|CHECK")
 
 
 @earlier_releases.needs(RELEASE_0_13)
