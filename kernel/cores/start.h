@@ -2,6 +2,8 @@
 #ifndef EIDOLON_KERNEL_CORES_START_H
 #define EIDOLON_KERNEL_CORES_START_H
 
+#include <stdbool.h>
+
 /* Start cores until `configured` (1 to ABI_CORES_MAX) run, including core 0. One that does not
  * answer in time, or differs from core 0, is logged and stays unused. Once at boot, before the
  * remaining RAM becomes the frame pool. */

@@ -138,8 +138,7 @@ bool balance_lacks_core(void)
 static int try_to_lend(struct task *task)
 {
     if ((task->lending_credit_us <= 0 && !STATE(balance).lends_always) || free_cores() == 0 ||
-        threads_rest || (task->registers->flags & FLAG_TRAP) != 0 ||
-        entry_keys != ENTRY_RETURNS_ISOLATED)
+        threads_rest || (task->registers->flags & FLAG_TRAP) != 0)
         return -1;
     const uint32_t cpus = useful_cpus(task);
     if (cpus == 0 || !is_movable(task))
