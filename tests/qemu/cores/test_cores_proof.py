@@ -90,7 +90,7 @@ class Proof(ChecksumsCase):
         cluster.wait_ok(PATIENCE_S)
         cluster.command("move", 2)
         self.busy_leader(cluster)
-        cluster.command("snapshot", "earlier")
+        cluster.command("history", "keep", "earlier")
         self.assert_as_on_linux(cluster, *PROGRAMS)
         shell(cluster, "killall checksums go java")
         cluster.command("rewind", "earlier", "--yes", timeout_s=PATIENCE_S)
