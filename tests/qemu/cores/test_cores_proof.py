@@ -99,7 +99,7 @@ class Proof(ChecksumsCase):
                       cluster.command("upgrade", "--to", OTHER_KERNEL, timeout_s=PATIENCE_S))
         self.assert_as_on_linux(cluster, *PROGRAMS)
         shell(cluster, "killall checksums go java")
-        cluster.wait_equal_digests()
+        cluster.wait_equal_digests(pause_s=1)
         for node in 1, 2, 3:
             self.assertNotRegex(cluster.log(node), "does not respond|another digest|CHECK")
 
@@ -117,6 +117,6 @@ class EarlierRelease(ChecksumsCase):
         self.await_loan(cluster, 1)
         cluster.command("upgrade", "--to", os.path.join(cluster.directory, "kernel.before"))
         self.assert_as_on_linux(cluster, "c")
-        cluster.command("upgrade")
+        self.assertIn("its programs kept running", cluster.command("upgrade", "--to", OTHER_KERNEL))
         self.await_loan(cluster, 1)
         self.assert_as_on_linux(cluster, "c")
