@@ -40,7 +40,7 @@ static uint64_t now_ns(void)
 {
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
-    return now.tv_sec * 1000000000ull + now.tv_nsec;
+    return (uint64_t)(now.tv_sec * 1000000000 + now.tv_nsec);
 }
 
 static void *map(size_t bytes, int rights, int flags)
