@@ -5,7 +5,7 @@
  * 2. Whatever wakes it recalls it, before a program runs on core 0 again.
  * 3. Each CPU number has one slot. The task on core 0 has a number whose slot is free.
  * 4. A loan is recorded before ABI_CALL_LEND, and erased after ABI_CALL_RECALL. So a resume or an
- *    undo between any two instructions leaves at worst a thread that stands still in its slot. The
+ *    undo between any two instructions leaves at worst a thread that is stopped in its slot. The
  *    next round of the scheduler recalls it. */
 #ifndef OBJECTS_LINUX_PROCESS_LENDING_H
 #define OBJECTS_LINUX_PROCESS_LENDING_H
