@@ -240,7 +240,7 @@ $(build)/asan/tests/unit/test_owner_client: $(call objects_of,asan, \
 $(build)/asan/tests/unit/test_owner_client: test_uses := -Wl,--wrap=poll,--wrap=channel_open
 $(build)/fuzz/tests/fuzz/fuzz_owner: $(call objects_of,fuzz,tests/unit/support/owner_rig.c)
 
-# Container images without a world, for tests/qemu/system/test_container_images.py.
+# Container images without a world, for tests/qemu/compose/test_container_images.py.
 built-first: $(build)/tests/image_tool
 test-qemu: $(build)/tests/image_tool
 $(build)/tests/image_tool: $(call objects_of,asan,tests/qemu/support/image_tool.c \
