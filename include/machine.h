@@ -36,7 +36,9 @@ enum page_rights { PAGE_NONE, PAGE_READ, PAGE_WRITE, PAGE_EXECUTE };
  * a page fault. */
 enum machine_probe { MACHINE_PROBE_ENTRY, MACHINE_PROBE_FLUSH, MACHINE_PROBE_FAULT };
 
-enum block_operation { BLOCK_WRITE, BLOCK_FLUSH, BLOCK_READ };
+/* A discard has no buffer, and may be of any length. It leaves the range's content undefined, also
+ * if it fails. Only a machine that `can_discard` takes one. */
+enum block_operation { BLOCK_WRITE, BLOCK_FLUSH, BLOCK_READ, BLOCK_DISCARD };
 
 /* An asynchronous request to the node's disk. The struct and its buffer are the caller's and must live, unchanged, until
  * `done` was called. A write is durable only after a flush that was submitted after the write's completion has completed.
@@ -99,6 +101,7 @@ struct machine {
 
     /* Disk. */
     uint64_t disk_bytes;
+    bool can_discard;
     /* Synchronous, for boot: while the disk is silent the node does nothing else. At most
      * MACHINE_REQUEST_BYTES_MAX. IO_ERROR: the device failed; `buffer` is then undefined. */
     enum status (*block_read)(void *context, uint64_t offset, void *buffer, size_t bytes);
