@@ -57,7 +57,8 @@
 #define CONTAINER_STORE "/var/lib/eidolon/compose"
 #define CONTAINER_UNIT_PREFIX "compose-"
 
-#define CONTAINER_VERSION 2 /* 1 lacks `remove`, and its `down volumes` deletes binds/ */
+/* 1 lacks `remove`, and its `down volumes` deletes binds/. 2 lacks what `compose` needs. */
+#define CONTAINER_VERSION 3
 
 #define CONTAINER_SPEC_BYTES_MAX (2u << 20) /* what execve(2) takes of arguments and variables */
 

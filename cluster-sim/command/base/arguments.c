@@ -75,6 +75,9 @@ const char *arguments_usage(const struct command *command)
     CHECK(usage != NULL);
     fprintf(usage, "%.*s", (int)(mark - form), form);
     for (size_t at = 0; command->options[at] != NULL; at++) {
+        if (command->options[at]->refused != NULL) {
+            continue;
+        }
         fprintf(usage, "%s%s", at == 0 ? "" : "] [", command->options[at]->name);
         if (command->options[at]->value != NULL) {
             fprintf(usage, " %s", command->options[at]->value);
@@ -188,34 +191,81 @@ static enum outcome add_repeated(struct arguments *arguments, const struct comma
 {
     const bool is_variable = option->list == OPTION_VARIABLES;
     const char **values = is_variable ? arguments->variables : arguments->packages;
-    unsigned *count = is_variable ? &arguments->variable_count : &arguments->package_count;
+    unsigned *count = option->list == OPTION_REPEATED ? &arguments->repeat_count
+                      : is_variable                   ? &arguments->variable_count
+                                                      : &arguments->package_count;
     if (*count == ARGUMENT_VARIABLES_MAX) {
         return outcome_fail(OUTCOME_USAGE, "%s can be given %d times at most", option->name,
                             ARGUMENT_VARIABLES_MAX);
     }
-    values[(*count)++] = value;
+    if (option->list == OPTION_REPEATED) {
+        arguments->repeats[(*count)++] = (struct argument_repeat){option, value};
+    } else {
+        values[(*count)++] = value;
+    }
     return OUTCOME_OK;
 }
 
-/* The option at texts[*at], with its value, behind which *at then stands. */
-static enum outcome take_option(struct arguments *arguments, int index, char **texts, int *at)
+static enum outcome take_flag(struct arguments *arguments, int index, const char *given)
+{
+    const bool is_off = given != NULL && is_one_of(given, "false|False|FALSE|f|F|0");
+    if (given != NULL && (arguments->command->in_project == NULL ||
+                          !(is_off || is_one_of(given, "true|True|TRUE|t|T|1")))) {
+        return outcome_fail(OUTCOME_USAGE, "%s takes no value",
+                            arguments->command->options[index]->name);
+    }
+    arguments->values[index] = is_off ? NULL : "";
+    arguments->is_negated[index] = is_off;
+    return OUTCOME_OK;
+}
+
+/* An option in texts[*at]. Unless its value is `given` there, *at advances to it. */
+static enum outcome take_option(struct arguments *arguments, int index, const char *given,
+                                char **texts, int *at)
 {
     const struct command_option *option = arguments->command->options[index];
-    const char *given = strchr(texts[*at], '='), **value = &arguments->values[index];
-    if (*value != NULL && option->list == OPTION_ONCE) {
+    const char **value = &arguments->values[index];
+    if (option->refused != NULL) {
+        return outcome_fail(OUTCOME_USAGE, "%s is not supported: %s", option->name,
+                            option->refused);
+    }
+    if (*value != NULL && option->list == OPTION_ONCE && arguments->command->in_project == NULL) {
         return outcome_fail(OUTCOME_USAGE, "%s is given twice", option->name);
     }
     if (option->value == NULL) {
-        *value = "";
-        return given == NULL ? OUTCOME_OK
-                             : outcome_fail(OUTCOME_USAGE, "%s takes no value", option->name);
+        return take_flag(arguments, index, given);
     }
     if (given == NULL && texts[*at + 1] == NULL) {
         return outcome_fail(OUTCOME_USAGE, "%s needs a value", option->name);
     }
-    *value = given != NULL ? given + 1 : texts[++*at];
+    *value = given != NULL ? given : texts[++*at];
     TRY(check_value(option->name, *value, option->value));
     return option->list == OPTION_ONCE ? OUTCOME_OK : add_repeated(arguments, option, *value);
+}
+
+/* Short options in one word. The first that takes a value takes the rest of the word. */
+static enum outcome take_letters(struct arguments *arguments, char **texts, int *at)
+{
+    const struct command *command = arguments->command;
+    for (const char *letter = texts[*at] + 1;; letter++) {
+        int index = 0;
+        while (command->options[index] != NULL && command->options[index]->letter != *letter) {
+            index++;
+        }
+        if (command->options[index] == NULL) {
+            return outcome_fail(OUTCOME_USAGE,
+                                "there is no option %s here; usage: %s %s %s; put an argument that "
+                                "begins with - after --",
+                                texts[*at], command_name(), command->name,
+                                arguments_usage(command));
+        }
+        const char *rest = letter + 1;
+        if (*rest == 0 || *rest == '=' || command->options[index]->value != NULL) {
+            return take_option(arguments, index, *rest == 0 ? NULL : rest + (*rest == '='), texts,
+                               at);
+        }
+        TRY(take_option(arguments, index, NULL, texts, at));
+    }
 }
 
 /* Nothing required is missing, and each word is what its name in the form says. */
@@ -282,18 +332,17 @@ enum outcome arguments_take(struct arguments *arguments, const struct command *c
             arguments->help = true;
             return OUTCOME_OK;
         } else if (options_over || texts[at][0] != '-' || texts[at][1] == 0 ||
-                   command->options[0] == NULL || is_negative_value(command, texts[at])) {
+                   (command->options[0] == NULL && command->in_project == NULL) ||
+                   is_negative_value(command, texts[at])) {
             if (arguments->word_count == shape.most) {
                 return refuse_word(&shape, texts[at], command);
             }
             texts[arguments->word_count++] = texts[at];
         } else if ((option = find_option(command, texts[at])) >= 0) {
-            TRY(take_option(arguments, option, texts, &at));
+            const char *equals = strchr(texts[at], '=');
+            TRY(take_option(arguments, option, equals == NULL ? NULL : equals + 1, texts, &at));
         } else {
-            return outcome_fail(OUTCOME_USAGE,
-                                "there is no option %s here; usage: %s %s %s; put an argument that "
-                                "begins with - after --",
-                                texts[at], command_name(), command->name, arguments_usage(command));
+            TRY(take_letters(arguments, texts, &at));
         }
     }
     arguments->rest = texts + at;
@@ -306,13 +355,34 @@ const char *arguments_word(const struct arguments *arguments, int at)
     return at < arguments->word_count ? arguments->words[at] : NULL;
 }
 
-const char *arguments_option(const struct arguments *arguments, const struct command_option *option)
+static size_t index_of(const struct arguments *arguments, const struct command_option *option)
 {
     size_t at = 0;
     for (; arguments->command->options[at] != option; at++) {
         CHECK(arguments->command->options[at] != NULL);
     }
-    return arguments->values[at];
+    return at;
+}
+
+const char *arguments_option(const struct arguments *arguments, const struct command_option *option)
+{
+    return arguments->values[index_of(arguments, option)];
+}
+
+const char *arguments_repeated(const struct arguments *arguments,
+                               const struct command_option *option, unsigned index)
+{
+    for (unsigned at = 0, seen = 0; at < arguments->repeat_count; at++) {
+        if (arguments->repeats[at].option == option && seen++ == index) {
+            return arguments->repeats[at].value;
+        }
+    }
+    return NULL;
+}
+
+bool arguments_negated(const struct arguments *arguments, const struct command_option *option)
+{
+    return arguments->is_negated[index_of(arguments, option)];
 }
 
 bool arguments_has(const struct arguments *arguments, const struct command_option *option)

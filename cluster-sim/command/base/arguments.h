@@ -24,7 +24,7 @@
 
 #include "cluster-sim/command/base/outcome.h"
 
-enum { ARGUMENT_OPTIONS_MAX = 24, ARGUMENT_VARIABLES_MAX = 256 };
+enum { ARGUMENT_OPTIONS_MAX = 40, ARGUMENT_VARIABLES_MAX = 256 };
 
 struct command;
 
@@ -34,7 +34,9 @@ struct command_option {
     const char *value; /* the name of its value; NULL: it takes none */
     const char *help;
     const char *fallback; /* the default, as the help describes it; or NULL */
-    enum { OPTION_ONCE, OPTION_VARIABLES, OPTION_PACKAGES } list; /* where repeated values go */
+    enum { OPTION_ONCE, OPTION_VARIABLES, OPTION_PACKAGES, OPTION_REPEATED } list;
+    char letter;         /* its short form, as in -d, -dt5 or -t 5; or 0 */
+    const char *refused; /* why it is refused, and what to do; the help omits such an option */
 };
 
 struct arguments {
@@ -49,6 +51,12 @@ struct arguments {
     unsigned variable_count;
     const char *packages[ARGUMENT_VARIABLES_MAX]; /* of --package */
     unsigned package_count;
+    struct argument_repeat {
+        const struct command_option *option;
+        const char *value;
+    } repeats[ARGUMENT_VARIABLES_MAX]; /* of all options with OPTION_REPEATED */
+    unsigned repeat_count;
+    bool is_negated[ARGUMENT_OPTIONS_MAX];
 };
 
 #define ARGUMENT_MAPPING "[LOCAL:]PORT[/udp]"
@@ -79,6 +87,14 @@ const char *arguments_word(const struct arguments *arguments, int at);
 /* An option's value; NULL: it was not given. The command must have the option. */
 const char *arguments_option(const struct arguments *arguments,
                              const struct command_option *option);
+
+/* The value number `index`, from 0, of an option with OPTION_REPEATED. NULL: there are fewer. */
+const char *arguments_repeated(const struct arguments *arguments,
+                               const struct command_option *option, unsigned index);
+
+/* Subcommands of `compose` follow Docker: the last of an option's values counts, and a flag takes
+ * =true or =false. With the latter it counts as not given, and this is true. */
+bool arguments_negated(const struct arguments *arguments, const struct command_option *option);
 
 /* Was it given? */
 bool arguments_has(const struct arguments *arguments, const struct command_option *option);

@@ -12,6 +12,7 @@
     "a time such as 14:30 or '2026-01-31 14:30'."
 
 struct cluster;
+struct compose;
 
 struct command {
     const char *name;    /* one word or two */
@@ -36,6 +37,10 @@ struct command {
     enum outcome (*on_node)(struct cluster *cluster, unsigned node);
     enum outcome (*ask_cluster)(const struct cluster *cluster);
     enum outcome (*ask_node)(const struct cluster *cluster, unsigned node);
+    enum outcome (*in_project)(struct compose *compose, const struct arguments *arguments);
+
+    /* Those that follow DIR, up to a NULL. Each has a name like "compose DIR up". */
+    const struct command *const *subcommands;
 };
 
 #endif

@@ -53,6 +53,12 @@ struct project_source {
     const char *env_file;     /* in place of `.env`; or NULL */
     const char *profiles;     /* with commas, in place of COMPOSE_PROFILES; or NULL */
     char *const *environment; /* as environ(7) */
+
+    /* Docker's options; each may be NULL. Lists end with NULL. */
+    const char *const *files;     /* in place of `path`; "-" is standard input */
+    const char *const *env_files; /* after `env_file` */
+    const char *const *targets;   /* services whose profiles are enabled too */
+    const char *name, *directory; /* of the project */
 };
 
 /* Appends "FILE:LINE: sentence" to the array `notices` for what is ignored, and to `errors` for
