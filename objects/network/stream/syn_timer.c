@@ -9,11 +9,17 @@
  *
  * Each interval starts with its SYN: a world that pauses for long loses one interval, not all. */
 #include "objects/core/abi_calls.h"
+#include "objects/core/state.h"
 #include "objects/network/stream/private.h"
 #include "objects/network/tcp_index.h"
 
 #define NS_PER_MS 1000000ull
 #define RTO_OFF INT16_MAX /* lwIP's timer does not get that far between two SYNs */
+/* The least time between two scans, for each connecting stream. It bounds their CPU share. */
+#define SCAN_PAUSE_NS 20000ull
+
+/* When the timers are scanned next. 0: streams_syn_due_ns must compute it. */
+STATE_VARIABLE(uint64_t, syn_scan_ns);
 
 /* Milliseconds from the first SYN to retransmission number `count`. */
 static uint32_t retransmission_ms(unsigned count)
@@ -64,6 +70,8 @@ void stream_limit_connect(struct stream *stream, unsigned retries, unsigned time
         return;
     uint32_t limit_ms = retransmission_ms(retries + 1);
     stream->short_end = timeout_ms != 0 && timeout_ms < limit_ms ? timeout_ms : limit_ms;
+    if (due_ns(stream) < STATE(syn_scan_ns))
+        STATE(syn_scan_ns) = due_ns(stream);
 }
 
 void stream_end_syn_timer(struct tcp_pcb *connection)
@@ -90,11 +98,14 @@ static void run_timers(enum tcp_queue queue, uint64_t now_ns)
 
 void streams_run_syn_timers(uint64_t now_ns)
 {
+    if (now_ns < STATE(syn_scan_ns))
+        return;
+    STATE(syn_scan_ns) = 0;
     run_timers(TCP_QUEUE_CHANGED, now_ns);
     run_timers(TCP_QUEUE_SYN_SENT, now_ns);
 }
 
-uint64_t streams_syn_due_ns(void)
+static uint64_t first_due_ns(void)
 {
     uint64_t first_ns = ABI_NEVER;
     for (const struct tcp_pcb *connection = tcp_index_first(TCP_QUEUE_SYN_SENT); connection != NULL;
@@ -104,4 +115,14 @@ uint64_t streams_syn_due_ns(void)
             first_ns = due_ns(stream);
     }
     return first_ns;
+}
+
+uint64_t streams_syn_due_ns(void)
+{
+    const unsigned count = tcp_index_count(TCP_QUEUE_SYN_SENT);
+    if (STATE(syn_scan_ns) == 0) {
+        const uint64_t first_ns = first_due_ns(), earliest_ns = abi_clock() + count * SCAN_PAUSE_NS;
+        STATE(syn_scan_ns) = LWIP_MAX(first_ns, earliest_ns);
+    }
+    return count == 0 ? ABI_NEVER : STATE(syn_scan_ns);
 }

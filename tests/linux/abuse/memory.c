@@ -1,5 +1,6 @@
 /* Abuse of memory, the Linux layer's heap and sockets (abuse.h). */
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdint.h>
 #include <sys/mman.h>
 #include <sys/un.h>
@@ -91,6 +92,8 @@ static void full_connections(void)
     REQUIRE(bind(listener, (struct sockaddr *)&address, bytes) == 0 && listen(listener, 4096) == 0);
     REQUIRE(getsockname(listener, (struct sockaddr *)&address, &bytes) == 0);
     for (int client; (client = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0)) >= 0;) {
+        /* An attempt that timed out would make room for another. */
+        REQUIRE(setsockopt(client, IPPROTO_TCP, TCP_SYNCNT, &(int){127}, sizeof(int)) == 0);
         (void)connect(client, (struct sockaddr *)&address, bytes);
         while (send(client, piece, sizeof piece, MSG_NOSIGNAL) > 0)
             continue;
