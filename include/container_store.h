@@ -33,6 +33,8 @@
  *   check*, retries, interval_ms, timeout_ms, start_period_ms       the health check
  *   restart, restarts_max, stop_signal, stop_grace_ms, capabilities, shm_bytes, memory_bytes_max,
  *   pids_max, oom_score_adj; the flags read_only, init, stdin_open and no_new_privileges
+ *   base_digest                                of the above: `digest` before release 0.14
+ *   version, tty                               3, absent before release 0.14; a flag
  *   digest                                     of all the above: another one needs a new container
  *   image, order, hosts                        its reference; its place in the start; /etc/hosts
  *   serves, external*                          its image exposes TCP; volumes that `down` spares

@@ -56,6 +56,14 @@ static json_t *pull_policy_value(const struct item *item)
     return value_choice(item, "missing, always, never");
 }
 
+/* An empty string, as an unset variable leaves it, keeps the image's command. */
+static json_t *command_value(const struct item *item)
+{
+    const bool is_blank =
+        item->kind == ITEM_SCALAR && item->text[strspn(item->text, " \t\r\n")] == 0;
+    return is_blank ? NULL : command_line_value(item);
+}
+
 static json_t *directory_value(const struct item *item)
 {
     return item->text[0] == '/' || item->text[0] == 0 ? value_text(item)
@@ -110,7 +118,7 @@ static const struct key service_keys[] = {
     {"image", .read = read_image},
     {"pull_policy", .value = pull_policy_value},
     {"entrypoint", .value = command_line_value},
-    {"command", .value = command_line_value},
+    {"command", .value = command_value},
     {"environment", .entry = environment_parse_variable},
     {"env_file", .read = environment_parse_files},
     {"user", .value = value_word},
@@ -118,6 +126,7 @@ static const struct key service_keys[] = {
     {"working_dir", .value = directory_value},
     {"init", .value = value_boolean},
     {"stdin_open", .value = value_boolean},
+    {"tty", .value = value_boolean},
 
     {"hostname", .value = networks_uts_name_value},
     {"domainname", .value = networks_uts_name_value},
@@ -186,7 +195,6 @@ static const struct key service_keys[] = {
     {"pull_refresh_after", .ignored = "images are not pulled on a schedule"},
     {"storage_opt", .ignored = "services share the world's storage without quotas"},
     {"sysctls", .ignored = "kernel parameters keep the world's values"},
-    {"tty", .ignored = "a service has no terminal", .unless = "false"},
     {"userns_mode", .ignored = "services use the world's user IDs", .unless = "host"},
 
     {"cgroup", .refused = no_sharing, .unless = "private"},

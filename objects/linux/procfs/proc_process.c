@@ -465,6 +465,27 @@ static int64_t fill_ids(struct text *text, const struct inode *inode)
     return 0;
 }
 
+static int64_t fill_setgroups(struct text *text, const struct inode *inode)
+{
+    (void)inode;
+    text_add(text, "allow\n");
+    return 0;
+}
+
+/* user_namespaces(7): it cannot be denied once gid_map is set, as it is in the first namespace. */
+static int64_t store_setgroups(const struct inode *inode, const char *text, size_t bytes)
+{
+    const int64_t written = (int64_t)bytes;
+    (void)inode;
+    if (!credentials_capable(credentials_current(), CAP_SYS_ADMIN))
+        return -EACCES;
+    while (bytes > 0 && strchr(" \t\n", text[bytes - 1]) != NULL)
+        bytes--;
+    if (bytes == strlen("allow") && memcmp(text, "allow", bytes) == 0)
+        return written;
+    return bytes == strlen("deny") && memcmp(text, "deny", bytes) == 0 ? -EPERM : -EINVAL;
+}
+
 /* --- All -------------------------------------------------------------------------------------- */
 
 static void list_name_spaces(struct inode *dir);
@@ -520,11 +541,10 @@ const struct proc_file proc_process_files[] = {
     {"wchan", S_IFREG | 0444, .fill = fill_wchan},
     {"pagemap", S_IFREG | 0400, .kind = &file_pagemap},
     [PID_FOR_CHILDREN] = {"pid_for_children", S_IFLNK | 0777, .fill = proc_fill_name_space,
-                          .target = proc_target_name_space}};
+                          .target = proc_target_name_space},
+    {"setgroups", S_IFREG | 0644, .fill = fill_setgroups, .store = store_setgroups}};
 
 enum { NAME_SPACES = 6, FILES = sizeof proc_process_files / sizeof *proc_process_files };
-
-static_assert(FILES == PID_FOR_CHILDREN + 1, "proc_list_task must add any later row");
 
 static void list_name_spaces(struct inode *dir)
 {
@@ -540,4 +560,5 @@ void proc_list_task(struct inode *dir)
     proc_add_files(dir, PROC_PROCESS, NAME_SPACES, CGROUP_NAMESPACE, dir->owner, dir->item);
     proc_add_files(dir, PROC_PROCESS, CGROUP_NAMESPACE + 1, PID_FOR_CHILDREN, dir->owner,
                    dir->item);
+    proc_add_files(dir, PROC_PROCESS, PID_FOR_CHILDREN + 1, FILES, dir->owner, dir->item);
 }

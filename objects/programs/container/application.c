@@ -11,6 +11,7 @@
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/edits.h"
 #include "objects/programs/container/files.h"
+#include "objects/programs/container/outdated.h"
 #include "objects/programs/container/report.h"
 #include "objects/programs/container/rollout.h"
 #include "objects/programs/container/state.h"
@@ -88,10 +89,13 @@ static struct list build(const struct specs *installed, const struct specs *inco
         if (!differs(specs_find(installed, spec->name), spec, "digest") &&
             file_exists(spec_path(spec, "rootfs")))
             continue;
+        if (outdated_only_restarts(specs_find(installed, spec->name), spec))
+            continue;
         say("%s: creating its container", spec->name);
         list_add(&changed, spec->name);
         store_build(specs_find(installed, spec->name), spec);
     }
+    outdated_announce(installed, incoming, &changed);
     return changed;
 }
 
@@ -142,7 +146,7 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *ke
         const char *name = installed.all[at].name;
         const struct spec *next = specs_find(&incoming, name);
         const struct state state = state_read(&installed.all[at]);
-        if (list_has(&leaving, name) ||
+        if (list_has(&leaving, name) || outdated_only_restarts(&installed.all[at], next) ||
             (next != NULL && (list_has(&changed, name) || restarts_with(next, &changed) ||
                               restarts_with(next, &repeating) || state.phase == RESTARTING)))
             list_add(&stopping, name);

@@ -96,13 +96,14 @@ static void set_user(uid_t user, uint64_t capabilities)
     must(syscall(SYS_capset, head, sets), "drop capabilities");
 }
 
-/* Programs open /dev/stderr by its name. */
-static void give_pipes(uid_t user)
+/* Programs open /dev/stderr by its name. The terminal of `exec` belongs to the world. */
+static void give_streams(uid_t user)
 {
     struct stat facts;
     for (int file = STDIN_FILENO; file <= STDERR_FILENO; file++) {
-        if (fstat(file, &facts) == 0 && S_ISFIFO(facts.st_mode))
-            must(fchown(file, user, (gid_t)-1), "give a pipe to user %u", user);
+        if ((fstat(file, &facts) == 0 && S_ISFIFO(facts.st_mode)) ||
+            (getpid() == 1 && isatty(file)))
+            must(fchown(file, user, (gid_t)-1), "give a stream to user %u", user);
     }
 }
 
@@ -127,7 +128,7 @@ void launch_prepare(const struct spec *spec, const char *user)
     const struct account account = find_account(ACCOUNT_USER, strsep(&group, ":"));
     set_limits(spec);
     set_variables(spec, account.home);
-    give_pipes(account.id);
+    give_streams(account.id);
     /* Before any path is opened: /proc/self/fd could lead to the world's files. */
     must(syscall(SYS_close_range, STDERR_FILENO + 1, ~0u, 0), "close the runtime's files");
     must(chdir(directory), "enter the working directory %s", directory);

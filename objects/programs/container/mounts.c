@@ -168,12 +168,27 @@ static void mount_own(const struct spec *spec, int root)
     }
 }
 
+/* Before the mounts, so that no volume gets them. A container also starts without them, as it must
+ * in a full world. */
+static void add_docker_files(int root)
+{
+    struct stat facts;
+    const int etc = tree_open(root, tree_resolve(root, "/etc", S_IFDIR));
+    (void)mknodat(root, ".dockerenv", S_IFREG | 0755, 0);
+    if (fstatat(etc, "mtab", &facts, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(facts.st_mode))
+        (void)unlinkat(etc, "mtab", 0);
+    (void)!symlinkat("/proc/mounts", etc, "mtab");
+    close(etc);
+}
+
 void mounts_enter(const struct spec *spec)
 {
     const char *path = spec_path(spec, "rootfs");
     must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), "make the mounts private");
     must(mount(path, path, NULL, MS_BIND, NULL), "mount %s", path);
     const int root = directory_open(path);
+    if (spec_has(spec, "version"))
+        add_docker_files(root);
     mount_devices(spec, root);
     mount_kernel(root);
     mount_own(spec, root);

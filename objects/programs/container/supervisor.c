@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -20,6 +21,7 @@
 #include "objects/programs/container/mounts.h"
 #include "objects/programs/container/network.h"
 #include "objects/programs/container/state.h"
+#include "objects/programs/container/terminal.h"
 #include "objects/programs/container/unit.h"
 
 #define NO_DEADLINE INT64_MAX
@@ -30,6 +32,7 @@ struct supervisor {
     int signals;
     int input;     /* a pipe for `stdin_open`; -1: the container's own /dev/null */
     int output[2]; /* a pipe to relay; [0] is -1 if the unit's own output is one */
+    struct terminal terminal; /* of the current run */
     bool stops;
 };
 
@@ -42,7 +45,7 @@ static _Noreturn void be_init(char *const *words)
     _exit(relay_signals(child, child));
 }
 
-static _Noreturn void be_container(const struct supervisor *self)
+static _Noreturn void be_container(const struct supervisor *self, int supervisor)
 {
     const struct spec spec = spec_load(self->spec.name); /* other services may have come since */
     const char *name = spec_text(&spec, "hostname", ""),
@@ -59,6 +62,8 @@ static _Noreturn void be_container(const struct supervisor *self)
     mounts_enter(&spec);
     must(dup2(self->input >= 0 ? self->input : open("/dev/null", O_RDWR), STDIN_FILENO),
          "connect the input");
+    if (spec_has(&spec, "tty"))
+        terminal_create(supervisor);
     launch_prepare(&spec, NULL);
     if (spec_has(&spec, "init"))
         be_init(spec_list(&spec, "argument").items);
@@ -70,26 +75,28 @@ static void start(struct supervisor *self)
 {
     int entered[2];
     char byte;
-    must(pipe2(entered, O_CLOEXEC), "create a pipe");
+    must(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, entered), "create a socket pair");
     self->state.process =
         must(syscall(SYS_clone, CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS | CLONE_NEWIPC | SIGCHLD,
                      0, 0, 0, 0),
              "create the container's process");
     if (self->state.process == 0)
-        be_container(self);
+        be_container(self, entered[1]);
     close(entered[1]);
+    self->terminal = terminal_receive(entered[0]);
     must(read(entered[0], &byte, 1), "wait for the container");
     close(entered[0]);
     state_enter(&self->spec, &self->state, RUNNING);
 }
 
-/* A log that takes nothing is no reason to stop the service. */
-static void relay_output(const struct supervisor *self)
+/* A log that takes nothing is no reason to stop the service. False: there was no output. */
+static bool relay_output(int source)
 {
     static char piece[65536];
-    const ssize_t got = self->output[0] < 0 ? 0 : read(self->output[0], piece, sizeof piece);
+    const ssize_t got = source < 0 ? 0 : read(source, piece, sizeof piece);
     if (got > 0)
         (void)!write(STDOUT_FILENO, piece, (size_t)got);
+    return got > 0;
 }
 
 /* Until something has happened. False: the deadline has come. */
@@ -97,19 +104,21 @@ static bool await(struct supervisor *self, int64_t deadline_ms)
 {
     struct signalfd_siginfo signal;
     struct pollfd waits[] = {{.fd = self->signals, .events = POLLIN},
-                             {.fd = self->output[0], .events = POLLIN}};
+                             {.fd = self->output[0], .events = POLLIN},
+                             {.fd = self->terminal.master, .events = POLLIN}};
     const int64_t left_ms = deadline_ms - monotonic_ms();
     int status;
     if (left_ms <= 0)
         return false;
-    (void)poll(waits, 2, left_ms > INT_MAX ? -1 : (int)left_ms);
+    (void)poll(waits, sizeof waits / sizeof *waits, left_ms > INT_MAX ? -1 : (int)left_ms);
     while (waits[0].revents != 0 && read(self->signals, &signal, sizeof signal) > 0)
         self->stops = self->stops || signal.ssi_signo == SIGTERM;
     if (waits[0].revents != 0 && waitpid(-1, &status, WNOHANG) > 0) {
         self->state.process = 0;
         self->state.exit_code = exit_code_of(status);
     }
-    relay_output(self);
+    (void)relay_output(self->output[0]);
+    (void)relay_output(self->terminal.master);
     return true;
 }
 
@@ -134,6 +143,9 @@ static void run_once(struct supervisor *self)
             (long long)grace_ms);
         signal_and_await(self, SIGKILL, NO_DEADLINE);
     }
+    while (relay_output(self->terminal.master)) {
+    }
+    terminal_close(&self->terminal);
 }
 
 static bool restarts(const struct supervisor *self)

@@ -7,6 +7,8 @@ static const struct compose_case commands[] = {
     {SERVICE "command: a `b c` $$(d; e)", .gives = "command=['a','`b c`','$(d; e)']"},
     {SERVICE "command: ['a b', '&&', '']", .gives = "command=['a b','&&','']"},
     {SERVICE "entrypoint: ''", .gives = "entrypoint=[]"},
+    {SERVICE "command: []", .gives = "command=[]"},
+    {SERVICE "command: ${ARGUMENTS:-}", .gives = "command=absent"},
     {SERVICE "command: a && b", .gives = "command=['a']", .notice = "use sh -c"},
     {SERVICE "command: a 2>b", .gives = "command=['a']", .notice = "use sh -c"},
     {SERVICE "command: a 'b", .error = "unmatched quote"},

@@ -11,7 +11,7 @@
 #include "include/check.h"
 #include "include/container_store.h"
 
-enum { NS_PER_MS = 1000000 };
+enum { NS_PER_MS = 1000000, SPEC_VERSION = 3, DIGEST_BYTES = 2 * COMPOSE_KEY_BYTES + 1 };
 
 struct draft {
     FILE *stream;
@@ -76,15 +76,17 @@ static bool is_cleared(const json_t *words)
     return json_array_size(words) <= 1 && json_string_length(json_array_get(words, 0)) == 0;
 }
 
-/* An entry point in the file also drops the image's command. */
+/* An entry point in the file also drops the image's command. So does `command: []`, unless no
+ * program would be left. */
 static void put_arguments(struct draft *draft)
 {
     const json_t *entrypoint = json_object_get(draft->file, "entrypoint");
     const json_t *command = json_object_get(draft->file, "command");
-    if (json_array_size(command) == 0 && json_array_size(entrypoint) == 0) {
+    const bool names_nothing = json_array_size(command) == 0 && json_array_size(entrypoint) == 0;
+    entrypoint = entrypoint != NULL ? entrypoint : image_list(draft, draft->config, "Entrypoint");
+    if (names_nothing && (command == NULL || is_cleared(entrypoint))) {
         command = image_list(draft, draft->config, "Cmd");
     }
-    entrypoint = entrypoint != NULL ? entrypoint : image_list(draft, draft->config, "Entrypoint");
     if (is_cleared(entrypoint) && is_cleared(command) && draft->wrong == NULL) {
         draft->wrong = "neither it nor its image names a program: add `command`";
     }
@@ -258,6 +260,16 @@ static void put_resources(struct draft *draft, const struct plan *plan,
     }
 }
 
+/* The keys that releases before 0.14 lacked. They follow `base_digest`, by which the runtime knows
+ * that such a release's container can keep its files. */
+static void put_additions(struct draft *draft, const struct plan_service *service)
+{
+    put(draft, "version=%d", SPEC_VERSION);
+    if (member_flag(service->file, "tty")) {
+        put(draft, "tty=");
+    }
+}
+
 /* What the runtime needs to know, but the container does not depend on. */
 static void put_hints(struct draft *draft, const struct plan *plan)
 {
@@ -302,10 +314,16 @@ static void put_relations(struct draft *draft, const struct plan *plan,
     fputc(0, draft->stream);
 }
 
-static const char *pack(struct plan *plan, struct plan_service *service)
+static void compute_digest(const char *text, size_t bytes, char digest[DIGEST_BYTES])
 {
     uint8_t hash[COMPOSE_KEY_BYTES];
-    char *text, digest[2 * sizeof hash + 1], path[PATH_MAX];
+    crypto_generichash(hash, sizeof hash, (const uint8_t *)text, bytes, NULL, 0);
+    format_hex(hash, sizeof hash, digest);
+}
+
+static const char *pack(struct plan *plan, struct plan_service *service)
+{
+    char *text, digest[DIGEST_BYTES], path[PATH_MAX];
     size_t bytes;
     struct draft draft = {open_memstream(&text, &bytes), service->file, service->image->config,
                           NULL};
@@ -315,8 +333,11 @@ static const char *pack(struct plan *plan, struct plan_service *service)
     put_settings(&draft);
     put_check(&draft);
     (void)fflush(draft.stream);
-    crypto_generichash(hash, sizeof hash, (const uint8_t *)text, bytes, NULL, 0);
-    format_hex(hash, sizeof hash, digest);
+    compute_digest(text, bytes, digest);
+    put(&draft, "base_digest=%s", digest);
+    put_additions(&draft, service);
+    (void)fflush(draft.stream);
+    compute_digest(text, bytes, digest);
     service->is_changed = !member_is(service->now, "digest", digest);
     put(&draft, "digest=%s", digest);
     put_hints(&draft, plan);
