@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/table.h"
+#include "cluster-sim/command/verbs/compose/cli/table.h"
 
 enum { WIDTH = 80, USAGE_INDENT = 15, LIST_INDENT = 27, NAME_BYTES = 64 };
 
@@ -16,7 +17,7 @@ const char help_overview[] =
     "  upgrade, resize, ntp          rolling upgrade; change sizes; set a time server\n"
     "  deploy, network, vlan, image  install on hosts; set addresses; write an ISO\n"
     "Programs and files in the world, the replicated Linux machine\n"
-    "  up, down, ps                  run the application of a Compose file\n"
+    "  up, down, ps, compose         run the application of a Compose file\n"
     "  shell, ssh, put, get          open a shell or run a command; copy files\n"
     "  run, exec, attach, session    run a local file or Python code; manage sessions\n"
     "  forward, desktop, screen      port forwards; web interface; graphical session\n"
@@ -81,7 +82,7 @@ static void print_item(const char *name, const char *value, const char *text, co
 
 /* --- Commands --- */
 
-static void print_topic(const struct command *command)
+void help_print_topic(const struct command *command)
 {
     (void)print_wrapped(printf("usage: eidolon %s", command->name), USAGE_INDENT,
                         arguments_usage(command));
@@ -94,7 +95,17 @@ static void print_topic(const struct command *command)
     for (size_t at = 0; command->options[at] != NULL; at++) {
         const struct command_option *option = command->options[at];
         fputs(at == 0 ? "\noptions:\n" : "", stdout);
-        print_item(option->name, option->value, option->help, option->fallback);
+        char name[NAME_BYTES];
+        (void)snprintf(name, sizeof name, "-%c, %s", option->letter, option->name);
+        if (option->refused == NULL) {
+            print_item(option->letter != 0 ? name : option->name, option->value, option->help,
+                       option->fallback);
+        }
+    }
+    for (size_t at = 0; command->subcommands != NULL && command->subcommands[at] != NULL; at++) {
+        const struct command *inner = command->subcommands[at];
+        fputs(at == 0 ? "\nsubcommands:\n" : "", stdout);
+        print_item(strrchr(inner->name, ' ') + 1, NULL, inner->summary, NULL);
     }
     printf("\nexample:\n  eidolon %s\n", command->example);
 }
@@ -105,7 +116,7 @@ static void print_all(void)
         const struct command *command = commands[at];
         if (command->summary != NULL) {
             fputs(at == 0 ? "" : "\n", stdout);
-            print_topic(command);
+            help_print_topic(command);
         }
     }
     puts("\nexit status:");
@@ -152,7 +163,7 @@ enum outcome help_print_command(const char *name)
     for (size_t at = 0; commands[at] != NULL; at++) {
         const struct command *command = commands[at];
         if (command->summary != NULL && strcmp(command->name, name) == 0) {
-            print_topic(command);
+            help_print_topic(command);
             found = true;
         }
     }
@@ -181,6 +192,10 @@ enum outcome help_command(int count, char **words)
                    count > 1 ? words[1] : "");
     if (strcmp(name, "--all") == 0) {
         print_all();
+        return OUTCOME_OK;
+    }
+    if (count > 1 && strcmp(words[0], "compose") == 0 && compose_find(words[1]) != NULL) {
+        help_print_topic(compose_find(words[1]));
         return OUTCOME_OK;
     }
     return help_print_command(name);

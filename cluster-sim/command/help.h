@@ -5,7 +5,7 @@
 #ifndef EIDOLON_COMMAND_HELP_H
 #define EIDOLON_COMMAND_HELP_H
 
-#include "cluster-sim/command/base/outcome.h"
+#include "cluster-sim/command/base/command.h"
 
 /* All commands in groups: at most 23 lines, so that a prompt fits below it. */
 extern const char help_overview[];
@@ -18,5 +18,8 @@ MUST_CHECK enum outcome help_command(int count, char **words);
 /* Print the help of the command `name` to standard output, and list its subcommands.
  * USAGE: there is neither; reported. */
 MUST_CHECK enum outcome help_print_command(const char *name);
+
+/* Print the usage, options and example of one command. */
+void help_print_topic(const struct command *command);
 
 #endif

@@ -8,14 +8,12 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/help.h"
-#include "cluster-sim/command/nodes/roster_adopt.h"
 #include "cluster-sim/command/nodes/roster_client.h"
 #include "cluster-sim/command/state/defaults.h"
-#include "cluster-sim/command/state/hand_edit.h"
-#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
-#include "cluster-sim/command/state/registry.h"
 #include "cluster-sim/command/table.h"
+#include "cluster-sim/command/verbs/compose/cli/table.h"
+#include "cluster-sim/command/verbs/enter.h"
 #include "include/check.h"
 
 /* How many of `texts` are the command's name; 0: it is another one. */
@@ -41,21 +39,16 @@ static enum outcome do_command(const struct command *command, int count, char **
     if (arguments.help) {
         return help_print_command(command->name);
     }
+    if (command->subcommands != NULL) {
+        return compose_dispatch(&arguments, help_print_topic);
+    }
     if (command->alone != NULL && (command->with == NULL || arguments.word_count == 0)) {
         return command->alone(&arguments);
     }
     if (command->deadline != NULL) {
         deadline_set(arguments_number(&arguments, command->deadline, 0));
     }
-    TRY(cluster_enter(&cluster, arguments_word(&arguments, 0)));
-    registry_add(cluster.directory);
-    if (!command->looks && monitor_is_here()) {
-        return monitor_refuse(&cluster);
-    }
-    /* A failure is reported, but must not prevent `stop` or `destroy`. No node starts after it. */
-    const enum outcome resumed = roster_adopt_resume(&cluster);
-    (void)resumed;
-    TRY(hand_edit_check_command(&cluster, command->name));
+    TRY(enter_for_command(&cluster, arguments_word(&arguments, 0), command));
     if (command->refresh == REFRESH_ALWAYS ||
         (command->refresh == REFRESH_HOSTS && placement_of(&cluster)->has_agents)) {
         const enum outcome refreshed = roster_client_update(&cluster);

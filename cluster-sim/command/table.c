@@ -258,7 +258,7 @@ static const struct command cmd_guard = {
 /* --- The table --- */
 
 extern const struct command cmd_list, cmd_host_drain, cmd_host_resume, cmd_node_ready, cmd_migrate;
-extern const struct command cmd_call, cmd_check, cmd_object_list, cmd_object_show;
+extern const struct command cmd_call, cmd_check, cmd_compose, cmd_object_list, cmd_object_show;
 extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_monitor_key, cmd_up,
     cmd_down, cmd_ps, cmd_shell, cmd_attach, cmd_ssh, cmd_exec, cmd_run, cmd_session_list,
     cmd_session_show, cmd_session_end, cmd_put, cmd_history_keep, cmd_history_drop, cmd_history,
@@ -279,7 +279,7 @@ extern const struct command cmd_keys_rotate, cmd_admin_add, cmd_admin_join, cmd_
 /* clang-format off */
 const struct command *const commands[] = {
     &cmd_create, &cmd_deploy, &cmd_start, &cmd_status, &cmd_events, &cmd_monitor_key, &cmd_up,
-    &cmd_down, &cmd_ps, &cmd_shell, &cmd_attach, &cmd_ssh, &cmd_exec, &cmd_run,
+    &cmd_down, &cmd_ps, &cmd_compose, &cmd_shell, &cmd_attach, &cmd_ssh, &cmd_exec, &cmd_run,
     &cmd_call, &cmd_object_list, &cmd_object_show, &cmd_session_list,
     &cmd_session_show, &cmd_session_end, &cmd_put, &cmd_get, &cmd_history_keep, &cmd_history_drop,
     &cmd_history, &cmd_rewind, &cmd_object_restore,

@@ -102,6 +102,11 @@ char *input_load(const struct item *from, const char *path, bool required)
     if (strcmp(path, "/dev/null") == 0) {
         return reader_allocate(from->reader, 1);
     }
+    if (strcmp(path, "-") == 0 && from->reader->input != NULL) {
+        data = reader_format(from->reader, "%s", from->reader->input);
+        normalize(data);
+        return data;
+    }
     const int error = file_load(path, PROJECT_FILE_BYTES_MAX, &data, &bytes);
     if (error == 0) {
         struct item file = {.reader = from->reader, .file = path, .line = 1};

@@ -90,11 +90,12 @@ static bool add_first_present(struct item *files, const char *directory, const c
     return found != NULL;
 }
 
-static void search(struct item *files, const char *directory, bool upwards)
+static void search(struct item *files, const char *directory, bool upwards, json_t *found)
 {
     while (!add_first_present(files, directory, file_names)) {
         directory = input_join(files->reader, files->directory, directory);
         if (!upwards || strcmp(directory, "/") == 0) {
+            json_object_set_new(found, "has_no_file", json_true());
             item_error(
                 files,
                 "no compose.yaml or docker-compose.yml in this directory%s; name a Compose file",
@@ -106,9 +107,17 @@ static void search(struct item *files, const char *directory, bool upwards)
     add_first_present(files, directory, override_names);
 }
 
+static void add_each(struct item *list, const char *const *names)
+{
+    for (; names != NULL && *names != NULL; names++) {
+        item_append(list, NULL, file_in(list, ".", *names));
+    }
+}
+
 struct item *locate_files(struct reader *reader, const struct project_source *source)
 {
     const char *start = source->path != NULL ? source->path : ".";
+    start = source->directory != NULL ? source->directory : start;
     struct item *files = item_new(&(struct item){.reader = reader, .file = start}, ITEM_LIST);
     const char *working = getcwd(reader_allocate(reader, PATH_MAX), PATH_MAX);
     if (working == NULL) {
@@ -121,20 +130,29 @@ struct item *locate_files(struct reader *reader, const struct project_source *so
     struct item *env_files = item_new(files, ITEM_LIST);
     if (source->env_file != NULL) {
         add_listed(env_files, ".", source->env_file, "");
-    } else {
+    }
+    add_each(env_files, source->env_files);
+    if (env_files->count == 0) {
         add_listed(env_files, ".", setting(files, "COMPOSE_ENV_FILES", ""), ",");
     }
     if (source->path != NULL) {
         json_object_del(reader->variables, "COMPOSE_FILE");
     }
-    if (is_directory(start)) {
+    if (source->name != NULL) {
+        json_object_set_new(reader->variables, "COMPOSE_PROJECT_NAME", json_string(source->name));
+    }
+    add_each(files, source->files);
+    const bool are_named = files->count > 0;
+    if (source->directory != NULL && !is_directory(start)) {
+        item_error(files, "it is not a directory; correct --project-directory");
+    } else if (!are_named && is_directory(start)) {
         load_variables(files, start, env_files); /* they may set COMPOSE_FILE */
         add_listed(files, start, setting(files, "COMPOSE_FILE", ""),
                    setting(files, "COMPOSE_PATH_SEPARATOR", ":"));
         if (files->count == 0) {
-            search(files, start, source->path == NULL);
+            search(files, start, source->path == NULL, source->found);
         }
-    } else {
+    } else if (!are_named) {
         item_append(files, NULL, file_in(files, ".", start));
     }
     if (reader_failed(reader)) {
@@ -142,7 +160,8 @@ struct item *locate_files(struct reader *reader, const struct project_source *so
     }
 
     files->directory = input_join(reader, input_join(reader, working, files->first->file), "..");
-    if (strcmp(files->directory, files->file) != 0) {
+    files->directory = source->directory != NULL ? files->file : files->directory;
+    if (are_named || strcmp(files->directory, files->file) != 0) {
         load_variables(files, files->directory, env_files);
     }
     files->file = files->first->file;

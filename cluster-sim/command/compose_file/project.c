@@ -131,9 +131,21 @@ static void check_profiles(const struct item *definitions, json_t *profiles)
     }
 }
 
-static void read_services(const struct item *definitions, const char *profile_names,
+static void enable_targets(const struct item *definitions, const char *const *names,
+                           json_t *profiles)
+{
+    for (; names != NULL && *names != NULL; names++) {
+        const struct item *list = item_get(item_get(definitions, *names), "profiles");
+        for (const struct item *item = item_first(list); item != NULL; item = item_next(item)) {
+            json_object_set_new(profiles, item->text, json_true());
+        }
+    }
+}
+
+static void read_services(const struct item *definitions, const struct project_source *source,
                           json_t *project)
 {
+    const char *profile_names = source->profiles;
     if (definitions->count > PROJECT_SERVICES_MAX) {
         item_stop(definitions, "there are more than %d services; split the project",
                   PROJECT_SERVICES_MAX);
@@ -143,9 +155,12 @@ static void read_services(const struct item *definitions, const char *profile_na
     if (profile_names != NULL) {
         check_profiles(definitions, profiles);
     }
+    enable_targets(definitions, source->targets, profiles);
     for (const struct item *item = item_first(definitions); item != NULL; item = item_next(item)) {
         value_check_name(item, item->key, PROJECT_NAME_BYTES_MAX);
         if (!has_replicas(item)) {
+            json_object_update_missing_new(project, json_pack("{s{}}", "unscaled"));
+            json_object_set_new(json_object_get(project, "unscaled"), item->key, json_true());
             continue;
         }
         if (is_enabled(item, profiles)) {
@@ -159,7 +174,30 @@ static void read_services(const struct item *definitions, const char *profile_na
     json_decref(profiles);
 }
 
-static json_t *read_files(const struct item *files, const char *profiles)
+/* PROJECT_DEPTH_MAX bounds the recursion. Fractions stay strings, as they were written. */
+static json_t *to_json(const struct item *item)
+{
+    if (item->kind == ITEM_NULL) {
+        return json_null();
+    }
+    if (item->kind == ITEM_SCALAR) {
+        json_t *typed = item->typed == NULL || strchr(item->text, '.') != NULL
+                            ? NULL
+                            : json_loads(item->typed, JSON_DECODE_ANY, NULL);
+        return typed != NULL ? typed : json_string(item->text);
+    }
+    json_t *all = item->kind == ITEM_LIST ? json_array() : json_object();
+    for (const struct item *child = item_first(item); child != NULL; child = item_next(child)) {
+        if (item->kind == ITEM_LIST) {
+            json_array_append_new(all, to_json(child));
+        } else {
+            json_object_set_new(all, child->key, to_json(child));
+        }
+    }
+    return all;
+}
+
+static json_t *read_files(const struct item *files, const struct project_source *source)
 {
     struct reader *reader = files->reader;
     struct item *documents = item_new(files, ITEM_LIST);
@@ -172,21 +210,24 @@ static json_t *read_files(const struct item *files, const char *profiles)
         normalize_name(reader, is_named ? chosen : strrchr(files->directory, '/') + 1);
     json_object_set_new(reader->variables, "COMPOSE_PROJECT_NAME", json_string(name));
     const struct item *root = merge_documents(documents);
-    if (reader_failed(reader)) {
-        return NULL;
-    }
     const char *first = reader_format(reader, "/%s", files->file);
     json_t *project = json_pack(
         "{ss sb ss so* sO s[]}", "name", name, "is_named", is_named, "directory", files->directory,
         "file", json_string(strrchr(first, '/') + 1), "volumes", reader->volumes, "inactive");
+    if (reader_failed(reader)) {
+        return project;
+    }
     const struct item *services = item_get(root, "services");
     if (services != NULL && services->kind != ITEM_NULL && value_expect(services, ITEM_MAPPING)) {
-        read_services(services, profiles, project);
+        read_services(services, source, project);
     }
     keys_read(root, top_keys, project);
     if (!reader_failed(reader) && json_object_size(json_object_get(project, "services")) == 0) {
         item_error(services != NULL ? services : root,
                    "no service is enabled; define one, or name a profile with --profile");
+    }
+    if (source->found != NULL && !reader_failed(reader)) {
+        json_object_set_new(source->found, "document", to_json(root));
     }
     return project;
 }
@@ -195,8 +236,10 @@ json_t *project_read(const struct project_source *source, json_t *notices, json_
 {
     struct reader reader;
     reader_open(&reader, source->environment);
+    reader.input = source->input;
     const struct item *files = locate_files(&reader, source);
-    json_t *project = files != NULL ? read_files(files, source->profiles) : NULL;
+    json_t *project = files != NULL ? read_files(files, source) : NULL;
+    json_object_update(source->found, project);
     if (reader_failed(&reader)) {
         json_decref(project);
         project = NULL;

@@ -10,6 +10,7 @@
  *   file?      the name of the first file in it
  *   volumes    {NAME: {external: bool, at}}, those in use, by the name under which each is stored
  *   inactive   [SERVICE]: those whose profiles are not enabled
+ *   unscaled?  {SERVICE: true}: those with no replicas
  *   services   {SERVICE: {...}}; each follows all that it depends on
  *
  * A service:
@@ -55,10 +56,15 @@ struct project_source {
     char *const *environment; /* as environ(7) */
 
     /* Docker's options; each may be NULL. Lists end with NULL. */
-    const char *const *files;     /* in place of `path`; "-" is standard input */
+    const char *const *files;     /* in place of `path`; "-" is `input` */
     const char *const *env_files; /* after `env_file` */
     const char *const *targets;   /* services whose profiles are enabled too */
     const char *name, *directory; /* of the project */
+    const char *input;            /* the text of the file "-" */
+
+    /* An object for what is known even after an error; or NULL. It gets `has_no_file`, or as much
+     * of the project as was read. Without an error it also gets `document`: the merged files. */
+    json_t *found;
 };
 
 /* Appends "FILE:LINE: sentence" to the array `notices` for what is ignored, and to `errors` for

@@ -14,6 +14,7 @@ struct reader {
     json_t *variables;  /* for interpolation; not all values are UTF-8 */
     json_t *volumes;    /* those of project.h */
     json_t *host_ports; /* {"PORT/PROTOCOL": the port of project.h that publishes it} */
+    const char *input;  /* the text of the file "-", or NULL */
     size_t port_count;
     size_t error_count; /* with repeated ones */
     size_t spent_bytes;

@@ -4,6 +4,7 @@
 
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/verbs/compose/place.h"
 
 static enum outcome refuse(const struct plan_service *service, const char *wrong)
 {
@@ -27,8 +28,10 @@ static const char *fetch(const char *reference, const char *directory, const cha
                            has_v3, image);
 }
 
-enum outcome compose_images_fetch(struct plan *plan, const char *pull, bool has_v3)
+enum outcome compose_images_fetch(struct plan *plan)
 {
+    const char *pull = plan->request->pull;
+    const bool has_v3 = place_has_v3(plan->cluster, plan->request);
     for (struct plan_service *service = plan->services; service < plan->services + plan->count;
          service++) {
         const char *reference = member_text(service->file, "image");

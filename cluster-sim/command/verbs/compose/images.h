@@ -4,8 +4,8 @@
 
 #include "cluster-sim/command/verbs/compose/plan.h"
 
-/* `pull`: `always` or `never` in place of the file's policies, or NULL. */
-MUST_CHECK enum outcome compose_images_fetch(struct plan *plan, const char *pull, bool has_v3);
+/* Sets each service's `image`. It is all zeros if no chosen service needs it. */
+MUST_CHECK enum outcome compose_images_fetch(struct plan *plan);
 /* Adds the layers and indexes that the world lacks to the upload. */
 MUST_CHECK enum outcome compose_images_pack(struct plan *plan);
 /* Releases the cache and the unpacked layers. */

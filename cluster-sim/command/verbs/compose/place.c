@@ -93,16 +93,33 @@ static enum outcome check_options(const struct cluster *cluster, const struct ar
     return OUTCOME_OK;
 }
 
-enum outcome place_find(struct cluster *cluster, const struct arguments *arguments)
+static const char *size_option(const struct up_request *request,
+                               const struct command_option *option)
+{
+    return request->sizes == NULL ? NULL : arguments_option(request->sizes, option);
+}
+
+bool place_has_v3(const struct cluster *cluster, const struct up_request *request)
+{
+    const char *level = size_option(request, &up_cpu_option);
+    return cluster_size(cluster) > 0 ? cluster->cpu_level == BOOT_CPU_V3
+                                     : level != NULL && strcmp(level, "x86-64-v3") == 0;
+}
+
+bool place_has_cluster(const char *directory)
 {
     char path[PATH_MAX];
-    const char *directory = arguments_word(arguments, 0);
     (void)snprintf(path, sizeof path, "%s/cluster", directory);
-    if (access(path, F_OK) != 0) {
-        return create_check_place(directory);
+    return access(path, F_OK) == 0;
+}
+
+enum outcome place_find(struct cluster *cluster, const struct up_request *request)
+{
+    if (cluster_size(cluster) == 0 && !place_has_cluster(request->directory)) {
+        return create_check_place(request->directory);
     }
-    TRY(cluster_enter(cluster, directory));
-    TRY(check_options(cluster, arguments));
+    TRY(cluster_size(cluster) == 0 ? cluster_enter(cluster, request->directory) : OUTCOME_OK);
+    TRY(request->sizes != NULL ? check_options(cluster, request->sizes) : OUTCOME_OK);
     return take(cluster);
 }
 
@@ -112,8 +129,7 @@ static unsigned size_for(uint64_t bytes)
     return COMPOSE_SIZE_MIB * (1 + (unsigned)(2 * (bytes >> 20) / COMPOSE_SIZE_MIB));
 }
 
-enum outcome place_create(struct cluster *cluster, const struct arguments *arguments,
-                          uint64_t bytes)
+enum outcome place_create(struct cluster *cluster, const struct up_request *request, uint64_t bytes)
 {
     static struct arguments taken;
     char size[16], memory[16], caller[PATH_MAX];
@@ -123,14 +139,14 @@ enum outcome place_create(struct cluster *cluster, const struct arguments *argum
     (void)snprintf(size, sizeof size, "%uM", size_for(bytes));
     (void)snprintf(memory, sizeof memory, "%d", COMPOSE_MEMORY_MIB);
     for (size_t at = 0; at < CREATE_OPTIONS; at++) {
-        const char *value = arguments_option(arguments, create_options[at]);
+        const char *value = size_option(request, create_options[at]);
         if (value != NULL || defaults[at] != NULL) {
             words[count++] = create_options[at]->name;
             words[count++] = value != NULL ? value : defaults[at];
         }
     }
     words[count++] = "--";
-    words[count++] = arguments_word(arguments, 0);
+    words[count++] = request->directory;
     sigset_t signals;
     (void)sigprocmask(SIG_BLOCK, NULL, &signals);
     const bool can_return = getcwd(caller, sizeof caller) != NULL;
@@ -140,8 +156,7 @@ enum outcome place_create(struct cluster *cluster, const struct arguments *argum
     if (can_return) {
         (void)!chdir(caller); /* a failure matters to a relative path only, and shows below */
     }
-    outcome =
-        outcome == OUTCOME_OK ? cluster_enter(cluster, arguments_word(arguments, 0)) : outcome;
+    outcome = outcome == OUTCOME_OK ? cluster_enter(cluster, request->directory) : outcome;
     return outcome == OUTCOME_OK ? take(cluster) : outcome;
 }
 

@@ -2,13 +2,16 @@
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_PLACE_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_PLACE_H
 
-#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/verbs/compose/request.h"
 
+bool place_has_cluster(const char *directory);
+/* Whether its processor is, or will be, x86-64-v3. */
+bool place_has_v3(const struct cluster *cluster, const struct up_request *request);
 /* Enters the cluster of `up`, and locks it. If there is none, `cluster` stays zeros. */
-MUST_CHECK enum outcome place_find(struct cluster *cluster, const struct arguments *arguments);
+MUST_CHECK enum outcome place_find(struct cluster *cluster, const struct up_request *request);
 /* With the options of `up`, and room for files of `bytes`; then as place_find. */
-MUST_CHECK enum outcome place_create(struct cluster *cluster, const struct arguments *arguments,
+MUST_CHECK enum outcome place_create(struct cluster *cluster, const struct up_request *request,
                                      uint64_t bytes);
 /* Unless the world runs already: nodes that the user has stopped stay so. */
 MUST_CHECK enum outcome place_start(struct cluster *cluster);

@@ -5,18 +5,16 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json_member.h"
-#include "include/check.h"
 
 #define INCOMING "incoming/"
 #define LABEL_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
 enum { LABEL_BYTES_MAX = 64 };
 
-enum outcome plan_read(struct plan *plan, const struct project_source *source)
+enum outcome plan_read(const struct project_source *source, json_t **project)
 {
-    json_t *notices = json_array(), *errors = json_array(), *service;
-    const char *name;
-    plan->project = project_read(source, notices, errors);
+    json_t *notices = json_array(), *errors = json_array();
+    *project = project_read(source, notices, errors);
     for (size_t at = 0; at < json_array_size(notices); at++) {
         progress("%s", json_string_value(json_array_get(notices, at)));
     }
@@ -25,14 +23,16 @@ enum outcome plan_read(struct plan *plan, const struct project_source *source)
     }
     json_decref(notices);
     json_decref(errors);
-    if (plan->project == NULL) {
-        return OUTCOME_FAILED;
+    return *project == NULL ? OUTCOME_FAILED : OUTCOME_OK;
+}
+
+bool plan_names_include(const char *const *names, const char *name)
+{
+    bool found = names == NULL || *names == NULL;
+    for (; !found && *names != NULL; names++) {
+        found = strcmp(*names, name) == 0;
     }
-    json_object_foreach (json_object_get(plan->project, "services"), name, service) {
-        CHECK(plan->count < BRIDGE_HOST_LAST);
-        plan->services[plan->count++] = (struct plan_service){.name = name, .file = service};
-    }
-    return OUTCOME_OK;
+    return found;
 }
 
 const struct plan_service *plan_find(const struct plan *plan, const char *name)
@@ -47,8 +47,13 @@ const struct plan_service *plan_find(const struct plan *plan, const char *name)
 
 bool plan_spares(const struct plan *plan, const char *name)
 {
+    return json_object_get(plan->spared, name) != NULL;
+}
+
+bool plan_is_inactive(const json_t *project, const char *name)
+{
     const json_t *inactive;
-    for (size_t at = 0; (inactive = member_item(plan->project, "inactive", at)) != NULL; at++) {
+    for (size_t at = 0; (inactive = member_item(project, "inactive", at)) != NULL; at++) {
         if (strcmp(json_string_value(inactive), name) == 0) {
             return true;
         }

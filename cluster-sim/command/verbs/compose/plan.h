@@ -7,6 +7,7 @@
 #include "cluster-sim/command/rootfs/image/image.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/compose/limits.h"
+#include "cluster-sim/command/verbs/compose/request.h"
 #include "cluster-sim/command/verbs/compose/upload.h"
 #include "include/container_network.h"
 
@@ -18,12 +19,16 @@ struct plan_service {
     unsigned host;           /* on the bridge */
     json_t *ports;           /* ports.h */
     json_t *mounts;          /* [{source, subpath, target, options, read_only, fill}] */
+    size_t order;            /* among all services of the file */
+    bool is_chosen;          /* the others only count for the mounts (choice.h) */
     bool is_changed;
 };
 
 struct plan {
     struct cluster *cluster; /* zeros: it is still to be created, on this machine */
+    const struct up_request *request;
     json_t *project;
+    json_t *spared; /* {SERVICE: whether it is started}: the world keeps them as they are */
     json_t *world;  /* runtime.h; its `has` also gets what the upload brings */
     json_t *record; /* of the project, in `world` (projects.h) */
     char suffix[COMPOSE_SUFFIX_BYTES];
@@ -36,10 +41,14 @@ struct plan {
 };
 
 /* Reads the project, and prints its notices. FAILED: it has errors, which are reported. */
-MUST_CHECK enum outcome plan_read(struct plan *plan, const struct project_source *source);
+MUST_CHECK enum outcome plan_read(const struct project_source *source, json_t **project);
+/* `names` end with NULL. If there are none, they include all. */
+bool plan_names_include(const char *const *names, const char *name);
+/* Whether the project has the service in a profile that is off. */
+bool plan_is_inactive(const json_t *project, const char *name);
 /* NULL: it has no such service. */
 const struct plan_service *plan_find(const struct plan *plan, const char *name);
-/* Whether the world keeps a service although the plan lacks it, since its profile is off. */
+/* Whether the world keeps a service although the plan lacks it. */
 bool plan_spares(const struct plan *plan, const char *name);
 
 /* DIRECTORY/LABEL-HASH and `suffix`, by the hash of two texts; the label is the last name in `path`.

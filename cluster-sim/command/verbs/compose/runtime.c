@@ -214,6 +214,63 @@ enum outcome runtime_change(const struct cluster *cluster, const char *what, con
     return judge(what, shell_run(&program));
 }
 
+json_t *runtime_words(const char *verb)
+{
+    return json_pack("[ss]", CONTAINER_RUNTIME, verb);
+}
+
+void runtime_add(json_t *words, const char *key, const char *value)
+{
+    if (value != NULL) {
+        json_array_append_new(words, key == NULL ? json_string_nocheck(value)
+                                                 : json_sprintf("%s=%s", key, value));
+    }
+}
+
+void runtime_add_names(json_t *words, json_t *services)
+{
+    for (void *at = json_object_iter(services); at != NULL;
+         at = json_object_iter_next(services, at)) {
+        runtime_add(words, NULL, json_object_iter_key(at));
+    }
+}
+
+static int run_words(struct shell_program program, json_t *words)
+{
+    program.words = calloc(json_array_size(words), sizeof *program.words);
+    CHECK(program.words != NULL);
+    for (size_t at = 0; at < json_array_size(words); at++) {
+        program.words[program.count++] = (char *)json_string_value(json_array_get(words, at));
+    }
+    program.output = STDERR_FILENO;
+    const int code = shell_run(&program);
+    free(program.words);
+    json_decref(words);
+    return code;
+}
+
+enum outcome runtime_call(const struct cluster *cluster, const char *what, json_t *words)
+{
+    const struct shell_program program = {.cluster = cluster, .what = what, .stays = true};
+    return judge(what, run_words(program, words));
+}
+
+int runtime_attend(const struct cluster *cluster, const char *what, json_t *words)
+{
+    const struct shell_program program = {
+        .cluster = cluster, .what = what, .decides_on_sigterm = true};
+    return run_words(program, words);
+}
+
+/* Closing any descriptor of a file releases the process's record locks on it. */
+void runtime_unlock(void)
+{
+    const int lock = open(COMPOSE_LOCK_FILE, O_RDONLY | O_CLOEXEC);
+    if (lock >= 0) {
+        close(lock);
+    }
+}
+
 enum outcome runtime_lock(const struct cluster *cluster)
 {
     const int lock = open(COMPOSE_LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);

@@ -35,7 +35,20 @@ MUST_CHECK enum outcome runtime_read(const struct cluster *cluster, const char *
 MUST_CHECK enum outcome runtime_change(const struct cluster *cluster, const char *what,
                                        const char **words, int count);
 
+/* A command line of the runtime: an array of strings, to which runtime_add appends a word, or
+ * KEY=VALUE. That does nothing if `value` is NULL. */
+json_t *runtime_words(const char *verb);
+void runtime_add(json_t *words, const char *key, const char *value);
+/* Appends the keys of the object `services`. */
+void runtime_add_names(json_t *words, json_t *services);
+/* As runtime_change. Takes `words`. */
+MUST_CHECK enum outcome runtime_call(const struct cluster *cluster, const char *what,
+                                     json_t *words);
+/* Runs a verb that ends with this command, and returns as shell_run. Takes `words`. */
+int runtime_attend(const struct cluster *cluster, const char *what, json_t *words);
+
 /* Locks out any other `up` or `down` until the command ends. FAILED: another one runs. */
 MUST_CHECK enum outcome runtime_lock(const struct cluster *cluster);
+void runtime_unlock(void);
 
 #endif

@@ -294,7 +294,7 @@ static void put_relations(struct draft *draft, const struct plan *plan,
     const char *name, *image = member_text(service->file, "image");
     json_t *need;
     put(draft, "image=%.*s", (int)strcspn(image, "\r\n"), image);
-    put(draft, "order=%td", service - plan->services);
+    put(draft, "order=%zu", service->order);
     json_object_foreach (json_object_get(service->file, "depends_on"), name, need) {
         const struct plan_service *other = plan_find(plan, name);
         if (other != NULL && member_is(need, "condition", "service_healthy") &&

@@ -8,8 +8,9 @@
 #include "cluster-sim/command/verbs/compose/up.h"
 
 struct compose {
-    const char *directory;        /* DIR */
-    const char *what;             /* as "compose up", for messages */
+    const char *directory; /* DIR */
+    const char *what;      /* as "compose up", for messages */
+    const struct command *command;
     struct project_source source; /* from the global options */
     struct cluster *cluster;      /* zeros until it is entered */
     struct plan *plan;            /* after compose_up */
@@ -38,6 +39,12 @@ MUST_CHECK enum outcome compose_open(struct compose *compose, unsigned flags);
  * that have a container. The caller frees it. FAILED: neither the world nor the file has one. */
 MUST_CHECK enum outcome compose_choose(const struct compose *compose, const char *const *services,
                                        json_t **chosen);
+
+/* Whether a subcommand without SERVICE changes this one: the file enables it, or there is none. */
+bool compose_enables(const struct compose *compose, const char *name);
+
+/* Whether the environment sets a variable such as COMPOSE_REMOVE_ORPHANS to true. */
+bool compose_setting(const char *name);
 
 /* Calls up_run, once, with DIR and `project`. That is read first, unless the caller has read it,
  * and perhaps edited it. */

@@ -1,0 +1,184 @@
+/* `compose up` and `compose create`. */
+#include <stdio.h>
+
+#include "cluster-sim/command/base/json_member.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/verbs/compose/cli/context.h"
+#include "cluster-sim/command/verbs/compose/cli/options.h"
+#include "cluster-sim/command/verbs/compose/place.h"
+#include "cluster-sim/command/verbs/compose/runtime.h"
+
+static const struct command_option detach_option = {
+    "--detach", .letter = 'd', .help = "return when the services have started"};
+static const struct command_option pull_option = {"--pull", "always|missing|never|policy",
+                                                  .help = "when to ask a registry",
+                                                  .fallback = "pull_policy, or missing"};
+static const struct command_option quiet_pull_option = {
+    "--quiet-pull", .help = "as in Docker; a pull never shows progress bars"};
+static const struct command_option build_option = {"--build", .help = "build the images first"};
+static const struct command_option no_build_option = {
+    "--no-build", .help = "build no image, even if it is missing"};
+static const struct command_option force_option = {
+    "--force-recreate", .help = "also replace containers that have not changed"};
+static const struct command_option force_deps_option = {
+    "--always-recreate-deps", .help = "do so for the dependencies of SERVICE"};
+static const struct command_option no_recreate_option = {"--no-recreate",
+                                                         .help = "replace no container"};
+static const struct command_option no_deps_option = {
+    "--no-deps", .help = "leave out the dependencies of SERVICE"};
+static const struct command_option no_start_option = {"--no-start",
+                                                      .help = "only create the containers"};
+static const struct command_option abort_option = {
+    "--abort-on-container-exit", .help = "stop all when one exits, and return its exit code"};
+static const struct command_option failure_option = {"--abort-on-container-failure",
+                                                     .help = "do so only when one fails"};
+static const struct command_option code_option = {
+    "--exit-code-from", "SERVICE",
+    .help = "stop all when one exits, and return the exit code of this one"};
+static const struct command_option attach_option = {
+    "--attach", "SERVICE", .list = OPTION_REPEATED,
+    .help = "show only this service's output; repeatable"};
+static const struct command_option no_attach_option = {
+    "--no-attach", "SERVICE", .list = OPTION_REPEATED,
+    .help = "hide this service's output; repeatable"};
+static const struct command_option attach_deps_option = {
+    "--attach-dependencies", .help = "also show the output of the dependencies of SERVICE"};
+static const struct command_option no_color_option = {"--no-color", .help = "print no colors"};
+static const struct command_option no_prefix_option = {"--no-log-prefix",
+                                                       .help = "print no service names"};
+static const struct command_option timestamps_option = {"--timestamps",
+                                                        .help = "print the time of each line"};
+static const struct command_option scale_option = {
+    "--scale", .refused = "a service has one container; define several services"};
+static const struct command_option renew_option = {
+    "--renew-anon-volumes", .letter = 'V',
+    .refused = "`down -v SERVICE` deletes a service's volumes, but also its named ones"};
+static const struct command_option watch_option = {"--watch", .letter = 'w',
+                                                   .refused = "run `up -d` after a change"};
+
+static enum outcome exclude(const struct arguments *arguments, const struct command_option *one,
+                            const struct command_option *other)
+{
+    return arguments_has(arguments, one) && arguments_has(arguments, other)
+               ? outcome_fail(OUTCOME_USAGE, "%s and %s are incompatible; leave one out", one->name,
+                              other->name)
+               : OUTCOME_OK;
+}
+
+/* The options that `up` and `create` share. */
+static enum outcome take_request(const struct arguments *arguments, struct up_request *request)
+{
+    const char *pull = arguments_option(arguments, &pull_option);
+    TRY(exclude(arguments, &build_option, &no_build_option));
+    TRY(exclude(arguments, &force_option, &no_recreate_option));
+    *request = (struct up_request){
+        .services = compose_words(arguments),
+        .pull = pull != NULL && strcmp(pull, "policy") == 0 ? NULL : pull,
+        .build = arguments_has(arguments, &build_option)      ? UP_BUILD_ALWAYS
+                 : arguments_has(arguments, &no_build_option) ? UP_BUILD_NEVER
+                                                              : UP_BUILD_MISSING,
+        .recreate = arguments_has(arguments, &force_option)         ? UP_RECREATE_NAMED
+                    : arguments_has(arguments, &no_recreate_option) ? UP_RECREATE_NONE
+                                                                    : UP_RECREATE_CHANGED,
+        .removes_orphans = arguments_has(arguments, &compose_orphans_option),
+    };
+    return OUTCOME_OK;
+}
+
+static enum outcome take_up_request(const struct arguments *arguments, struct up_request *request)
+{
+    static const struct command_option *const attached[] = {
+        &abort_option, &failure_option, &code_option, &attach_option, &attach_deps_option, NULL};
+    for (size_t at = 0; attached[at] != NULL; at++) {
+        TRY(exclude(arguments, &detach_option, attached[at]));
+        TRY(exclude(arguments, &compose_wait_option, attached[at]));
+        TRY(exclude(arguments, &no_start_option, attached[at]));
+    }
+    TRY(exclude(arguments, &abort_option, &failure_option));
+    TRY(exclude(arguments, &no_start_option, &compose_wait_option));
+    TRY(exclude(arguments, &force_deps_option, &no_recreate_option));
+    TRY(take_request(arguments, request));
+    if (arguments_has(arguments, &force_deps_option)) {
+        request->recreate =
+            request->recreate == UP_RECREATE_NAMED ? UP_RECREATE_ALL : UP_RECREATE_DEPENDENCIES;
+    }
+    request->sizes = arguments;
+    request->timeout_s = arguments_option(arguments, &compose_wait_timeout_option);
+    request->grace_s = arguments_option(arguments, &compose_grace_option);
+    request->no_deps = arguments_has(arguments, &no_deps_option);
+    request->no_start = arguments_has(arguments, &no_start_option);
+    request->waits = arguments_has(arguments, &compose_wait_option);
+    request->may_replace = arguments_has(arguments, &up_replace_option);
+    request->is_attached =
+        !arguments_has(arguments, &detach_option) && !request->waits && !request->no_start;
+    return OUTCOME_OK;
+}
+
+static enum outcome up_command(struct compose *compose, const struct arguments *arguments)
+{
+    struct up_request request;
+    TRY(take_up_request(arguments, &request));
+    TRY(compose_up(compose, request));
+    up_print_ports(compose->plan);
+    return OUTCOME_OK;
+}
+
+static enum outcome create_command(struct compose *compose, const struct arguments *arguments)
+{
+    struct up_request request;
+    TRY(take_request(arguments, &request));
+    request.no_start = true;
+    return compose_up(compose, request);
+}
+
+const struct command compose_up_command = {
+    .name = "compose DIR up",
+    .form = "[OPTIONS] [SERVICE...]",
+    .summary = "create or update the services, and start them",
+    .details = "Creates and starts the cluster if needed. Without -d or --wait it shows the output "
+               "of the services until they have exited, and Ctrl-C stops them.",
+    .options = {&detach_option,
+                &compose_wait_option,
+                &compose_wait_timeout_option,
+                &pull_option,
+                &quiet_pull_option,
+                &build_option,
+                &no_build_option,
+                &force_option,
+                &force_deps_option,
+                &no_recreate_option,
+                &no_deps_option,
+                &no_start_option,
+                &compose_orphans_option,
+                &compose_grace_option,
+                &abort_option,
+                &failure_option,
+                &code_option,
+                &attach_option,
+                &no_attach_option,
+                &attach_deps_option,
+                &no_color_option,
+                &no_prefix_option,
+                &timestamps_option,
+                &up_replace_option,
+                &up_nodes_option,
+                &up_size_option,
+                &up_memory_option,
+                &up_cpu_option,
+                &up_accel_option,
+                &scale_option,
+                &renew_option,
+                &watch_option},
+    .example = "compose shop up -d",
+    .in_project = up_command,
+};
+
+const struct command compose_create = {
+    .name = "compose DIR create",
+    .form = "[OPTIONS] [SERVICE...]",
+    .summary = "create the containers without starting them",
+    .options = {&pull_option, &quiet_pull_option, &build_option, &no_build_option, &force_option,
+                &no_recreate_option, &compose_orphans_option, &scale_option},
+    .example = "compose shop create",
+    .in_project = create_command,
+};
