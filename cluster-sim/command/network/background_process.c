@@ -127,7 +127,7 @@ bool background_process_end(void)
 
 static bool keeps_port(const struct forward_rule *rule)
 {
-    return rule->target == FORWARD_TO_WORLD && !rule->is_udp &&
+    return rule->target == FORWARD_TO_WORLD && !rule->is_udp && rule->listen[0] == 0 &&
            (rule->port == COMMAND_WORLD_TERMINAL_PORT || rule->port == COMMAND_WORLD_SSH_PORT ||
             rule->port == COMMAND_WORLD_DESKTOP_PORT || forward_rule_is_screen(rule));
 }

@@ -170,7 +170,8 @@ static void serve_info(struct background *background, struct background_client *
 
 static const char *why_not_forwarded(enum status status)
 {
-    return status == STATUS_BUSY      ? "that port of 127.0.0.1 is taken (`ss -tulpn` shows by whom)"
+    return status == STATUS_BUSY      ? "that local port is taken (`ss -tulpn` shows by whom)"
+           : status == STATUS_INVALID ? "this machine does not have that address; see `ip address`"
            : status == STATUS_REFUSED ? "only root may listen on that local port; choose one above 1023"
            : status == STATUS_FULL    ? "the number of forwards is at its bound; see `forward remove`"
            : status == STATUS_NO_MEMORY ? "the system gives no more sockets or memory"

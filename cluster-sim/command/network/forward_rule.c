@@ -1,5 +1,6 @@
 #include "cluster-sim/command/network/forward_rule.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -32,18 +33,44 @@ bool forward_rule_parse(const char *line, struct forward_rule *rule)
                       !screen_user_is_valid(rest, strlen(rest)))) {
         return false;
     }
-    *rule =
-        (struct forward_rule){(unsigned)target, (uint16_t)port, (uint16_t)host_port, is_udp, ""};
+    *rule = (struct forward_rule){.target = (unsigned)target,
+                                  .port = (uint16_t)port,
+                                  .host_port = (uint16_t)host_port,
+                                  .is_udp = is_udp};
     text_copy(rule->screen, sizeof rule->screen, is_screen ? rest : "");
+    if (!is_screen && rest != NULL) { /* any other word leaves it on 127.0.0.1 */
+        (void)forward_rule_set_address(rule, strsep(&rest, " "));
+    }
     return true;
+}
+
+const char *forward_rule_set_address(struct forward_rule *rule, const char *address)
+{
+    struct in_addr parsed;
+    if (inet_pton(AF_INET, address, &parsed) != 1 || ntohl(parsed.s_addr) >= INADDR_UNSPEC_GROUP) {
+        return "expected an IPv4 address of this machine, or 0.0.0.0 for all of them";
+    }
+    const bool is_default = ntohl(parsed.s_addr) == INADDR_LOOPBACK;
+    if (!is_default && (rule->target != FORWARD_TO_WORLD || forward_rule_is_terminal(rule) ||
+                        (rule->port == COMMAND_WORLD_DESKTOP_PORT && !rule->is_udp))) {
+        return "nodes, and the world's terminal and desktop, are forwarded only on 127.0.0.1";
+    }
+    text_copy(rule->listen, sizeof rule->listen, is_default ? "" : address);
+    return NULL;
+}
+
+const char *forward_rule_address(const struct forward_rule *rule)
+{
+    return rule->listen[0] != 0 ? rule->listen : "127.0.0.1";
 }
 
 const char *forward_rule_format(const struct forward_rule *rule, char line[FORWARD_LINE_BYTES])
 {
     const bool is_screen = forward_rule_is_screen(rule);
     const char *kind = rule->is_udp ? "udp-" : is_screen ? "screen-" : "";
+    const char *last = is_screen ? rule->screen : rule->listen;
     (void)snprintf(line, FORWARD_LINE_BYTES, "%sforward %u %u %u%s%s", kind, rule->target,
-                   rule->port, rule->host_port, is_screen ? " " : "", rule->screen);
+                   rule->port, rule->host_port, *last != 0 ? " " : "", last);
     return line;
 }
 

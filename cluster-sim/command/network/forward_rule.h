@@ -1,8 +1,10 @@
 /* What a port forward joins, and its text form:
  *
- *   forward TARGET PORT HOSTPORT        TCP
- *   udp-forward TARGET PORT HOSTPORT    UDP
- *   screen-forward 0 5900 HOSTPORT USER VNC, to that user's screen
+ *   forward TARGET PORT HOSTPORT [ADDRESS]        TCP
+ *   udp-forward TARGET PORT HOSTPORT [ADDRESS]    UDP
+ *   screen-forward 0 5900 HOSTPORT USER           VNC, to that user's screen
+ *
+ * Without ADDRESS it listens on 127.0.0.1, as it always does in releases before 0.14.0.
  *
  * These lines are requests to the background process, part of its `info`, and the content of two
  * files. DIR/network has the open forwards, and belongs to the background process while that runs.
@@ -24,9 +26,10 @@ enum { FORWARD_TO_WORLD = 0, FORWARD_LINE_BYTES = 40 + SCREEN_USER_BYTES_MAX };
 struct forward_rule {
     unsigned target;    /* FORWARD_TO_WORLD or a node */
     uint16_t port;      /* of the target */
-    uint16_t host_port; /* on 127.0.0.1; 0: any */
+    uint16_t host_port; /* 0: any */
     bool is_udp;
     char screen[SCREEN_USER_BYTES_MAX + 1]; /* its user; empty: it leads to `port` */
+    char listen[sizeof "255.255.255.255"];  /* its local address; empty: 127.0.0.1 */
 };
 
 struct forward_rules {
@@ -39,7 +42,11 @@ MUST_CHECK bool forward_rule_parse(const char *line, struct forward_rule *rule);
 /* Without a newline. Returns `line`. */
 const char *forward_rule_format(const struct forward_rule *rule, char line[FORWARD_LINE_BYTES]);
 
-/* Are they equal, except for a host port that `pattern` leaves open? */
+/* Sets `listen`. Returns NULL, or why this rule cannot have that address. */
+const char *forward_rule_set_address(struct forward_rule *rule, const char *address);
+const char *forward_rule_address(const struct forward_rule *rule);
+
+/* Are they equal, except for `listen`, and a host port that `pattern` leaves open? */
 bool forward_rule_matches(const struct forward_rule *rule, const struct forward_rule *pattern);
 bool forward_rule_is_terminal(const struct forward_rule *rule);
 bool forward_rule_is_screen(const struct forward_rule *rule);

@@ -1,5 +1,6 @@
 #include "cluster-sim/command/network/port_forward.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -238,13 +239,13 @@ void way_in_serve(struct way_in *way_in, const struct poll_set *set)
 
 /* --- Forwards --- */
 
-/* Listen on the rule's port of 127.0.0.1 (0: any free one, which is then named). Returns the
+/* Listen on the rule's address and port (0: any free one, which is then named). Returns the
  * socket, or a negative errno value. */
 static int listen_at(struct forward_rule *rule)
 {
     struct sockaddr_in address = {.sin_family = AF_INET,
                                   .sin_port = htons(rule->host_port),
-                                  .sin_addr = {htonl(INADDR_LOOPBACK)}};
+                                  .sin_addr = {inet_addr(forward_rule_address(rule))}};
     socklen_t bytes = sizeof address;
     const int reuses = !rule->is_udp; /* with UDP, another user could bind the same port */
     int type = rule->is_udp ? SOCK_DGRAM : SOCK_STREAM;
@@ -270,7 +271,8 @@ static int listen_at(struct forward_rule *rule)
 enum status way_in_forward(struct way_in *way_in, struct forward_rule rule, uint16_t *opened)
 {
     for (unsigned at = 0; at < way_in->forward_count; at++) {
-        if (forward_rule_matches(&way_in->forwards[at].rule, &rule)) {
+        if (forward_rule_matches(&way_in->forwards[at].rule, &rule) &&
+            strcmp(way_in->forwards[at].rule.listen, rule.listen) == 0) {
             *opened = way_in->forwards[at].rule.host_port;
             return STATUS_OK;
         }
@@ -282,6 +284,9 @@ enum status way_in_forward(struct way_in *way_in, struct forward_rule rule, uint
         return STATUS_FULL;
     }
     int listener = listen_at(&rule);
+    if (listener == -EADDRNOTAVAIL) {
+        return STATUS_INVALID;
+    }
     if (listener < 0) {
         return listener == -EADDRINUSE ? STATUS_BUSY
                : listener == -EACCES   ? STATUS_REFUSED

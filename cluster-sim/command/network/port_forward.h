@@ -1,4 +1,4 @@
-/* Port forwards from 127.0.0.1 to the world and the nodes. `way_in` stands for the set of them.
+/* Port forwards from this machine to the world and the nodes. `way_in` stands for the set of them.
  *
  * A connection opens when the target answers, and is dropped if its client has closed by then. The
  * world's terminal has no login, so every forward to it, or to a screen, admits only root and the
@@ -56,7 +56,8 @@ void way_in_serve(struct way_in *way_in, const struct poll_set *set);
 
 /* Open a forward, or find an open one that matches `rule`. `*opened` is its host port.
  * FULL: COMMAND_FORWARDS_MAX are open. BUSY: the host port is taken. REFUSED: it is privileged.
- * UNSUPPORTED: UDP through a tunnel. NO_MEMORY: also for want of a descriptor. */
+ * UNSUPPORTED: UDP through a tunnel. NO_MEMORY: also for want of a descriptor.
+ * INVALID: this machine lacks the address. */
 MUST_CHECK enum status way_in_forward(struct way_in *way_in, struct forward_rule rule,
                                       uint16_t *opened);
 

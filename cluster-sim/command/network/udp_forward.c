@@ -17,7 +17,21 @@ struct datagram {
     uint8_t data[IP_MAXPACKET - sizeof(struct iphdr) - sizeof(struct udphdr)];
 };
 
+/* So many machines can send from one port number. A further one replaces the longest silent. */
+enum { CLIENTS_PER_PORT_MAX = 256 };
+
 /* Ports and addresses are in network byte order. */
+struct client {
+    uint64_t last_datagram; /* its number; 0: this is no client */
+    struct in_addr address, local;
+    uint16_t port;
+};
+
+union packet_info {
+    struct cmsghdr header;
+    uint8_t room[CMSG_SPACE(sizeof(struct in_pktinfo))];
+};
+
 struct udp_forward {
     int descriptor;
     uint8_t address[4];
@@ -26,13 +40,15 @@ struct udp_forward {
     uint16_t reply_id;
     size_t reply_bytes; /* 0: there is none */
     struct datagram reply;
-    in_addr_t clients[UINT16_MAX + 1]; /* by port: who last sent from it; 0: nobody */
+    uint64_t datagram_count;
+    struct client clients[UINT16_MAX + 1]; /* by the port that the target sees, in host order */
 };
 
 struct udp_forward *udp_forward_new(int descriptor, const uint8_t address[4], uint16_t port)
 {
     struct udp_forward *forward = calloc(1, sizeof *forward);
     if (forward != NULL) {
+        (void)setsockopt(descriptor, IPPROTO_IP, IP_PKTINFO, &(int){1}, sizeof(int));
         forward->descriptor = descriptor;
         forward->port = htons(port);
         memcpy(forward->address, address, sizeof forward->address);
@@ -40,22 +56,57 @@ struct udp_forward *udp_forward_new(int descriptor, const uint8_t address[4], ui
     return forward;
 }
 
+/* Returns the port that the target sees. */
+static uint16_t note_client(struct udp_forward *forward, const struct sockaddr_in *from,
+                            struct in_addr local)
+{
+    struct client *chosen = NULL;
+    for (unsigned step = 0; step < CLIENTS_PER_PORT_MAX; step++) {
+        const unsigned port = ntohs(from->sin_port) ^ step;
+        struct client *client = &forward->clients[port != 0 ? port : CLIENTS_PER_PORT_MAX];
+        if (client->last_datagram == 0 ||
+            (client->port == from->sin_port && client->address.s_addr == from->sin_addr.s_addr)) {
+            chosen = client;
+            break;
+        }
+        if (chosen == NULL || client->last_datagram < chosen->last_datagram) {
+            chosen = client;
+        }
+    }
+    *chosen = (struct client){++forward->datagram_count, from->sin_addr, local, from->sin_port};
+    return htons((uint16_t)(chosen - forward->clients));
+}
+
+static struct msghdr message_of(struct sockaddr_in *peer, struct iovec *data,
+                                union packet_info *control)
+{
+    return (struct msghdr){.msg_name = peer,
+                           .msg_namelen = sizeof *peer,
+                           .msg_iov = data,
+                           .msg_iovlen = 1,
+                           .msg_control = control,
+                           .msg_controllen = sizeof *control};
+}
+
 void udp_forward_serve(struct udp_forward *forward)
 {
     static struct datagram datagram;
     for (unsigned count = 0; count < COMMAND_DATAGRAMS_A_ROUND; count++) {
         struct sockaddr_in from = {.sin_family = AF_INET};
-        socklen_t from_bytes = sizeof from;
-        ssize_t got = recvfrom(forward->descriptor, datagram.data, sizeof datagram.data, 0,
-                               (struct sockaddr *)&from, &from_bytes);
+        struct iovec data = {datagram.data, sizeof datagram.data};
+        union packet_info control = {.room = {0}};
+        struct in_pktinfo info;
+        struct msghdr message = message_of(&from, &data, &control);
+        ssize_t got = recvmsg(forward->descriptor, &message, 0);
         if (got < 0) {
             return;
         }
         uint16_t bytes = (uint16_t)(sizeof datagram.header + (size_t)got);
-        forward->clients[from.sin_port] = from.sin_addr.s_addr;
+        memcpy(&info, control.room + CMSG_LEN(0), sizeof info);
+        const uint16_t source = note_client(forward, &from, info.ipi_spec_dst);
         /* The checksum is optional (RFC 768), and no wire lies between here and the target. */
         datagram.header =
-            (struct udphdr){.source = from.sin_port, .dest = forward->port, .len = htons(bytes)};
+            (struct udphdr){.source = source, .dest = forward->port, .len = htons(bytes)};
         stack_send_udp(forward->address, &datagram, bytes);
     }
 }
@@ -67,19 +118,26 @@ static bool begins_reply(const struct udp_forward *forward, const uint8_t *conte
         return false;
     }
     memcpy(&header, content, sizeof header);
-    return header.source == forward->port && forward->clients[header.dest] != 0;
+    return header.source == forward->port &&
+           forward->clients[ntohs(header.dest)].last_datagram != 0;
 }
 
-static void send_reply(const struct udp_forward *forward)
+/* It comes from the address that the client sent to. */
+static void send_reply(struct udp_forward *forward)
 {
     const struct udphdr *header = &forward->reply.header;
-    const struct sockaddr_in to = {.sin_family = AF_INET,
-                                   .sin_port = header->dest,
-                                   .sin_addr = {forward->clients[header->dest]}};
+    const struct client *client = &forward->clients[ntohs(header->dest)];
+    const struct in_pktinfo info = {.ipi_spec_dst = client->local};
+    struct sockaddr_in to = {
+        .sin_family = AF_INET, .sin_port = client->port, .sin_addr = client->address};
+    struct iovec data = {forward->reply.data, forward->reply_bytes - sizeof *header};
+    union packet_info control = {.room = {0}};
+    control.header = (struct cmsghdr){
+        .cmsg_len = CMSG_LEN(sizeof info), .cmsg_level = IPPROTO_IP, .cmsg_type = IP_PKTINFO};
+    memcpy(control.room + CMSG_LEN(0), &info, sizeof info);
+    const struct msghdr message = message_of(&to, &data, &control);
     if (ntohs(header->len) == forward->reply_bytes) {
-        (void)sendto(forward->descriptor, forward->reply.data,
-                     forward->reply_bytes - sizeof *header, 0, (const struct sockaddr *)&to,
-                     sizeof to);
+        (void)sendmsg(forward->descriptor, &message, 0);
     }
 }
 

@@ -1,7 +1,8 @@
-/* One UDP forward: turns the datagrams of a socket on 127.0.0.1 into frames, and replies back.
+/* One UDP forward: turns the datagrams of a local socket into frames, and replies back.
  *
- * The target sees a client at the gateway's address, with the client's own port. Only what the
- * forwarded port sends to a port that has been a client's is a reply; all else is the gateway's.
+ * The target sees a client at the gateway's address, with the client's own port, or a nearby one if
+ * another client has that. Only what the forwarded port sends to a port that has been a client's is
+ * a reply; all else is the gateway's.
  * Datagrams of any size pass, in fragments. Nothing is queued or repeated. */
 #ifndef EIDOLON_COMMAND_NETWORK_UDP_FORWARD_H
 #define EIDOLON_COMMAND_NETWORK_UDP_FORWARD_H

@@ -118,6 +118,8 @@ static const char *const cluster_files[] = {
     (SETTINGS_FILE ".new"),
     SETTINGS_RENAME_FILE,
     COMPOSE_LOCK_FILE,
+    COMPOSE_LISTEN_FILE,
+    (COMPOSE_LISTEN_FILE ".new"),
     COMPOSE_FORWARDS_FILE,
     (COMPOSE_FORWARDS_FILE ".new"),
     REVOKED_GRANTS_FILE,

@@ -11,6 +11,7 @@
 #define SETTINGS_RENAME_FILE "system.rename"
 #define COMPOSE_LOCK_FILE "compose.lock" /* held by `up` and `down` */
 /* Lists the persistent port forwards that `eidolon up` made for Compose services. */
+#define COMPOSE_LISTEN_FILE "compose.listen"
 #define COMPOSE_FORWARDS_FILE "compose.forwards"
 #define REVOKED_GRANTS_FILE "revoked-grants"
 #define BARRED_FILE "cluster.barred"       /* swap.h */

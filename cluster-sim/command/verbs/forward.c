@@ -17,6 +17,9 @@ static const struct command_option remove_node_option = {
     "--node", "N", .help = "the forward leads to this node", .fallback = "the world"};
 static const struct command_option node_option = {
     "--node", "N", .help = "forward to a port of this node", .fallback = "the world"};
+static const struct command_option listen_option = {
+    "--listen", "ADDRESS", .help = "the local address; 0.0.0.0 opens the port to your network",
+    .fallback = "127.0.0.1"};
 
 struct forwards {
     struct forward_rules open, persistent;
@@ -48,8 +51,8 @@ static enum outcome take_rule(const struct cluster *cluster, const struct argume
     struct port_mapping mapping;
     bool is_valid = arguments_parse_mapping(arguments_word(arguments, 1), &mapping);
     CHECK(is_valid);
-    *rule =
-        (struct forward_rule){FORWARD_TO_WORLD, mapping.port, mapping.local, mapping.is_udp, ""};
+    *rule = (struct forward_rule){
+        .port = mapping.port, .host_port = mapping.local, .is_udp = mapping.is_udp};
     return node == NULL ? OUTCOME_OK : cluster_parse_node(cluster, node, &rule->target);
 }
 
@@ -108,7 +111,50 @@ static enum outcome check_unused(const struct cluster *cluster, const struct for
     return OUTCOME_OK;
 }
 
-static enum outcome add_persistent(const struct cluster *cluster, const struct forward_rule *rule)
+/* The same forward on another address, or NULL. */
+static const struct forward_rule *find_elsewhere(const struct forward_rules *rules,
+                                                 const struct forward_rule *rule)
+{
+    for (const struct forward_rule *other = rules->all; other < rules->all + rules->count;
+         other++) {
+        if (forward_rule_matches(other, rule) && strcmp(other->listen, rule->listen) != 0) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+/* Sets its local port. */
+static enum outcome open_rule(const struct cluster *cluster, struct forward_rule *rule)
+{
+    struct forwards forwards;
+    TRY(report(cluster, "forward", request("", rule)));
+    (void)sscanf(call.text, "port %5hu", &rule->host_port);
+    if (rule->listen[0] == 0) {
+        return OUTCOME_OK;
+    }
+    TRY(read_forwards(cluster, &forwards));
+    return find_elsewhere(&forwards.open, rule) == NULL
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "port %u is open only on 127.0.0.1: the background process of %s is "
+                              "of an older release; `%s stop %s` and `start` replace it",
+                              rule->host_port, cluster->shown, command_name(), cluster->shown);
+}
+
+/* After a failure, it is back on its old address. */
+static enum outcome move_rule(const struct cluster *cluster, const struct forward_rule *old,
+                              struct forward_rule *rule)
+{
+    TRY(report(cluster, "forward", request("close ", old)));
+    const enum outcome outcome = open_rule(cluster, rule);
+    if (outcome != OUTCOME_OK) {
+        TRY(report(cluster, "reopening the forward", request("", old)));
+    }
+    return outcome;
+}
+
+static enum outcome add_persistent(const struct cluster *cluster, struct forward_rule *rule)
 {
     struct forwards forwards;
     TRY(read_forwards(cluster, &forwards));
@@ -121,7 +167,8 @@ static enum outcome add_persistent(const struct cluster *cluster, const struct f
                             "forward list %s",
                             COMMAND_PERSISTENT_FORWARDS_MAX, command_name(), cluster->shown);
     }
-    TRY(report(cluster, "forward", request("", rule)));
+    const struct forward_rule *old = find_elsewhere(&forwards.open, rule);
+    TRY(old != NULL ? move_rule(cluster, old, rule) : open_rule(cluster, rule));
     return check_file(cluster, FORWARDS_FILE, forward_rules_replace(FORWARDS_FILE, rule, rule));
 }
 
@@ -135,24 +182,28 @@ static enum outcome refuse_udp(const struct cluster *cluster, unsigned port)
                         address[0], address[1], address[2], address[3], port);
 }
 
-/* Prints 127.0.0.1:LOCAL. */
+/* Prints ADDRESS:LOCAL. */
 static enum outcome forward_add(struct cluster *cluster, const struct arguments *arguments)
 {
     struct forward_rule rule;
-    unsigned host_port;
+    const char *address = arguments_option(arguments, &listen_option);
     TRY(take_rule(cluster, arguments, &node_option, &rule));
+    const char *wrong = address == NULL ? NULL : forward_rule_set_address(&rule, address);
+    if (wrong != NULL) {
+        return outcome_fail(OUTCOME_USAGE, "--listen: %s", wrong);
+    }
     TRY(rule.is_udp && !placement_of(cluster)->has_switch ? refuse_udp(cluster, rule.port)
                                                           : background_process_prepare(cluster));
     enum outcome outcome;
     if (rule.host_port == 0) {
-        outcome = report(cluster, "forward", request("", &rule));
+        outcome = open_rule(cluster, &rule);
     } else {
         outcome = cluster_lock(cluster);
         outcome = outcome == OUTCOME_OK ? add_persistent(cluster, &rule) : outcome;
         cluster_unlock(cluster);
     }
-    if (outcome == OUTCOME_OK && sscanf(call.text, "port %u", &host_port) == 1) {
-        printf("127.0.0.1:%u\n", host_port);
+    if (outcome == OUTCOME_OK) {
+        printf("%s:%u\n", forward_rule_address(&rule), rule.host_port);
     }
     return outcome;
 }
@@ -161,8 +212,7 @@ enum outcome forward_keep(struct cluster *cluster, struct forward_rule *rule)
 {
     enum outcome outcome = background_process_prepare(cluster);
     if (outcome == OUTCOME_OK && rule->host_port == 0) {
-        outcome = report(cluster, "forward", request("", rule));
-        (void)sscanf(call.text, "port %5hu", &rule->host_port);
+        outcome = open_rule(cluster, rule);
     }
     outcome = outcome == OUTCOME_OK ? cluster_lock(cluster) : outcome;
     if (outcome == OUTCOME_OK) {
@@ -183,15 +233,16 @@ void forward_reopen_all(const struct cluster *cluster)
     for (unsigned at = 0; at < rules.count; at++) {
         if (request("", &rules.all[at]) != STATUS_OK) {
             const char *name = shown(&rules.all[at]);
-            progress("the forward %s stays closed: %s; to try again: %s forward %s %s", name,
-                     call.sentence, command_name(), cluster->shown, name);
+            progress("the forward %s stays closed: %s; to try again: %s forward %s %s%s%s", name,
+                     call.sentence, command_name(), cluster->shown, name,
+                     rules.all[at].listen[0] != 0 ? " --listen " : "", rules.all[at].listen);
         }
     }
 }
 
 /* --- Listing --- */
 
-#define ROW "%-17s%-13s%-10s%-8s%s\n"
+#define ROW "%-16s %-13s%-10s%-8s%s\n"
 
 /* Appends it to the array `json` instead, unless that is NULL. */
 static void print_rule(const struct forwards *forwards, const struct forward_rule *rule,
@@ -201,7 +252,7 @@ static void print_rule(const struct forwards *forwards, const struct forward_rul
     const char *protocol = rule->is_udp ? "udp" : "tcp";
     const char *state = forward_rules_have(&forwards->open, rule) ? "open" : "closed";
     bool is_persistent = forward_rules_have(&forwards->persistent, rule);
-    (void)snprintf(local, sizeof local, "127.0.0.1:%u", rule->host_port);
+    (void)snprintf(local, sizeof local, "%s:%u", forward_rule_address(rule), rule->host_port);
     if (json != NULL) {
         json_t *object = json_append_object(json);
         json_put(object, "local", json_string(local));
@@ -335,10 +386,10 @@ const struct command cmd_forward = {
     .name = "forward",
     .form = "DIR [OPTIONS] " ARGUMENT_MAPPING,
     .summary = "forward a local port to PORT of the world",
-    .details = "Prints the address on 127.0.0.1. Every user of this machine can connect to it. "
+    .details = "Prints the local address. Every user of this machine can connect to it. "
                "With LOCAL the forward is persistent: each `start` opens it again. Without, it "
                "gets a free port and ends at `stop`. A cluster on hosts forwards only TCP.",
-    .options = {&node_option},
+    .options = {&node_option, &listen_option},
     .example = "forward demo 8080:80",
     .with = forward_add,
 };

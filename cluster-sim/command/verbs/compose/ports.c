@@ -1,17 +1,24 @@
 #include "cluster-sim/command/verbs/compose/ports.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json_member.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/compose/limits.h"
 #include "cluster-sim/command/verbs/forward.h"
+
+const struct command_option compose_listen_option = {
+    "--listen", "ADDRESS", .help = "publish ports there; 0.0.0.0 opens them to your network",
+    .fallback = "as last time, or 127.0.0.1"};
 
 static struct forward_rule rule_of(const json_t *port)
 {
@@ -25,19 +32,20 @@ static bool needs_forward(const struct cluster *cluster, const json_t *port)
     return !placement_of(cluster)->has_world_address || member_flag(port, "loopback_only");
 }
 
-/* The local port of its forward in that file, the published one if there are several. 0: none. */
-static uint16_t find_forward(const struct cluster *cluster, const char *file, const json_t *port)
+/* Its forward in that file, the one on the published port if there are several. Zeros: none. */
+static struct forward_rule find_forward(const struct cluster *cluster, const char *file,
+                                        const json_t *port)
 {
     struct forward_rules rules = {.count = 0};
     const struct forward_rule pattern = rule_of(port);
-    uint16_t found = 0;
+    struct forward_rule found = {0};
     if (cluster_size(cluster) > 0) {
         (void)forward_rules_read(file, &rules); /* opening a forward reports a damaged file */
     }
     for (const struct forward_rule *rule = rules.all; rule < rules.all + rules.count; rule++) {
         if (forward_rule_matches(rule, &pattern) &&
-            (found == 0 || rule->host_port == member_number(port, "published"))) {
-            found = rule->host_port;
+            (found.host_port == 0 || rule->host_port == member_number(port, "published"))) {
+            found = *rule;
         }
     }
     return found;
@@ -108,10 +116,10 @@ static uint16_t choose_world_port(const struct plan *plan, const struct plan_ser
 }
 
 /* Returns 0 or an errno value. */
-static int try_local_port(uint16_t number, bool is_udp)
+static int try_local_port(const char *local, uint16_t number, bool is_udp)
 {
     const struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = htons(number), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+        .sin_family = AF_INET, .sin_port = htons(number), .sin_addr = {inet_addr(local)}};
     const int trial = socket(AF_INET, (is_udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC, 0);
     if (trial < 0) {
         return errno;
@@ -128,8 +136,13 @@ static const char *plan_forward(const struct plan *plan, json_t *port)
 {
     const uint16_t published = (uint16_t)member_number(port, "published");
     const bool is_ours =
-        published == 0 || find_forward(plan->cluster, FORWARDS_FILE, port) == published;
-    const int error = is_ours ? 0 : try_local_port(published, rule_of(port).is_udp);
+        published == 0 || find_forward(plan->cluster, FORWARDS_FILE, port).host_port == published;
+    const char *address = member_text(port, "listen");
+    const int error = try_local_port(address, is_ours ? 0 : published, rule_of(port).is_udp);
+    if (error == EADDRNOTAVAIL) {
+        return fault("this machine does not have the address %s: correct it, or change --listen",
+                     address);
+    }
     if (error == EACCES) {
         progress("%s: only root may open port %u of this machine, so another one is used",
                  member_text(port, "at"), published);
@@ -141,20 +154,39 @@ static const char *plan_forward(const struct plan *plan, json_t *port)
         port, "local",
         json_integer(published != 0 && error == 0
                          ? published
-                         : find_forward(plan->cluster, COMPOSE_FORWARDS_FILE, port)));
+                         : find_forward(plan->cluster, COMPOSE_FORWARDS_FILE, port).host_port));
     return NULL;
 }
 
-/* Sets `loopback_only`. */
+/* The file can narrow what --listen allows, but never widen it. */
+static const char *local_address(const struct plan *plan, const char *wanted, bool is_loopback)
+{
+    if (plan->listen == NULL || is_loopback) {
+        return "127.0.0.1";
+    }
+    if (*wanted == 0 || strcmp(wanted, "0.0.0.0") == 0 || strcmp(wanted, "::") == 0) {
+        return plan->listen;
+    }
+    const bool is_allowed =
+        strcmp(plan->listen, "0.0.0.0") == 0 || strcmp(plan->listen, wanted) == 0;
+    return is_allowed && forward_rule_set_address(&(struct forward_rule){0}, wanted) == NULL
+               ? wanted
+               : "127.0.0.1";
+}
+
+/* Sets `loopback_only`, and `listen`: the address of its forward. */
 static const char *plan_address(const struct plan *plan, json_t *port)
 {
     const char *address = member_text(port, "host_ip");
     const bool on_hosts = placement_of(plan->cluster)->has_world_address;
     const bool is_loopback = strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0;
     json_object_set_new(port, "loopback_only", json_boolean(on_hosts && is_loopback));
-    if (*address != 0 && strcmp(address, on_hosts && !is_loopback ? "0.0.0.0" : "127.0.0.1") != 0) {
-        progress("%s: the address %s is ignored: the port opens on %s", member_text(port, "at"),
-                 address, on_hosts && !is_loopback ? "the world's address" : "127.0.0.1");
+    const char *local = local_address(plan, address, is_loopback);
+    json_object_set_new(port, "listen", json_string(local));
+    if (*address != 0 && strcmp(address, on_hosts && !is_loopback ? "0.0.0.0" : local) != 0) {
+        progress("%s: the address %s is ignored: the port opens on %s%s", member_text(port, "at"),
+                 address, on_hosts && !is_loopback ? "the world's address" : local,
+                 on_hosts || is_loopback ? "" : "; see --listen");
     }
     return on_hosts && is_loopback && rule_of(port).is_udp
                ? "UDP cannot be forwarded to a cluster on hosts: remove the address, to publish "
@@ -186,10 +218,37 @@ static const char *plan_port(const struct plan *plan, struct plan_service *servi
     return needs_forward(plan->cluster, port) ? plan_forward(plan, port) : NULL;
 }
 
+static enum outcome choose_listen_address(struct plan *plan)
+{
+    static char saved[PORT_ADDRESS_BYTES];
+    struct forward_rule rule = {0};
+    if (plan->listen != NULL) {
+        const char *wrong = placement_of(plan->cluster)->has_world_address
+                                ? "a cluster on hosts publishes at the world's address; omit it"
+                                : forward_rule_set_address(&rule, plan->listen);
+        if (wrong == NULL && try_local_port(plan->listen, 0, false) == EADDRNOTAVAIL) {
+            wrong = "this machine does not have that address; see `ip address`";
+        }
+        return wrong == NULL ? OUTCOME_OK : outcome_fail(OUTCOME_USAGE, "--listen: %s", wrong);
+    }
+    if (cluster_size(plan->cluster) == 0 || placement_of(plan->cluster)->has_world_address) {
+        return OUTCOME_OK;
+    }
+    const int error = file_read(COMPOSE_LISTEN_FILE, saved, sizeof saved, NULL);
+    if (error != ENOENT && (error != 0 || forward_rule_set_address(&rule, saved) != NULL)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "cannot read an address from %s/%s; name one with --listen",
+                            plan->cluster->shown, COMPOSE_LISTEN_FILE);
+    }
+    plan->listen = error == 0 ? saved : NULL;
+    return OUTCOME_OK;
+}
+
 enum outcome compose_ports_plan(struct plan *plan)
 {
     unsigned forwards = 0;
     json_t *port;
+    TRY(choose_listen_address(plan));
     for (struct plan_service *service = plan->services; service < plan->services + plan->count;
          service++) {
         service->ports = json_array();
@@ -227,12 +286,16 @@ enum outcome compose_ports_open(const struct plan *plan)
             struct forward_rule rule = rule_of(port);
             rule.host_port = (uint16_t)member_number(port, "local");
             if (needs_forward(plan->cluster, port)) {
+                (void)forward_rule_set_address(&rule, member_text(port, "listen"));
                 outcome = forward_keep(plan->cluster, &rule);
                 outcome = outcome == OUTCOME_OK ? record(plan->cluster, &rule, true) : outcome;
             }
         }
     }
-    return outcome;
+    const int error = outcome == OUTCOME_OK && plan->listen != NULL
+                          ? file_write(COMPOSE_LISTEN_FILE, plan->listen, strlen(plan->listen))
+                          : 0;
+    return error == 0 ? outcome : files_fail_write(plan->cluster, COMPOSE_LISTEN_FILE, error);
 }
 
 static bool is_published(json_t *services, const struct forward_rule *rule)
@@ -277,14 +340,15 @@ enum outcome compose_ports_keep(struct cluster *cluster, json_t *services)
 bool compose_port_address(const struct cluster *cluster, const json_t *port,
                           char text[PORT_ADDRESS_BYTES])
 {
-    uint8_t address[4] = {127, 0, 0, 1};
-    unsigned number = rule_of(port).port;
+    uint8_t address[4];
     if (needs_forward(cluster, port)) {
-        number = find_forward(cluster, FORWARDS_FILE, port);
-    } else {
-        cluster_world_address(cluster, address);
+        const struct forward_rule rule = find_forward(cluster, FORWARDS_FILE, port);
+        (void)snprintf(text, PORT_ADDRESS_BYTES, "%s:%u", forward_rule_address(&rule),
+                       rule.host_port);
+        return rule.host_port != 0;
     }
+    cluster_world_address(cluster, address);
     (void)snprintf(text, PORT_ADDRESS_BYTES, "%u.%u.%u.%u:%u", address[0], address[1], address[2],
-                   address[3], number);
-    return number != 0;
+                   address[3], rule_of(port).port);
+    return true;
 }

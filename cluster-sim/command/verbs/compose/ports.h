@@ -6,9 +6,13 @@
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_PORTS_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_PORTS_H
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/verbs/compose/plan.h"
 
 enum { PORT_ADDRESS_BYTES = 32 };
+
+/* Its value is the plan's `listen`. COMPOSE_LISTEN_FILE remembers it for later plans. */
+extern const struct command_option compose_listen_option;
 
 /* Sets each service's `ports`. */
 MUST_CHECK enum outcome compose_ports_plan(struct plan *plan);

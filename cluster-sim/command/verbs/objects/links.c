@@ -139,7 +139,7 @@ static bool find_own_address(const struct cluster *cluster, struct forward_rule 
     }
     (void)forward_rules_read(FORWARDS_FILE, &rules); /* opening a forward reports a damaged file */
     for (unsigned at = 0; at < rules.count; at++) {
-        if (forward_rule_matches(&rules.all[at], rule)) {
+        if (forward_rule_matches(&rules.all[at], rule) && rules.all[at].listen[0] == 0) {
             *rule = rules.all[at];
         }
     }
