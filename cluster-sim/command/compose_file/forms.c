@@ -57,6 +57,11 @@ static const struct form {
     {"dns, dns_search, env_file, tmpfs", ITEM_SCALAR, ITEM_LIST, NULL},
 };
 
+static const struct form build_forms[] = {
+    {"args, labels, additional_contexts, ssh", ITEM_LIST, ITEM_MAPPING, add_variable},
+    {"extra_hosts", ITEM_MAPPING, ITEM_LIST, add_hosts},
+};
+
 static void convert(struct item *item, const struct form *form)
 {
     struct item *converted = item_new(item, form->to);
@@ -73,16 +78,29 @@ static void convert(struct item *item, const struct form *form)
     item_replace(item, converted);
 }
 
-void forms_normalize(struct item *service)
+static void convert_all(struct item *mapping, const struct form *table, size_t count)
 {
-    if (service->kind != ITEM_MAPPING) {
+    if (mapping == NULL || mapping->kind != ITEM_MAPPING) {
         return;
     }
-    for (struct item *item = item_first(service); item != NULL; item = item_next(item)) {
-        for (size_t index = 0; index < sizeof forms / sizeof *forms; index++) {
-            if (item->kind == forms[index].from && text_is_among(item->key, forms[index].keys)) {
-                convert(item, &forms[index]);
+    for (struct item *item = item_first(mapping); item != NULL; item = item_next(item)) {
+        for (size_t index = 0; index < count; index++) {
+            if (item->kind == table[index].from && text_is_among(item->key, table[index].keys)) {
+                convert(item, &table[index]);
             }
         }
     }
+}
+
+void forms_normalize(struct item *service)
+{
+    struct item *build = item_get(service, "build");
+    if (build != NULL && build->kind == ITEM_SCALAR) {
+        struct item *mapping = item_new(build, ITEM_MAPPING);
+        mapping->tag = build->tag;
+        item_append(mapping, "context", item_new_scalar(build, build->text));
+        item_replace(build, mapping);
+    }
+    convert_all(service, forms, sizeof forms / sizeof *forms);
+    convert_all(build, build_forms, sizeof build_forms / sizeof *build_forms);
 }

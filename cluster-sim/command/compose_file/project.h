@@ -16,7 +16,8 @@
  * A service:
  *
  *   at, image, image_at
- *   pull_policy                "missing", "always", "never", or "" for none
+ *   build?                     see build.h
+ *   pull_policy                "missing", "always", "never", "build", or "" for none
  *   entrypoint?, command?      [WORD]
  *   environment                {NAME: VALUE, or null to unset the image's}, with `env_file`
  *   user?, working_dir?, hostname?, domainname?

@@ -71,20 +71,30 @@ static json_t *new_mount(const struct item *item, const json_t *entry,
     return mounts_new_bind(definition, file, false);
 }
 
-static void add_entry(const struct item *item, const json_t *entry, json_t *service)
+/* Reads the entry's definition into `origin`, and returns it. NULL: an error was reported. */
+static const struct item *read_origin(const struct item *item, const json_t *entry, json_t *origin)
 {
     const char *section = item->parent->key, *source = member_optional(entry, "source");
     const struct item *definition = item_use_definition(item, section, source);
     if (definition == NULL) {
         item_error(item, "\"%.128s\" is not defined; add it to the top-level \"%s\"", source,
                    section);
-        return;
+        return NULL;
     }
-    json_t *origin = json_object();
     const bool valid = keys_read(definition, definition_keys, origin);
     if (valid && json_object_size(origin) != 1) {
         item_error(definition, "give exactly one of \"file\", \"environment\" and \"content\"");
-    } else if (valid) {
+        return NULL;
+    }
+    return valid ? definition : NULL;
+}
+
+static void add_entry(const struct item *item, const json_t *entry, json_t *service)
+{
+    const char *section = item->parent->key, *source = member_optional(entry, "source");
+    json_t *origin = json_object();
+    const struct item *definition = read_origin(item, entry, origin);
+    if (definition != NULL) {
         const char *directory = strcmp(section, "secrets") == 0 ? "/run/secrets" : "/";
         const char *target = member_optional(entry, "target");
         target = input_join(item->reader, directory, target != NULL ? target : source);
@@ -100,4 +110,22 @@ void secrets_parse_entry(const struct item *item, json_t *service)
         add_entry(item, entry, service);
     }
     json_decref(entry);
+}
+
+json_t *secrets_build_value(const struct item *item)
+{
+    json_t *entry = json_pack("{ss}", "source", item->text), *origin = json_object();
+    json_t *secret = NULL;
+    const bool valid = item->kind == ITEM_SCALAR || keys_read(item, entry_keys, entry);
+    const struct item *definition = valid ? read_origin(item, entry, origin) : NULL;
+    if (definition != NULL) {
+        const char *id = member_text_or(entry, "target", member_text(entry, "source"));
+        const char *file = member_optional(origin, "file");
+        secret = file != NULL ? json_pack("{ss ss}", "id", id, "file", input_path(definition, file))
+                              : json_pack("{ss sO}", "id", id, "content",
+                                          json_object_iter_value(json_object_iter(origin)));
+    }
+    json_decref(origin);
+    json_decref(entry);
+    return secret;
 }

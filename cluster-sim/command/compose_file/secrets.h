@@ -6,5 +6,7 @@
 
 /* Add an entry of either list to the service's mounts. */
 void secrets_parse_entry(const struct item *item, json_t *service);
+/* An entry of `build.secrets` (build.h), returned as in value.h. */
+json_t *secrets_build_value(const struct item *item);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/json_member.h"
+#include "cluster-sim/command/compose_file/build.h"
 #include "cluster-sim/command/compose_file/command_line.h"
 #include "cluster-sim/command/compose_file/environment.h"
 #include "cluster-sim/command/compose_file/keys.h"
@@ -48,12 +49,12 @@ static json_t *pull_policy_value(const struct item *item)
     if (item->kind == ITEM_SCALAR && strcmp(item->text, "if_not_present") == 0) {
         return json_string("missing");
     }
-    if (text_is_among(item->text, "build, refresh, daily, weekly") ||
+    if (text_is_among(item->text, "refresh, daily, weekly") ||
         text_after(item->text, "every_") != NULL) {
         item_notice(item, "ignored: each `up` asks the registry");
         return NULL;
     }
-    return value_choice(item, "missing, always, never");
+    return value_choice(item, "missing, always, never, build");
 }
 
 /* An empty string, as an unset variable leaves it, keeps the image's command. */
@@ -116,6 +117,7 @@ static const struct key deploy_keys[] = {
 
 static const struct key service_keys[] = {
     {"image", .read = read_image},
+    {"build", .read = build_parse},
     {"pull_policy", .value = pull_policy_value},
     {"entrypoint", .value = command_line_value},
     {"command", .value = command_value},
@@ -160,8 +162,7 @@ static const struct key service_keys[] = {
     {"oom_score_adj", .value = oom_score_value},
     {"deploy", .keys = deploy_keys}, /* after the keys that it overrides */
 
-    /* Read by service_keys_read, dependencies.c, merge.c and project.c. */
-    {.name = "build"},
+    /* Read by dependencies.c, merge.c and project.c. */
     {.name = "depends_on"},
     {.name = "extends"},
     {.name = "links"},
@@ -247,14 +248,11 @@ json_t *service_keys_read(const struct item *definition)
     json_t *service = new_service(definition);
     const bool valid = keys_read(definition, service_keys, service);
     mounts_finish(service);
-    const struct item *build = item_get(definition, "build");
-    const bool has_image = member_optional(service, "image") != NULL;
-    if (build != NULL && has_image) {
-        item_notice(build, "ignored: the image is pulled, not built");
-    } else if (build != NULL) {
-        item_error(build, "not supported: images are not built; build it first, and name it in "
-                          "\"image\", such as docker-archive:./image.tar");
-    } else if (valid && !has_image) {
+    if (member_is(service, "pull_policy", "build") && json_object_get(service, "build") == NULL) {
+        item_notice(item_get(definition, "pull_policy"), "ignored: the service has no \"build\"");
+        json_object_set_new(service, "pull_policy", json_string(""));
+    }
+    if (valid && member_optional(service, "image") == NULL) {
         item_error(definition, "\"image\" is missing or empty; add it");
     }
     return service;

@@ -76,10 +76,15 @@ static const char *pull(struct image_source *source)
                  "layers in its registry: build and push it again";
 }
 
+static void name_image(const struct reference *reference, bool has_v3, char name[NAME_BYTES])
+{
+    (void)snprintf(name, NAME_BYTES, "%d %s", has_v3, reference->text);
+}
+
 static const char *resolve_name(struct image_source *source)
 {
     char name[NAME_BYTES];
-    (void)snprintf(name, sizeof name, "%d %s", source->skopeo.has_v3, source->reference.text);
+    name_image(&source->reference, source->skopeo.has_v3, name);
     const bool is_cached =
         cache_find_name(&source->cache, name, &source->manifest_digest) && load_cached(source);
     const bool may_use_cached = is_cached && source->policy == IMAGE_PULL_DEFAULT;
@@ -193,6 +198,32 @@ static const char *copy_local(struct image_source *source)
                    strcmp(id.hex, source->id.hex) == 0
                ? NULL
                : "it changed while it was read: run the command again";
+}
+
+const char *source_store(const struct cache *cache, const char *archive, const char *reference)
+{
+    char name[NAME_BYTES];
+    struct reference from, to;
+    struct skopeo skopeo = {.cache = cache, .reference = &from, .directory = cache->work};
+    struct digest manifest;
+    int lock;
+    const char *wrong = reference_parse(archive, cache->work, &from);
+    wrong = wrong == NULL ? reference_parse(reference, cache->work, &to) : wrong;
+    wrong = wrong == NULL ? cache_lock(cache, &lock) : wrong;
+    if (wrong != NULL) {
+        return wrong;
+    }
+    wrong = skopeo_pull(&skopeo, &manifest);
+    for (int has_v3 = 0; wrong == NULL && has_v3 <= 1; has_v3++) {
+        struct digest stored;
+        name_image(&to, has_v3, name);
+        cache_set_name(cache, name, &manifest);
+        if (!cache_find_name(cache, name, &stored) || strcmp(stored.hex, manifest.hex) != 0) {
+            wrong = fault("cannot write to %.400s; free some space there", cache->path);
+        }
+    }
+    close(lock);
+    return wrong;
 }
 
 /* --- From either --- */

@@ -22,6 +22,10 @@ const char *source_open(struct image_source *source, const char *reference, cons
                         enum image_pull policy, bool has_v3);
 void source_close(struct image_source *source);
 
+/* Copy the image `archive`, whose path is relative to the work directory, into the cache, as if it
+ * had been pulled as `reference`. */
+const char *source_store(const struct cache *cache, const char *archive, const char *reference);
+
 /* Layers are opened between these two calls. The image must have `count` of them. */
 const char *source_begin_layers(struct image_source *source, unsigned count);
 void source_end_layers(struct image_source *source);
