@@ -164,7 +164,7 @@ void cgroupfs_add_summary(struct text *text)
 {
     uint64_t count = cgroup_root()->descendants + 1;
     text_add(text, "#subsys_name\thierarchy\tnum_cgroups\tenabled\n");
-    /* Java ignores all limits unless these two are listed. No group can enable them. */
-    text_add(text, "cpuset\t0\t%lu\t1\ncpu\t0\t%lu\t1\n", count, count);
+    /* Java ignores all limits unless these three are listed. No group can enable them. */
+    text_add(text, "cpuset\t0\t%lu\t1\ncpu\t0\t%lu\t1\ncpuacct\t0\t%lu\t1\n", count, count, count);
     text_add(text, "memory\t0\t%lu\t1\npids\t0\t%lu\t1\n", count, count);
 }

@@ -1,5 +1,7 @@
 """An application of release 0.8.5, which recorded neither its project nor its bind mounts."""
 
+import re
+
 import compat
 import earlier_releases
 import lab
@@ -49,3 +51,36 @@ class OldApplication(lab.TestCase):
         cluster.command("up", moved)
         self.assertEqual(inside(f"cat {BINDS} /photos/index; find /unnamed /db -type f"),
                          ["live"] * 3 + ["edited"])
+
+    def test_its_containers_restart_once_at_the_next_up_and_keep_their_files(self):
+        def inside(service, line):
+            return cluster.command("shell", "--service", service, "--", "sh", "-c", line).split()
+
+        project = Project(self.folder())
+        project.write("html/index", "")
+        services = {
+            "job": {"command": "echo ran"}, "edited": {},
+            "kept": {"tty": True, "ports": ["80"], "volumes": ["./html:/html:ro", "/unnamed"],
+                     "depends_on": {"job": {"condition": "service_completed_successfully"}}}}
+        cluster = compat.released_cluster(self, "--system", "small", "--nodes", 1, "--size", "1G",
+                                          release=compat.RELEASE_0_8_5)
+        cluster.environment = cluster.old.environment = project.environment
+        cluster.old.command("up", project.describe(services))
+        cluster.command("upgrade")
+        for name in ("kept", "edited"):
+            inside(name, "echo mine >/own; test ! -e /.dockerenv")
+
+        services["edited"]["hostname"] = "other"
+        result = cluster.try_command("up", project.describe(services))
+        self.assertExit(result, OK, "with their files: kept\n", "more has changed: edited.")
+        self.assertEqual(result.stderr.count("earlier release"), 1)
+        self.assertNotIn("job: starting", result.stderr)
+        self.assertEqual(inside("kept", "cat /own /.dockerenv && readlink /proc/1/fd/1"),
+                         ["mine", "/dev/pts/0"])
+        inside("edited", "test ! -e /own")
+        point = re.search(r"kept restore point (\d+)", result.stderr)[1]
+        cluster.command("get", "--at", point, "/var/lib/eidolon/compose/services/edited/rootfs/own",
+                        project.directory)
+        self.assertEqual((project.directory / "own").read_text(), "mine\n")
+        self.assertExit(again := cluster.try_command("up", project.file), OK)
+        self.assertNotRegex(again.stderr, "earlier release|starting")
