@@ -4,6 +4,9 @@
  * Below CONTAINER_STORE, which only root can enter:
  *
  *   layers/HEX, images/ID   as container_index.h describes; removed when no service uses them
+ *   tags/KEY                the image of a reference, as a spec with `record` (JSON for the
+ *                           command), image, image_id, layer*, and `pulled` until an `up` uses it
+ *   grace                   locked by a verb with `grace`: supervisors then leave the kill to it
  *   copies/HASH             a read-only file or directory of the workstation; likewise removed
  *   volumes/NAME            a named volume
  *   anonymous/KEY           a volume without a name, by service and mount point
@@ -15,7 +18,7 @@
  *   undo                    the restore point before the last update, until an update succeeds
  *   deleted                 a volume, while it is being removed
  *   incoming/               for `apply`: services/NAME (specs), projects, copies/, binds/, copied/
- *                           and edits/
+ *                           and edits/; for `tag` too: tags/
  *
  * Each project has its own suffix on the names in volumes/, anonymous/ and binds/. It is empty for
  * the first project, and begins with `@` for the others.
@@ -39,6 +42,15 @@
  *   image, order, hosts                        its reference; its place in the start; /etc/hosts
  *   serves, external*                          its image exposes TCP; volumes that `down` spares
  *   needs.service*, .condition*, .flags*       `required` and `restart`
+ *
+ * These verbs take options, as KEY=VALUE among their services:
+ *
+ *   all that stop one   grace=SECONDS; attached=, so that SIGINT stops or kills
+ *   apply, start        until=created|started, in place of healthy
+ *   apply               recreate*, start* (although it is kept) and unstarted, each =SERVICE
+ *   start; restart      timeout=SECONDS; no_deps=
+ *   remove; kill        image*=REFERENCE, to remove it too; signal=NUMBER
+ *   attend              abort=exit|failure, code_from=SERVICE. It waits until the services end
  *
  * The runtime's `list` prints lines, and `prepare` adds the second group:
  *

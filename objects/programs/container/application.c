@@ -2,77 +2,32 @@
 
 #include <errno.h>
 #include <sched.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "include/container_store.h"
 #include "objects/programs/container/base.h"
+#include "objects/programs/container/control.h"
 #include "objects/programs/container/edits.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/outdated.h"
 #include "objects/programs/container/report.h"
-#include "objects/programs/container/rollout.h"
 #include "objects/programs/container/state.h"
 #include "objects/programs/container/store.h"
+#include "objects/programs/container/tags.h"
 #include "objects/programs/container/unit.h"
-
-/* An earlier verb, whose client has gone, finishes its changes but stops waiting for services. */
-static void begin_change(void)
-{
-    const pid_t earlier = file_lock_holder("lock");
-    if (earlier != 0) {
-        say("waiting for an earlier `up` or `down` to end");
-        (void)kill(earlier, SIGTERM);
-    }
-    file_lock("lock");
-    mask_all_signals(SIG_BLOCK);
-}
 
 int application_prepare(void)
 {
     if (unshare(CLONE_NEWPID | CLONE_NEWNET) != 0 && errno == EPERM)
         return CONTAINER_WORLD_IS_OLD;
-    begin_change();
+    control_begin();
     must(chmod(".", 0700), "protect " CONTAINER_STORE);
     tree_remove("incoming");
     report_services(false);
     report_store();
     return 0;
-}
-
-static bool restarts_with(const struct spec *spec, const struct list *names)
-{
-    const char *name;
-    for (size_t i = 0; (name = spec_at(spec, "needs.service", i)) != NULL; i++) {
-        if (list_has(names, name) && text_is_one_of("restart", spec_field(spec, "needs.flags", i)))
-            return true;
-    }
-    return false;
-}
-
-/* In the reverse order of the start; together as far as dependencies allow. */
-static void stop(const struct specs *installed, const struct list *names)
-{
-    struct list batch = {0}, needed = {0};
-    for (size_t at = installed->count; at-- > 0;) {
-        const struct spec *spec = &installed->all[at];
-        const struct state state = state_read(spec);
-        const char *name;
-        const bool stops = list_has(names, spec->name) && state_is_active(&state);
-        if (stops && list_has(&needed, spec->name)) {
-            units_stop(&batch);
-            batch.count = needed.count = 0;
-        }
-        if (stops) {
-            say("%s: stopping", spec->name);
-            list_add(&batch, spec->name);
-        }
-        for (size_t i = 0; (name = spec_at(spec, "needs.service", i)) != NULL; i++)
-            list_add(&needed, name);
-    }
-    units_stop(&batch);
 }
 
 static bool differs(const struct spec *old, const struct spec *next, const char *key)
@@ -81,15 +36,17 @@ static bool differs(const struct spec *old, const struct spec *next, const char 
 }
 
 /* Returns the names of the services that get a new container. */
-static struct list build(const struct specs *installed, const struct specs *incoming)
+static struct list build(const struct specs *installed, const struct specs *incoming,
+                         const struct list *words)
 {
     struct list changed = {0};
     for (size_t at = 0; at < incoming->count; at++) {
         const struct spec *spec = &incoming->all[at];
-        if (!differs(specs_find(installed, spec->name), spec, "digest") &&
+        const bool is_forced = list_has(words, text_of("recreate=%s", spec->name));
+        if (!is_forced && !differs(specs_find(installed, spec->name), spec, "digest") &&
             file_exists(spec_path(spec, "rootfs")))
             continue;
-        if (outdated_only_restarts(specs_find(installed, spec->name), spec))
+        if (!is_forced && outdated_only_restarts(specs_find(installed, spec->name), spec))
             continue;
         say("%s: creating its container", spec->name);
         list_add(&changed, spec->name);
@@ -109,14 +66,19 @@ static void install(const struct spec *old, const struct spec *spec, bool is_cha
     unit_write(spec);
 }
 
+static bool is_replaced(const struct spec *old, const struct specs *incoming)
+{
+    return incoming->count > 0 && differs(old, incoming->all, "project");
+}
+
 /* Those of another project leave even if the new one has their names. */
 static struct list find_leaving(const struct specs *installed, const struct specs *incoming,
-                                const struct list *kept)
+                                const struct list *words)
 {
     struct list leaving = {0};
     for (const struct spec *old = installed->all; old < installed->all + installed->count; old++) {
-        if (differs(old, incoming->all, "project") ||
-            (specs_find(incoming, old->name) == NULL && !list_has(kept, old->name)))
+        if (is_replaced(old, incoming) ||
+            (specs_find(incoming, old->name) == NULL && !list_has(words, old->name)))
             list_add(&leaving, old->name);
     }
     return leaving;
@@ -125,37 +87,51 @@ static struct list find_leaving(const struct specs *installed, const struct spec
 static void remove_service(const struct spec *old, const struct specs *incoming)
 {
     say("%s: removed, since %s; its volumes stay", old->name,
-        differs(old, incoming->all, "project") ? "its project is replaced"
-                                               : "the file no longer has it");
+        is_replaced(old, incoming) ? "its project is replaced" : "the file no longer has it");
     unit_remove(old);
     tree_remove(text_of("services/%s", old->name));
 }
 
-int application_apply(int64_t timeout_s, const char *undo, const struct list *kept)
+static struct list find_starting(const struct specs *incoming, const struct list *words)
 {
-    begin_change();
+    struct list names = {0};
+    for (size_t at = 0; at < incoming->count; at++)
+        list_add(&names, incoming->all[at].name);
+    for (size_t at = 0; at < words->count; at++) {
+        if (text_begins(words->items[at], "start="))
+            list_add(&names, words->items[at] + strlen("start="));
+    }
+    return names;
+}
+
+int application_apply(int64_t timeout_s, const char *undo, const struct list *words)
+{
+    control_begin();
     const struct specs installed = specs_installed(), incoming = specs_incoming();
     struct list stopping = {0}, repeating = {0}, resuming = {0};
-    if (incoming.count == 0)
+    const struct list starting = find_starting(&incoming, words);
+    if (!file_exists("incoming/projects") && incoming.count == 0)
         die("the new services have not arrived; another `up` may be at work");
     store_take_incoming();
-    const struct list changed = build(&installed, &incoming);
-    const struct list leaving = find_leaving(&installed, &incoming, kept);
+    tags_take_incoming();
+    const struct list changed = build(&installed, &incoming, words);
+    const struct list leaving = find_leaving(&installed, &incoming, words);
     edits_find_users(&installed, &stopping, &repeating);
     for (size_t at = 0; at < installed.count; at++) {
         const char *name = installed.all[at].name;
         const struct spec *next = specs_find(&incoming, name);
         const struct state state = state_read(&installed.all[at]);
         if (list_has(&leaving, name) || outdated_only_restarts(&installed.all[at], next) ||
-            (next != NULL && (list_has(&changed, name) || restarts_with(next, &changed) ||
-                              restarts_with(next, &repeating) || state.phase == RESTARTING)))
+            (next != NULL &&
+             (list_has(&changed, name) || control_restarts_with(next, &changed) ||
+              control_restarts_with(next, &repeating) || state.phase == RESTARTING)))
             list_add(&stopping, name);
         else if (next == NULL && list_has(&stopping, name) && state_is_active(&state))
             list_add(&resuming, name);
     }
     if (*undo != 0)
         file_replace("undo", undo);
-    stop(&installed, &stopping);
+    control_halt(&installed, &stopping, words);
     edits_apply(&installed, &stopping);
     for (size_t at = 0; at < leaving.count; at++)
         remove_service(specs_find(&installed, leaving.items[at]), &incoming);
@@ -168,7 +144,7 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *ke
     units_reload();
     for (size_t at = 0; at < resuming.count; at++)
         unit_start(specs_find(&installed, resuming.items[at]));
-    const int code = rollout_run(&incoming, timeout_s);
+    const int code = control_roll_out(&starting, timeout_s, words);
     tree_remove(code == 0 ? "undo" : "incoming");
     if (code == 0) /* otherwise the user may go back to the old file, with its images and copies */
         store_collect();
@@ -177,18 +153,19 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *ke
 
 int application_down(const struct list *chosen, bool with_volumes)
 {
-    begin_change();
+    control_begin();
     const struct specs installed = specs_installed();
     struct list names = {0};
     for (size_t at = 0; at < chosen->count; at++) {
-        if (specs_find(&installed, chosen->items[at]) == NULL)
+        if (strchr(chosen->items[at], '=') == NULL &&
+            specs_find(&installed, chosen->items[at]) == NULL)
             die("there is no service `%s`; nothing was changed", chosen->items[at]);
     }
     for (size_t at = 0; at < installed.count; at++) {
         if (chosen->count == 0 || list_has(chosen, installed.all[at].name))
             list_add(&names, installed.all[at].name);
     }
-    stop(&installed, &names);
+    control_halt(&installed, &names, chosen);
     store_collect();
     for (size_t at = 0; at < names.count; at++) {
         unit_remove(specs_find(&installed, names.items[at]));
@@ -199,5 +176,7 @@ int application_down(const struct list *chosen, bool with_volumes)
         tree_remove("undo");
     if (with_volumes)
         store_remove_volumes(&names);
+    if (control_option(chosen, "image") != NULL)
+        tags_remove(chosen);
     return 0;
 }

@@ -10,11 +10,11 @@
 
 /* Before `up` sends files: checks the world, and removes what an earlier one has left. */
 int application_prepare(void);
-/* Installs the incoming specs. Services in `kept` stay even without an incoming spec.
+/* Installs the incoming specs. Services in `words` stay even without an incoming spec.
  * `undo` is the restore point to remember until an update succeeds, or empty. */
-int application_apply(int64_t timeout_s, const char *undo, const struct list *kept);
+int application_apply(int64_t timeout_s, const char *undo, const struct list *words);
 /* Removes the containers of the `chosen` services, or all if that is empty. Their specs stay, and
- * so their images. */
+ * so their images. `chosen` may also have options (control.h). */
 int application_down(const struct list *chosen, bool with_volumes);
 
 #endif

@@ -12,16 +12,20 @@
 #include "include/container_store.h"
 #include "objects/programs/container/application.h"
 #include "objects/programs/container/base.h"
+#include "objects/programs/container/control.h"
 #include "objects/programs/container/enter.h"
 #include "objects/programs/container/report.h"
+#include "objects/programs/container/store.h"
 #include "objects/programs/container/supervisor.h"
+#include "objects/programs/container/tags.h"
 
 #define SEALS (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
 
 static const char usage[] =
     "usage: container run SERVICE | exec SERVICE USER [WORD...] | list [health] | "
     "prepare | apply TIMEOUT UNDO [SERVICE...] | down [volumes] | "
-    "remove containers|volumes SERVICE... | read PATH BYTES";
+    "remove containers|volumes SERVICE... | start|stop|restart|kill|attend SERVICE... | tag | read "
+    "PATH BYTES";
 
 /* A container can reach the program that enters it, as /proc/self/exe (CVE-2019-5736). So that runs
  * from a sealed copy. A supervisor needs none: its file is busy as long as the container lives. */
@@ -40,11 +44,26 @@ static void seal_self(char **words)
     must(fexecve(copy, words, environ), "execute the runtime");
 }
 
+static int run_control(const char *verb, const struct list *words)
+{
+    static int (*const verbs[])(const struct list *) = {
+        control_start, control_stop, control_restart, control_kill, control_attend};
+    const int index = text_index_in(verb, "start stop restart kill attend");
+    if (index >= 0)
+        return verbs[index](words);
+    if (strcmp(verb, "tag") != 0)
+        die("%s", usage);
+    control_begin();
+    tags_take_incoming();
+    store_collect();
+    return 0;
+}
+
 int main(int count, char **words)
 {
     const char *verb = count > 1 ? words[1] : "";
     const bool has_argument = count > 2;
-    if (has_argument && text_is_one_of(verb, "exec list apply"))
+    if (has_argument && text_is_one_of(verb, "exec list apply start"))
         seal_self(words);
     (void)prctl(PR_SET_NAME, "container");
     must(prctl(PR_SET_DUMPABLE, 0), "hide the runtime's files");
@@ -75,5 +94,5 @@ int main(int count, char **words)
         report_file(words[2], strtoull(words[3], NULL, 10));
         return 0;
     }
-    die("%s", usage);
+    return run_control(verb, &(struct list){.items = words + 2, .count = (size_t)count - 2});
 }

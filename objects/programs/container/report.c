@@ -76,8 +76,8 @@ void report_services(bool checks)
 
 void report_store(void)
 {
-    static const char *const directories[] = {"layers", "images",  "copies",   "binds",
-                                              "copied", "volumes", "anonymous"};
+    static const char *const directories[] = {"layers", "images",  "copies",    "binds",
+                                              "copied", "volumes", "anonymous", "tags"};
     struct statvfs space;
     for (size_t at = 0; at < sizeof directories / sizeof *directories; at++) {
         const struct list names = directory_names(directories[at]);

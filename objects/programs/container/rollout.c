@@ -19,6 +19,7 @@ struct member {
     enum step step;
     bool is_job;      /* another service waits for its completion */
     bool was_running; /* before this rollout */
+    bool is_awaited;  /* beyond its start */
     bool has_run;
     pid_t process;
     unsigned restarts_before;
@@ -29,6 +30,7 @@ struct member {
 
 struct rollout {
     const struct specs *specs;
+    const struct rollout_goal *goal;
     struct member *members;
 };
 
@@ -38,7 +40,9 @@ static struct member *dependency(const struct rollout *rollout, const struct mem
 {
     const struct spec *spec =
         specs_find(rollout->specs, spec_field(member->spec, "needs.service", index));
-    return spec == NULL ? NULL : &rollout->members[spec - rollout->specs->all];
+    return spec == NULL || rollout->goal->ignores_needs
+               ? NULL
+               : &rollout->members[spec - rollout->specs->all];
 }
 
 static bool has_condition(const struct member *member, size_t index, const char *condition)
@@ -69,6 +73,9 @@ static enum step start_if_due(const struct rollout *rollout, struct member *memb
             return FAILED;
         }
     }
+    if (rollout->goal->unstarted != NULL &&
+        strcmp(rollout->goal->unstarted, member->spec->name) == 0)
+        return COMPLETED;
     say("%s: starting", member->spec->name);
     unit_start(member->spec);
     member->started_ms = monotonic_ms();
@@ -125,6 +132,20 @@ static enum step check_settled(const struct member *member)
     return READY;
 }
 
+/* As in Docker, only a program that cannot be executed is a failure. That shows a moment after the
+ * container has its process. */
+static enum step check_started(struct member *member, const struct state *state)
+{
+    if (state->phase == RUNNING) {
+        const bool is_new = member->process == 0;
+        member->process = state->process;
+        return is_new ? STARTED : COMPLETED;
+    }
+    if (state->exit_code >= CONTAINER_FAILED && state->exit_code <= CONTAINER_NO_PROGRAM)
+        return fail(member, text_of("exited with code %d", state->exit_code));
+    return COMPLETED;
+}
+
 /* Also of a member that is READY: it may end while others start. */
 static enum step watch(struct member *member)
 {
@@ -134,6 +155,8 @@ static enum step watch(struct member *member)
         return monotonic_ms() - member->started_ms < ROLLOUT_UNIT_MS
                    ? STARTED
                    : fail(member, "its container does not start");
+    if (!member->is_awaited)
+        return check_started(member, &state);
     if (state.phase == EXITED && state.exit_code == 0) {
         say("%s: exited with code 0", member->spec->name);
         return COMPLETED;
@@ -156,13 +179,35 @@ static enum step watch(struct member *member)
     return spec_has(member->spec, "check") ? check_health(member) : check_settled(member);
 }
 
-/* From the last to the first, so that each knows whether it is a job. A job that has completed does
- * not run again. */
+static bool is_needed_as(const struct specs *specs, const struct spec *spec, const char *condition)
+{
+    const char *name;
+    for (const struct spec *other = specs->all; other < specs->all + specs->count; other++) {
+        for (size_t i = 0; (name = spec_at(other, "needs.service", i)) != NULL; i++) {
+            if (strcmp(name, spec->name) == 0 &&
+                strcmp(spec_field(other, "needs.condition", i), condition) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+bool rollout_is_job(const struct specs *specs, const struct spec *spec)
+{
+    return is_needed_as(specs, spec, "service_completed_successfully");
+}
+
+/* A job that has completed does not run again. */
 static void begin(const struct rollout *rollout)
 {
-    for (size_t at = rollout->specs->count; at-- > 0;) {
+    for (size_t at = 0; at < rollout->specs->count; at++) {
         struct member *member = &rollout->members[at];
         member->spec = &rollout->specs->all[at];
+        if (!rollout->goal->ignores_needs) {
+            member->is_job = rollout_is_job(rollout->specs, member->spec);
+            member->is_awaited = !rollout->goal->only_starts || member->is_job ||
+                                 is_needed_as(rollout->specs, member->spec, "service_healthy");
+        }
         const struct state state = state_read(member->spec);
         if (state.phase == RUNNING ||
             (member->is_job && state.phase == EXITED && state.exit_code == 0)) {
@@ -171,11 +216,8 @@ static void begin(const struct rollout *rollout)
             member->process = state.process;
             member->restarts_before = state.restarts;
             member->started_ms = member->running_ms = monotonic_ms();
-        }
-        for (size_t i = 0; spec_at(member->spec, "needs.service", i) != NULL; i++) {
-            struct member *other = dependency(rollout, member, i);
-            if (other != NULL && has_condition(member, i, "service_completed_successfully"))
-                other->is_job = true;
+            if (!member->is_awaited)
+                say("%s: running", member->spec->name);
         }
     }
 }
@@ -194,7 +236,9 @@ static struct list advance(const struct rollout *rollout, bool *has_failed)
         pool_back_to(mark);
         if (member->step == WAITING || member->step == STARTED)
             list_add(&pending, member->spec->name);
-        *has_failed = *has_failed || member->step == FAILED;
+        /* Those that require it fail in its place. */
+        const bool is_excused = rollout->goal->only_starts && member->is_awaited && member->has_run;
+        *has_failed = *has_failed || (member->step == FAILED && !is_excused);
     }
     return pending;
 }
@@ -208,9 +252,10 @@ static bool pause_is_interrupted(void)
     return sigtimedwait(&interrupts, NULL, &(struct timespec){0, ROLLOUT_POLL_MS * 1000000L}) > 0;
 }
 
-int rollout_run(const struct specs *specs, int64_t timeout_s)
+int rollout_run(const struct specs *specs, const struct rollout_goal *goal)
 {
-    const struct rollout rollout = {specs, pool_take(specs->count * sizeof(struct member))};
+    const int64_t timeout_s = goal->timeout_s;
+    const struct rollout rollout = {specs, goal, pool_take(specs->count * sizeof(struct member))};
     const int64_t began_ms = monotonic_ms();
     int64_t reported_ms = began_ms;
     bool has_failed = false;
@@ -223,7 +268,7 @@ int rollout_run(const struct specs *specs, int64_t timeout_s)
         if (is_late || pause_is_interrupted()) {
             say("%s while waiting for %s", is_late ? "timed out" : "interrupted",
                 list_join(&pending, ", "));
-            return is_late ? CONTAINER_TIMED_OUT : CONTAINER_FAILED;
+            return is_late ? CONTAINER_TIMED_OUT : ROLLOUT_INTERRUPTED;
         }
         if (monotonic_ms() - reported_ms >= ROLLOUT_PROGRESS_MS) {
             reported_ms = monotonic_ms();

@@ -4,8 +4,18 @@
 
 #include "objects/programs/container/spec.h"
 
-/* Returns 0, CONTAINER_TIMED_OUT after `timeout_s` unless that is 0, or CONTAINER_FAILED: a service
- * failed or a signal came, which is reported. What was started keeps running. Signals are blocked. */
-int rollout_run(const struct specs *specs, int64_t timeout_s);
+enum { ROLLOUT_INTERRUPTED = -1 };
+
+struct rollout_goal {
+    int64_t timeout_s;     /* 0: none */
+    bool only_starts;      /* waits for health or completion only where another service does */
+    bool ignores_needs;    /* starts all at once */
+    const char *unstarted; /* a service whose dependencies are only awaited; or NULL */
+};
+
+/* Signals must be blocked. Returns the exit code, or ROLLOUT_INTERRUPTED after SIGINT or SIGTERM. */
+int rollout_run(const struct specs *specs, const struct rollout_goal *goal);
+/* Whether one of `specs` waits for its completion. */
+bool rollout_is_job(const struct specs *specs, const struct spec *spec);
 
 #endif

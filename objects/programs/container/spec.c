@@ -58,6 +58,11 @@ struct specs specs_incoming(void)
     return load_all("incoming/services", "");
 }
 
+struct specs specs_of_tags(void)
+{
+    return load_all("tags", "");
+}
+
 const struct spec *specs_find(const struct specs *specs, const char *name)
 {
     for (size_t i = 0; i < specs->count; i++) {

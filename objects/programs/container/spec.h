@@ -27,6 +27,7 @@ struct spec spec_load(const char *name);
 /* Load the installed specs, or those uploaded by `up`, in start order. */
 struct specs specs_installed(void);
 struct specs specs_incoming(void);
+struct specs specs_of_tags(void);
 /* NULL: none has this name. */
 const struct spec *specs_find(const struct specs *specs, const char *name);
 

@@ -8,6 +8,7 @@
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/rootfs.h"
+#include "objects/programs/container/tags.h"
 
 static void take_all(const char *directory)
 {
@@ -130,13 +131,19 @@ static void collect_in(const struct specs *specs, const char *directory, const c
 }
 
 /* Images first: one that is there has all its layers. */
+void store_collect_images(const struct specs *users)
+{
+    collect_in(users, "images", "image_id", "");
+    collect_in(users, "layers", "layer", "");
+}
+
 void store_collect(void)
 {
     const struct specs specs = specs_installed();
     tree_remove("incoming");
     tree_remove("deleted");
-    collect_in(&specs, "images", "image_id", "");
-    collect_in(&specs, "layers", "layer", "");
+    const struct specs users = tags_collect(&specs);
+    store_collect_images(&users);
     collect_in(&specs, "copies", "mount.source", "copies/");
 }
 

@@ -12,6 +12,8 @@ void store_build(const struct spec *old, const struct spec *spec);
 void store_switch(const struct spec *spec);
 /* Removes incomplete, replaced and unreferenced files. Volumes stay. */
 void store_collect(void);
+/* Removes the images and layers that none of `users` names. */
+void store_collect_images(const struct specs *users);
 /* Removes the volumes that only these services mount, but no external ones or bind mounts. Prints
  * which are removed and which are kept. */
 void store_remove_volumes(const struct list *services);

@@ -30,8 +30,8 @@ struct supervisor {
     struct spec spec;
     struct state state;
     int signals;
-    int input;     /* a pipe for `stdin_open`; -1: the container's own /dev/null */
-    int output[2]; /* a pipe to relay; [0] is -1 if the unit's own output is one */
+    int input;                /* a pipe for `stdin_open`; -1: the container's own /dev/null */
+    int output[2];            /* a pipe to relay; [0] is -1 if the unit's own output is one */
     struct terminal terminal; /* of the current run */
     bool stops;
 };
@@ -137,7 +137,7 @@ static void run_once(struct supervisor *self)
         (void)await(self, NO_DEADLINE);
     if (self->state.process != 0)
         signal_and_await(self, (int)spec_number(&self->spec, "stop_signal", SIGTERM),
-                         monotonic_ms() + grace_ms);
+                         file_lock_holder("grace") != 0 ? NO_DEADLINE : monotonic_ms() + grace_ms);
     if (self->state.process != 0) {
         say("%s did not stop in %lld ms (stop_grace_period), and is killed", self->spec.name,
             (long long)grace_ms);

@@ -48,6 +48,11 @@ const char *oci_image_fetch(const char *reference, const char *directory, enum i
     return list_layers(source->configuration, image);
 }
 
+bool oci_image_met_outage(const struct oci_image *image)
+{
+    return image->source->met_outage;
+}
+
 static const char *add_layer(struct oci_image *image, unsigned index, struct layers *layers)
 {
     struct stretch blob;

@@ -97,6 +97,7 @@ static const char *resolve_name(struct image_source *source)
     source->skopeo.has_fallback = may_use_cached;
     const char *wrong = pull(source);
     source->skopeo.has_fallback = false;
+    source->met_outage = wrong != NULL && skopeo_is_outage(source->skopeo.failure);
     if (wrong == NULL) {
         cache_set_name(&source->cache, name, &source->manifest_digest);
     } else if (may_use_cached && skopeo_is_outage(source->skopeo.failure)) {

@@ -10,6 +10,7 @@ struct image_source {
     struct reference reference;
     char directory[PATH_MAX]; /* absolute: the command may change its working directory */
     enum image_pull policy;
+    bool met_outage;
     struct cache cache;
     struct skopeo skopeo;
     struct digest id, manifest_digest;

@@ -1,6 +1,8 @@
 /* `eidolon down`: removes the containers of the installed project, or of some of its services, and
  * on request their volumes. Each word must name a service or the Compose file of that project, and
  * all are checked before anything changes. */
+#include "cluster-sim/command/verbs/compose/down.h"
+
 #include <stdio.h>
 #include <unistd.h>
 
@@ -16,9 +18,10 @@
 #include "cluster-sim/command/verbs/compose/undo.h"
 #include "include/container_store.h"
 
-static const struct command_option volumes_option = {
-    "--volumes", .help = "also delete the volumes that only these services mount, after keeping a "
-                         "restore point; bind mounts stay"};
+const struct command_option down_volumes_option = {
+    "--volumes", .letter = 'v',
+    .help = "also delete the volumes that only these services mount, after keeping a "
+            "restore point; bind mounts stay"};
 
 /* NULL: it cannot be read. */
 static json_t *read_identity(const char *path, const char *profiles)
@@ -95,37 +98,32 @@ static enum outcome choose(const struct cluster *cluster, const struct arguments
 
 /* An earlier runtime only serves to remove all containers, which then needs no room in the world. */
 static enum outcome remove_services(const struct cluster *cluster, const json_t *world,
-                                    json_t *chosen, bool deletes, struct undo *undo)
+                                    json_t *chosen, bool deletes, json_t *options,
+                                    struct undo *undo)
 {
-    enum { WORDS_MAX = 3 + BRIDGE_HOST_LAST };
-    const char *words[WORDS_MAX] = {CONTAINER_RUNTIME, "remove",
-                                    deletes ? "volumes" : "containers"};
-    int count = 3;
-    if (!deletes &&
+    if (!deletes && json_array_size(options) == 0 &&
         json_object_size(chosen) == json_object_size(json_object_get(world, "services"))) {
         return runtime_change(cluster, "down", (const char *[]){CONTAINER_RUNTIME, "down"}, 2);
     }
-    for (void *at = json_object_iter(chosen); at != NULL && count < WORDS_MAX;
-         at = json_object_iter_next(chosen, at)) {
-        words[count++] = json_object_iter_key(at);
-    }
-    if (member_number(world, "version") < CONTAINER_VERSION) {
+    if (member_number(world, "version") < (json_array_size(options) == 0 ? 2 : CONTAINER_VERSION)) {
         TRY(runtime_bring(cluster));
     }
     TRY(undo_prepare(cluster, "down", deletes, "", undo));
-    return runtime_change(cluster, "down", words, count);
+    json_t *words = runtime_words("remove");
+    runtime_add(words, NULL, deletes ? "volumes" : "containers");
+    runtime_add_names(words, chosen);
+    json_array_extend(words, options);
+    return runtime_call(cluster, "down", words);
 }
 
-static enum outcome take_down(struct cluster *cluster, json_t *world, json_t *chosen, bool deletes)
+enum outcome down_run(struct cluster *cluster, json_t *world, json_t *chosen, bool deletes,
+                      json_t *options)
 {
     struct undo undo = {.number = 0};
     json_t *services = json_object_get(world, "services"), *service;
-    const bool is_all = json_object_size(chosen) == 0;
+    const bool is_all = json_object_size(chosen) == json_object_size(services);
     const char *name;
-    if (is_all) {
-        json_object_update(chosen, services);
-    }
-    const enum outcome outcome = remove_services(cluster, world, chosen, deletes, &undo);
+    const enum outcome outcome = remove_services(cluster, world, chosen, deletes, options, &undo);
     if (outcome == OUTCOME_OK) {
         progress("the %sservices are down; their %s stay", is_all ? "" : "named ",
                  deletes ? "bind mounts" : "volumes and bind mounts");
@@ -151,7 +149,11 @@ static enum outcome down_command(struct cluster *cluster, const struct arguments
         services_say_none(cluster);
         outcome = compose_ports_keep(cluster, NULL);
     } else if (outcome == OUTCOME_OK) {
-        outcome = take_down(cluster, world, chosen, arguments_has(arguments, &volumes_option));
+        if (json_object_size(chosen) == 0) {
+            json_object_update(chosen, json_object_get(world, "services"));
+        }
+        outcome =
+            down_run(cluster, world, chosen, arguments_has(arguments, &down_volumes_option), NULL);
     }
     json_decref(chosen);
     json_decref(world);
@@ -165,7 +167,7 @@ const struct command cmd_down = {
     .details =
         "Volumes, bind mounts and images stay for the next `up`, and the nodes keep running. With "
         "SERVICE, only those services stop. FILE must be of the project that the cluster has.",
-    .options = {&volumes_option},
+    .options = {&down_volumes_option},
     .example = "down shop",
     .with = down_command,
 };

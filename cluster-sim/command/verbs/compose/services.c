@@ -21,8 +21,6 @@ static const struct command_option user_option = {
     "--user", "USER", .help = "with --service: a name or number, also as USER:GROUP",
     .fallback = "the service's user"};
 
-enum { STATUS_BYTES = 128 };
-
 /* Those that have a container; the caller frees them. */
 static enum outcome list(const struct cluster *cluster, const char *what, bool checks,
                          json_t **services)
@@ -54,12 +52,18 @@ static bool has_ended(const json_t *service)
            member_is(service, "state", "restarting");
 }
 
-static const char *describe(const json_t *service, char text[STATUS_BYTES])
+bool services_is_active(const json_t *service)
+{
+    return member_is(service, "state", "starting") || member_is(service, "state", "running") ||
+           member_is(service, "state", "restarting");
+}
+
+const char *services_describe(const json_t *service, char text[SERVICES_STATUS_BYTES])
 {
     char age[AMOUNT_BYTES];
     const long long seconds = time(NULL) - member_number(service, "since");
     const long long restarts = member_number(service, "restarts");
-    FILE *words = fmemopen(text, STATUS_BYTES, "w");
+    FILE *words = fmemopen(text, SERVICES_STATUS_BYTES, "w");
     CHECK(words != NULL);
     fputs(member_text(service, "state"), words);
     if (has_ended(service)) {
@@ -82,21 +86,22 @@ static int widen(int width, const char *text)
     return (int)strlen(text) > width ? (int)strlen(text) : width;
 }
 
-static void print_table(const struct cluster *cluster, json_t *services)
+void services_print_table(const struct cluster *cluster, json_t *services)
 {
-    char status[STATUS_BYTES], address[PORT_ADDRESS_BYTES];
+    char status[SERVICES_STATUS_BYTES], address[PORT_ADDRESS_BYTES];
     int names = widen(0, "SERVICE"), images = widen(0, "IMAGE"), states = widen(0, "STATUS");
     const char *name;
     json_t *service, *port;
     json_object_foreach (services, name, service) {
         names = widen(names, name);
         images = widen(images, member_text(service, "image"));
-        states = widen(states, describe(service, status));
+        states = widen(states, services_describe(service, status));
     }
     printf("%-*s  %-*s  %-*s  PORTS\n", names, "SERVICE", images, "IMAGE", states, "STATUS");
     json_object_foreach (services, name, service) {
         printf("%-*s  %-*s  %-*s", names, name, images, member_text(service, "image"),
-               member_item(service, "ports", 0) == NULL ? 0 : states, describe(service, status));
+               member_item(service, "ports", 0) == NULL ? 0 : states,
+               services_describe(service, status));
         for (size_t at = 0; (port = member_item(service, "ports", at)) != NULL; at++) {
             printf("%s%s -> %lld/%s", at == 0 ? "  " : ", ",
                    compose_port_address(cluster, port, address) ? address : "(no forward)",
@@ -154,7 +159,7 @@ static enum outcome ps_command(struct cluster *cluster, const struct arguments *
     } else if (outcome == OUTCOME_OK && json_object_size(services) == 0) {
         services_say_none(cluster);
     } else if (outcome == OUTCOME_OK) {
-        print_table(cluster, services);
+        services_print_table(cluster, services);
     }
     json_decref(services);
     return outcome;
@@ -164,7 +169,7 @@ static enum outcome ps_command(struct cluster *cluster, const struct arguments *
 
 static enum outcome require_running(const struct cluster *cluster, const char *name)
 {
-    char status[STATUS_BYTES];
+    char status[SERVICES_STATUS_BYTES];
     json_t *services;
     enum outcome outcome = list(cluster, "shell", false, &services);
     const json_t *service = json_object_get(services, name);
@@ -174,7 +179,7 @@ static enum outcome require_running(const struct cluster *cluster, const char *n
     } else if (outcome == OUTCOME_OK && !member_is(service, "state", "running")) {
         outcome =
             outcome_fail(OUTCOME_FAILED, "%s is not running: %s; see: %s log %s --service %s", name,
-                         describe(service, status), command_name(), cluster->shown, name);
+                         services_describe(service, status), command_name(), cluster->shown, name);
     }
     json_decref(services);
     return outcome;

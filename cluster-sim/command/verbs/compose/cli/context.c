@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/verbs/compose/identity.h"
+#include "cluster-sim/command/verbs/compose/place.h"
 #include "cluster-sim/command/verbs/compose/projects.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
 #include "cluster-sim/command/verbs/enter.h"
@@ -139,6 +140,20 @@ enum outcome compose_choose(const struct compose *compose, const char *const *se
         }
     }
     return OUTCOME_OK;
+}
+
+enum outcome compose_open_images(struct compose *compose)
+{
+    compose->plan->project = compose->project;
+    if (!place_has_cluster(compose->directory)) {
+        progress("there is no cluster in %s yet, so the images stay on this machine",
+                 compose->directory);
+        scratch_choose(compose->directory);
+        return OUTCOME_OK;
+    }
+    TRY(compose_open(compose, COMPOSE_LOCK));
+    TRY(place_find(compose->cluster, &(struct up_request){0}));
+    return runtime_prepare(compose->cluster, &compose->plan->world);
 }
 
 enum outcome compose_up(struct compose *compose, struct up_request request)

@@ -46,6 +46,9 @@ bool compose_enables(const struct compose *compose, const char *name);
 /* Whether the environment sets a variable such as COMPOSE_REMOVE_ORPHANS to true. */
 bool compose_setting(const char *name);
 
+/* After compose_read: prepares `plan` for compose_images_bring. DIR need not exist. */
+MUST_CHECK enum outcome compose_open_images(struct compose *compose);
+
 /* Calls up_run, once, with DIR and `project`. That is read first, unless the caller has read it,
  * and perhaps edited it. */
 MUST_CHECK enum outcome compose_up(struct compose *compose, struct up_request request);

@@ -8,10 +8,14 @@
 #include "cluster-sim/command/verbs/compose/source.h"
 
 extern const struct command compose_up_command;
+extern const struct command compose_down, compose_ps, compose_start, compose_stop, compose_restart,
+    compose_kill, compose_create, compose_rm, compose_pull, compose_config, compose_port,
+    compose_version;
 
 static const struct command *const subcommands[] = {
-    &compose_up_command,
-    NULL,
+    &compose_up_command, &compose_down, &compose_ps,      &compose_start, &compose_stop,
+    &compose_restart,    &compose_kill, &compose_create,  &compose_rm,    &compose_pull,
+    &compose_config,     &compose_port, &compose_version, NULL,
 };
 
 /* Docker's other subcommands. */

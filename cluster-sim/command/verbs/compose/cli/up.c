@@ -1,9 +1,17 @@
 /* `compose up` and `compose create`. */
+#include <errno.h>
+#include <signal.h>
 #include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/verbs/compose/choice.h"
 #include "cluster-sim/command/verbs/compose/cli/context.h"
+#include "cluster-sim/command/verbs/compose/cli/logs.h"
 #include "cluster-sim/command/verbs/compose/cli/options.h"
 #include "cluster-sim/command/verbs/compose/place.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
@@ -114,13 +122,119 @@ static enum outcome take_up_request(const struct arguments *arguments, struct up
     return OUTCOME_OK;
 }
 
+/* --- Attached --- */
+
+/* Adds the services that the request starts to `started`. Options may name only those. */
+static enum outcome find_started(const struct compose *compose, const struct arguments *arguments,
+                                 const struct up_request *request, json_t *started)
+{
+    static struct plan trial;
+    trial.project = compose->project;
+    trial.request = request;
+    choice_make(&trial);
+    choice_narrow(&trial);
+    for (size_t at = 0; at < trial.count; at++) {
+        json_object_set(started, trial.services[at].name, trial.services[at].file);
+    }
+    for (unsigned at = 0; at <= arguments->repeat_count; at++) {
+        const char *name = at < arguments->repeat_count ? arguments->repeats[at].value
+                                                        : arguments_option(arguments, &code_option);
+        if (name != NULL && json_object_get(started, name) == NULL) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "no such service among those to start: %s; correct the option",
+                                name);
+        }
+    }
+    return OUTCOME_OK;
+}
+
+static bool names(const struct arguments *arguments, const struct command_option *option,
+                  const char *service)
+{
+    const char *name;
+    for (unsigned at = 0; (name = arguments_repeated(arguments, option, at)) != NULL; at++) {
+        if (strcmp(name, service) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum outcome follow(const struct compose *compose, const struct arguments *arguments,
+                           json_t *started)
+{
+    char *shown[BRIDGE_HOST_LAST];
+    struct logs_request request = {.services = shown,
+                                   .follows = true,
+                                   .is_attached = true,
+                                   .timestamps = arguments_has(arguments, &timestamps_option),
+                                   .no_prefix = arguments_has(arguments, &no_prefix_option),
+                                   .no_color = arguments_has(arguments, &no_color_option)};
+    for (void *at = json_object_iter(started); at != NULL;
+         at = json_object_iter_next(started, at)) {
+        const char *name = json_object_iter_key(at);
+        const bool is_wanted = arguments_has(arguments, &attach_option)
+                                   ? names(arguments, &attach_option, name)
+                                   : arguments_has(arguments, &attach_deps_option) ||
+                                         plan_names_include(compose->source.targets, name);
+        if (is_wanted && !names(arguments, &no_attach_option, name)) {
+            shown[request.count++] = (char *)name;
+        }
+    }
+    return request.count == 0 ? OUTCOME_OK : outcome_fail(OUTCOME_FAILED, "no follower yet");
+}
+
+/* The runtime waits for the services and gets the signals. A child prints the output meanwhile; it
+ * has its own session, so that it still prints what they write after Ctrl-C. */
+static enum outcome attend(const struct compose *compose, const struct arguments *arguments,
+                           json_t *started)
+{
+    const pid_t parent = getpid();
+    int status = 0;
+    (void)fflush(stdout);
+    const pid_t child = freopen("/dev/null", "r", stdin) == NULL ? -1 : fork();
+    if (child < 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the services run, but their output cannot be followed: %s",
+                            strerror(errno));
+    }
+    if (child == 0) {
+        (void)setsid();
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+        _exit(getppid() == parent ? (int)follow(compose, arguments, started) : 0);
+    }
+    const bool aborts =
+        arguments_has(arguments, &abort_option) || arguments_has(arguments, &code_option);
+    json_t *words = runtime_words("attend");
+    runtime_add_names(words, started);
+    runtime_add(words, "attached", "");
+    runtime_add(words, "abort",
+                arguments_has(arguments, &failure_option) ? "failure"
+                : aborts                                  ? "exit"
+                                                          : NULL);
+    runtime_add(words, "code_from", arguments_option(arguments, &code_option));
+    runtime_add(words, "grace", arguments_option(arguments, &compose_grace_option));
+    const int code = runtime_attend(compose->cluster, compose->what, words);
+    if (code != SHELL_FAILED && code != 128 + SIGHUP && code != 128 + SIGQUIT) {
+        (void)TEMP_FAILURE_RETRY(waitpid(child, &status, 0));
+    }
+    return code == 0 && status != 0 ? OUTCOME_FAILED : (enum outcome)code;
+}
+
 static enum outcome up_command(struct compose *compose, const struct arguments *arguments)
 {
     struct up_request request;
     TRY(take_up_request(arguments, &request));
-    TRY(compose_up(compose, request));
-    up_print_ports(compose->plan);
-    return OUTCOME_OK;
+    TRY(compose_read(compose, request.services));
+    json_t *started = json_object();
+    enum outcome outcome = find_started(compose, arguments, &request, started);
+    outcome = outcome == OUTCOME_OK ? compose_up(compose, request) : outcome;
+    if (outcome == OUTCOME_OK) {
+        up_print_ports(compose->plan);
+        outcome = request.is_attached ? attend(compose, arguments, started) : outcome;
+    }
+    json_decref(started);
+    return outcome;
 }
 
 static enum outcome create_command(struct compose *compose, const struct arguments *arguments)
