@@ -83,7 +83,8 @@ static enum status take_directory(struct backup_content *content)
 }
 
 /* In the order of the file; each part is checked before another one is read by it. */
-enum status backup_content_read(struct backup_content *content, backup_read_fn *read, void *context)
+enum status backup_content_read_head(struct backup_content *content, backup_read_fn *read,
+                                     void *context)
 {
     struct backup_facts *facts = &content->facts;
     *content = (struct backup_content){.pages = NULL};
@@ -104,13 +105,16 @@ enum status backup_content_read(struct backup_content *content, backup_read_fn *
     if (status == STATUS_OK) {
         status = take_directory(content);
     }
-    if (status == STATUS_OK) {
-        status = read(context, content->public, facts->public_bytes);
-    }
+    return status == STATUS_OK ? read(context, content->public, facts->public_bytes) : status;
+}
+
+enum status backup_content_read(struct backup_content *content, backup_read_fn *read, void *context)
+{
+    const enum status status = backup_content_read_head(content, read, context);
     if (status != STATUS_OK) {
         return status;
     }
-    content->pages = calloc(pages_max(facts) / 64, sizeof *content->pages);
+    content->pages = calloc(pages_max(&content->facts) / 64, sizeof *content->pages);
     return content->pages == NULL ? STATUS_NO_MEMORY : read_pages(content, read, context);
 }
 

@@ -93,6 +93,9 @@ typedef enum status backup_read_fn(void *context, void *data, size_t bytes);
  * after a failure. UNKNOWN_VERSION, CORRUPT, NO_MEMORY, or the status of `read`. */
 MUST_CHECK enum status backup_content_read(struct backup_content *content, backup_read_fn *read,
                                            void *context);
+/* The same for parts 1 to 4 alone. */
+MUST_CHECK enum status backup_content_read_head(struct backup_content *content,
+                                                backup_read_fn *read, void *context);
 /* The page whose content comes next in the file. False: there are no more. */
 MUST_CHECK bool backup_content_next_page(struct backup_content *content, uint32_t *page);
 void backup_content_free(struct backup_content *content);

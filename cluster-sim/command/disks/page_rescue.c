@@ -396,6 +396,19 @@ struct page_source page_rescue_source(struct page_rescue *rescue)
         .context = rescue, .find = find_page, .read = read_page, .next = next_page};
 }
 
+enum status page_rescue_outline(struct page_rescue *rescue, uint32_t level, uint32_t index,
+                                struct store_outline *out)
+{
+    const enum status status = descend(rescue, index << 6 * level, level);
+    *out = rescue->path[level].outline;
+    for (uint32_t at = 0; at < STORE_FANOUT; at++) {
+        if ((index * STORE_FANOUT + at) << 6 * (level - 1) >= rescue->pages_max) {
+            out->present &= ~(1ull << at);
+        }
+    }
+    return status;
+}
+
 const uint64_t *page_rescue_lost(const struct page_rescue *rescue)
 {
     return rescue->lost;

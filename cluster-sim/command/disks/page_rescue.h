@@ -34,6 +34,11 @@ void page_rescue_note_log(struct page_rescue *rescue, const struct disk_knowledg
 
 struct page_source page_rescue_source(struct page_rescue *rescue);
 
+/* A node of the map. One that is lost has all children that the world has room for, without
+ * summaries. A leaf may list pages that are lost. CORRUPT, IO_ERROR. */
+MUST_CHECK enum status page_rescue_outline(struct page_rescue *rescue, uint32_t level,
+                                           uint32_t index, struct store_outline *out);
+
 /* A bit for each page that was found lost so far, and their number. Below a lost map node, pages of
  * zeros count too. */
 const uint64_t *page_rescue_lost(const struct page_rescue *rescue);

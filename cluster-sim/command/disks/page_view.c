@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "include/check.h"
+#include "replicate/store/store_transfer.h"
 #include "replicate/world/delta.h"
 #include "replicate/world/image.h"
 #include "replicate/world/page_check.h"
@@ -89,6 +90,12 @@ static struct page_item item_at(const struct page_view *view, size_t index)
 
 enum status page_view_read(const struct page_view *view, uint32_t page, uint8_t *content)
 {
+    return page_view_read_ahead(view, page, AHEAD_PAGES, content);
+}
+
+enum status page_view_read_ahead(const struct page_view *view, uint32_t page, uint32_t ahead,
+                                 uint8_t *content)
+{
     const size_t first = first_change(view, page), end = first_change(view, page + 1);
     size_t at = end;
     bool needs_base = true;
@@ -97,7 +104,7 @@ enum status page_view_read(const struct page_view *view, uint32_t page, uint8_t 
     }
     struct page_sums sums;
     enum status status =
-        needs_base ? view->base.read(view->base.context, page, AHEAD_PAGES, content, &sums)
+        needs_base ? view->base.read(view->base.context, page, ahead, content, &sums)
                    : STATUS_NOT_FOUND;
     if (status == STATUS_NOT_FOUND) {
         memset(content, 0, REPLICATE_PAGE_BYTES);
@@ -116,7 +123,7 @@ enum status page_view_read(const struct page_view *view, uint32_t page, uint8_t 
 static enum status compute_sums(const struct page_view *view, uint32_t page, struct page_sums *sums)
 {
     _Alignas(64) uint8_t content[REPLICATE_PAGE_BYTES];
-    enum status status = page_view_read(view, page, content);
+    enum status status = page_view_read_ahead(view, page, 0, content);
     *sums = (struct page_sums){.hash = 0};
     if (status == STATUS_OK && !delta_page_is_zero(content)) {
         sums->hash = image_hash_content(page, content);
@@ -130,6 +137,25 @@ enum status page_view_find(const struct page_view *view, uint32_t page, struct p
     return first_change(view, page) < first_change(view, page + 1)
                ? compute_sums(view, page, sums)
                : view->base.find(view->base.context, page, sums);
+}
+
+enum status page_view_amend_outline(const struct page_view *view, struct store_outline *outline)
+{
+    const uint32_t shift = 6 * (outline->level - 1);
+    enum status status = STATUS_OK;
+    for (uint32_t at = 0; at < STORE_FANOUT && status == STATUS_OK; at++) {
+        const uint32_t child = outline->index * STORE_FANOUT + at;
+        if (first_change(view, child << shift) == first_change(view, (child + 1) << shift)) {
+            continue;
+        }
+        memset(outline->summaries[at], 0, STORE_SUMMARY_BYTES);
+        outline->present |= 1ull << at;
+        if (outline->level == 1) {
+            status = compute_sums(view, child, &outline->pages[at]);
+            outline->present &= ~((uint64_t)(outline->pages[at].hash == 0) << at);
+        }
+    }
+    return status;
 }
 
 void page_view_sort(struct page_view *view)

@@ -12,6 +12,7 @@
 #include "replicate/world/page_source.h"
 
 struct page_change;
+struct store_outline;
 
 /* To begin, set the first three fields and zero the others. */
 struct page_view {
@@ -49,6 +50,15 @@ MUST_CHECK enum status page_view_next(const struct page_view *view, uint32_t fro
 /* The content of any page. Ascending order is the fastest. CORRUPT, IO_ERROR. */
 MUST_CHECK enum status page_view_read(const struct page_view *view, uint32_t page,
                                       uint8_t *content);
+
+/* The same, for a caller that needs only `ahead` of the following pages. */
+MUST_CHECK enum status page_view_read_ahead(const struct page_view *view, uint32_t page,
+                                            uint32_t ahead, uint8_t *content);
+
+/* Apply the changes to an outline of the base. Above the leaves, a child with changes is present
+ * and has no summary. CORRUPT, IO_ERROR. */
+MUST_CHECK enum status page_view_amend_outline(const struct page_view *view,
+                                               struct store_outline *outline);
 
 /* Forget the changes, and free their memory. */
 void page_view_drop_changes(struct page_view *view);

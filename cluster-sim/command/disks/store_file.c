@@ -37,7 +37,7 @@ struct store_file {
     size_t unsent_bytes;           /* written to each since their disk was last set to work */
     int error;                     /* errno of the last write that failed */
     struct store_file *mirror;     /* whose disk is read instead; NULL: none */
-    uint64_t failed_reads;
+    uint64_t failed_reads, read_bytes;
     bool fails_bad_sectors, has_bad_sector, is_cut_off, is_damaged;
     struct seal_keys keys;
     struct store *store;
@@ -76,6 +76,7 @@ static enum status read_source(struct store_file *file, uint64_t offset, void *b
     const enum status status = file->is_cut_off
                                    ? STATUS_CLOSED
                                    : file->source.read(file->source.context, offset, buffer, bytes);
+    file->read_bytes += bytes;
     file->failed_reads += status != STATUS_OK;
     file->is_cut_off = status != STATUS_OK && status != STATUS_IO_ERROR;
     return status;
@@ -384,6 +385,11 @@ void store_file_use_mirror(struct store_file *file, struct store_file *mirror)
 uint64_t store_file_failed_reads(const struct store_file *file)
 {
     return file->failed_reads;
+}
+
+uint64_t store_file_read_bytes(const struct store_file *file)
+{
+    return file->read_bytes;
 }
 
 void store_file_fail_bad_sectors(struct store_file *file, bool fails)

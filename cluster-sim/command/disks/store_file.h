@@ -40,6 +40,8 @@ void store_file_use_mirror(struct store_file *file, struct store_file *mirror);
 void store_file_fail_bad_sectors(struct store_file *file, bool fails);
 /* How many reads of its source have failed so far. */
 uint64_t store_file_failed_reads(const struct store_file *file);
+/* How much it has asked of its source so far. */
+uint64_t store_file_read_bytes(const struct store_file *file);
 /* Did it open only through replicate/store/store_rescue.h? Then the checkpoint's record (registers
  * and metadata), the table of restore points or the root of the page map is damaged. */
 bool store_file_is_damaged(const struct store_file *file);

@@ -13,6 +13,10 @@
 #include "include/agent.h"
 
 enum { CHUNKS = 4 * OWNER_REQUESTS_MAX, BLOCK_BYTES = 4096 };
+enum {
+    RUNS = 4, /* that are followed at once: pages, and the levels of the map */
+    LONG_RUN_BYTES = OWNER_REQUESTS_MAX * OWNER_DATA_BYTES_MAX, /* the most that is read in vain */
+};
 
 struct chunk {
     uint64_t from;
@@ -29,6 +33,11 @@ struct host_disk {
     size_t chunk_bytes;           /* 0 before the first connection */
     uint64_t disk_bytes;          /* 0: not known yet */
     uint64_t requested, received; /* counts of chunks, which index the ring */
+    uint64_t read_bytes;
+    bool is_scattered;
+    struct run {
+        uint64_t from, end;
+    } runs[RUNS]; /* the most recent first */
     struct chunk chunks[CHUNKS];
 };
 
@@ -84,6 +93,7 @@ static const struct chunk *request(struct host_disk *disk, uint64_t from, size_t
         return NULL;
     }
     struct chunk *chunk = &disk->chunks[disk->requested++ % CHUNKS];
+    disk->read_bytes += disk->binary ? bytes : disk->chunk_bytes;
     chunk->from = from;
     chunk->wanted_bytes = bytes;
     chunk->bytes = 0;
@@ -135,11 +145,33 @@ static bool read_ahead(struct host_disk *disk, uint64_t index)
     return true;
 }
 
-static const struct chunk *fetch(struct host_disk *disk, uint64_t offset)
+/* Returns the length of the sequential run that this read continues. A map's nodes lie between its
+ * pages, so a run may skip a block. */
+static uint64_t extend_run(struct host_disk *disk, uint64_t offset, size_t bytes)
+{
+    unsigned at = 0;
+    while (at < RUNS && offset - disk->runs[at].end > BLOCK_BYTES) {
+        at++;
+    }
+    const uint64_t from = at < RUNS ? disk->runs[at].from : offset;
+    memmove(disk->runs + 1, disk->runs, (at < RUNS ? at : RUNS - 1) * sizeof *disk->runs);
+    disk->runs[0] = (struct run){from, offset + bytes};
+    return offset - from;
+}
+
+/* `exact_bytes`: request no more blocks than these need; 0: whole chunks. */
+static const struct chunk *fetch(struct host_disk *disk, uint64_t offset, size_t exact_bytes)
 {
     const uint64_t index = offset / disk->chunk_bytes;
-    const struct chunk *chunk =
-        read_ahead(disk, index) ? await(disk, find_or_request(disk, index)) : NULL;
+    const struct chunk *chunk = find(disk, index);
+    if (exact_bytes == 0 || !disk->binary) {
+        chunk = read_ahead(disk, index) ? find_or_request(disk, index) : NULL;
+    } else if (chunk == NULL) {
+        const size_t bytes = (exact_bytes + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
+        chunk = request(disk, offset - offset % BLOCK_BYTES,
+                        bytes < disk->chunk_bytes ? bytes : disk->chunk_bytes);
+    }
+    chunk = await(disk, chunk);
     if (chunk != NULL && offset - chunk->from >= chunk->bytes) {
         /* The bad sector may be in another block of the chunk. */
         chunk = await(disk, request(disk, offset - offset % BLOCK_BYTES, BLOCK_BYTES));
@@ -148,23 +180,26 @@ static const struct chunk *fetch(struct host_disk *disk, uint64_t offset)
 }
 
 /* The agent closes an idle connection, and may have restarted since the last read. */
-static const struct chunk *fetch_or_reconnect(struct host_disk *disk, uint64_t offset)
+static const struct chunk *fetch_or_reconnect(struct host_disk *disk, uint64_t offset,
+                                              size_t exact_bytes)
 {
     const struct chunk *chunk = NULL;
     if (disk->chunk_bytes != 0 && owner_client_is_connected(disk->client)) {
-        chunk = fetch(disk, offset);
+        chunk = fetch(disk, offset, exact_bytes);
         if (chunk != NULL || owner_client_failure(disk->client) != STATUS_CLOSED) {
             return chunk;
         }
     }
-    return reconnect(disk) ? fetch(disk, offset) : NULL;
+    return reconnect(disk) ? fetch(disk, offset, exact_bytes) : NULL;
 }
 
 enum status host_disk_read(void *context, uint64_t offset, void *buffer, size_t bytes)
 {
+    struct host_disk *disk = context;
+    const bool is_exact = disk->is_scattered && extend_run(disk, offset, bytes) < LONG_RUN_BYTES;
     uint8_t *out = buffer;
     while (bytes > 0) {
-        const struct chunk *chunk = fetch_or_reconnect(context, offset);
+        const struct chunk *chunk = fetch_or_reconnect(disk, offset, is_exact ? bytes : 0);
         if (chunk == NULL) {
             return STATUS_CLOSED;
         }
@@ -193,7 +228,7 @@ enum status host_disk_open(struct host_disk **out, struct owner_client *client,
     disk->client = client;
     /* Only a successful read reports the size, and the first blocks may be bad. */
     for (uint64_t at = 0; at <= OWNER_DATA_BYTES_MAX && disk->disk_bytes == 0; at += BLOCK_BYTES) {
-        if (fetch_or_reconnect(disk, at) == NULL) {
+        if (fetch_or_reconnect(disk, at, 0) == NULL) {
             text_copy(reason, REASON_BYTES_MAX,
                       disk->malformed ? "its agent gave an answer that this release cannot read"
                                       : owner_client_error(client));
@@ -204,6 +239,16 @@ enum status host_disk_open(struct host_disk **out, struct owner_client *client,
     *disk_bytes = disk->disk_bytes;
     *out = disk;
     return STATUS_OK;
+}
+
+void host_disk_expect_scattered(struct host_disk *disk)
+{
+    disk->is_scattered = true;
+}
+
+uint64_t host_disk_read_bytes(const struct host_disk *disk)
+{
+    return disk->read_bytes;
 }
 
 void host_disk_free(struct host_disk *disk)

@@ -21,6 +21,8 @@
 #include "cluster-sim/command/state/disk.h"
 #include "replicate/store/store_restore_points.h"
 
+static uint64_t read_bytes;
+
 /* --- One disk --- */
 
 static enum status open_disk(struct world_source *source, const struct cluster *cluster,
@@ -55,6 +57,11 @@ static enum status open_disk(struct world_source *source, const struct cluster *
 
 static void close_disk(struct world_source *source)
 {
+    if (source->host_disk != NULL) {
+        read_bytes += host_disk_read_bytes(source->host_disk);
+    } else if (source->file != NULL) {
+        read_bytes += store_file_read_bytes(source->file);
+    }
     page_view_drop_changes(&source->pages);
     store_file_free(source->file);
     host_disk_free(source->host_disk);
@@ -151,6 +158,11 @@ void world_source_close(struct world_source *source)
     close_disk(source);
 }
 
+uint64_t world_source_read_bytes(void)
+{
+    return read_bytes;
+}
+
 /* --- A checkpoint or a restore point --- */
 
 enum status world_source_open(struct world_source *out, const struct cluster *cluster,
@@ -202,9 +214,15 @@ static enum status recount(struct world_source *source)
         source->lost_count = page_rescue_lost_count(source->rescue);
         status = page_view_recount(&source->pages);
     } while (status == STATUS_OK && source->lost_count != page_rescue_lost_count(source->rescue));
-    if (status != STATUS_OK) {
-        return status;
-    }
+    const struct image_sums sums = source->pages.sums;
+    return status == STATUS_OK ? world_source_settle(source, sums.digest, sums.pages) : status;
+}
+
+enum status world_source_settle(struct world_source *source, uint64_t hashes, uint32_t pages)
+{
+    source->lost_count = page_rescue_lost_count(source->rescue);
+    source->pages.sums.digest = hashes;
+    source->pages.sums.pages = pages;
     if (source->lost_count > 0) {
         source->record.checks_epoch = 0; /* a node adds the checks up itself then */
         source->digest = source->pages.sums.digest + world_record_hash(&source->record);
@@ -451,9 +469,10 @@ enum status world_source_of_stopped(struct world_source *out, const struct clust
 
 /* A node keeps the checkpoint for a minute, and for another one each time that it is asked. One that has
  * died meanwhile leaves its disk as it is. */
-static void keep_on(struct world_source *source)
+void world_source_keep(struct world_source *source)
 {
     static struct background_call call;
+    restore_point_hold_renew();
     uint64_t now_ms = clock_ms();
     if (now_ms < source->keep_ms) {
         return;
@@ -473,8 +492,7 @@ enum status world_source_next(struct world_source *source, uint32_t *page, struc
     enum status status;
     uint32_t lost_before, lost;
     do { /* again after a loss, as the page is zeros then, or has other sums */
-        keep_on(source);
-        restore_point_hold_renew();
+        world_source_keep(source);
         lost_before = page_rescue_lost_count(source->rescue);
         status =
             page_view_next(&source->pages, source->next_page, page, sums != NULL ? sums : &unused);
@@ -497,8 +515,7 @@ enum status world_source_next(struct world_source *source, uint32_t *page, struc
 
 enum status world_source_read(struct world_source *source, uint32_t page, uint8_t *content)
 {
-    keep_on(source);
-    restore_point_hold_renew();
+    world_source_keep(source);
     return page_view_read(&source->pages, page, content);
 }
 

@@ -94,6 +94,13 @@ MUST_CHECK enum status world_source_next(struct world_source *source, uint32_t *
 MUST_CHECK enum status world_source_read(struct world_source *source, uint32_t page,
                                          uint8_t *content);
 
+/* For a reader that uses `pages` and `rescue` itself. Call it often: nodes then keep the state. */
+void world_source_keep(struct world_source *source);
+/* Such a reader ends with the sum of its pages' hashes, and their number. After a loss they define
+ * the world, as with `may_lose`. CORRUPT: nothing is left, or they do not match the digest. */
+MUST_CHECK enum status world_source_settle(struct world_source *source, uint64_t hashes,
+                                           uint32_t pages);
+
 /* Read all pages, to find the lost ones. Sets `may_lose`. Fails as world_source_next does. */
 MUST_CHECK enum status world_source_verify(struct world_source *source);
 
@@ -109,5 +116,8 @@ MUST_CHECK int world_source_copy(const struct cluster *cluster,
                                  uint64_t term, unsigned alone);
 
 void world_source_close(struct world_source *source);
+
+/* How much this process has read from the disks of all sources that it has closed. */
+uint64_t world_source_read_bytes(void);
 
 #endif

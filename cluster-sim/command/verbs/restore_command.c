@@ -15,6 +15,8 @@ static const struct command_option clone_option = {
 static const struct command_option at_option = {
     "--at", "MOMENT", .help = "clone this restore point; FILE is then a cluster's directory",
     .fallback = "FILE is a backup"};
+static const struct command_option backup_option = {
+    "--backup", "ID", .help = "restore this backup of a repository", .fallback = "its newest"};
 static const struct command_option directory_only_option = {
     "--folder-only",
     .help = "restore only the lost directory of a cluster that still runs on its hosts"};
@@ -24,9 +26,10 @@ static enum outcome restore_from_point(const struct restore_options *options, co
 {
     static struct cluster cluster;
     struct restore_point point;
-    if (options->directory_only || options->passphrase_file != NULL) {
-        return outcome_fail(OUTCOME_USAGE, "--at makes a clone of a cluster and opens no backup: "
-                                           "leave --folder-only and --passphrase-file out");
+    if (options->directory_only || options->passphrase_file != NULL || options->id != NULL) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--at makes a clone of a cluster and opens no backup: "
+                            "leave --backup, --folder-only and --passphrase-file out");
     }
     TRY(create_check_place(options->directory));
     TRY(cluster_enter(&cluster, options->file));
@@ -43,6 +46,7 @@ static enum outcome restore_command(const struct arguments *arguments)
     enum outcome outcome = create_take_place(arguments, &place);
     const struct restore_options options = {
         .file = arguments_word(arguments, 0),
+        .id = arguments_option(arguments, &backup_option),
         .directory = arguments_word(arguments, 1),
         .passphrase_file = arguments_option(arguments, &passphrase_file_option),
         .clone = arguments_has(arguments, &clone_option),
@@ -70,9 +74,10 @@ const struct command cmd_restore = {
     .summary = "create a cluster in DIR from the backup FILE",
     .details = "Its programs resume when it starts; their connections have ended. Without --clone "
                "it takes over the ssh keys of the original cluster, which must not run any more. A "
-               "FILE of - is standard input. " HELP_RESTORE_POINT,
-    .options = {&clone_option, &at_option, &directory_only_option, &passphrase_file_option,
-                PLACE_OPTIONS},
+               "FILE of - is standard input. FILE may also be a repository of incremental "
+               "backups. " HELP_RESTORE_POINT,
+    .options = {&clone_option, &backup_option, &at_option, &directory_only_option,
+                &passphrase_file_option, PLACE_OPTIONS},
     .example = "restore monday.save copy --clone",
     .alone = restore_command,
 };

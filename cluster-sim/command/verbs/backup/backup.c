@@ -17,14 +17,20 @@
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_take.h"
-#include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/verbs/backup/backup_input.h"
 #include "cluster-sim/command/verbs/backup/backup_write.h"
-#include "cluster-sim/command/verbs/backup/passphrase.h"
+#include "cluster-sim/command/verbs/backup/incremental.h"
 #include "cluster-sim/command/verbs/history/history.h"
 
 static const struct command_option at_option = {
     "--at", "MOMENT", .help = "back up this restore point", .fallback = "the present"};
+static const struct command_option incremental_option = {
+    "--incremental", .help = "FILE is a repository: a directory, created if need be, to which only "
+                             "the changes are added"};
+static const struct command_option read_all_option = {
+    "--read-all",
+    .help = "with --incremental: find the changes by reading every page, not by checksums"};
 const struct command_option passphrase_file_option = {
     "--passphrase-file", "FILE", .help = "read the passphrase from the first line of FILE",
     .fallback = "ask at the terminal"};
@@ -34,9 +40,10 @@ const struct command_option passphrase_file_option = {
 /* What is written, and where to. */
 struct target {
     const struct cluster *cluster;
-    const char *shown;      /* as the user wrote it */
-    char path[PATH_MAX];    /* absolute */
-    char partial[PATH_MAX]; /* until it is whole */
+    struct incremental *incremental; /* NULL: a single file */
+    const char *shown;               /* as the user wrote it */
+    char path[PATH_MAX];             /* absolute */
+    char partial[PATH_MAX];          /* until it is whole */
     int descriptor;
     bool is_stream; /* standard output, which cannot be written twice */
     uint32_t lost_pages;
@@ -122,6 +129,20 @@ static enum status write_world(void *context, struct world_source *source, bool 
     return status;
 }
 
+/* For struct world_taker. */
+static enum status write_changes(void *context, struct world_source *source, bool *failed)
+{
+    struct target *target = context;
+    const enum status status = incremental_write(target->incremental, source, failed);
+    if (status != STATUS_OK || passes_over(target, source)) {
+        return status != STATUS_OK ? status : STATUS_CORRUPT;
+    }
+    target->lost_pages = source->lost_count;
+    target->may_be_behind = source->may_be_behind;
+    world_source_print_loss(source);
+    return STATUS_OK;
+}
+
 /* --- The file --- */
 
 static struct target target; /* one in a process, so that a signal finds it */
@@ -188,7 +209,9 @@ static enum outcome begin_file(const struct cluster *cluster, const char *file)
         return outcome_fail(OUTCOME_USAGE, "the name of the file is too long: %s", file);
     }
     if (lstat(target.path, &about) == 0) {
-        return outcome_fail(OUTCOME_FAILED, "%s exists already; choose another name", file);
+        return outcome_fail(OUTCOME_FAILED, "%s exists already; choose another name%s", file,
+                            S_ISDIR(about.st_mode) ? ", or add --incremental for a repository"
+                                                   : "");
     }
     if (files_refuse_reserved(target.path) != OUTCOME_OK) { /* the cluster would delete it */
         return OUTCOME_FAILED;
@@ -225,13 +248,23 @@ static enum outcome end_file(void)
     return OUTCOME_OK;
 }
 
-static void report(const struct cluster *cluster, const struct restore_point *point)
+/* --- The command --- */
+
+struct request {
+    const char *file;
+    const char *passphrase_file; /* NULL: ask */
+    struct restore_point point;  /* number 0: all that was committed when the command began */
+    bool reads_all, as_json;
+};
+
+static void report_file(const struct cluster *cluster, json_t *json)
 {
-    char which[PAST_TEXT_BYTES];
     struct stat about = {.st_size = 0};
     (void)fstat(target.descriptor, &about);
-    if (point != NULL) {
-        printf("taken from %s\n", restore_point_text(point, which));
+    if (json != NULL) {
+        json_put(json, "read_bytes", json_unsigned(world_source_read_bytes(), true));
+        json_put(json, "written_bytes", json_unsigned((uint64_t)about.st_size, true));
+        return;
     }
     printf("the world of %s is in %s, %.1f MiB; keep file and passphrase apart: without the "
            "passphrase nobody can open it, you included\n",
@@ -240,11 +273,30 @@ static void report(const struct cluster *cluster, const struct restore_point *po
            target.shown);
 }
 
-static enum outcome conclude(const struct cluster *cluster, const struct restore_point *point)
+static void report(const struct cluster *cluster, const struct request *request)
+{
+    char which[PAST_TEXT_BYTES];
+    json_t *json = request->as_json ? json_object() : NULL;
+    if (json == NULL && request->point.number != 0) {
+        printf("taken from %s\n", restore_point_text(&request->point, which));
+    }
+    if (target.incremental != NULL) {
+        incremental_report(target.incremental, json);
+    } else {
+        report_file(cluster, json);
+    }
+    if (json != NULL) {
+        json_put(json, "lost_pages", json_unsigned(target.lost_pages, true));
+        json_print_document(json);
+    }
+}
+
+/* DEGRADED: it is written, but lacks data that no disk has. */
+static enum outcome conclude(const struct cluster *cluster, const struct request *request)
 {
     enum outcome outcome = OUTCOME_OK;
     if (!target.is_stream) {
-        report(cluster, point);
+        report(cluster, request);
     }
     if (target.may_be_behind) {
         outcome = outcome_fail(OUTCOME_DEGRADED,
@@ -258,33 +310,23 @@ static enum outcome conclude(const struct cluster *cluster, const struct restore
                                target.lost_pages, target.lost_pages == 1 ? "" : "s");
     }
     /* The age of the last backup is that of the last complete state. */
-    if (point == NULL && outcome == OUTCOME_OK) {
+    if (request->point.number == 0 && outcome == OUTCOME_OK) {
         node_ops(cluster)->note_backup(cluster);
     }
     return outcome;
 }
 
-/* Atomically write `file`, which must not exist; `-` is standard output. It holds `point`, or else
- * an epoch with all that was committed when the command began. The world and all nodes keep
- * running. `passphrase_file` NULL: ask. Failures are reported. DEGRADED: it is written, but lacks
- * data that no disk has. */
-static enum outcome backup_cluster(struct cluster *cluster, const char *file,
-                                   const char *passphrase_file, const struct restore_point *point)
+/* Atomically write the file, which must not exist; `-` is standard output. */
+static enum outcome back_up_to_file(struct cluster *cluster, const struct request *request)
 {
-    uint64_t number = point == NULL ? 0 : point->number;
-    char resolved[PATH_MAX];
-    const char *secret = passphrase_file;
-    if (secret != NULL && cluster_resolve(cluster, secret, resolved)) {
-        secret = resolved; /* as the caller meant it */
-    }
+    const char *file = request->file;
     TRY(strcmp(file, "-") == 0 ? begin_stream(cluster) : begin_file(cluster, file));
-    enum outcome outcome = passphrase_get(secret, true, target.passphrase);
-    if (outcome == OUTCOME_OK && secrets_prepare() != 0) {
-        outcome = outcome_fail(OUTCOME_FAILED, "the cryptography library cannot be initialized");
-    }
+    enum outcome outcome = backup_get_passphrase(request->passphrase_file, true, target.passphrase);
     if (outcome == OUTCOME_OK) {
-        const struct world_taker taker = {
-            .what = "backup", .point = number, .read = write_world, .context = &target};
+        const struct world_taker taker = {.what = "backup",
+                                          .point = request->point.number,
+                                          .read = write_world,
+                                          .context = &target};
         outcome = world_take(cluster, &taker);
     }
     if (outcome == OUTCOME_OK) {
@@ -293,7 +335,7 @@ static enum outcome backup_cluster(struct cluster *cluster, const char *file,
     if (!target.is_stream) {
         unlink(target.partial);
     }
-    outcome = outcome == OUTCOME_OK ? conclude(cluster, point) : outcome;
+    outcome = outcome == OUTCOME_OK ? conclude(cluster, request) : outcome;
     explicit_bzero(target.passphrase, sizeof target.passphrase);
     if (!target.is_stream) {
         close(target.descriptor);
@@ -301,16 +343,53 @@ static enum outcome backup_cluster(struct cluster *cluster, const char *file,
     return outcome;
 }
 
+static enum outcome back_up_to_repository(struct cluster *cluster, const struct request *request)
+{
+    static struct incremental backup;
+    const struct world_taker taker = {.what = "backup",
+                                      .point = request->point.number,
+                                      .read = write_changes,
+                                      .context = &target};
+    target.incremental = &backup;
+    enum outcome outcome = incremental_open(&backup, cluster, request->file,
+                                            request->passphrase_file, request->reads_all);
+    outcome = outcome == OUTCOME_OK ? world_take(cluster, &taker) : outcome;
+    outcome = outcome == OUTCOME_OK ? incremental_finish(&backup) : outcome;
+    if (outcome == OUTCOME_OK) {
+        outcome = conclude(cluster, request);
+        outcome = incremental_report_damage(&backup) == OUTCOME_OK ? outcome : OUTCOME_DEGRADED;
+    }
+    incremental_close(&backup);
+    return outcome;
+}
+
 static enum outcome run_backup(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct restore_point point;
+    char resolved[PATH_MAX];
     const char *at = arguments_option(arguments, &at_option);
-    if (at != NULL) {
-        TRY(history_find(cluster, "backup", at, &point));
+    const bool is_incremental = arguments_has(arguments, &incremental_option);
+    struct request request = {
+        .file = arguments_word(arguments, 1),
+        .passphrase_file = arguments_option(arguments, &passphrase_file_option),
+        .reads_all = arguments_has(arguments, &read_all_option),
+        .as_json = arguments_want_json(arguments),
+    };
+    if (request.reads_all && !is_incremental) {
+        return outcome_fail(OUTCOME_USAGE, "--read-all needs --incremental; a backup to a single "
+                                           "file always reads every page");
     }
-    return backup_cluster(cluster, arguments_word(arguments, 1),
-                          arguments_option(arguments, &passphrase_file_option),
-                          at == NULL ? NULL : &point);
+    if (strcmp(request.file, "-") == 0 && (is_incremental || request.as_json)) {
+        return outcome_fail(
+            OUTCOME_USAGE, "with %s a backup cannot go to standard output; name a %s",
+            is_incremental ? "--incremental" : "-o json", is_incremental ? "directory" : "file");
+    }
+    if (request.passphrase_file != NULL &&
+        cluster_resolve(cluster, request.passphrase_file, resolved)) {
+        request.passphrase_file = resolved; /* as the caller meant it */
+    }
+    TRY(at != NULL ? history_find(cluster, "backup", at, &request.point) : OUTCOME_OK);
+    return is_incremental ? back_up_to_repository(cluster, &request)
+                          : back_up_to_file(cluster, &request);
 }
 
 const struct command cmd_backup = {
@@ -319,8 +398,10 @@ const struct command cmd_backup = {
     .summary = "write the world and the cluster's keys to an encrypted file",
     .details = "The cluster keeps running. The backup cannot be opened without its passphrase. A "
                "FILE of - is standard output. Exits with 3 if the backup lacks something that no "
-               "disk has. " HELP_RESTORE_POINT,
-    .options = {&at_option, &passphrase_file_option},
+               "disk has, or if the repository has damaged files. An interrupted incremental "
+               "backup resumes when it is run again. " HELP_RESTORE_POINT,
+    .options = {&at_option, &incremental_option, &read_all_option, &passphrase_file_option,
+                &output_option},
     .example = "backup demo monday.save",
     .refresh = REFRESH_ALWAYS,
     .with = run_backup,

@@ -1,5 +1,5 @@
-/* `eidolon backup` and `eidolon restore`: save a world in one file (backup_content.h), and create a
- * cluster that resumes from it. */
+/* `eidolon backup` and `eidolon restore`: save a world in one file (backup_content.h) or in a
+ * repository (incremental.h), and create a cluster that resumes from it. */
 #ifndef EIDOLON_COMMAND_BACKUP_H
 #define EIDOLON_COMMAND_BACKUP_H
 
@@ -11,6 +11,7 @@
 
 struct restore_options {
     const char *file;
+    const char *id;              /* of a backup in the repository `file`; NULL: its newest */
     const char *directory;       /* the new cluster's */
     const char *passphrase_file; /* NULL: ask */
     bool clone;                  /* the original still runs: generate new ssh keys */

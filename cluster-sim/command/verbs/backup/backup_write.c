@@ -141,14 +141,14 @@ static enum status write_pages(struct world_source *source, bool as_list,
     return *error != 0 ? STATUS_IO_ERROR : status;
 }
 
-enum status backup_content_write(const struct cluster *cluster, struct world_source *source,
-                                 struct encrypted_writer *writer, int *error)
+int backup_head_build(const struct cluster *cluster, const struct world_source *source,
+                      uint8_t head[BACKUP_HEAD_BYTES_MAX], size_t *bytes)
 {
     static struct owner_files owner;
     struct backup_facts facts;
     describe(cluster, source, &facts);
     read_owner(cluster, &facts, &owner);
-    *error = add_directory(cluster, source, &facts, &owner);
+    const int error = add_directory(cluster, source, &facts, &owner);
     const struct {
         const void *data;
         size_t bytes;
@@ -158,12 +158,24 @@ enum status backup_content_write(const struct cluster *cluster, struct world_sou
         {owner.owner, facts.owner_bytes},
         {owner.public, facts.public_bytes},
     };
-    for (unsigned at = 0; at < sizeof parts / sizeof parts[0] && *error == 0; at++) {
-        *error = encrypted_write(writer, parts[at].data, parts[at].bytes);
+    *bytes = 0;
+    for (unsigned at = 0; at < sizeof parts / sizeof parts[0] && error == 0; at++) {
+        memcpy(head + *bytes, parts[at].data, parts[at].bytes);
+        *bytes += parts[at].bytes;
     }
-    enum status status = write_pages(source, true, writer, error);
-    status = status == STATUS_OK ? write_pages(source, false, writer, error) : status;
     explicit_bzero(&facts, sizeof facts);
     explicit_bzero(&owner, sizeof owner);
-    return status;
+    return error;
+}
+
+enum status backup_content_write(const struct cluster *cluster, struct world_source *source,
+                                 struct encrypted_writer *writer, int *error)
+{
+    uint8_t head[BACKUP_HEAD_BYTES_MAX];
+    size_t bytes;
+    *error = backup_head_build(cluster, source, head, &bytes);
+    *error = *error != 0 ? *error : encrypted_write(writer, head, bytes);
+    explicit_bzero(head, sizeof head);
+    const enum status status = write_pages(source, true, writer, error);
+    return status == STATUS_OK ? write_pages(source, false, writer, error) : status;
 }

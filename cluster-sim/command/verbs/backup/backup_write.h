@@ -6,6 +6,15 @@
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/cluster.h"
 
+enum {
+    BACKUP_HEAD_BYTES_MAX = sizeof(struct backup_facts) + sizeof(struct world_record) +
+                            2 * (size_t)BACKUP_KEY_BYTES_MAX,
+};
+
+/* All that precedes the list of pages; the caller wipes it. Returns 0 or an errno value. */
+MUST_CHECK int backup_head_build(const struct cluster *cluster, const struct world_source *source,
+                                 uint8_t head[BACKUP_HEAD_BYTES_MAX], size_t *bytes);
+
 /* If *error is 0, returns the status of world_source_next. Otherwise IO_ERROR: a write failed with
  * that errno value. */
 MUST_CHECK enum status backup_content_write(const struct cluster *cluster,

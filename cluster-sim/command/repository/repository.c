@@ -1,0 +1,324 @@
+#include "cluster-sim/command/repository/repository.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/disks/encrypted_file.h"
+#include "cluster-sim/command/repository/catalog.h"
+#include "cluster-sim/command/repository/packs.h"
+#include "cluster-sim/command/state/disk.h"
+#include "include/check.h"
+
+static enum outcome check_error(const struct repository *repository, const char *verb,
+                                const char *name, int error)
+{
+    if (error == 0) {
+        return OUTCOME_OK;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "cannot %s %s/%s: %s; no backup is harmed; %s, then run it again", verb,
+                        repository->shown, name, strerror(error),
+                        error == ENOSPC || error == EDQUOT ? "free some space" : "fix that");
+}
+
+/* --- Finding it --- */
+
+static bool has_entry(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+    return snprintf(path, sizeof path, "%s/%s", directory, name) < (int)sizeof path &&
+           access(path, F_OK) == 0;
+}
+
+bool repository_is_at(const char *path)
+{
+    return has_entry(path, "key") || has_entry(path, "packs") ||
+           (has_entry(path, "backups") && !has_entry(path, "cluster"));
+}
+
+/* Apart from what a new file system has, and what another command that creates it writes. */
+static bool is_empty(DIR *entries)
+{
+    static const char *const harmless[] = {".", "..", "lost+found", "lock", "key.new"};
+    for (const struct dirent *entry; (entry = readdir(entries)) != NULL;) {
+        bool is_harmless = false;
+        for (size_t at = 0; at < sizeof harmless / sizeof harmless[0]; at++) {
+            is_harmless |= strcmp(entry->d_name, harmless[at]) == 0;
+        }
+        if (!is_harmless) {
+            return false;
+        }
+    }
+    return true;
+}
+
+enum outcome repository_locate(struct repository *repository, const char *path, const char *shown,
+                               enum repository_use use)
+{
+    char here[PATH_MAX] = "";
+    *repository = (struct repository){.use = use, .lock = -1};
+    text_shell_word(repository->shown, sizeof repository->shown, shown);
+    if (shown[0] == 0 || (path[0] != '/' && getcwd(here, sizeof here) == NULL) ||
+        snprintf(repository->path, sizeof repository->path, "%s/%s", here,
+                 path + (path[0] == '/')) >= (int)sizeof repository->path) {
+        return outcome_fail(OUTCOME_USAGE, "the name of the repository is empty or too long");
+    }
+    DIR *entries = opendir(path);
+    if (entries == NULL && (errno != ENOENT || use != REPOSITORY_ADD)) {
+        return outcome_fail(OUTCOME_FAILED, "cannot open the repository %s: %s", repository->shown,
+                            strerror(errno));
+    }
+    repository->is_new = use == REPOSITORY_ADD && (entries == NULL || is_empty(entries));
+    if (entries != NULL) {
+        closedir(entries);
+    }
+    if (repository->is_new || has_entry(path, "key")) {
+        return OUTCOME_OK;
+    }
+    if (repository_is_at(path)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s/key is missing, and no backup opens without it; if this is a copy "
+                            "of a repository, copy it again",
+                            repository->shown);
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s is not a backup repository; `%s backup --incremental` creates one in "
+                        "a new or empty directory",
+                        repository->shown, command_name());
+}
+
+/* --- Opening it --- */
+
+static enum outcome take_lock(struct repository *repository, int kind)
+{
+    char path[PATH_MAX];
+    const bool only_reads = repository->use == REPOSITORY_READ;
+    if (repository->lock < 0) { /* NFS locks exclusively only what is open for writing */
+        repository->lock = open(repository_path(repository, "lock", path),
+                                (only_reads ? O_RDONLY : O_RDWR) | O_CREAT | O_CLOEXEC, 0600);
+    }
+    int error = repository->lock >= 0 && flock(repository->lock, kind | LOCK_NB) == 0 ? 0 : errno;
+    if (error == EWOULDBLOCK) {
+        progress("waiting for another command that uses %s", repository->shown);
+        error = flock(repository->lock, kind) == 0 ? 0 : errno;
+    }
+    return check_error(repository, "lock", "lock", only_reads ? 0 : error);
+}
+
+static int write_key(int descriptor, const struct repository_key *key, const char *passphrase)
+{
+    struct encrypted_writer *writer = NULL;
+    int error = encrypted_writer_open(&writer, descriptor, passphrase);
+    error = error != 0 ? error : encrypted_write(writer, key, sizeof *key);
+    error = error != 0 ? error : encrypted_writer_end(writer);
+    encrypted_writer_free(writer);
+    return error == 0 && fsync(descriptor) != 0 ? errno : error;
+}
+
+static enum outcome create(struct repository *repository, const char *passphrase)
+{
+    char temporary[PATH_MAX], path[PATH_MAX];
+    if (mkdir(repository->path, 0700) != 0 && errno != EEXIST) {
+        return outcome_fail(OUTCOME_FAILED, "cannot create the repository %s: %s",
+                            repository->shown, strerror(errno));
+    }
+    TRY(access(repository_path(repository, "..", path), R_OK) == 0
+            ? repository_sync(repository, "../")
+            : OUTCOME_OK);
+    TRY(take_lock(repository, LOCK_EX));
+    if (access(repository_path(repository, "key", path), F_OK) == 0 || errno != ENOENT) {
+        repository->is_new = false; /* another command was faster */
+        return OUTCOME_OK;
+    }
+    repository_random(&repository->key, sizeof repository->key);
+    repository->key.magic = REPOSITORY_MAGIC;
+    repository->key.version = REPOSITORY_VERSION;
+    const int descriptor = open(repository_path(repository, "key.new", temporary),
+                                O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (descriptor < 0) {
+        return check_error(repository, "write", "key", errno);
+    }
+    int error = write_key(descriptor, &repository->key, passphrase);
+    close(descriptor);
+    error = error == 0 && rename(temporary, path) != 0 ? errno : error;
+    return check_error(repository, "write", "key", error != 0 ? error : file_keep_name(path));
+}
+
+static enum status decrypt_key(int descriptor, const char *passphrase, struct repository_key *key)
+{
+    struct encrypted_header header;
+    struct encrypted_reader *reader = NULL;
+    enum status status = encrypted_read_header(descriptor, &header);
+    if (status == STATUS_OK) {
+        status = encrypted_reader_open(&reader, descriptor, &header, passphrase);
+    }
+    status = status == STATUS_OK ? encrypted_read(reader, key, sizeof *key) : status;
+    encrypted_reader_free(reader);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    return key->magic != REPOSITORY_MAGIC       ? STATUS_FOREIGN
+           : key->version != REPOSITORY_VERSION ? STATUS_UNKNOWN_VERSION
+                                                : STATUS_OK;
+}
+
+static enum outcome read_key(struct repository *repository, const char *passphrase)
+{
+    char path[PATH_MAX];
+    const char *shown = repository->shown;
+    const int descriptor =
+        open(repository_path(repository, "key", path), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (descriptor < 0) {
+        return check_error(repository, "read", "key", errno);
+    }
+    const enum status status = decrypt_key(descriptor, passphrase, &repository->key);
+    close(descriptor);
+    switch (status) {
+    case STATUS_OK:
+        return OUTCOME_OK;
+    case STATUS_REFUSED:
+        return outcome_fail(OUTCOME_FAILED, "this passphrase does not open %s; try again", shown);
+    case STATUS_UNKNOWN_VERSION:
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s was written by a newer release of eidolon; use that one", shown);
+    case STATUS_NO_MEMORY:
+        return check_error(repository, "read", "key", ENOMEM);
+    default:
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s/key is damaged, or is not the key of a backup repository; take "
+                            "that file from any copy of the repository",
+                            shown);
+    }
+}
+
+/* Roots are listed first, so the packs of a backup that ends meanwhile do not seem missing. */
+enum outcome repository_open(struct repository *repository, const char *passphrase)
+{
+    TRY(repository->is_new ? create(repository, passphrase) : OUTCOME_OK);
+    TRY(repository->is_new ? OUTCOME_OK : read_key(repository, passphrase));
+    TRY(take_lock(repository, repository->use == REPOSITORY_PRUNE ? LOCK_EX : LOCK_SH));
+    TRY(catalog_load(repository));
+    return packs_load(repository);
+}
+
+void repository_close(struct repository *repository)
+{
+    packs_free(repository->packs);
+    free(repository->backups);
+    if (repository->lock >= 0) {
+        close(repository->lock);
+    }
+    explicit_bzero(repository, sizeof *repository);
+    repository->lock = -1;
+}
+
+/* --- Its files --- */
+
+const char *repository_path(const struct repository *repository, const char *name,
+                            char path[PATH_MAX])
+{
+    const int bytes = snprintf(path, PATH_MAX, "%s/%s", repository->path, name);
+    CHECK(bytes < PATH_MAX);
+    return path;
+}
+
+enum outcome repository_write(struct repository *repository, const char *name, const void *data,
+                              size_t bytes)
+{
+    char path[PATH_MAX];
+    int error = 0;
+    repository_path(repository, name, path);
+    for (char *slash = path + strlen(repository->path);
+         error == 0 && (slash = strchr(slash + 1, '/')) != NULL; *slash = '/') {
+        *slash = 0; /* whoever created it may have been killed before the flush */
+        error = mkdir(path, 0700) == 0 || errno == EEXIST ? file_keep_name(path) : errno;
+    }
+    TRY(check_error(repository, "write", name, error != 0 ? error : file_write(path, data, bytes)));
+    repository->written_bytes += bytes;
+    return OUTCOME_OK;
+}
+
+enum outcome repository_delete(struct repository *repository, const char *name)
+{
+    char path[PATH_MAX];
+    struct stat about;
+    if (lstat(repository_path(repository, name, path), &about) != 0 || unlink(path) != 0) {
+        return check_error(repository, "delete", name, errno == ENOENT ? 0 : errno);
+    }
+    repository->deleted_bytes += (uint64_t)about.st_size;
+    return OUTCOME_OK;
+}
+
+enum outcome repository_sync(const struct repository *repository, const char *name)
+{
+    char path[PATH_MAX];
+    const int error = file_keep_name(repository_path(repository, name, path));
+    return check_error(repository, "flush", name, error == ENOENT ? 0 : error);
+}
+
+enum outcome repository_list(struct repository *repository, const char *directory,
+                             repository_visit_fn *visit)
+{
+    char path[PATH_MAX], name[REPOSITORY_NAME_BYTES];
+    enum outcome outcome = OUTCOME_OK;
+    DIR *entries = opendir(repository_path(repository, directory, path));
+    if (entries == NULL) {
+        return check_error(repository, "read", directory, errno == ENOENT ? 0 : errno);
+    }
+    while (outcome == OUTCOME_OK) {
+        errno = 0;
+        const struct dirent *entry = readdir(entries);
+        if (entry == NULL) {
+            outcome = check_error(repository, "read", directory, errno);
+            break;
+        }
+        if (entry->d_name[0] != '.' &&
+            snprintf(name, sizeof name, "%s/%s", directory, entry->d_name) < (int)sizeof name) {
+            outcome = visit(repository, name);
+        }
+    }
+    closedir(entries);
+    return outcome;
+}
+
+void repository_box(const uint8_t key[32], struct blob_address address, const void *plain,
+                    size_t bytes, uint8_t *box)
+{
+    repository_random(box, REPOSITORY_NONCE_BYTES);
+    crypto_aead_xchacha20poly1305_ietf_encrypt(box + REPOSITORY_NONCE_BYTES, NULL, plain, bytes,
+                                               (const uint8_t *)&address, sizeof address, NULL, box,
+                                               key);
+}
+
+bool repository_unbox(const uint8_t key[32], struct blob_address address, const uint8_t *box,
+                      size_t bytes, void *plain)
+{
+    return crypto_aead_xchacha20poly1305_ietf_decrypt(
+               plain, NULL, NULL, box + REPOSITORY_NONCE_BYTES, bytes + REPOSITORY_TAG_BYTES,
+               (const uint8_t *)&address, sizeof address, box, key) == 0;
+}
+
+void repository_random(void *buffer, size_t bytes)
+{
+    const int error = secrets_draw_bytes(buffer, bytes);
+    CHECK(error == 0); /* secrets_prepare got some */
+}
+
+void *repository_need(void *memory)
+{
+    if (memory == NULL) {
+        exit((int)outcome_fail(OUTCOME_FAILED, "this machine has too little free memory; no backup "
+                                               "is harmed; end something, then run it again"));
+    }
+    return memory;
+}
