@@ -8,6 +8,7 @@
  *                           command), image, image_id, layer*, and `pulled` until an `up` uses it
  *   grace                   locked by a verb with `grace`: supervisors then leave the kill to it
  *   copies/HASH             a read-only file or directory of the workstation; likewise removed
+ *   copies/HASH.files       16 bytes for each of its files (compose/copies.h)
  *   volumes/NAME            a named volume
  *   anonymous/KEY           a volume without a name, by service and mount point
  *   binds/KEY               a writable file or directory of the workstation; nothing removes it
@@ -52,6 +53,16 @@
  *   remove; kill        image*=REFERENCE, to remove it too; signal=NUMBER
  *   attend              abort=exit|failure, code_from=SERVICE. It waits until the services end
  *
+ * These verbs of version 3 copy files, as a stream (objects/programs/file_stream/stream.h) on their
+ * standard input or output. SOURCE is a path in the store, and FLAGS are words in one argument:
+ *
+ *   send SERVICE PATH FLAGS                    `follow`
+ *   receive SERVICE PATH NAME FLAGS            `archive`; an empty NAME unpacks into a directory
+ *   export SOURCE, stage SOURCE                the latter unpacks into incoming/
+ *   import SOURCE FLAGS                        installs that and the projects; `replace`, `restart`
+ *   volumes                                    prints "volume empty|data|file SOURCE", and then
+ *                                              "mount SOURCE IS_ACTIVE IS_WHOLE SERVICE TARGET"
+ *
  * The runtime's `list` prints lines, and `prepare` adds the second group:
  *
  *   service NAME DIGEST HOST STATE EXIT_CODE RESTARTS SINCE HEALTH IMAGE
@@ -69,6 +80,7 @@
 
 #define CONTAINER_RUNTIME "/usr/lib/eidolon/container"
 #define CONTAINER_STORE "/var/lib/eidolon/compose"
+#define CONTAINER_COPY_LIST ".files"
 #define CONTAINER_UNIT_PREFIX "compose-"
 
 /* 1 lacks `remove`, and its `down volumes` deletes binds/. 2 lacks what `compose` needs. */

@@ -2,6 +2,7 @@
 
 container_sources := $(sort $(wildcard objects/programs/container/*.c))
 container_shared := $(addprefix objects/programs/systemctl/,pool.c accounts.c)
+container_shared += $(wildcard objects/programs/file_stream/*.[ch])
 
 $(build)/eidolon: | $(build)/container
 $(build)/container: $(container_sources) $(container_shared) $(wildcard include/container_*.h \

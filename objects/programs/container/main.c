@@ -13,6 +13,7 @@
 #include "objects/programs/container/application.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/control.h"
+#include "objects/programs/container/data.h"
 #include "objects/programs/container/enter.h"
 #include "objects/programs/container/report.h"
 #include "objects/programs/container/store.h"
@@ -94,5 +95,7 @@ int main(int count, char **words)
         report_file(words[2], strtoull(words[3], NULL, 10));
         return 0;
     }
+    if (data_run(verb, words + 2, count - 2))
+        return 0;
     return run_control(verb, &(struct list){.items = words + 2, .count = (size_t)count - 2});
 }

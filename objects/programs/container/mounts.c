@@ -10,6 +10,7 @@
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/limits.h"
+#include "objects/programs/container/network.h"
 
 #define HARMLESS (MS_NOSUID | MS_NODEV | MS_NOEXEC)
 
@@ -197,5 +198,27 @@ void mounts_enter(const struct spec *spec)
     must(syscall(SYS_pivot_root, ".", "."), "make %s the root", path);
     must(umount2(".", MNT_DETACH), "unmount the world's root");
     must(chdir("/"), "enter the new root");
+    close(root);
+}
+
+/* What is written to a tmpfs, or below /dev, would be gone or hidden at the next start. */
+void mounts_enter_files(const struct spec *spec)
+{
+    const char *path = spec_path(spec, "rootfs"), *target;
+    must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), "make the mounts private");
+    must(mount(path, path, NULL, MS_BIND, NULL), "mount %s", path);
+    const int root = directory_open(path);
+    if (!file_exists(spec_path(spec, "resolv.conf")))
+        network_write_files(spec);
+    mount_new(root, "/dev", "tmpfs", HARMLESS, NULL);
+    mount_own(spec, root);
+    for (size_t i = 0; (target = spec_at(spec, "mount.target", i)) != NULL; i++) {
+        if (*spec_field(spec, "mount.source", i) == 0)
+            restrict_mount(root, target, true);
+    }
+    restrict_mount(root, "/dev", true);
+    restrict_mount(root, "/", spec_has(spec, "read_only"));
+    must(fchdir(root), "enter %s", path);
+    must(chroot("."), "make %s the root", path);
     close(root);
 }

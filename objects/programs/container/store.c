@@ -125,7 +125,10 @@ static void collect_in(const struct specs *specs, const char *directory, const c
 {
     const struct list names = directory_names(directory);
     for (size_t i = 0; i < names.count; i++) {
-        if (!is_used(specs, key, text_of("%s%s", prefix, names.items[i])))
+        char *value = text_of("%s%s", prefix, names.items[i]);
+        if (text_ends(value, CONTAINER_COPY_LIST))
+            *strrchr(value, '.') = 0;
+        if (!is_used(specs, key, value))
             tree_remove(text_of("%s/%s", directory, names.items[i]));
     }
 }

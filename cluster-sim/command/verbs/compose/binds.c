@@ -344,11 +344,11 @@ static void open_binds(struct binds *binds)
     json_object_set_new(plan->record, "binds", binds->list);
 }
 
-enum outcome compose_binds_plan(struct plan *plan)
+/* The caller frees its `mounts`. */
+static struct binds assign_all(struct plan *plan)
 {
     struct binds binds = {plan, member_text(plan->project, "directory"), json_array(),
                           json_array()};
-    enum outcome outcome = OUTCOME_OK;
     const char *subpath = "";
     json_t *item;
     size_t at;
@@ -367,7 +367,19 @@ enum outcome compose_binds_plan(struct plan *plan)
     {
         assign(&binds, item);
     }
-    for (at = 0; outcome == OUTCOME_OK && at < json_array_size(binds.list); at++) {
+    return binds;
+}
+
+void compose_binds_assign(struct plan *plan)
+{
+    json_decref(assign_all(plan).mounts);
+}
+
+enum outcome compose_binds_plan(struct plan *plan)
+{
+    const struct binds binds = assign_all(plan);
+    enum outcome outcome = OUTCOME_OK;
+    for (size_t at = 0; outcome == OUTCOME_OK && at < json_array_size(binds.list); at++) {
         outcome = bring(&binds, json_array_get(binds.list, at));
     }
     json_decref(binds.mounts);

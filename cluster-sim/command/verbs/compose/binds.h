@@ -16,5 +16,7 @@
  * Compose file that is part of a bind gets the members `bind`, which is that entry of the list, and
  * `subpath`. FAILED: reported. */
 MUST_CHECK enum outcome compose_binds_plan(struct plan *plan);
+/* The same, but nothing is added to the upload. */
+void compose_binds_assign(struct plan *plan);
 
 #endif

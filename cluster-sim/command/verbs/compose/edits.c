@@ -41,7 +41,7 @@ static const char *text_send(struct text *text, struct plan *plan, const char *p
 {
     const char *wrong = NULL;
     if (fclose(text->stream) != 0 || text->bytes >= COMPOSE_COPIED_BYTES_MAX) {
-        wrong = "the names of its files are too long in all; use a volume, and fill it with `put`";
+        wrong = "the names of its files are too long in all; use `compose DIR volume import`";
     } else if (text->bytes > 0 || !is_optional) {
         wrong = upload_add_text(&plan->upload, path, &upload_private, text->data, text->bytes);
     }
@@ -246,9 +246,10 @@ enum outcome edits_plan(struct plan *plan, const json_t *bind, const json_t *fil
     progress("%s: %s", at,
              fault("%.300s is writable, so its data is in the world, at " CONTAINER_STORE "/%s%s",
                    member_text(bind, "path"), source,
-                   is_new || has_record || member_flag(bind, "is_file")
-                       ? ""
-                       : "; an earlier release copied it, so only edits from now on will arrive"));
+                   is_new || has_record || member_flag(bind, "is_file") ? ""
+                   : member_flag(bind, "is_old")
+                       ? "; an earlier release copied it, so only edits from now on will arrive"
+                       : "; it was imported, so only edits from now on will arrive"));
     if (is_new) {
         wrong = send_all(&edits, bind);
     } else if (outcome == OUTCOME_OK) {

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/container_edits.h"
+#include "include/container_store.h"
 
 /* nftw(3) passes no context. */
 static struct walk {
@@ -20,6 +21,7 @@ static struct walk {
     uint8_t *hash; /* one of these three is set */
     json_t *states;
     struct upload *upload;
+    struct host_files *each; /* filled beside `hash`, or searched beside `upload`; or NULL */
     bool is_shallow;
     uint64_t files, bytes;
     const char *wrong;
@@ -73,23 +75,54 @@ static const char *survey_entry(const char *name, const struct stat *facts, cons
     return NULL;
 }
 
-/* The order of a directory's entries does not count. */
-static const char *hash_entry(const char *name, const struct stat *facts, const char *link,
-                              int file)
+static const char *hash_one(const char *name, const struct stat *facts, const char *link, int file,
+                            uint8_t hash[COMPOSE_KEY_BYTES])
 {
     static uint8_t piece[ROOTFS_PIECE_BYTES];
-    uint8_t hash[COMPOSE_KEY_BYTES];
     crypto_generichash_state state;
     ssize_t got = snprintf((char *)piece, sizeof piece, "%o %u %u %s%c%s", facts->st_mode,
                            facts->st_uid, facts->st_gid, name, 0, link);
-    crypto_generichash_init(&state, NULL, 0, sizeof hash);
+    crypto_generichash_init(&state, NULL, 0, COMPOSE_KEY_BYTES);
     for (off_t done = 0; got > 0; done += got) {
         crypto_generichash_update(&state, piece, (size_t)got);
         got = file < 0 || done >= facts->st_size ? 0 : read(file, piece, sizeof piece);
     }
-    crypto_generichash_final(&state, hash, sizeof hash);
-    sodium_add(walk.hash, hash, sizeof hash);
+    crypto_generichash_final(&state, hash, COMPOSE_KEY_BYTES);
     return got < 0 ? strerror(errno) : NULL;
+}
+
+/* The order of a directory's entries does not count. */
+static const char *hash_entry(const char *name, const struct stat *facts, const char *link,
+                              int file)
+{
+    uint8_t hash[COMPOSE_KEY_BYTES];
+    const char *wrong = hash_one(name, facts, link, file, hash);
+    sodium_add(walk.hash, hash, sizeof hash);
+    if (walk.each != NULL) {
+        memcpy(walk.each->hashes[walk.each->count++], hash, sizeof hash);
+    }
+    return wrong;
+}
+
+static int compare_hashes(const void *one, const void *other)
+{
+    return memcmp(one, other, COMPOSE_KEY_BYTES);
+}
+
+static const char *pack_entry(const char *name, const struct stat *facts, const char *link,
+                              struct stretch content)
+{
+    uint8_t hash[COMPOSE_KEY_BYTES];
+    char same[PATH_MAX];
+    const char *below = name + strlen(walk.name);
+    const struct host_files *known = walk.each;
+    if (known != NULL && content.bytes > 0 &&
+        hash_one(below, facts, link, content.file, hash) == NULL &&
+        bsearch(hash, known->hashes, known->count, sizeof hash, compare_hashes) != NULL &&
+        snprintf(same, sizeof same, CONTAINER_STORE "/%s%s", known->source, below) < PATH_MAX) {
+        return upload_add(walk.upload, name, facts, same, (struct stretch){.file = -1});
+    }
+    return upload_add(walk.upload, name, facts, *link == 0 ? NULL : link, content);
 }
 
 static bool is_too_large(void)
@@ -105,7 +138,7 @@ static const char *take_entry(const char *path, const struct stat *facts)
     walk.bytes += content.bytes;
     walk.files++;
     if (is_too_large()) {
-        return fault("a mount may bring %d files and %d MiB; use a volume, and fill it with `put`",
+        return fault("a mount may bring %d files and %d MiB; use `compose DIR volume import`",
                      ROOTFS_FILES_MAX, ROOTFS_UNPACKED_MIB_MAX);
     }
     if (S_ISREG(facts->st_mode)) {
@@ -118,7 +151,7 @@ static const char *take_entry(const char *path, const struct stat *facts)
     (void)snprintf(name, sizeof name, "%s%s", walk.name, path + walk.root_bytes);
     const char *wrong;
     if (walk.upload != NULL) {
-        wrong = upload_add(walk.upload, name, facts, *link == 0 ? NULL : link, content);
+        wrong = pack_entry(name, facts, link, content);
     } else {
         wrong = (walk.hash != NULL ? hash_entry : survey_entry)(name, facts, link, content.file);
     }
@@ -173,20 +206,31 @@ static const char *walk_through(const char *path, struct walk how)
 
 const char *host_tree_hash(const char *path, uint8_t hash[COMPOSE_KEY_BYTES])
 {
+    return host_tree_hash_each(path, hash, NULL);
+}
+
+const char *host_tree_hash_each(const char *path, uint8_t hash[COMPOSE_KEY_BYTES],
+                                struct host_files *files)
+{
     memset(hash, 0, COMPOSE_KEY_BYTES);
-    return walk_through(path, (struct walk){.hash = hash, .name = ""});
+    return walk_through(path, (struct walk){.hash = hash, .each = files, .name = ""});
 }
 
 const char *host_file_hash(int file, const struct stat *facts, uint8_t hash[COMPOSE_KEY_BYTES])
 {
-    memset(hash, 0, COMPOSE_KEY_BYTES);
-    walk = (struct walk){.hash = hash};
-    return hash_entry("", facts, "", file);
+    return hash_one("", facts, "", file, hash);
 }
 
 const char *host_tree_pack(const char *path, const char *name, struct upload *upload)
 {
     return walk_through(path, (struct walk){.name = name, .upload = upload});
+}
+
+const char *host_tree_pack_changes(const char *path, const char *name, struct host_files *known,
+                                   struct upload *upload)
+{
+    qsort(known->hashes, known->count, COMPOSE_KEY_BYTES, compare_hashes);
+    return walk_through(path, (struct walk){.name = name, .upload = upload, .each = known});
 }
 
 const char *host_tree_pack_one(const char *path, const char *name, struct upload *upload)

@@ -5,33 +5,11 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/verbs/compose/binds.h"
+#include "cluster-sim/command/verbs/compose/copies.h"
 #include "cluster-sim/command/verbs/compose/host_tree.h"
 #include "include/container_store.h"
 
-/* --- Paths of this machine --- */
-
-static const char *plan_copy(struct plan *plan, const json_t *mount,
-                             char source[COMPOSE_SOURCE_BYTES])
-{
-    uint8_t hash[COMPOSE_KEY_BYTES] = {0};
-    char digits[2 * sizeof hash + 1], real[PATH_MAX];
-    const char *path = member_text(mount, "source");
-    const char *wrong = host_path_resolve(path, member_flag(mount, "create"), real);
-    if (wrong == NULL && *real == 0) {
-        progress("%s: %s", member_text(mount, "at"),
-                 fault("%.300s does not exist, so an empty directory is mounted", path));
-    } else if (wrong == NULL) {
-        wrong = host_tree_hash(real, hash);
-    }
-    format_hex(hash, sizeof hash, digits);
-    plan_name_source(source, "copies",
-                     host_path_portable(member_text(plan->project, "directory"), path), digits, "");
-    return wrong != NULL || *real == 0 || !plan_claim(plan, source)
-               ? wrong
-               : host_tree_pack(real, plan_incoming(source), &plan->upload);
-}
-
-/* --- Other sources --- */
+/* --- Sources --- */
 
 static const char *plan_content(struct plan *plan, const json_t *mount,
                                 char source[COMPOSE_SOURCE_BYTES])
@@ -50,17 +28,28 @@ static const char *plan_content(struct plan *plan, const json_t *mount,
                                     : NULL;
 }
 
+static bool is_external(const struct plan *plan, const char *name)
+{
+    return member_flag(json_object_get(json_object_get(plan->project, "volumes"), name),
+                       "external");
+}
+
+void compose_volume_source(const struct plan *plan, const char *name,
+                           char source[COMPOSE_SOURCE_BYTES])
+{
+    (void)snprintf(source, COMPOSE_SOURCE_BYTES, "volumes/%s%s", name, plan->suffix);
+    if (is_external(plan, name) && !plan_has(plan, source)) {
+        (void)snprintf(source, COMPOSE_SOURCE_BYTES, "volumes/%s", name);
+    }
+}
+
 static const char *plan_volume(const struct plan *plan, const char *name,
                                char source[COMPOSE_SOURCE_BYTES])
 {
-    const json_t *volume = json_object_get(json_object_get(plan->project, "volumes"), name);
-    (void)snprintf(source, COMPOSE_SOURCE_BYTES, "volumes/%s%s", name, plan->suffix);
-    if (member_flag(volume, "external") && !plan_has(plan, source)) {
-        (void)snprintf(source, COMPOSE_SOURCE_BYTES, "volumes/%s", name);
-    }
-    return member_flag(volume, "external") && !plan_has(plan, source)
-               ? fault("the external volume %s does not exist: remove `external`, or "
-                       "create " CONTAINER_STORE "/%s in the world",
+    compose_volume_source(plan, name, source);
+    return is_external(plan, name) && !plan_has(plan, source)
+               ? fault("the external volume %s does not exist: remove `external`, use `compose "
+                       "DIR volume import`, or create " CONTAINER_STORE "/%s in the world",
                        name, source)
                : NULL;
 }
@@ -109,7 +98,7 @@ static const char *add_own(struct plan *plan, struct plan_service *service, cons
     } else if (json_object_get(mount, "bind") != NULL) {
         text_copy(source, sizeof source, member_text(json_object_get(mount, "bind"), "source"));
     } else if (member_is(mount, "type", "bind")) {
-        wrong = plan_copy(plan, mount, source);
+        wrong = copies_plan(plan, service, mount, source);
     } else if (member_is(mount, "type", "content")) {
         wrong = plan_content(plan, mount, source);
     }

@@ -10,5 +10,8 @@
 
 /* Sets each service's `mounts`, and adds what the world lacks to the upload. FAILED: reported. */
 MUST_CHECK enum outcome compose_mounts_plan(struct plan *plan);
+/* The path in the store of the project's volume `name`, which need not exist. */
+void compose_volume_source(const struct plan *plan, const char *name,
+                           char source[COMPOSE_SOURCE_BYTES]);
 
 #endif

@@ -34,7 +34,11 @@ static const char *begin_member(struct upload *upload, const char *path, const s
     struct archive_entry *entry = archive_entry_new();
     CHECK(entry != NULL);
     archive_entry_copy_pathname(entry, name + 1);
-    archive_entry_copy_symlink(entry, link);
+    if (link != NULL && S_ISREG(facts->st_mode)) {
+        archive_entry_copy_hardlink(entry, link + 1);
+    } else {
+        archive_entry_copy_symlink(entry, link);
+    }
     archive_entry_set_mode(entry, facts->st_mode);
     archive_entry_set_uid(entry, facts->st_uid);
     archive_entry_set_gid(entry, facts->st_gid);

@@ -18,7 +18,8 @@ struct upload {
     uint64_t bytes;         /* that the files take in the world */
 };
 
-/* Type, mode, owner and time are those of `facts`. `link`: of a symbolic link, or NULL. */
+/* Type, mode, owner and time are those of `facts`. `link`: the text of a symbolic link, the
+ * absolute path in the world to which a regular file is a hard link, or NULL. */
 const char *upload_add(struct upload *upload, const char *path, const struct stat *facts,
                        const char *link, struct stretch content);
 const char *upload_add_text(struct upload *upload, const char *path, const struct stat *facts,

@@ -11,11 +11,15 @@ extern const struct command compose_up_command;
 extern const struct command compose_down, compose_ps, compose_start, compose_stop, compose_restart,
     compose_kill, compose_create, compose_rm, compose_pull, compose_config, compose_port,
     compose_version;
+extern const struct command compose_build, compose_cp, compose_volumes, compose_volume;
 
 static const struct command *const subcommands[] = {
-    &compose_up_command, &compose_down, &compose_ps,      &compose_start, &compose_stop,
-    &compose_restart,    &compose_kill, &compose_create,  &compose_rm,    &compose_pull,
-    &compose_config,     &compose_port, &compose_version, NULL,
+    &compose_up_command, &compose_down,    &compose_ps,
+    &compose_start,      &compose_stop,    &compose_restart,
+    &compose_kill,       &compose_create,  &compose_rm,
+    &compose_pull,       &compose_config,  &compose_port,
+    &compose_build,      &compose_cp,      &compose_volumes,
+    &compose_volume,     &compose_version, NULL,
 };
 
 /* Docker's other subcommands. */

@@ -1,0 +1,23 @@
+/* The volumes and writable bind mounts that a world holds for one project:
+ *
+ *   {SOURCE: {source, name, type, content, mounts: [SERVICE:TARGET], whole: {SERVICE:TARGET: true},
+ *             user?}}
+ *
+ * `source` is in the store. `type` is "volume", "bind" or "anonymous"; `content` is "empty", "data"
+ * or "file". `whole` has the mounts without a subpath. `user` is a running container that has it. */
+#ifndef EIDOLON_COMMAND_VERBS_COMPOSE_DATA_CATALOG_H
+#define EIDOLON_COMMAND_VERBS_COMPOSE_DATA_CATALOG_H
+
+#include "cluster-sim/command/verbs/compose/plan.h"
+
+/* Uses the plan's cluster, record, suffix and project; the record and project may be NULL. The world
+ * has this release's runtime. The caller frees `catalog`. Failures are reported. */
+MUST_CHECK enum outcome catalog_read(const struct plan *plan, const char *what, json_t **catalog);
+
+/* Finds an entry by its name, by a bind's path, or by SERVICE:TARGET. NULL: there is none. */
+json_t *catalog_find(json_t *catalog, const char *directory, const char *name);
+
+/* Whether `name` is the absolute `path` of a bind, as a file in `directory` could write it. */
+bool catalog_names_path(const char *directory, const char *name, const char *path);
+
+#endif
