@@ -62,7 +62,9 @@
  *                 takes, room: bytes of this node's page store that they take, and may. short_ms: when one last went for
  *                 lack of room (ms since 1970; 0: never). format 2: an older release can use this disk. older: a node
  *                 that is linked and knows no moments; 0: none. counting 1: what they take is not known yet, for some
- *                 seconds after a change. Then for each moment, oldest first:
+ *                 seconds after a change. Since release 0.14 the line ends with the retention,
+ *                 `every_min N keep_min N`, and format 4 means that earlier releases refuse the
+ *                 disk because of it. Then for each moment, oldest first:
  *                   moment NUMBER time_ms N epoch N kind scheduled|named|upgrade|rewind takes N nodes N,N...|- name NAME|-
  *                 kind upgrade, rewind: kept before one. takes: bytes that neither the present nor a later moment has.
  *                 nodes: this one and those linked to it on whose disks it can be read (replicate/store/store_restore_points.h)
@@ -75,7 +77,7 @@
  *                 moments keep themselves each MS (100..600000; 0: as usual) and age that much faster, while this node
  *                 hosts and until its next boot: for tests
  *
- *                 The next four are for the host (else `error NOT_LEADER`). Each is asked again, also of a new host,
+ *                 The next five are for the host (else `error NOT_LEADER`). Each is asked again, also of a new host,
  *                 until its line has 1 in place of 0; one that is not repeated for ten seconds may be forgotten. TOKEN: a
  *                 number from 1 to 2^63 that the asker draws, so that what is asked again is done once. `error BUSY`:
  *                 another request is under way; ask again. `error UNSUPPORTED`: the first moment needs all
@@ -90,6 +92,9 @@
  *   moments drop all
  *                 `dropped 1`: there are none, and the disks of all nodes are of format 2. None keeps itself for ten
  *                 minutes. `error REFUSED`: one has a name; nothing is dropped
+ *   moments retention EVERY KEEP
+ *                 (since release 0.14) in minutes: replicate/world/retention.h. `set 1`: the
+ *                 leader's checkpoint has it. `error UNSUPPORTED`: a node is down or older
  *   rewind TOKEN NUMBER
  *                 keep the present, then take the world back. `rewound 1 present N epoch N`: it runs again (or is stopped,
  *                 if it was then); present: the moment that undoes this; epoch: in which it went back. While the host
@@ -179,6 +184,8 @@
  *   history disk N free N lost N oldest N
  *                 (since release 0.9) bytes of the disk that this node uses, and that are free in its page store; how
  *                 many named and undo points are on no disk, and the number of the oldest of them
+ *   restorable since_ms N
+ *                 (since release 0.14) the time of the oldest restore point that is not lost
  *   paging cache N resident N unsaved N misses N misses_per_s N waited_ms N waiting_percent N
  *                 (since release 0.7) bytes that this node's RAM can hold of the world, that it holds,
  *                 and that its checkpoint lacks. misses: pages read on demand since this boot.

@@ -214,6 +214,7 @@ struct machine *machine_init(const struct boot_config *boot)
         .reserve = reserve,
     };
     machine.disk_bytes = disk_bytes();
+    machine.can_discard = disk_can_discard();
     machine.pages_max = world_memory_pages_max();
     machine.frames_max = world_memory_frames_max();
     machine.lacks_for_programs = user_lacks_for_programs();

@@ -261,13 +261,13 @@ extern const struct command cmd_list, cmd_host_drain, cmd_host_resume, cmd_node_
 extern const struct command cmd_call, cmd_check, cmd_compose, cmd_object_list, cmd_object_show;
 extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_monitor_key, cmd_up,
     cmd_down, cmd_ps, cmd_shell, cmd_attach, cmd_ssh, cmd_exec, cmd_run, cmd_session_list,
-    cmd_session_show, cmd_session_end, cmd_put, cmd_history_keep, cmd_history_drop, cmd_history,
-    cmd_rewind, cmd_object_restore, cmd_desktop, cmd_screen, cmd_forward_list, cmd_forward_remove,
-    cmd_forward, cmd_move, cmd_ntp, cmd_vlan, cmd_network_set, cmd_upgrade, cmd_resize, cmd_scrub,
-    cmd_world_reboot, cmd_world_isolation, cmd_world_acknowledge, cmd_node_lose_disk,
-    cmd_node_manage, cmd_node_install, cmd_node_run, cmd_node_uninstall, cmd_fault_cut,
-    cmd_fault_isolate, cmd_fault_heal, cmd_log, cmd_image, cmd_backup, cmd_restore, cmd_capture,
-    cmd_backup_list, cmd_backup_verify, cmd_backup_prune,
+    cmd_session_show, cmd_session_end, cmd_put, cmd_history_keep, cmd_history_drop,
+    cmd_history_retention, cmd_history, cmd_rewind, cmd_object_restore, cmd_desktop, cmd_screen,
+    cmd_forward_list, cmd_forward_remove, cmd_forward, cmd_move, cmd_ntp, cmd_vlan, cmd_network_set,
+    cmd_upgrade, cmd_resize, cmd_scrub, cmd_world_reboot, cmd_world_isolation,
+    cmd_world_acknowledge, cmd_node_lose_disk, cmd_node_manage, cmd_node_install, cmd_node_run,
+    cmd_node_uninstall, cmd_fault_cut, cmd_fault_isolate, cmd_fault_heal, cmd_log, cmd_image,
+    cmd_backup, cmd_restore, cmd_capture, cmd_backup_list, cmd_backup_verify, cmd_backup_prune,
     cmd_port, cmd_destroy, cmd_demo;
 extern const struct command cmd_node_add, cmd_node_remove, cmd_node_replace, cmd_node_set;
 extern const struct command cmd_object_upgrade, cmd_object_export, cmd_object_import;
@@ -282,7 +282,7 @@ const struct command *const commands[] = {
     &cmd_create, &cmd_deploy, &cmd_start, &cmd_status, &cmd_events, &cmd_monitor_key, &cmd_up,
     &cmd_down, &cmd_ps, &cmd_compose, &cmd_shell, &cmd_attach, &cmd_ssh, &cmd_exec, &cmd_run,
     &cmd_call, &cmd_object_list, &cmd_object_show, &cmd_session_list,
-    &cmd_session_show, &cmd_session_end, &cmd_put, &cmd_get, &cmd_history_keep, &cmd_history_drop,
+    &cmd_session_show, &cmd_session_end, &cmd_put, &cmd_get, &cmd_history_keep, &cmd_history_drop, &cmd_history_retention,
     &cmd_history, &cmd_rewind, &cmd_object_restore,
     &cmd_object_upgrade, &cmd_object_export, &cmd_object_import,
     &cmd_object_grant, &cmd_object_revoke, &cmd_object_link, &cmd_object_unlink, &cmd_object_links,

@@ -1,6 +1,7 @@
 /* The disk: writes may complete in any order; until a flush that was submitted after a write's completion has completed, a power cut may take
  * any of its 512-byte sectors back. It can be slow, fail requests, lie about flushes, and rot.
- * A read takes its content at some time between its submission and its completion. */
+ * A read takes its content at some time between its submission and its completion. A discard
+ * destroys its blocks at both, also if it fails, and no power cut brings them back. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -16,6 +17,8 @@
 enum { REQUESTS_MAX = 64, SLOW_FACTOR = 100, ERROR_PERCENT = 20, HUNG_LOOK_NS = 100000000 };
 /* With small pools, some reads take long enough for checkpoints and rewinds to overtake them. */
 enum { LATE_READ_ONE_OF = 400, LATE_READ_MS = 400 };
+/* Likewise for discards. A sweep of a larger disk would outlast the run. */
+enum { LATE_DISCARD_MS = 100, DISCARDING_DISK_GIB_MAX = 4 };
 
 struct completion {
     struct sim_node *node;
@@ -170,6 +173,18 @@ static uint64_t begin_read(struct sim *sim, struct completion *completion, uint6
     return delay_ns;
 }
 
+static void destroy(struct sim_node *node, const struct block_request *request)
+{
+    struct sim_disk *disk = &node->disk;
+    for (uint64_t at = request->offset; at < request->offset + request->bytes; at += 4096) {
+        if (ever_written(disk, at, 4096, true)) {
+            memset(disk->bytes + at, 0, 4096);
+            disk->ever_written[at / 4096 / 64] &= ~(1ull << at / 4096 % 64);
+            node->sim->discarded_blocks++;
+        }
+    }
+}
+
 static void complete(struct sim *sim, void *context, uint64_t argument)
 {
     struct completion *completion = context;
@@ -193,6 +208,9 @@ static void complete(struct sim *sim, void *context, uint64_t argument)
             memcpy(disk->bytes + request->offset, request->buffer, request->bytes);
             mark_written(disk, request->offset, request->bytes);
             count_written(node, request);
+        } else if (request->operation == BLOCK_DISCARD) {
+            destroy(node, request);
+            disk->is_discarding = false;
         }
         bool written = request->operation == BLOCK_WRITE;
         uint64_t offset = request->offset;
@@ -218,7 +236,7 @@ static enum status submit(void *context, struct block_request *request)
         CHECK(request->bytes % MACHINE_BLOCK_BYTES == 0);
         CHECK(request->bytes > 0);
         CHECK(request->offset + request->bytes <= sim->disk_bytes);
-        CHECK(request->bytes <= MACHINE_REQUEST_BYTES_MAX);
+        CHECK(request->bytes <= MACHINE_REQUEST_BYTES_MAX || request->operation == BLOCK_DISCARD);
     }
     struct completion *completion = malloc(sizeof *completion);
     CHECK(completion != NULL);
@@ -238,6 +256,12 @@ static enum status submit(void *context, struct block_request *request)
         delay = begin_read(sim, completion, delay);
     } else if (request->operation == BLOCK_WRITE) {
         sim_survey_write(node, request);
+    } else if (request->operation == BLOCK_DISCARD) {
+        CHECK(request->offset >= node->disk.created.store_offset);
+        sim_survey_write(node, request);
+        destroy(node, request);
+        node->disk.is_discarding = true;
+        delay += !sim->healed && sim_chance(sim, 10) ? sim_below(sim, LATE_DISCARD_MS * SIM_MS) : 0;
     } else {
         delay += node->site.flush_ns;
     }
@@ -314,6 +338,9 @@ void sim_disk_attach(struct sim_node *node)
     node->machine.block_fetch = fetch_now;
     node->machine.block_write = write_now;
     node->machine.block_submit = submit;
+    node->machine.can_discard =
+        node->sim->discards && node->sim->disk_bytes >> 30 < DISCARDING_DISK_GIB_MAX;
+    node->disk.is_discarding = false;
     node->disk.outstanding = 0;
     node->disk.error_told = false;
     find_durable(&node->disk);

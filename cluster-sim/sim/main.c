@@ -25,6 +25,7 @@ static const struct scenario {
     uint64_t interval_ms;
     unsigned pause_ms;
     bool heavy, late_rot, programs, moments, defects, rosters;
+    bool discards;
     bool plain; /* what a user's node would write: see struct sim */
     void (*script)(struct sim *sim); /* injects its own faults; NULL: none */
     void (*prepare)(struct sim *sim); /* see struct sim */
@@ -73,6 +74,10 @@ static const struct scenario {
     {.name = "long-log", .faults = "power,crash,slow-disk", .interval_ms = 20000, .pause_ms = 5, .plain = true},
     {.name = "paging", .faults = "all", .interval_ms = 700, .pause_ms = 600, .prepare = sim_roaming_prepare},
     {.name = "paging-moments", .faults = "all", .interval_ms = 1200, .pause_ms = 600, .moments = true, .prepare = sim_roaming_prepare},
+    {.name = "discards", .faults = "all", .interval_ms = 1500, .pause_ms = 300, .moments = true,
+     .discards = true},
+    {.name = "discards-power", .faults = "power,crash,slow-disk", .interval_ms = 1500,
+     .pause_ms = 300, .moments = true, .discards = true},
     {.name = "large-epochs", .faults = "cut,one-way,crash,power,disk-loss,move,aimed,slow-disk", .interval_ms = 2500, .pause_ms = 600,
      .programs = true, .prepare = sim_sweep_prepare},
     {.name = "scattered", .faults = "none", .pause_ms = 2000, .script = sim_scattered_run, .prepare = sim_passes_prepare},
@@ -328,6 +333,7 @@ static int run_seed(const struct options *options, uint64_t seed)
     sim.defects = scenario->defects;
     sim.rosters.are_used = scenario->rosters;
     sim.plain = scenario->plain;
+    sim.discards = scenario->discards;
     sim.moments = scenario->moments;
     sim.prepare = scenario->prepare == NULL && options->small_pools ? sim_roaming_prepare : scenario->prepare;
     sim.faults = options->faults;
@@ -348,6 +354,9 @@ static int run_seed(const struct options *options, uint64_t seed)
                (double)sim.now_ns / 1e9, (unsigned long long)sim.events, (unsigned long long)sim.released, (double)sim.now_ns / 1e9 / took,
                (unsigned long long)sim.trace_hash);
         sim_print_faults(&sim);
+        if (sim.discards) {
+            printf(", %llu blocks discarded", (unsigned long long)sim.discarded_blocks);
+        }
         if (sim.rosters.are_used) {
             sim_rosters_print(&sim);
         }

@@ -11,6 +11,7 @@
 #include "include/check.h"
 #include "include/hash64.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/store/store_discard.h"
 
 enum { EVENT_NS = 3000, LOOP_NS = 20000, RESTART_MS = 300, MEMORY_BYTES = 512 << 20 };
 
@@ -265,6 +266,9 @@ void sim_boot(struct sim_node *node)
     sim_cores_attach(node);
     sim_lan_attach(node);
     sim_roster_attach(node);
+    store_discard_set_policy(node->node->store,
+                             (struct discard_policy){.period_ms = sim->seed % 2 == 0 ? 1 : 200,
+                                                     .run_slots_min = sim->seed % 3 == 0 ? 4 : 1});
     node_start(node->node);
     if (node->rots_at != 0) {
         sim_disk_flip(node, node->rots_at);

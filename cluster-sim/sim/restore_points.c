@@ -248,6 +248,9 @@ static void choose_request(struct sim *sim, const struct moment_list *list)
         (void)snprintf(past->line, sizeof past->line, "moments drop %u", number);
     } else if (pick < 42) {
         (void)snprintf(past->line, sizeof past->line, "moments drop all");
+    } else if (sim->discards && pick < 60) {
+        (void)snprintf(past->line, sizeof past->line, "moments retention %s",
+                       pick < 54 ? "5 60" : "10 20160");
     } else {
         (void)snprintf(past->line, sizeof past->line, "rewind %llu %u", token, number);
         if (sim_chance(sim, KILL_PERCENT)) {

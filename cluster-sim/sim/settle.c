@@ -2,6 +2,7 @@
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/store/store_discard.h"
 
 enum { SERVED_SECONDS = 2, CALM_SECONDS = 4, UPKEEP_SECONDS = 60, IDLE_SECONDS = 5, TURNS_MAX = 400 * IDLE_SECONDS };
 enum { CALM_FLUSHES = 8 };
@@ -97,7 +98,8 @@ static unsigned node_in_upkeep(const struct sim *sim)
     FOR_EACH_NODE (i, sim_members(sim)) {
         const struct sim_node *node = &sim->nodes[i];
         if (sim_serving(node) && (store_upkeep_deadline_ns(node->node->store) != UINT64_MAX ||
-                                  sim_lacks_moments(node))) {
+                                  store_discard_deadline_ns(node->node->store) != UINT64_MAX ||
+                                  node->disk.is_discarding || sim_lacks_moments(node))) {
             return i;
         }
     }

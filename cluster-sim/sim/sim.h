@@ -88,6 +88,7 @@ struct sim_write {
 };
 
 struct sim_disk {
+    bool is_discarding;
     uint8_t *bytes;
     uint64_t *ever_written;          /* a bit for each block; the others are zero */
     uint64_t extent;                 /* no byte from here on was ever written, in `older` either */
@@ -288,6 +289,8 @@ struct sim {
     bool defects;                    /* with `programs`: the world now and then damages itself, and has its open epoch undone */
     bool programs;                   /* the world's memory is used through address spaces, as programs beside its own code do */
     bool moments;                    /* moments are kept, and gone back to */
+    bool discards;                   /* the disks take discards, and the retention changes */
+    uint64_t discarded_blocks;
     struct sim_past past;
     struct sim_pauses pauses[SIM_FAILOVER_CASES];
     bool late_rot;                   /* a log that rots where it must be noticed does so behind the recovery, before it is applied */

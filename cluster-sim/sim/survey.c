@@ -4,7 +4,8 @@
  *   2. A slot holds one block, whichever maps name it. No such slot is free.
  *   3. No write changes a block of the checkpoint that a power failure would leave, except to
  *      repair it: then the new content verifies against the same reference. A ledger that the
- *      store has discarded is no such block: a start rebuilds one that does not verify. */
+ *      store has discarded is no such block: a start rebuilds one that does not verify.
+ *   4. Nor is such a block discarded. */
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
@@ -215,6 +216,12 @@ void sim_survey_write(struct sim_node *node, const struct block_request *request
         if (survey->marks[slot].guarded != survey->guard_number ||
             (survey->marks[slot].is_ledger && !has_ledger(node->node->store))) {
             continue;
+        }
+        if (request->operation == BLOCK_DISCARD) {
+            sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_SLOTS,
+                     "SLOTS node %u discards slot %u of its durable checkpoint", node->number,
+                     slot);
+            return;
         }
         node->sim->paging.repairs++;
         if (!is_repair(node, slot, (const uint8_t *)request->buffer + at)) {

@@ -42,7 +42,7 @@ struct slot {
     unsigned age_s; /* WITH_DEVICE */
 };
 
-static const char *const command_names[] = {"read", "write", "flush"};
+static const char *const command_names[] = {"read", "write", "flush", "discard"};
 
 static const struct disk_kind *kind; /* NULL: no disk is open */
 static struct disk_shape shape;
@@ -85,13 +85,18 @@ uint64_t disk_bytes(void)
     return store.bytes;
 }
 
+bool disk_can_discard(void)
+{
+    return shape.discard_bytes_max != 0;
+}
+
 /* Check a request's range, and make its offset relative to the disk. */
-static bool locate(bool is_raw, uint64_t *offset, size_t bytes)
+static bool locate_range(bool is_raw, uint64_t *offset, size_t bytes)
 {
     CHECK(platform_is_core_0());
     const struct disk_extent within = is_raw ? (struct disk_extent){0, shape.bytes} : store;
-    if (bytes == 0 || bytes > MACHINE_REQUEST_BYTES_MAX || *offset % MACHINE_BLOCK_BYTES != 0 ||
-        *offset > within.bytes || bytes > within.bytes - *offset ||
+    if (bytes == 0 || *offset % MACHINE_BLOCK_BYTES != 0 || *offset > within.bytes ||
+        bytes > within.bytes - *offset ||
         (bytes % MACHINE_BLOCK_BYTES != 0 && bytes != within.bytes - *offset)) {
         return false;
     }
@@ -99,12 +104,18 @@ static bool locate(bool is_raw, uint64_t *offset, size_t bytes)
     return true;
 }
 
+static bool locate(bool is_raw, uint64_t *offset, size_t bytes)
+{
+    return bytes <= MACHINE_REQUEST_BYTES_MAX && locate_range(is_raw, offset, bytes);
+}
+
 /* -- the device -- */
 
 static size_t part_bytes(const struct slot *slot)
 {
-    return slot->left.bytes < shape.transfer_bytes_max ? slot->left.bytes
-                                                       : shape.transfer_bytes_max;
+    const size_t most =
+        slot->left.command == DISK_DISCARD ? shape.discard_bytes_max : shape.transfer_bytes_max;
+    return slot->left.bytes < most ? slot->left.bytes : most;
 }
 
 static bool is_read(const struct block_request *request)
@@ -206,12 +217,12 @@ static void take_back(unsigned number, enum status outcome)
         owes_flush_error = false;
         outcome = STATUS_IO_ERROR;
     }
-    if (outcome != STATUS_OK) {
+    if (outcome != STATUS_OK && slot->left.command != DISK_DISCARD) {
         platform_log(LOG_ERROR, "disk: a %s at byte %llu failed", command_names[slot->left.command],
                      (unsigned long long)slot->left.offset);
         has_refused |= !slot->is_raw && slot->left.command != DISK_READ;
         refused = !slot->is_raw && slot->left.command == DISK_WRITE ? slot->left : refused;
-    } else if (done < slot->left.bytes) {
+    } else if (outcome == STATUS_OK && done < slot->left.bytes) {
         slot->left.offset += done;
         slot->left.address += done;
         slot->left.bytes -= done;
@@ -257,7 +268,11 @@ static enum status submit_request(struct block_request *request, bool is_raw)
     if (failed) {
         return STATUS_IO_ERROR;
     }
-    if (request->operation != BLOCK_FLUSH && !locate(is_raw, &offset, request->bytes)) {
+    if (request->operation == BLOCK_DISCARD) {
+        if (!disk_can_discard() || !locate_range(is_raw, &offset, request->bytes)) {
+            return STATUS_INVALID;
+        }
+    } else if (request->operation != BLOCK_FLUSH && !locate(is_raw, &offset, request->bytes)) {
         return STATUS_INVALID;
     }
     /* A slot stays for each bounce buffer. */
@@ -270,6 +285,8 @@ static enum status submit_request(struct block_request *request, bool is_raw)
         transfer = (struct disk_transfer){DISK_WRITE, offset, platform_physical(request->buffer),
                                           request->bytes};
         outdate(offset, request->bytes);
+    } else if (request->operation == BLOCK_DISCARD) {
+        transfer = (struct disk_transfer){DISK_DISCARD, offset, 0, request->bytes};
     } else if (is_read(request)) {
         transfer = (struct disk_transfer){DISK_READ, offset, platform_physical(request->buffer),
                                           request->bytes};

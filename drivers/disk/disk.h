@@ -19,6 +19,9 @@
  * requests but the raw ones are relative to the store, and confined to it. */
 uint64_t disk_bytes(void);
 
+/* Does the disk take BLOCK_DISCARD? Otherwise such a request is INVALID. */
+bool disk_can_discard(void);
+
 /* Queue `request`, which is borrowed until its `done` is called.
  * FULL: BLOCK_REQUESTS_MAX are pending, less those reserved for the functions below; or it is a
  * read, and DISK_READS_MAX are. INVALID: the range is outside the store, not aligned to

@@ -13,12 +13,12 @@
 #include "include/disk_info.h"
 #include "include/status.h"
 
-enum disk_command { DISK_READ, DISK_WRITE, DISK_FLUSH };
+enum disk_command { DISK_READ, DISK_WRITE, DISK_FLUSH, DISK_DISCARD };
 
 struct disk_transfer {
     enum disk_command command;
     uint64_t offset;  /* bytes from the start of the disk, a multiple of MACHINE_BLOCK_BYTES */
-    uint64_t address; /* physical and contiguous; a multiple of 4 */
+    uint64_t address; /* physical and contiguous; a multiple of 4. A discard has none */
     size_t bytes;     /* whole sectors; 0: a flush */
 };
 
@@ -27,6 +27,7 @@ struct disk_shape {
     uint64_t bytes;
     unsigned transfers_max;    /* at a time: 1 to BLOCK_REQUESTS_MAX */
     size_t transfer_bytes_max; /* a multiple of MACHINE_BLOCK_BYTES */
+    size_t discard_bytes_max;  /* likewise; 0: the disk takes no discards */
 };
 
 struct disk_kind {

@@ -66,6 +66,9 @@ enum {
     COMMAND_FLUSH = 0x00,
     COMMAND_WRITE = 0x01,
     COMMAND_READ = 0x02,
+    COMMAND_DATASET = 0x09,
+    DATASET_DEALLOCATE = 4,
+    DISCARD_BYTES_MAX = 1 << 30,
 
     /* A completion's status, without the phase bit */
     COMPLETION_TYPE = 7 << 8,
@@ -78,6 +81,8 @@ enum {
     SERIAL_BYTES = 20,
     MODEL_BYTES = 40,
     CONTROLLER_TRANSFER_MAX = 77,
+    CONTROLLER_COMMANDS = 520,
+    HAS_DATASET = 4,
     NAMESPACE_FORMAT = 26,
     NAMESPACE_ATTRIBUTES = 99,
     NAMESPACE_FORMATS = 128,
@@ -315,6 +320,7 @@ static enum status find_shape(struct disk_shape *shape)
     if (identify(IDENTIFY_CONTROLLER, 0) != STATUS_OK) {
         return refuse("it does not identify itself", STATUS_IO_ERROR);
     }
+    const bool can_discard = (identity[CONTROLLER_COMMANDS] & HAS_DATASET) != 0;
     unsigned transfer_shift = identity[CONTROLLER_TRANSFER_MAX];
     size_t transfer_bytes_max = MACHINE_REQUEST_BYTES_MAX;
     if (transfer_shift != 0 && transfer_shift < 8 &&
@@ -348,7 +354,8 @@ static enum status find_shape(struct disk_shape *shape)
     }
     *shape = (struct disk_shape){.bytes = sectors << sector_shift,
                                  .transfers_max = transfers.entries - 1,
-                                 .transfer_bytes_max = transfer_bytes_max};
+                                 .transfer_bytes_max = transfer_bytes_max,
+                                 .discard_bytes_max = can_discard ? DISCARD_BYTES_MAX : 0};
     return STATUS_OK;
 }
 
@@ -492,11 +499,20 @@ static void list_pages(unsigned slot, struct command *command, const struct disk
 
 static void put(unsigned slot, const struct disk_transfer *transfer)
 {
-    static const uint8_t codes[] = {
-        [DISK_READ] = COMMAND_READ, [DISK_WRITE] = COMMAND_WRITE, [DISK_FLUSH] = COMMAND_FLUSH};
+    static const uint8_t codes[] = {[DISK_READ] = COMMAND_READ,
+                                    [DISK_WRITE] = COMMAND_WRITE,
+                                    [DISK_FLUSH] = COMMAND_FLUSH,
+                                    [DISK_DISCARD] = COMMAND_DATASET};
     struct command command = {
         .code = codes[transfer->command], .id = (uint16_t)slot, .namespace_id = current_namespace};
-    if (transfer->bytes > 0) {
+    if (transfer->command == DISK_DISCARD) { /* 6.7, with one range */
+        page_lists[slot][0] = (uint64_t)(transfer->bytes >> sector_shift) << 32;
+        page_lists[slot][1] = transfer->offset >> sector_shift;
+        command.page = platform_physical(page_lists[slot]);
+        /* Some controllers fetch 4 KiB whatever the number of ranges. */
+        command.more_pages = command.page % PAGE != 0 ? platform_physical(identity) : 0;
+        command.words[1] = DATASET_DEALLOCATE;
+    } else if (transfer->bytes > 0) {
         uint64_t sector = transfer->offset >> sector_shift;
         list_pages(slot, &command, transfer);
         command.words[0] = (uint32_t)sector;

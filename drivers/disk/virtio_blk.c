@@ -14,10 +14,12 @@ enum {
     CONFIG_CAPACITY = 0,
     CONFIG_SIZE_MAX = 8,
     CONFIG_BLK_SIZE = 20,
+    CONFIG_MAX_DISCARD_SECTORS = 36,
     TYPE_READ = 0,
     TYPE_WRITE = 1,
     TYPE_FLUSH = 4,
     TYPE_GET_ID = 8,
+    TYPE_DISCARD = 11,
     ID_BYTES = 20,
     HALT_NS = 1000000,
     DEVICE_OK = 0,
@@ -29,6 +31,7 @@ enum {
 #define FEATURE_READ_ONLY (1ull << 5)
 #define FEATURE_BLK_SIZE (1ull << 6)
 #define FEATURE_FLUSH (1ull << 9)
+#define FEATURE_DISCARD (1ull << 13) /* VIRTIO 1.1 */
 
 struct request_header {
     uint32_t type;
@@ -36,9 +39,15 @@ struct request_header {
     uint64_t sector;
 };
 
+struct discard_range {
+    uint64_t sector;
+    uint32_t sectors, flags;
+};
+
 struct table {
     struct virtio_descriptor parts[PARTS_MAX];
     struct request_header header;
+    struct discard_range range;
     uint8_t status;
 };
 
@@ -68,6 +77,17 @@ static size_t transfer_bytes_max(uint64_t features)
                : size_max - size_max % MACHINE_BLOCK_BYTES;
 }
 
+/* As in Linux, a limit of 0 means none. */
+static size_t discard_bytes_max(uint64_t features)
+{
+    if ((features & FEATURE_DISCARD) == 0) {
+        return 0;
+    }
+    const uint32_t sectors = virtio_config_read32(&device, CONFIG_MAX_DISCARD_SECTORS);
+    const size_t bytes = (size_t)(sectors != 0 ? sectors : UINT32_MAX) * MACHINE_SECTOR_BYTES;
+    return bytes - bytes % MACHINE_BLOCK_BYTES;
+}
+
 static enum status start(unsigned n, struct disk_shape *shape)
 {
     uint64_t features;
@@ -78,8 +98,9 @@ static enum status start(unsigned n, struct disk_shape *shape)
     if (status != STATUS_OK) {
         return refuse("it is broken, or older than version 1", status);
     }
-    status = virtio_negotiate(&device, FEATURE_FLUSH | VIRTIO_FEATURE_INDIRECT,
-                              FEATURE_READ_ONLY | FEATURE_SIZE_MAX | FEATURE_BLK_SIZE, &features);
+    status = virtio_negotiate(
+        &device, FEATURE_FLUSH | VIRTIO_FEATURE_INDIRECT,
+        FEATURE_READ_ONLY | FEATURE_SIZE_MAX | FEATURE_BLK_SIZE | FEATURE_DISCARD, &features);
     if (status != STATUS_OK) {
         return refuse("it has no command to flush, or no indirect tables", status);
     }
@@ -101,7 +122,8 @@ static enum status start(unsigned n, struct disk_shape *shape)
     }
     *shape = (struct disk_shape){.bytes = sectors * MACHINE_SECTOR_BYTES,
                                  .transfers_max = BLOCK_REQUESTS_MAX,
-                                 .transfer_bytes_max = bytes_max};
+                                 .transfer_bytes_max = bytes_max,
+                                 .discard_bytes_max = discard_bytes_max(features)};
     has_large_sectors = (features & FEATURE_BLK_SIZE) != 0 &&
                         virtio_config_read32(&device, CONFIG_BLK_SIZE) == MACHINE_BLOCK_BYTES;
     virtio_start(&device);
@@ -144,7 +166,15 @@ static void put(unsigned slot, const struct disk_transfer *transfer)
 {
     static const uint32_t types[] = {
         [DISK_READ] = TYPE_READ, [DISK_WRITE] = TYPE_WRITE, [DISK_FLUSH] = TYPE_FLUSH};
-    put_request(slot, types[transfer->command], transfer);
+    if (transfer->command != DISK_DISCARD) {
+        put_request(slot, types[transfer->command], transfer);
+        return;
+    }
+    struct discard_range *range = &tables[slot].range;
+    *range = (struct discard_range){.sector = transfer->offset / MACHINE_SECTOR_BYTES,
+                                    .sectors = (uint32_t)(transfer->bytes / MACHINE_SECTOR_BYTES)};
+    put_request(slot, TYPE_DISCARD,
+                &(struct disk_transfer){DISK_WRITE, 0, platform_physical(range), sizeof *range});
 }
 
 static enum status take(unsigned *slot, enum status *outcome)

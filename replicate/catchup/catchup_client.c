@@ -164,7 +164,7 @@ enum status client_manifest(struct catchup *catchup, unsigned peer, const struct
     }
     client_yield_moment(catchup);
     take_manifest(catchup, peer, &manifest);
-    if (catchup->list.id == manifest.id && catchup->list.list.count > 0) {
+    if (catchup->list.id == manifest.id && !moment_list_is_blank(&catchup->list.list)) {
         catchup->incoming.list = catchup->list.list;
     } else {
         moment_list_clear(&catchup->incoming.list);

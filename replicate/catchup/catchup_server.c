@@ -146,8 +146,11 @@ static void start_transfer(struct catchup *catchup, unsigned peer)
     }
     const struct store *store = catchup->config.store;
     bool pinned = any_transfer(catchup) && catchup->given_moment == 0;
-    bool has_moments = (pinned ? store_pinned_moments(store) : store_moments(store))->count > 0;
-    if (has_moments && (release_hello_of(hello->flags).capabilities & CAPABILITY_MOMENTS) == 0) {
+    const struct moment_list *list = pinned ? store_pinned_moments(store) : store_moments(store);
+    const bool has_moments = !moment_list_is_blank(list);
+    const uint32_t needed =
+        moment_list_has_retention(list) ? CAPABILITY_RETENTION : CAPABILITY_MOMENTS;
+    if (has_moments && (release_hello_of(hello->flags).capabilities & needed) == 0) {
         return; /* it would take the world without its past, and might lead */
     }
     server_yield_moment(catchup);

@@ -49,7 +49,14 @@ enum keeper_back {
     BACK_LACKING, /* the disk does not have it */
 };
 
-enum request_kind { REQUEST_NONE, REQUEST_KEEP, REQUEST_DROP, REQUEST_TRIM, REQUEST_REWIND };
+enum request_kind {
+    REQUEST_NONE,
+    REQUEST_KEEP,
+    REQUEST_DROP,
+    REQUEST_TRIM,
+    REQUEST_REWIND,
+    REQUEST_RETAIN, /* set the retention, and apply it */
+};
 /* Table in keeper_leader.c. */
 enum rewind_step { REWIND_CHECK, REWIND_KEEP, REWIND_KEPT };
 
@@ -62,6 +69,7 @@ struct keeper_request {
     uint32_t number;      /* REWIND; DROP, where 0 is all without a name */
     uint32_t present;     /* REWIND_KEPT: the restore point of the current state */
     bool has_room;        /* for the present; checked in this step */
+    struct retention retention;
 };
 
 /* A hold on a restore point that a client is reading from disk. */
@@ -88,9 +96,11 @@ struct keeper {
     unsigned rescuer;
 
     struct keeper_request request;
-    bool submitted; /* this leader's entry is not applied yet */
-    bool holds;     /* freezes and checkpoints wait for it */
-    uint64_t every_ms, look_ns;
+    bool submitted;    /* this leader's entry is not applied yet */
+    bool holds;        /* freezes and checkpoints wait for it */
+    uint64_t every_ms; /* how long ten minutes of the schedule last; 0: ten minutes */
+    uint64_t look_ns, expiry_ns;
+    uint64_t retention_index; /* of the last entry whose list had a retention */
     uint64_t failed_token;
     enum status failure;
     const char *failure_reason;
@@ -133,6 +143,8 @@ uint64_t keeper_deadline_ns(const struct node *node);
  * Otherwise it is refused, or has failed since the last call, and *reason says why. */
 MUST_CHECK enum status keeper_ask(struct node *node, const struct keeper_request *request,
                                   const char **reason);
+/* The time between scheduled restore points. */
+uint64_t keeper_every_ms(const struct keeper *keeper);
 void keeper_leader_tick(struct node *node);
 /* End the request, on loss of leadership or at a rewind. */
 void keeper_host_end(struct node *node);

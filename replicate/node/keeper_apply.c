@@ -8,6 +8,7 @@
  * The entry is retried until the store is ready, and later entries wait. */
 #include "include/event.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/store/store_discard.h"
 
 enum { MS = 1000000 };
 
@@ -18,7 +19,7 @@ static void take_list(struct node *node, const struct moment_list *list)
         keeper->empty_since_ns = node_now_ns(node);
     }
     keeper->list = *list;
-    keeper->speaks |= list->count > 0;
+    keeper->speaks |= !moment_list_is_blank(list);
     keeper->waits = false;
     keeper->back = BACK_NONE;
     keeper->verified = 0;
@@ -203,6 +204,7 @@ enum status keeper_apply(struct node *node, uint64_t index, uint64_t term,
     if (status == STATUS_OK) {
         take_list(node, list);
         keeper->list_index = index;
+        keeper->retention_index = moment_list_has_retention(list) ? index : keeper->retention_index;
         keeper->speaks = true;
         keeper->submitted = keeper->holds = false;
     }
@@ -232,6 +234,19 @@ bool keeper_hurries(const struct node *node)
            (moment != NULL && moment->kind != MOMENT_SCHEDULED);
 }
 
+/* The command reads a checkpoint that it cannot pin if there is no leader, and may read a later one
+ * than it has pinned. */
+static bool may_discard(const struct node *node)
+{
+    return node_leader(node) != 0 && node->keep_until_ns == 0;
+}
+
+static uint64_t discard_deadline_ns(const struct node *node)
+{
+    const uint64_t deadline_ns = store_discard_deadline_ns(node->store);
+    return deadline_ns != UINT64_MAX && may_discard(node) ? deadline_ns : UINT64_MAX;
+}
+
 void keeper_tick(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
@@ -245,6 +260,9 @@ void keeper_tick(struct node *node)
         keeper_ask_for_rescue(node);
     }
     store_upkeep_step(node->store);
+    if (discard_deadline_ns(node) != UINT64_MAX) {
+        store_discard_step(node->store);
+    }
     node->checkpoint_wanted |= keeper->list_index > store_checkpoint(node->store)->raft_index;
     keeper_leader_tick(node);
     world_hold_for_moment(node->world, keeper->holds || store_copies_short(node->store));
@@ -253,10 +271,12 @@ void keeper_tick(struct node *node)
 uint64_t keeper_deadline_ns(const struct node *node)
 {
     /* The schedule and what peers lack are looked at while the node is awake anyway. */
-    uint64_t survey_ns = store_upkeep_deadline_ns(node->store);
+    const uint64_t upkeep_ns = store_upkeep_deadline_ns(node->store);
+    const uint64_t discard_ns = discard_deadline_ns(node);
+    const uint64_t store_ns = upkeep_ns < discard_ns ? upkeep_ns : discard_ns;
     if (node->keeper.request.kind == REQUEST_NONE) {
-        return survey_ns;
+        return store_ns;
     }
     uint64_t retry_ns = node_now_ns(node) + MOMENTS_RETRY_US * 1000ull;
-    return survey_ns < retry_ns ? survey_ns : retry_ns;
+    return store_ns < retry_ns ? store_ns : retry_ns;
 }

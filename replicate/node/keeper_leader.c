@@ -17,11 +17,16 @@
 #include "replicate/node/node_internal.h"
 #include "replicate/world/crash_points.h"
 
-enum { MS = 1000000, LOOK_MS = 20 };
+enum { MS = 1000000, LOOK_MS = 20, EXPIRY_LOOK_MS = 1000 };
 
-static uint64_t every_ms(const struct keeper *keeper)
+static uint64_t scale_ms(const struct keeper *keeper)
 {
     return keeper->every_ms != 0 ? keeper->every_ms : MOMENTS_EVERY_MS;
+}
+
+uint64_t keeper_every_ms(const struct keeper *keeper)
+{
+    return moment_list_every_ms(&keeper->list, scale_ms(keeper));
 }
 
 /* The world's clocks now. Those of a stopped one may not be known. */
@@ -137,7 +142,7 @@ static uint32_t submit_present(struct node *node, struct moment moment)
     displaced = displaced != NULL ? moment_list_find(&keeper->list, displaced->number) : NULL;
     uint32_t number = moment_list_add(&keeper->draft, &moment, &uses);
     if (moment.kind == MOMENT_SCHEDULED) {
-        moment_list_thin(&keeper->draft, moment.time_ms, every_ms(keeper), &uses);
+        moment_list_thin(&keeper->draft, moment.time_ms, scale_ms(keeper), &uses);
     }
     if (request->kind == REQUEST_KEEP && request->token != 0) {
         keeper->draft.asked_token = request->token;
@@ -197,6 +202,38 @@ static void drop_step(struct node *node)
         keeper->holds = false; /* nobody needs the image as it is */
         end_request(node);
     }
+}
+
+/* Returns how many restore points that drops. */
+static unsigned draft_retention(struct node *node, struct retention retention)
+{
+    struct keeper *keeper = &node->keeper;
+    const struct restore_point_uses uses = keeper_uses(node);
+    keeper->draft = keeper->list;
+    moment_list_set_retention(&keeper->draft, retention);
+    moment_list_thin(&keeper->draft, time_of(node).wall_ns / MS, scale_ms(keeper), &uses);
+    return keeper->list.count - keeper->draft.count;
+}
+
+static void retain_step(struct node *node)
+{
+    struct keeper *keeper = &node->keeper;
+    const struct retention wanted = keeper->request.retention;
+    uint64_t epoch, digest;
+    if (!may_submit(node, &epoch, &digest)) {
+        return;
+    }
+    const unsigned dropped = draft_retention(node, wanted);
+    if (!submit(node, epoch)) {
+        return;
+    }
+    if (!retention_equals(wanted, moment_list_retention(&keeper->list))) {
+        node_event(node, LOG_INFO, EVENT_HISTORY,
+                   "the retention is set to every %u min, for %u min; restore points dropped: %u",
+                   (unsigned)wanted.every_minutes, (unsigned)wanted.keep_minutes, dropped);
+    }
+    keeper->holds = false;
+    end_request(node);
 }
 
 /* -- going back -- */
@@ -290,7 +327,8 @@ static void rewind_step(struct node *node)
  * point cannot wait for an absent node. */
 static bool all_know_restore_points(const struct node *node)
 {
-    return node->keeper.list.count > 0 || (node_capabilities(node) & CAPABILITY_MOMENTS) != 0 ||
+    return !moment_list_is_blank(&node->keeper.list) ||
+           (node_capabilities(node) & CAPABILITY_MOMENTS) != 0 ||
            node->keeper.request.moment.kind == MOMENT_BEFORE_CRASH;
 }
 
@@ -310,6 +348,11 @@ static enum status judge(const struct node *node, const struct keeper_request *r
                       : "the first restore point needs all nodes, and one is away: start it first";
         return STATUS_UNSUPPORTED;
     }
+    if (request->kind == REQUEST_RETAIN && !moment_list_has_retention(list) &&
+        (node_capabilities(node) & CAPABILITY_RETENTION) == 0) {
+        *reason = "a node is down, or runs a release before 0.14: start or upgrade it first";
+        return STATUS_UNSUPPORTED;
+    }
     if (named && moment_list_named(list) == MOMENTS_NAMED_MAX) {
         *reason = "no more restore points can have a name: drop one first";
         return STATUS_FULL;
@@ -323,6 +366,9 @@ static enum status judge(const struct node *node, const struct keeper_request *r
     } else if (request->kind == REQUEST_DROP && request->number == 0 &&
                moment_list_named(list) > 0) {
         *reason = "some restore points have names: drop each of these first";
+    } else if (request->kind == REQUEST_DROP && request->number == 0 &&
+               moment_list_has_retention(list)) {
+        *reason = "the retention is not the default: reset it first";
     }
     return *reason != NULL ? STATUS_REFUSED : STATUS_OK;
 }
@@ -368,11 +414,11 @@ static bool restore_point_is_due(const struct node *node, const struct world_fac
     }
     const struct moment *last = crash_points_newest_other(list);
     if (last == NULL) {
-        return node_now_ns(node) - keeper->empty_since_ns >= every_ms(keeper) * MS;
+        return node_now_ns(node) - keeper->empty_since_ns >= keeper_every_ms(keeper) * MS;
     }
     /* After a restart the clock may be a little behind the last one's time; after a step, far. */
     const uint64_t now_ms = time_of(node).wall_ns / MS;
-    return last->epoch != world->epoch && (now_ms >= last->time_ms + every_ms(keeper) ||
+    return last->epoch != world->epoch && (now_ms >= last->time_ms + keeper_every_ms(keeper) ||
                                            now_ms + MOMENTS_EVERY_MS < last->time_ms);
 }
 
@@ -382,6 +428,19 @@ static bool trim_is_due(struct node *node)
     keeper->draft = keeper->list;
     keeper_trim(node, &keeper->draft);
     return keeper->draft.count != keeper->list.count;
+}
+
+/* The default retention applies only when a restore point is added. One that the owner has set also
+ * frees the space of an idle world, but not of one that has stopped. */
+static bool expiry_is_due(struct node *node, const struct world_facts *world)
+{
+    struct keeper *keeper = &node->keeper;
+    if (!moment_list_has_retention(&keeper->list) || world->life != WORLD_LIFE_RUNNING ||
+        node_now_ns(node) < keeper->expiry_ns) {
+        return false;
+    }
+    keeper->expiry_ns = node_now_ns(node) + (uint64_t)EXPIRY_LOOK_MS * MS;
+    return draft_retention(node, keeper->list.retention) > 0;
 }
 
 static void look(struct node *node, const struct world_facts *world)
@@ -397,6 +456,9 @@ static void look(struct node *node, const struct world_facts *world)
     } else if (restore_point_is_due(node, world)) {
         request->kind = REQUEST_KEEP;
         request->moment.kind = MOMENT_SCHEDULED;
+    } else if (expiry_is_due(node, world)) {
+        request->kind = REQUEST_RETAIN;
+        request->retention = node->keeper.list.retention;
     }
     request->asked_ns = node_now_ns(node);
 }
@@ -436,5 +498,7 @@ void keeper_leader_tick(struct node *node)
         rewind_step(node);
     } else if (request->kind == REQUEST_DROP || request->kind == REQUEST_TRIM) {
         drop_step(node);
+    } else if (request->kind == REQUEST_RETAIN) {
+        retain_step(node);
     }
 }

@@ -34,19 +34,31 @@ static void say_restore_point(const struct node *node, const struct node_answer 
              moment->kind == MOMENT_NAMED ? moment->name : "-");
 }
 
+/* As `format` in include/management.h. */
+static int disk_format(const struct node *node)
+{
+    if (moment_list_has_retention(store_moments(node->store)) ||
+        node->keeper.retention_index > store_checkpoint(node->store)->raft_index) {
+        return 4;
+    }
+    return keeper_disk_plain(node) ? 2 : 3;
+}
+
 static void command_list(const struct node *node, const struct node_answer *answer)
 {
     const struct keeper *keeper = &node->keeper;
+    const struct retention retention = moment_list_retention(&keeper->list);
     uint64_t short_ms =
         keeper->short_ms > keeper->list.short_ms ? keeper->short_ms : keeper->list.short_ms;
     node_say(answer,
              "moments count %u takes %llu room %llu short_ms %llu every_ms %llu format %d older %u "
-             "counting %d",
+             "counting %d every_min %u keep_min %u",
              (unsigned)keeper->list.count,
              (ull)store_moments_slots(node->store) * STORE_BLOCK_BYTES,
              (ull)store_moments_slots_max(node->store) * STORE_BLOCK_BYTES, (ull)short_ms,
-             (ull)(keeper->every_ms != 0 ? keeper->every_ms : MOMENTS_EVERY_MS),
-             keeper_disk_plain(node) ? 2 : 3, keeper_older_node(node), keeper_counts(node) ? 1 : 0);
+             (ull)keeper_every_ms(keeper), disk_format(node), keeper_older_node(node),
+             keeper_counts(node) ? 1 : 0, (unsigned)retention.every_minutes,
+             (unsigned)retention.keep_minutes);
     for (uint32_t row = 0; row < keeper->list.count; row++) {
         say_restore_point(node, answer, &keeper->list.moments[row]);
     }
@@ -57,9 +69,12 @@ void keeper_say_status(const struct node *node, const struct node_answer *answer
 {
     const struct moment_list *list = &node->keeper.list;
     unsigned lost = 0, oldest = 0;
+    uint64_t reach_ms = 0;
     for (uint32_t row = list->count; row-- > 0;) {
         const struct moment *moment = &list->moments[row];
-        if (moment->kind != MOMENT_SCHEDULED && keeper_is_lost(node, moment)) {
+        if (!keeper_is_lost(node, moment)) {
+            reach_ms = moment->time_ms;
+        } else if (moment->kind != MOMENT_SCHEDULED) {
             lost++;
             oldest = moment->number;
         }
@@ -67,6 +82,9 @@ void keeper_say_status(const struct node *node, const struct node_answer *answer
     node_say(answer, "history disk %llu free %llu lost %u oldest %u",
              (ull)store_superblock(node->store)->disk_bytes,
              (ull)store_free_slots(node->store) * STORE_BLOCK_BYTES, lost, oldest);
+    if (reach_ms != 0) {
+        node_say(answer, "restorable since_ms %llu", (ull)reach_ms);
+    }
 }
 
 /* Decimal digits alone, and no more than `most`. */
@@ -105,6 +123,15 @@ static bool read_name(const char *text, struct moment *moment)
     moment->kind = MOMENT_NAMED;
     (void)snprintf(moment->name, sizeof moment->name, "%s", text);
     return moment_name_valid(text);
+}
+
+static bool read_retention(char *const *words, struct retention *retention)
+{
+    uint64_t every = 0, keep = 0;
+    const bool are_numbers =
+        read_number(words[0], UINT32_MAX, &every) && read_number(words[1], UINT32_MAX, &keep);
+    *retention = (struct retention){(uint32_t)every, (uint32_t)keep};
+    return are_numbers && retention_is_valid(*retention);
 }
 
 /* What is not done yet: `waiting` is the line that says so. */
@@ -149,7 +176,8 @@ static void command_drop(struct node *node, const struct node_answer *answer,
 {
     struct keeper *keeper = &node->keeper;
     bool all = request->number == 0;
-    if (all ? keeper->list.count > 0 : moment_list_find(&keeper->list, request->number) != NULL) {
+    if (all ? !moment_list_is_blank(&keeper->list)
+            : moment_list_find(&keeper->list, request->number) != NULL) {
         ask(node, answer, request, "dropped 0");
         return;
     }
@@ -159,6 +187,17 @@ static void command_drop(struct node *node, const struct node_answer *answer,
     bool done = !all || (keeper->request.kind == REQUEST_NONE && !keeper->submitted &&
                          keeper_all_plain(node));
     ask(node, answer, NULL, done ? "dropped 1" : "dropped 0");
+}
+
+/* It is done when the checkpoint has it, as the command reads a stopped cluster's from there. */
+static void command_retain(struct node *node, const struct node_answer *answer,
+                           const struct keeper_request *request)
+{
+    const struct retention wanted = request->retention;
+    const bool is_set = retention_equals(wanted, moment_list_retention(&node->keeper.list));
+    const bool is_done =
+        is_set && retention_equals(wanted, moment_list_retention(store_moments(node->store)));
+    ask(node, answer, is_set ? NULL : request, is_done ? "set 1" : "set 0");
 }
 
 static void command_rewind(struct node *node, const struct node_answer *answer,
@@ -216,6 +255,10 @@ static struct keeper_request read_request(char *const *words, unsigned count)
         if (read_token(words[2], &request) && read_name(words[3], &request.moment)) {
             request.kind = REQUEST_KEEP;
         }
+    } else if (count == 4 && strcmp(words[1], "retention") == 0) {
+        if (read_retention(words + 2, &request.retention)) {
+            request.kind = REQUEST_RETAIN;
+        }
     } else if (count == 3 && strcmp(words[1], "drop") == 0) {
         if (strcmp(words[2], "all") == 0 || read_restore_point(words[2], &request)) {
             request.kind = REQUEST_DROP;
@@ -244,13 +287,16 @@ void keeper_command(struct node *node, const struct node_answer *answer, char *t
     } else if (request.kind == REQUEST_NONE) {
         node_fail(answer, STATUS_INVALID,
                   "this is none of: moments, moments every MS, moments keep TOKEN NAME, moments "
-                  "drop NUMBER|all, moments hold|release TOKEN NUMBER, rewind TOKEN NUMBER");
+                  "drop NUMBER|all, moments hold|release TOKEN NUMBER, "
+                  "moments retention EVERY KEEP, rewind TOKEN NUMBER");
     } else if (!node->leading) {
         node_fail_not_host(node, answer);
     } else if (request.kind == REQUEST_KEEP) {
         command_keep(node, answer, &request);
     } else if (request.kind == REQUEST_DROP) {
         command_drop(node, answer, &request);
+    } else if (request.kind == REQUEST_RETAIN) {
+        command_retain(node, answer, &request);
     } else {
         command_rewind(node, answer, &request);
     }

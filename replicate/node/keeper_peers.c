@@ -60,7 +60,8 @@ bool keeper_node_holds_all(const struct node *node, unsigned number)
 
 bool keeper_disk_plain(const struct node *node)
 {
-    return node->keeper.list.count == 0 && store_moments(node->store)->count == 0 &&
+    return moment_list_is_blank(&node->keeper.list) &&
+           moment_list_is_blank(store_moments(node->store)) &&
            node->keeper.list_index <= store_checkpoint(node->store)->raft_index;
 }
 

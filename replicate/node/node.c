@@ -311,7 +311,7 @@ enum status node_create(struct node **out, const struct machine *machine, const 
     node->members = node_set_up_to(boot->node_count);
     node->started_ns = machine->now_ns(machine->context);
     node->release = release_hello_own();
-    node->release.capabilities |= CAPABILITY_OUTAGES;
+    node->release.capabilities |= CAPABILITY_OUTAGES | CAPABILITY_RETENTION;
     node->release.capabilities |= machine->lacks_for_programs == NULL ? (uint32_t)CAPABILITY_PROGRAMS : 0;
     if (boot->cpu_level == BOOT_CPU_V3 && world_processor_lacks(machine, ABI_VERSION_AVX) == NULL) {
         node->release.capabilities |= CAPABILITY_AVX;

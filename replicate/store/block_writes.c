@@ -132,7 +132,8 @@ void writes_submit(struct store *store)
     }
     for (uint32_t at = 0; at < STORE_REQUESTS_MAX; at++) {
         struct store_batch *batch = &store->writes.batches[at];
-        if (batch->state != BATCH_READY) {
+        if (batch->state != BATCH_READY ||
+            discard_overlaps(store, batch->first_slot, batch->used)) {
             continue;
         }
         batch->request = (struct block_request){

@@ -70,6 +70,10 @@ struct ledger_header {
     struct scrub_position scrub;
     struct measure measures[MOMENTS_MAX]; /* in the order of the table */
     struct disk_block_reference references[LEDGER_HEADER_REFERENCES];
+    /* The free slots of this block of the bitmap, counted from 1, and of all later ones need no
+     * discard. 0: unknown, as up to release 0.13. */
+    uint32_t swept_from;
+    uint32_t reserved; /* zero */
 };
 
 /* At LEDGER_OFFSET of a restore point's own record. */
@@ -79,7 +83,7 @@ struct restore_point_totals {
 };
 
 static_assert(sizeof(struct tree) == 56, "tree layout");
-static_assert(sizeof(struct ledger_header) == 1376, "header layout");
+static_assert(sizeof(struct ledger_header) == 1384, "header layout");
 static_assert(TABLE_REFERENCES_OFFSET + TABLE_BLOCKS * sizeof(struct disk_block_reference) <=
                   LEDGER_OFFSET,
               "behind the table's references");

@@ -78,6 +78,18 @@ static void note_free(struct slots *slots, uint32_t bit)
     slots->lowest_group = group < slots->lowest_group ? group : slots->lowest_group;
 }
 
+static uint64_t region_of(uint32_t bit)
+{
+    return 1ull << bit % CHUNK_SLOTS / SLOTS_PER_REGION;
+}
+
+static void mark_freed(struct slots *slots, uint32_t chunk, uint64_t regions)
+{
+    slots->chunks[chunk].freed |= regions;
+    slots->chunks[chunk].due &= ~regions;
+    slots->has_freed = true;
+}
+
 static void take_only_owned(struct slots *slots, uint32_t chunk)
 {
     const uint32_t count = count_chunk(slots_chunk(slots, chunk));
@@ -189,25 +201,75 @@ void slots_free(struct slots *slots, uint32_t slot)
         chunk_of(slots, slot)->taken--;
         slots->taken_count--;
         note_free(slots, slot - 1);
+        mark_freed(slots, (slot - 1) / CHUNK_SLOTS, region_of(slot - 1));
     }
 }
 
 void slots_retire(struct slots *slots, uint32_t slot)
 {
     set_owned(slots, slot, false);
-    chunk_of(slots, slot)->retired = true;
+    chunk_of(slots, slot)->retired |= region_of(slot - 1);
     slots->retired_count++;
 }
 
 void slots_settle(struct slots *slots)
 {
     for (uint32_t chunk = 0; chunk < slots->chunks_max; chunk++) {
-        if (slots->chunks[chunk].retired) {
+        if (slots->chunks[chunk].retired != 0) {
+            mark_freed(slots, chunk, slots->chunks[chunk].retired);
             take_only_owned(slots, chunk);
         }
-        slots->chunks[chunk].retired = slots->chunks[chunk].changed = false;
+        slots->chunks[chunk].retired = 0;
+        slots->chunks[chunk].changed = false;
     }
     slots->retired_count = 0;
+}
+
+void slots_mark_freed(struct slots *slots, uint32_t chunk_count)
+{
+    for (uint32_t bit = 0; bit < slots->count && bit / CHUNK_SLOTS < chunk_count;
+         bit += SLOTS_PER_REGION) {
+        mark_freed(slots, bit / CHUNK_SLOTS, region_of(bit));
+    }
+}
+
+uint32_t slots_unswept_chunks(const struct slots *slots)
+{
+    for (uint32_t count = slots->chunks_max; count > 0; count--) {
+        const struct chunk *last = &slots->chunks[count - 1];
+        if ((last->retired | last->freed | last->due) != 0) {
+            return count;
+        }
+    }
+    return 0;
+}
+
+void slots_age(struct slots *slots)
+{
+    for (uint32_t chunk = 0; chunk < slots->chunks_max; chunk++) {
+        slots->chunks[chunk].due |= slots->chunks[chunk].freed;
+        slots->chunks[chunk].freed = 0;
+    }
+    slots->has_freed = false;
+}
+
+bool slots_is_due(const struct slots *slots, uint32_t slot)
+{
+    return (slots->chunks[(slot - 1) / CHUNK_SLOTS].due & region_of(slot - 1)) != 0;
+}
+
+void slots_end_due(struct slots *slots, uint32_t slot)
+{
+    slots->chunks[(slot - 1) / CHUNK_SLOTS].due &= ~region_of(slot - 1);
+}
+
+uint32_t slots_next_due(const struct slots *slots, uint32_t slot)
+{
+    while (slot <= slots->count && !slots_is_due(slots, slot)) {
+        const uint32_t span = chunk_of(slots, slot)->due == 0 ? CHUNK_SLOTS : SLOTS_PER_REGION;
+        slot += span - (slot - 1) % span;
+    }
+    return slot <= slots->count ? slot : 0;
 }
 
 void slots_check(const struct slots *slots)

@@ -98,6 +98,7 @@ enum status store_create(struct store **out, const struct store_config *config)
     }
     store->config = *config;
     store->machine = machine;
+    store->discard.policy = DISCARD_POLICY_DEFAULT;
     store->pages_max = config->world_pages_max;
     store->levels = map_levels_for(store->pages_max);
     CHECK(store->levels <= STORE_LEVELS_MAX);
@@ -277,6 +278,8 @@ enum status store_open(struct store *store, enum store_disk *disk, char reason[R
     }
     if (found == STORE_DISK_OK) {
         take_superblock(store, &superblock);
+        store->discard.awaits_commit =
+            memcmp(blocks, blocks + STORE_BLOCK_BYTES, sizeof superblock) != 0;
         if (!write_superblock_again(store, blocks)) {
             snprintf(reason, REASON_BYTES_MAX, "the superblock cannot be written again");
             *disk = STORE_DISK_FAILED;

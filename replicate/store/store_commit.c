@@ -228,6 +228,7 @@ static void adopt(struct store *store)
     ledger_adopt(store);
     slots_settle(&store->slots);
     holders_take_heads(store);
+    store->discard.awaits_commit = false;
 }
 
 static enum status superblock_step(struct store *store)

@@ -88,6 +88,7 @@ bool ledger_open(struct store *store, const struct ledger_header *header)
     ledger->warm_stored = header->warm_count;
     ledger->block = 0;
     ledger->state = LEDGER_LOADING;
+    slots_mark_freed(&store->slots, header->swept_from != 0 ? header->swept_from - 1 : UINT32_MAX);
     return true;
 }
 
@@ -296,6 +297,7 @@ void ledger_describe(const struct store *store, struct ledger_header *out)
         .part = store->commit.part,
         .part_index = store->commit.part_index,
         .scrub = store->scrub,
+        .swept_from = slots_unswept_chunks(&store->slots) + 1,
     };
     struct store_damage_facts damage;
     store_damage_facts(store, &damage);

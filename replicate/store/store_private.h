@@ -37,6 +37,7 @@
 
 #include "replicate/store/map.h"
 #include "replicate/store/slots.h"
+#include "replicate/store/store_discard.h"
 #include "replicate/store/store_inspect.h"
 #include "replicate/store/store_repair.h"
 #include "replicate/store/store_restore_points.h"
@@ -230,6 +231,18 @@ struct write_off {
     bool has_sums;
 };
 
+struct discard {
+    struct discard_policy policy;
+    struct block_request request;
+    bool is_under_way;
+    bool awaits_commit; /* a superblock on the disk may name free slots */
+    bool is_in_reserve; /* the cursor's region */
+    uint32_t cursor;    /* the sweep's next slot; 0: there is no sweep */
+    uint32_t reserved;  /* slots that the sweep has spared */
+    uint32_t failures;  /* in a row */
+    uint64_t submitted_ns, next_ns;
+};
+
 struct store {
     struct store_config config;
     const struct machine *machine;
@@ -273,6 +286,7 @@ struct store {
     struct slots slots;
     struct ledger ledger;
     struct upkeep upkeep;
+    struct discard discard;
     struct repairs repairs;
     struct rebuild rebuild;
     struct write_off write_off;
@@ -426,6 +440,10 @@ MUST_CHECK enum status tally_step(struct store *store, struct tally *tally,
 bool upkeep_allows_commit(const struct store *store);
 /* Will slots become free without the loss of a restore point? Begins what is needed for that. */
 bool upkeep_makes_room(struct store *store);
+
+/* --- store_discard.c --- */
+/* Is one of `count` slots from `slot` on being discarded? */
+bool discard_overlaps(const struct store *store, uint32_t slot, uint32_t count);
 
 /* --- store_table.c --- */
 void table_clear(struct store *store);

@@ -106,6 +106,9 @@ enum status record_load(struct store *store, char reason[REASON_BYTES_MAX])
     if (status == STATUS_OK && !is_empty && (store->past.differs || !ledger_open(store, &header))) {
         salvage_open(store, &header);
         survey_begin(store);
+    } else if (is_empty && superblock->joining != 0) { /* it may have held a world */
+        slots_mark_freed(&store->slots, UINT32_MAX);
+        store->discard.awaits_commit = true;
     }
     store->base = store->current;
     return status;

@@ -11,6 +11,8 @@ void survey_begin(struct store *store)
         store->part = (struct stored_image){0};
     }
     ledger_clear(store);
+    slots_mark_freed(&store->slots, UINT32_MAX);
+    store->discard.awaits_commit = true;
     store->ledger.state = LEDGER_SURVEYING;
     store->upkeep.survey = (struct tally){.walk.version = store->holders_version};
     store->upkeep.trial = (struct tally){0};

@@ -158,7 +158,7 @@ static bool images_valid(const struct table *table)
             return false;
         }
     }
-    return table->list.count > 0 && memcmp(table->reserved, zeros, sizeof zeros) == 0;
+    return !moment_list_is_blank(&table->list) && memcmp(table->reserved, zeros, sizeof zeros) == 0;
 }
 
 static bool contradicts(const struct table_image *image, const struct disk_block_reference *root,
@@ -289,7 +289,7 @@ bool table_seal_step(struct store *store)
         commit_replaces_checkpoint(store) ? &past->next_list : store_moments(store);
     if (past->blocks_sealed == 0) {
         clear_rows(&past->next);
-        if (list->count == 0 || commit_checkpoint(store)->epoch == 0) {
+        if (moment_list_is_blank(list) || commit_checkpoint(store)->epoch == 0) {
             return true;
         }
         past->next.table.list = *list;
@@ -329,7 +329,7 @@ void table_adopt(struct store *store)
     const uint32_t count = has_changed(past) ? MOMENTS_MAX : 0;
     memcpy(before, past->rows.trees, sizeof before);
     past->changes += count > 0;
-    past->differs &= past->blocks_sealed == 0 && past->next.table.list.count > 0;
+    past->differs &= past->blocks_sealed == 0 && !moment_list_is_blank(&past->next.table.list);
     past->rows = past->next;
     store->holders_version++;
     for (uint32_t row = 0; row < count; row++) {

@@ -6,10 +6,10 @@
 #include "include/check.h"
 #include "replicate/world/crash_points.h"
 
-/* The retention schedule, in intervals between restore points. */
-enum { PER_HOUR = 6, HOURS_PER_DAY = 24, DAYS = 14 };
+/* How many restore points each tier of the schedule has. */
+enum { INTERVALS = 6, HOURS = 24, DAYS = 14, LONG_SPANS = 6 };
 
-static_assert(MOMENTS_MAX >= (PER_HOUR + 1) + (HOURS_PER_DAY + 1) + (DAYS + 1),
+static_assert(MOMENTS_MAX >= (INTERVALS + 1) + (HOURS + 1) + (DAYS + 1) + (LONG_SPANS + 1),
               "the schedule fits");
 static_assert(MOMENTS_NAMED_MAX + 2 <= MOMENTS_MAX, "one without a name can always make room");
 
@@ -57,8 +57,12 @@ static bool moment_valid(const struct moment *moment)
 
 enum status moment_list_check(const struct moment_list *list)
 {
-    if (list->version != MOMENT_LIST_VERSION) {
+    if (list->version != MOMENT_LIST_VERSION && !moment_list_has_retention(list)) {
         return STATUS_UNKNOWN_VERSION;
+    }
+    if (moment_list_has_retention(list) ? !retention_is_valid(list->retention)
+                                        : !is_zero(&list->retention, sizeof list->retention)) {
+        return STATUS_INVALID;
     }
     if (list->count > MOMENTS_MAX || list->last_number == UINT32_MAX ||
         list->rewind.epoch > GROUP_NUMBER_MAX || !is_zero(list->reserved, sizeof list->reserved) ||
@@ -76,6 +80,39 @@ enum status moment_list_check(const struct moment_list *list)
     }
     bool fits = before <= list->last_number && moment_list_named(list) <= MOMENTS_NAMED_MAX;
     return fits ? STATUS_OK : STATUS_INVALID;
+}
+
+bool moment_list_has_retention(const struct moment_list *list)
+{
+    return list->version == MOMENT_LIST_VERSION_RETENTION;
+}
+
+bool moment_list_is_blank(const struct moment_list *list)
+{
+    return list->count == 0 && !moment_list_has_retention(list);
+}
+
+struct retention moment_list_retention(const struct moment_list *list)
+{
+    return retention_or(list->retention, RETENTION_DEFAULT);
+}
+
+void moment_list_set_retention(struct moment_list *list, struct retention retention)
+{
+    const bool is_default = retention_equals(retention, RETENTION_DEFAULT);
+    CHECK(retention_is_valid(retention));
+    list->version = is_default ? MOMENT_LIST_VERSION : MOMENT_LIST_VERSION_RETENTION;
+    list->retention = is_default ? (struct retention){0} : retention;
+}
+
+static uint64_t scaled_ms(uint32_t minutes, uint64_t scale_ms)
+{
+    return minutes * scale_ms / (MOMENTS_EVERY_MS / 60000);
+}
+
+uint64_t moment_list_every_ms(const struct moment_list *list, uint64_t scale_ms)
+{
+    return scaled_ms(moment_list_retention(list).every_minutes, scale_ms);
 }
 
 const char *moment_kind_word(enum moment_kind kind)
@@ -180,6 +217,11 @@ uint32_t moment_list_add(struct moment_list *list, const struct moment *moment,
     return added->number;
 }
 
+static uint64_t later(uint64_t one, uint64_t other)
+{
+    return one > other ? one : other;
+}
+
 /* The age of the restore point in `row`, for a rule that keeps one in each `span_ms`. A longer gap
  * than that rule leaves may be a step of the clock, so it counts as one span. */
 static uint64_t age_of(const struct moment_list *list, uint32_t row, uint64_t now_ms,
@@ -197,35 +239,41 @@ static uint64_t age_of(const struct moment_list *list, uint32_t row, uint64_t no
 
 /* Does the schedule do without the one in `row`, which is not the last? */
 static bool is_outlived(const struct moment_list *list, uint32_t row, uint64_t now_ms,
-                        uint64_t every_ms)
+                        uint64_t scale_ms)
 {
     const struct moment *moment = &list->moments[row], *next = moment + 1;
-    const uint64_t hour_ms = PER_HOUR * every_ms, day_ms = HOURS_PER_DAY * hour_ms;
-    const bool is_expired = age_of(list, row + 1, now_ms, day_ms) >= DAYS * day_ms;
-    if (moment->kind != MOMENT_SCHEDULED || is_expired) {
-        return moment->kind != MOMENT_NAMED && is_expired;
+    const uint64_t every_ms = moment_list_every_ms(list, scale_ms);
+    const uint64_t keep_ms = scaled_ms(moment_list_retention(list).keep_minutes, scale_ms);
+    const uint64_t hour_ms = later(scaled_ms(RETENTION_HOUR, scale_ms), every_ms);
+    const uint64_t day_ms = scaled_ms(RETENTION_DAY, scale_ms), daily_ms = DAYS * day_ms;
+    const uint64_t long_ms = later(day_ms, (later(keep_ms, daily_ms) - daily_ms) / LONG_SPANS);
+    const bool is_old = age_of(list, row + 1, now_ms, day_ms) >= daily_ms;
+    if (moment->kind != MOMENT_SCHEDULED) {
+        return moment->kind != MOMENT_NAMED && is_old;
+    }
+    if (age_of(list, row + 1, now_ms, long_ms) >= keep_ms) {
+        return true;
+    }
+    if (is_old) { /* an undo point is about to expire, and cannot stand in */
+        return moment->time_ms / long_ms == next->time_ms / long_ms &&
+               moment_rank(next, NULL) != MOMENT_RANK_UNDO;
     }
     const uint64_t span_ms = age_of(list, row + 1, now_ms, hour_ms) >= day_ms ? day_ms : hour_ms;
-    return age_of(list, row + 1, now_ms, every_ms) >= hour_ms &&
+    return age_of(list, row + 1, now_ms, every_ms) >= INTERVALS * every_ms &&
            moment->time_ms / span_ms == next->time_ms / span_ms &&
            moment_kind_of(next) != MOMENT_BEFORE_CRASH;
 }
 
-void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms,
+void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t scale_ms,
                       const struct restore_point_uses *uses)
 {
     for (uint32_t row = 0; row + 1 < list->count;) {
-        if (!is_in_use(&list->moments[row], uses) && is_outlived(list, row, now_ms, every_ms)) {
+        if (!is_in_use(&list->moments[row], uses) && is_outlived(list, row, now_ms, scale_ms)) {
             remove_row(list, row);
         } else {
             row++;
         }
     }
-}
-
-static uint64_t later(uint64_t one, uint64_t other)
-{
-    return one > other ? one : other;
 }
 
 void moment_rewind_record(const struct moment_rewind *rewind, struct world_record *record,

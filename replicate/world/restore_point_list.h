@@ -7,7 +7,7 @@
  *
  * Each change is one log entry with the whole new list. To Raft and older releases it is a one-part
  * epoch of the world MOMENT_LIST_WORLD. Older releases do not know its delta version, and stop
- * there. An empty list is not stored on disk. */
+ * there. A blank list is not stored on disk. */
 #ifndef REPLICATE_WORLD_RESTORE_POINT_LIST_H
 #define REPLICATE_WORLD_RESTORE_POINT_LIST_H
 
@@ -17,11 +17,16 @@
 
 #include "include/status.h"
 #include "replicate/limits.h"
+#include "replicate/world/retention.h"
 #include "replicate/world/world_record.h"
 
 #define MOMENT_LIST_WORLD UINT32_MAX
 
-enum { MOMENT_LIST_VERSION = 2, MOMENT_NAME_BYTES = 32 };
+enum {
+    MOMENT_LIST_VERSION = 2,
+    MOMENT_LIST_VERSION_RETENTION = 3, /* only while the retention is not the default */
+    MOMENT_NAME_BYTES = 32,
+};
 
 /* Numbers are part of the format. All but named ones expire automatically. */
 enum moment_kind {
@@ -60,7 +65,8 @@ struct moment_list {
     uint64_t asked_token;  /* that request's token */
     uint64_t short_ms;     /* when one was last dropped for space; 0: never */
     struct moment_rewind rewind;
-    uint8_t reserved[168];              /* zeros */
+    struct retention retention;         /* zeros in version 2 */
+    uint8_t reserved[160];              /* zeros */
     struct moment moments[MOMENTS_MAX]; /* oldest first; zeros behind `count` */
 };
 
@@ -86,6 +92,18 @@ void moment_list_clear(struct moment_list *list);
 /* UNKNOWN_VERSION: a later release's. INVALID: a field is out of range, or out of order. */
 MUST_CHECK enum status moment_list_check(const struct moment_list *list);
 
+/* Is its retention other than the default? Releases before 0.14 refuse such a list. */
+bool moment_list_has_retention(const struct moment_list *list);
+/* Has it neither that nor restore points? */
+bool moment_list_is_blank(const struct moment_list *list);
+/* The one in effect, without zeros. */
+struct retention moment_list_retention(const struct moment_list *list);
+/* `retention` must be valid. */
+void moment_list_set_retention(struct moment_list *list, struct retention retention);
+/* The time between scheduled restore points. `scale_ms` is how long ten minutes last:
+ * MOMENTS_EVERY_MS, or less in tests. */
+uint64_t moment_list_every_ms(const struct moment_list *list, uint64_t scale_ms);
+
 /* A letter, then letters, digits, '.', '_' and '-': at most MOMENT_NAME_BYTES - 1 in all. */
 bool moment_name_valid(const char *name);
 /* "scheduled", "named", "upgrade", "rewind" or "crash". */
@@ -108,11 +126,11 @@ uint32_t moment_list_add(struct moment_list *list, const struct moment *moment,
                          const struct restore_point_uses *uses);
 /* Does nothing if `number` is not listed. */
 void moment_list_remove(struct moment_list *list, uint32_t number);
-/* Apply the retention policy at `now_ms`, for one restore point per `every_ms`. After six intervals
- * only the last of each such "hour" stays, after 24 hours the last of each "day", after 14 days
- * none. Age counts from the next restore point, as the world may have been idle until then. A long
+/* Apply the list's retention at `now_ms`. After six intervals only the last of each hour stays,
+ * after 24 hours the last of each day, after 14 days that of each sixth of the remaining time.
+ * Age counts from the next restore point, as the world may have been idle until then. A long
  * gap, such as a clock step, counts as one interval. Those in use stay. */
-void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms,
+void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t scale_ms,
                       const struct restore_point_uses *uses);
 
 /* Convert a restore point's `record` and image `digest` to those of the rewind's epoch. */

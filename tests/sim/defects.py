@@ -182,6 +182,13 @@ DEFECTS = [
     own("slot_of_a_restore_point_freed", "replicate/store/map_walk.c",
         "family->births[at] > birth ||", "(family->births[at] == birth && other != &store->current.tree) ||",
         "paging-moments"),
+    own("discard_before_the_superblock", "replicate/store/store_discard.c",
+        "slots_is_free(slots, slot + count)",
+        "slot + count <= slots->count && !slots_is_owned(slots, slot + count)", "discards-power"),
+    own("discard_before_the_bitmap_is_read", "replicate/store/store_discard.c",
+        "store->ledger.state == LEDGER_READY && !discard->awaits_commit", "true", "discards-power"),
+    own("write_overtakes_a_discard", "replicate/store/store_discard.c",
+        "return store->discard.is_under_way &&", "return false &&", "discards-power"),
     own("dropped_images_forgotten_at_a_start", "replicate/store/store_ledger.c",
         "        store->dropped[store->dropped_count++] = ledger->listed[at];\n", "", "paging"),
     # 8. The world's size is granted: restore points give way.

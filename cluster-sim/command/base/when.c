@@ -4,7 +4,7 @@
 
 #include "cluster-sim/command/base/file.h"
 
-static bool parse_age(const char *text, time_t now, struct when *when)
+bool when_parse_duration(const char *text, uint64_t *seconds)
 {
     static const struct {
         char unit;
@@ -19,11 +19,21 @@ static bool parse_age(const char *text, time_t now, struct when *when)
     text_copy(number, bytes, text);
     for (unsigned at = 0; at < sizeof units / sizeof units[0]; at++) {
         if (text[bytes - 1] == units[at].unit && parse_number(number, 0, 100000000, &count)) {
-            when->first = when->last = now - (time_t)(count * units[at].seconds);
+            *seconds = count * units[at].seconds;
             return true;
         }
     }
     return false;
+}
+
+static bool parse_age(const char *text, time_t now, struct when *when)
+{
+    uint64_t seconds;
+    if (!when_parse_duration(text, &seconds)) {
+        return false;
+    }
+    when->first = when->last = now - (time_t)seconds;
+    return true;
 }
 
 static time_t seconds_of(struct tm parts)

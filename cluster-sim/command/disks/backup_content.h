@@ -23,6 +23,7 @@
 #include "include/boot_ssh.h"
 #include "include/roster.h"
 #include "include/status.h"
+#include "replicate/world/retention.h"
 #include "replicate/world/world_record.h"
 
 enum {
@@ -53,7 +54,8 @@ struct backup_facts {
     uint32_t program_mib;     /* as in struct cluster */
     uint32_t lost_pages;      /* damaged on all disks, so zeros here */
     uint32_t extra_cores;     /* as in struct boot_config */
-    uint8_t reserved[32];     /* zero */
+    struct retention retention;
+    uint8_t reserved[24]; /* zero */
 };
 
 /* The inputs of the nodes' boot configurations, besides DIR/cluster. */

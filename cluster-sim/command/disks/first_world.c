@@ -12,6 +12,7 @@
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/state/placement.h"
+#include "replicate/store/store_restore_points.h"
 
 static_assert(STORE_BLOCK_BYTES == DISK_BLOCK_BYTES, "a page is a block");
 
@@ -50,6 +51,10 @@ static enum status import(const struct first_world *world, struct store_file *fi
 {
     struct store *store = store_file_store(file);
     struct checkpoint checkpoint = *store_checkpoint(store); /* of a cluster that begins */
+    struct moment_list list;
+    moment_list_clear(&list);
+    moment_list_set_retention(&list, retention_or(world->retention, RETENTION_DEFAULT));
+    store_tell_moments(store, &list);
     enum status status = import_pages(world, file);
     if (status != STATUS_OK) {
         return status;

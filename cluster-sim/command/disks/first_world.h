@@ -33,6 +33,7 @@ struct first_world {
     uint64_t term;       /* initial Raft term: 1, or above all on the old disks */
     /* The only initial member, which the others join; 0: all nodes start with the world. */
     unsigned alone;
+    struct retention retention; /* valid, or zeros */
     /* The next page, in ascending order. EMPTY: there are no more. */
     enum status (*next)(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES]);
     void *context;

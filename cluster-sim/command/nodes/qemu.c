@@ -131,8 +131,9 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
     char disk[NODE_PATH_BYTES];
     const bool is_overlay = access(node_path(disk, node, OVERLAY_SOCKET), F_OK) == 0;
     snprintf(drive, sizeof drive,
-             "if=none,id=disk,file=%s%s,format=raw,cache=writeback,werror=report,rerror=report",
-             is_overlay ? "nbd:unix:" : "", is_overlay ? disk : node_path(disk, node, "disk.img"));
+             "if=none,id=disk,file=%s%s,format=raw,cache=writeback,werror=report,rerror=report%s",
+             is_overlay ? "nbd:unix:" : "", is_overlay ? disk : node_path(disk, node, "disk.img"),
+             is_overlay ? "" : ",discard=unmap");
     uint8_t mac[6];
     cluster_node_mac(cluster, node, mac);
     snprintf(card, sizeof card, "virtio-net-pci,netdev=network,disable-legacy=on,romfile=,host_mtu=%u,mac=%02x:%02x:%02x:%02x:%02x:%02x",

@@ -35,6 +35,8 @@ void status_past_take(struct node_past *past, const char *line)
         past->memory_bytes = all;
     } else if (sscanf(line, "memory room %llu", &all) == 1) {
         past->memory_room = all;
+    } else if (sscanf(line, "restorable since_ms %llu", &time_ms) == 1) {
+        past->oldest_point_ms = time_ms;
     } else if (sscanf(line, "history disk %llu free %llu lost %u oldest %u", &all, &count, &lost,
                       &oldest) == 4) {
         past->disk_bytes = all;
@@ -54,6 +56,12 @@ unsigned status_past_last(const struct cluster_status *status)
         }
     }
     return last;
+}
+
+uint64_t status_past_age_s(uint64_t time_ms)
+{
+    const uint64_t now_s = (uint64_t)time(NULL);
+    return now_s > time_ms / 1000 ? now_s - time_ms / 1000 : 0;
 }
 
 /* --- JSON --- */
@@ -84,8 +92,11 @@ void status_past_print(const struct cluster_status *status)
     }
     json_field("last_takeover", failover);
     json_time_field("last_backup", status->backup_ms, status->backup_ms != 0);
+    json_number_field("last_backup_age_s", status_past_age_s(status->backup_ms),
+                      status->backup_ms != 0);
     const struct node_past *leader = &status->nodes[status->leader].past;
     json_number_field("lost_restore_points", leader->lost_points, leader->disk_bytes != 0);
+    json_time_field("oldest_restore_point", leader->oldest_point_ms, leader->oldest_point_ms != 0);
 }
 
 /* --- Backups --- */

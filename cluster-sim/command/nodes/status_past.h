@@ -24,6 +24,7 @@ struct node_past {
     /* How many restore points are on no disk, and the oldest one's number. Counts only named ones
      * and undo points, which are taken before a rewind, upgrade or the like (docs/history.md). */
     unsigned lost_points, oldest_lost;
+    uint64_t oldest_point_ms; /* of the restore points that are not lost */
 };
 
 /* Parse a line of a node's `status` (include/management.h). Unrelated lines are ignored. */
@@ -31,6 +32,9 @@ void status_past_take(struct node_past *past, const char *line);
 
 /* The node that became leader in the last known failover; 0: none. */
 unsigned status_past_last(const struct cluster_status *status);
+
+/* The seconds since `time_ms`, by this machine's clock; 0 for a time in the future. */
+uint64_t status_past_age_s(uint64_t time_ms);
 
 /* Print members of the node's JSON object, and of the cluster's. */
 void status_past_print_node(const struct node_past *past, bool answered);

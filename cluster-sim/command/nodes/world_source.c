@@ -49,6 +49,7 @@ static enum status open_disk(struct world_source *source, const struct cluster *
         const struct checkpoint *checkpoint = store_checkpoint(store_file_store(source->file));
         source->record = checkpoint->record;
         source->digest = checkpoint->digest;
+        source->retention = store_moments(store_file_store(source->file))->retention;
         source->pages = (struct page_view){.pages_max = store_file_machine(source->file)->pages_max,
                                            .sums = store_file_pinned_sums(source->file)};
     }
@@ -563,6 +564,7 @@ int world_source_copy(const struct cluster *cluster, const struct cluster_secret
         .page_count = source->pages.sums.pages,
         .term = term,
         .alone = alone,
+        .retention = source->retention,
         .next = next_page,
         .context = source,
     };

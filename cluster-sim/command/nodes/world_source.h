@@ -25,9 +25,10 @@ struct world_source {
     struct key_ring ring;
     struct world_record record;
     uint64_t digest;
-    uint64_t term;             /* stopped cluster: the Raft term of the last entry on disk */
-    uint64_t restore_point_ms; /* when the restore point was taken, since 1970; else 0 */
-    uint64_t keep_ms;          /* when to refresh the pin on the checkpoint */
+    struct retention retention; /* zeros: the default */
+    uint64_t term;              /* stopped cluster: the Raft term of the last entry on disk */
+    uint64_t restore_point_ms;  /* when the restore point was taken, since 1970; else 0 */
+    uint64_t keep_ms;           /* when to refresh the pin on the checkpoint */
     struct store_file *file;
     struct page_view pages;
     struct page_rescue *rescue;

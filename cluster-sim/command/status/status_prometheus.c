@@ -188,6 +188,14 @@ static void print_past(const struct cluster_status *status)
         metric("eidolon_last_backup_timestamp_seconds", "gauge",
                "When the last backup was made, since 1970; its age is time() less this.");
         sample_seconds("eidolon_last_backup_timestamp_seconds", 0, status->backup_ms);
+        metric("eidolon_last_backup_age_seconds", "gauge", "Time since the last backup.");
+        sample("eidolon_last_backup_age_seconds", 0, status_past_age_s(status->backup_ms));
+    }
+    const uint64_t oldest_ms = status->nodes[status->leader].past.oldest_point_ms;
+    if (oldest_ms != 0) {
+        metric("eidolon_oldest_restore_point_age_seconds", "gauge",
+               "How far back the world can be rewound.");
+        sample("eidolon_oldest_restore_point_age_seconds", 0, status_past_age_s(oldest_ms));
     }
 }
 

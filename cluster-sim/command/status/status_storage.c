@@ -45,6 +45,14 @@ static void print_scrub(const struct cluster *cluster, const struct cluster_stat
     }
 }
 
+static void print_time_if_known(const char *label, uint64_t time_ms)
+{
+    char when[TIMESTAMP_BYTES];
+    if (time_ms != 0) {
+        printf("%s: %s\n", label, timestamp_text(time_ms / 1000, when));
+    }
+}
+
 void status_print_storage(const struct cluster *cluster, const struct cluster_status *status)
 {
     const struct world_copies copies = status_store_copies(cluster, status);
@@ -53,6 +61,8 @@ void status_print_storage(const struct cluster *cluster, const struct cluster_st
         print_size(cluster, &status->nodes[status->host]);
     }
     print_scrub(cluster, status);
+    print_time_if_known("last backup", status->backup_ms);
+    print_time_if_known("oldest restore point", status->nodes[status->leader].past.oldest_point_ms);
     if (copies.known && copies.count < cluster_size(cluster)) {
         printf("copies: %u of %u", copies.count, cluster_size(cluster));
         if (copies.short_ms >= 1000) {

@@ -41,6 +41,7 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .extra_cores = cluster_cores(cluster) - 1,
         .cpu_level = cluster->cpu_level,
         .profile = cluster->profile,
+        .retention = source->retention,
     };
     text_copy(facts->name, sizeof facts->name, name == NULL ? "" : name + 1);
     memcpy(facts->time_server, boot->time_server, sizeof facts->time_server);

@@ -267,9 +267,9 @@ const struct command cmd_history = {
     .name = "history",
     .form = "DIR [OPTIONS]",
     .summary = "list the restore points",
-    .details = "While the world changes, one is taken every ten minutes, and before each `rewind` "
-               "and `upgrade`. The JSON calls them `moments`. They are on the nodes' "
-               "disks, so they do not replace a backup.",
+    .details = "While the world changes, one is taken every ten minutes (see `history "
+               "retention`), and before each `rewind` and `upgrade`. The JSON calls them "
+               "`moments`. They are on the nodes' disks, so they do not replace a backup.",
     .options = {&output_option},
     .example = "history demo",
     .with = history_list,

@@ -63,7 +63,7 @@ static bool parse_restore_point(const char *line, struct restore_point *point)
 bool past_parse(struct past *past, const char *answer)
 {
     static const char head[] = "moments ";
-    uint64_t count, format, older, counting;
+    uint64_t count, format, older, counting, every, keep;
     *past = (struct past){.is_measured = true};
     if (strncmp(answer, head, sizeof head - 1) != 0) {
         return false;
@@ -78,6 +78,11 @@ bool past_parse(struct past *past, const char *answer)
     }
     past->is_counting = find_number(pairs, "counting", &counting) && counting != 0;
     past->is_new_format = format > 2;
+    past->stores_retention = format > 3;
+    past->retention = RETENTION_DEFAULT;
+    if (find_number(pairs, "every_min", &every) && find_number(pairs, "keep_min", &keep)) {
+        past->retention = (struct retention){(uint32_t)every, (uint32_t)keep};
+    }
     past->older = (unsigned)older;
     for (const char *line = answer; (line = strstr(line, "\nmoment ")) != NULL;) {
         if (past->count == MOMENTS_MAX ||
@@ -90,8 +95,11 @@ bool past_parse(struct past *past, const char *answer)
 
 void past_take_list(struct past *past, const struct moment_list *list)
 {
-    *past = (struct past){
-        .is_new_format = list->count > 0, .short_ms = list->short_ms, .count = list->count};
+    *past = (struct past){.is_new_format = !moment_list_is_blank(list),
+                          .stores_retention = moment_list_has_retention(list),
+                          .retention = moment_list_retention(list),
+                          .short_ms = list->short_ms,
+                          .count = list->count};
     for (unsigned at = 0; at < past->count; at++) {
         const struct moment *from = &list->moments[at];
         past->points[at] = (struct restore_point){

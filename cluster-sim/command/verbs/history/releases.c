@@ -18,9 +18,32 @@ static bool is_older(const char *kernel)
     return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "moments keep TOKEN");
 }
 
+/* Would `kernel` refuse a node's disk because of the retention? After a reset, each node needs a
+ * checkpoint until it does not. */
+static bool refuses_retention(const struct cluster *cluster, const char *kernel)
+{
+    if (!kernel_has_text(kernel, "raft role ") || kernel_has_text(kernel, "moments retention ")) {
+        return false;
+    }
+    const uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_CHANGE_MS;
+    FOR_EACH_NODE (node, cluster->members) {
+        while (nodes_ask(node, "moments", &call) == STATUS_OK && past_parse(&past, call.text) &&
+               past.stores_retention) {
+            if (!retention_equals(past.retention, RETENTION_DEFAULT) || clock_ms() > deadline_ms) {
+                return true;
+            }
+            sleep_ms(COMMAND_MOMENT_ASK_MS);
+        }
+    }
+    return false;
+}
+
 bool releases_may_run(const struct cluster *cluster, const char *kernel)
 {
     static struct cluster_status status;
+    if (refuses_retention(cluster, kernel)) {
+        return false;
+    }
     if (!is_older(kernel)) {
         return true;
     }
@@ -92,6 +115,13 @@ static void warn_of_no_undo(const char *reason)
 enum outcome releases_prepare(const struct cluster *cluster, const struct cluster_status *status,
                               const char *kernel)
 {
+    if (refuses_retention(cluster, kernel)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "upgrade refused: that release has a fixed retention of restore "
+                            "points; nothing was changed; first run: %s history retention %s "
+                            "--reset",
+                            command_name(), cluster->shown);
+    }
     if (nodes_look(cluster, status, &past) != STATUS_OK) {
         warn_of_no_undo("no node reports any");
         return OUTCOME_OK; /* the nodes are older, or `upgrade` reports their fault */

@@ -13,7 +13,7 @@
 
 /* Call it before the first node gets `kernel`, with a current `status`. Failure to create a restore
  * point is only a notice. FAILED, with none dropped: some are named, a node that has some is down,
- * or that kernel could not run the world. TIMED_OUT. Both are reported. */
+ * or that kernel could not run the world or keep the retention. TIMED_OUT. Both are reported. */
 MUST_CHECK enum outcome releases_prepare(const struct cluster *cluster,
                                          const struct cluster_status *status, const char *kernel);
 
