@@ -182,7 +182,7 @@ static void take_answer(void *context, const char *line)
         fail(node, SIM_DURABLE, "it calls a rewind done that was not");
     }
     if (failed || strstr(line, "kept 1") == line || strstr(line, "dropped 1") == line ||
-        strstr(line, "rewound 1") == line) {
+        strstr(line, "rewound 1") == line || strstr(line, "set 1") == line) {
         sim_note(node->sim, node->number, "%s: %s", past->line, line);
         past->line[0] = '\0';
     }

@@ -33,9 +33,10 @@ static void request_done(struct block_request *request, enum status status)
     struct store *store = request->context;
     struct discard *discard = &store->discard;
     const uint64_t now_ns = store_now_ns(store), most_ns = (uint64_t)PAUSE_MS_MAX * MS;
-    const uint64_t pause_ns = (now_ns - discard->submitted_ns) * PAUSE_FACTOR;
+    const uint64_t pause_ns =
+        (now_ns - discard->submitted_ns) * PAUSE_FACTOR + (uint64_t)PAUSE_MS_MIN * MS;
     discard->is_under_way = false;
-    discard->next_ns += pause_ns < most_ns ? pause_ns : most_ns;
+    discard->next_ns = now_ns + (pause_ns < most_ns ? pause_ns : most_ns);
     discard->failures = status == STATUS_OK ? 0 : discard->failures + 1;
     store->completions++;
     if (discard->failures == FAILURES_MAX) {

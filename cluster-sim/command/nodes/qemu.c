@@ -121,7 +121,8 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
 {
     char id[2 * CLUSTER_ID_BYTES + 1];
     format_hex(cluster->id, CLUSTER_ID_BYTES, id);
-    char name[64], memory[16], boot[NODE_PATH_BYTES], log[128], management[128], drive[160], card[128];
+    char name[64], memory[16], boot[NODE_PATH_BYTES], log[128], management[128], card[128];
+    char drive[192];
     char pid_path[NODE_PATH_BYTES], log_path[NODE_PATH_BYTES];
     char topology[CORES_TOPOLOGY_BYTES];
     snprintf(name, sizeof name, "eidolon-%.8s-node%u", id, node);

@@ -179,6 +179,13 @@ class OneNode(Commands):
         self.cluster.command("history", "drop", "good")
         self.assertNotIn("good", [moment["name"] for moment in self.cluster.moments()])
 
+    @covers("history retention")
+    def test_the_retention_is_set_shown_and_reset(self):
+        self.cluster.command("history", "retention", "--keep", "3d")
+        self.assertEqual(json.loads(self.cluster.command("history", "retention", "-o", "json")),
+                         {"every_s": 600, "keep_s": 3 * 86400, "default": False})
+        self.assertIn("14d (the default)", self.cluster.command("history", "retention", "--reset"))
+
     @covers("desktop")
     def test_desktop_prints_a_link_that_lets_a_browser_in(self):
         conversations.desktop(self, self.cluster)(1)

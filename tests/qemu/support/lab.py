@@ -122,6 +122,7 @@ class Cluster:
         words = 2 if arguments[0] in ("node", "fault", "world", "session", "object") else 1
         words += arguments[0] in ("admin", "keys")
         words += arguments[:2] in (("history", "keep"), ("history", "drop"),
+                                   ("history", "retention"),
                                    ("forward", "list"), ("forward", "remove"))
         return eidolon(*arguments[:words], self.directory, *arguments[words:], environment=self.environment,
                        program=self.program, **options)

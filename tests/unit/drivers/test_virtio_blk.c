@@ -200,9 +200,39 @@ static void test_virtio_blk_segments_stay_within_size_max(void **state)
     assert_non_null(strstr(fake_virtio.log, "size_max"));
 }
 
+static void test_virtio_blk_discard_is_split_and_may_fail(void **state)
+{
+    (void)state;
+    struct block_request request = {
+        .operation = BLOCK_DISCARD, .offset = 4096, .bytes = 800 << 10, .done = done};
+    assert_int_equal(disk_submit(&request), STATUS_INVALID);
+
+    static const struct boot_config boot;
+    const uint32_t sectors = DISK_SECTORS, sectors_max = 601;
+    fake_virtio_reset(OFFERED | 1u << 13);
+    memcpy(fake_virtio.config, &sectors, sizeof sectors);
+    memcpy(fake_virtio.config + 36, &sectors_max, sizeof sectors_max);
+    fake_virtio.halted = disk_finishes_well;
+    assert_int_equal(disk_start(&boot), STATUS_OK);
+    assert_int_equal(disk_submit(&request), STATUS_OK);
+    for (uint8_t part = 0; part < 2; part++) {
+        assert_int_equal(tables[0].header.type, 11);
+        assert_int_equal(tables[0].range.sector, 8 + part * 600);
+        assert_int_equal(tables[0].range.sectors, 600);
+        disk_finishes_next(part);
+        disk_poll();
+    }
+    assert_int_equal(done_count, 1);
+    assert_int_equal(done_status, STATUS_IO_ERROR);
+    assert_int_equal(disk_retry(), STATUS_EMPTY);
+    request.bytes = 1 << 20;
+    assert_int_equal(disk_submit(&request), STATUS_INVALID);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_virtio_blk_discard_is_split_and_may_fail, begin),
         cmocka_unit_test(test_virtio_blk_segments_stay_within_size_max),
         cmocka_unit_test_setup(test_virtio_blk_tells_each_request_what_the_disk_said, begin),
         cmocka_unit_test_setup(test_virtio_blk_read_without_an_answer_holds_up_others_no_longer,

@@ -907,6 +907,66 @@ static void test_first_moment_waits_for_all_nodes_and_their_release(void **state
     assert_says(ask(nodes_host(nodes), "moments"), "moments count 0 ");
 }
 
+static void assert_all_say(const char *part)
+{
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    (void)nodes_run(nodes, 300, NULL);
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        assert_says(ask(&nodes->node[number], "moments"), part);
+    }
+}
+
+static void test_retention_survives_power_a_lost_disk_and_a_rewind(void **state)
+{
+    (void)state;
+    assert_says(request("moments retention 30 120"), "set 1");
+    assert_all_say("every_ms 1800000 format 4");
+    cut_all_power();
+    assert_all_say("every_min 30 keep_min 120");
+    struct nodes_node *node = follower();
+    nodes_power_cut(node);
+    memset(node->fake.disk.durable, 0, DISK_LOG_OFFSET);
+    memset(node->fake.disk.current, 0, DISK_LOG_OFFSET);
+    nodes_power_on(node);
+    assert_all_say("every_min 30 keep_min 120");
+    const uint32_t number = keep("-");
+    assert_says(request("moments retention 5 60"), "set 1");
+    (void)go_back(number);
+    assert_all_say("every_min 5 keep_min 60");
+    assert_says(request("moments drop all"), "reset it first");
+    assert_says(request("moments retention 10 20160"), "set 1");
+    assert_all_say("every_ms 600000 format 3");
+}
+
+static void test_retention_needs_the_release_on_all_nodes(void **state)
+{
+    (void)state;
+    struct nodes_node *node = follower();
+    nodes_power_cut(node);
+    (void)nodes_run(nodes, 10, NULL);
+    assert_says(request("moments retention 5 60"), "error UNSUPPORTED");
+    nodes_power_on(node);
+    node->node->release.capabilities &= ~(uint32_t)CAPABILITY_RETENTION;
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    assert_says(request("moments retention 5 60"), "error UNSUPPORTED");
+}
+
+static void test_retention_expires_only_scheduled_points_also_at_rest(void **state)
+{
+    (void)state;
+    const struct moment_list *list = &nodes_host(nodes)->node->keeper.list;
+    const uint32_t named = keep("mine"), undo = keep("-");
+    assert_says(request("moments retention 10 60"), "set 1");
+    assert_string_equal(ask(nodes_host(nodes), "moments every 100"), "ok\n");
+    work(500);
+    (void)rest();
+    assert_true(list->count > 3);
+    (void)nodes_run(nodes, 2000, NULL);
+    assert_int_equal(list->count, 3);
+    assert_int_equal(list->moments[0].number, named);
+    assert_int_equal(list->moments[1].number, undo);
+}
+
 static void test_bad_requests_are_refused(void **state)
 {
     (void)state;
@@ -920,6 +980,9 @@ static void test_bad_requests_are_refused(void **state)
                                         "moments drop 0",
                                         "moments drop 4294967296",
                                         "moments every 99",
+                                        "moments retention 0 60",
+                                        "moments retention 1 59",
+                                        "moments retention 61 60",
                                         "moments hold 1",
                                         "moments hold 0 1",
                                         "moments release 1 0",
@@ -981,6 +1044,9 @@ int main(void)
         OF_ONE(test_full_list_drops_scheduled_before_undo_points_with_an_event),
         OF_THREE(test_disks_are_of_the_older_format_before_and_after),
         OF_THREE(test_first_moment_waits_for_all_nodes_and_their_release),
+        OF_THREE(test_retention_survives_power_a_lost_disk_and_a_rewind),
+        OF_THREE(test_retention_needs_the_release_on_all_nodes),
+        OF_ONE(test_retention_expires_only_scheduled_points_also_at_rest),
         OF_ONE(test_bad_requests_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

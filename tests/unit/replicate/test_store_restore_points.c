@@ -234,6 +234,33 @@ static void test_schedule_keeps_minutes_hours_and_days(void **state)
     }
 }
 
+static void test_any_retention_fits_and_reaches_back(void **state)
+{
+    (void)state;
+    enum { DAY = RETENTION_DAY };
+    static const struct {
+        struct retention retention;
+        uint64_t excess_minutes_max;
+    } cases[] = {
+        {{1, 60}, 60},          {{7, 2 * DAY}, DAY + 7},      {{DAY, DAY}, DAY},
+        {{360, 14 * DAY}, DAY}, {{45, 32 * DAY}, 4ull * DAY}, {{360, 365 * DAY}, 60ull * DAY}};
+    for (unsigned at = 0; at < sizeof cases / sizeof *cases; at++) {
+        const uint64_t keep = cases[at].retention.keep_minutes;
+        moment_list_clear(&list);
+        moment_list_set_retention(&list, cases[at].retention);
+        keep_at(0, MOMENT_NAMED);
+        for (uint64_t now = 0; now < 3 * keep; now += cases[at].retention.every_minutes) {
+            keep_at(now * MINUTE_MS, MOMENT_SCHEDULED);
+            assert_true(list.count <= 1 + 54);
+            assert_in_range(now - list.moments[1].time_ms / MINUTE_MS, now < 2 * keep ? 0 : keep,
+                            keep + cases[at].excess_minutes_max);
+        }
+        assert_int_equal(list.moments[0].kind, MOMENT_NAMED);
+    }
+    list.retention.every_minutes = 0;
+    assert_int_equal(moment_list_check(&list), STATUS_INVALID);
+}
+
 static void test_steps_of_the_clock_expire_nothing_and_stop_no_ageing(void **state)
 {
     (void)state;
@@ -287,6 +314,7 @@ int main(void)
         TEST(test_checkpoint_that_is_waited_for_outlasts_a_busy_world),
         TEST(test_image_that_was_cut_short_or_rots_is_taken_on),
         TEST(test_schedule_keeps_minutes_hours_and_days),
+        TEST(test_any_retention_fits_and_reaches_back),
         TEST(test_steps_of_the_clock_expire_nothing_and_stop_no_ageing),
         TEST(test_longest_list_of_dropped_images_survives_a_power_cut),
     };
