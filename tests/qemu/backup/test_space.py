@@ -7,10 +7,10 @@ from lab import OK, USAGE, wait_until
 from test_backup import passphrase_file
 
 BOARD_QEMU = os.path.join(lab.ROOT, "tests/qemu/support/board_qemu")
-# 48 MiB on the disk, but little in the log.
+# 64 MiB on the disk, but little in the log.
 FILL = """
 with open('/big', 'wb') as file:
-    for _ in range(48): _ = file.write((b'x' + bytes(4095)) * 256)
+    for _ in range(64): _ = file.write((b'x' + bytes(4095)) * 256)
 """
 
 
@@ -18,20 +18,30 @@ def allocated_mib(cluster):
     return os.stat(f"{cluster.directory}/node1/disk.img").st_blocks >> 11
 
 
+def fill_and_free(cluster):
+    """Returns the MiB that were allocated before."""
+    cluster.execute(FILL)
+    cluster.command("history", "keep", "full")
+    cluster.command("shell", "--", "sh", "-c", "rm /big; echo kept >/small")
+    wait_until(lambda: cluster.status()["worlds"][0]["memory_used"] < 64 << 20, "it is freed")
+    before = allocated_mib(cluster)
+    cluster.command("history", "drop", "full")
+    return before
+
+
+def wait_shrunk(cluster, before):
+    """A reserve of 16 MiB stays, and the log grows."""
+    wait_until(lambda: allocated_mib(cluster) <= before - 24, "the disk file shrinks")
+
+
 class Space(lab.TestCase):
     def check_shrinks(self, environment):
-        cluster = self.cluster(1, system="small", environment=environment)
-        cluster.execute(FILL)
-        cluster.command("history", "keep", "full")
-        cluster.command("shell", "--", "rm /big; echo kept >/small")
-        cluster.command("history", "keep", "empty")
-        before = allocated_mib(cluster)
-        cluster.command("history", "drop", "full")
-        wait_until(lambda: allocated_mib(cluster) <= before - 20, "all but the reserve is back")
+        cluster = self.cluster(1, system="small", size="256M", environment=environment)
+        wait_shrunk(cluster, fill_and_free(cluster))
         cluster.kill_all()
         cluster.start()
         cluster.command("scrub")
-        self.assertEqual(cluster.command("shell", "--", "cat /small"), "kept\n")
+        self.assertEqual(cluster.command("shell", "--", "cat", "/small"), "kept\n")
         node = cluster.node(1)
         self.assertEqual((node["repaired_blocks"], node["lost_blocks"]), (0, 0))
 
