@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/member_lines.h"
@@ -306,9 +307,43 @@ void status_print_prometheus(const struct cluster *cluster, const struct cluster
         metric("eidolon_world_memory_bytes", "gauge", "Memory that the world has.");
         sample("eidolon_world_memory_bytes", 0, host->memory_bytes);
     }
+    if (status->system.failures == FAILURES_REPORTED) {
+        metric("eidolon_world_failed_services", "gauge", "Units and containers that have failed.");
+        sample("eidolon_world_failed_services", 0, status->system.failed_count);
+    }
     print_past(status);
     print_storage(status);
     print_room(status);
     print_tables(&status->system, false);
     print_tables(&status->system, true);
+}
+
+static void sample_service(const char *name, const char *service, long long value)
+{
+    begin(name, 0);
+    printf("\",service=\"");
+    print_text(service);
+    printf("\"} %lld\n", value);
+}
+
+void status_print_service_metrics(const struct cluster *cluster, json_t *services)
+{
+    const char *name;
+    json_t *service;
+    about = cluster;
+    metric("eidolon_service_running", "gauge", "1 if the service's container runs.");
+    json_object_foreach (services, name, service) {
+        sample_service("eidolon_service_running", name, member_is(service, "state", "running"));
+    }
+    metric("eidolon_service_restarts_total", "counter", "Restarts by its policy since its start.");
+    json_object_foreach (services, name, service) {
+        sample_service("eidolon_service_restarts_total", name, member_number(service, "restarts"));
+    }
+    metric("eidolon_service_healthy", "gauge", "1 if its health check has just succeeded.");
+    json_object_foreach (services, name, service) {
+        if (!member_is(service, "health", "-")) {
+            sample_service("eidolon_service_healthy", name,
+                           member_is(service, "health", "healthy"));
+        }
+    }
 }

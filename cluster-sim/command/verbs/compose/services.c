@@ -9,11 +9,14 @@
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/status/status_print.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
 #include "include/check.h"
 #include "include/container_store.h"
 
+static const struct command_option format_option = {"-o", "table|json|prometheus",
+                                                    .help = "output format", .fallback = "table"};
 static const struct command_option service_option = {
     "--service", "NAME", .help = "run in the container of this Compose service",
     .fallback = "in the world itself"};
@@ -154,8 +157,11 @@ static enum outcome ps_command(struct cluster *cluster, const struct arguments *
 {
     json_t *services;
     const enum outcome outcome = list(cluster, "ps", true, &services);
-    if (outcome == OUTCOME_OK && arguments_want_json(arguments)) {
+    const char *format = arguments_option(arguments, &format_option);
+    if (outcome == OUTCOME_OK && format != NULL && strcmp(format, "json") == 0) {
         print_json(cluster, services);
+    } else if (outcome == OUTCOME_OK && format != NULL && strcmp(format, "prometheus") == 0) {
+        status_print_service_metrics(cluster, services);
     } else if (outcome == OUTCOME_OK && json_object_size(services) == 0) {
         services_say_none(cluster);
     } else if (outcome == OUTCOME_OK) {
@@ -216,7 +222,7 @@ const struct command cmd_ps = {
     .form = "DIR [OPTIONS]",
     .summary = "list the application's services",
     .details = "Runs each health check once.",
-    .options = {&output_option},
+    .options = {&format_option},
     .example = "ps shop",
     .with = ps_command,
 };
