@@ -16,7 +16,7 @@
 struct discard_policy {
     uint32_t period_ms;     /* slots that a busy world reuses within it are not discarded */
     uint32_t run_slots_min; /* smaller holes would only fragment the file */
-    /* The lowest free slots stay allocated, so that small checkpoints succeed on a full host. */
+    /* The lowest freed slots stay allocated: small checkpoints then need no room on the host. */
     uint32_t reserve_slots;
 };
 

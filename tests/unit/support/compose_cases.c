@@ -103,8 +103,10 @@ static bool passes(const struct compose_case *test)
         test->prepare();
     }
     const char *environment[] = {"HOME=/home/user", "SET=set", "EMPTY=", test->variable, NULL};
-    const struct project_source source = {test->path, test->env_file, test->profiles,
-                                          (char *const *)environment};
+    const struct project_source source = {.path = test->path,
+                                          .env_file = test->env_file,
+                                          .profiles = test->profiles,
+                                          .environment = (char *const *)environment};
     json_t *notices = json_array(), *errors = json_array();
     json_t *project = project_read(&source, notices, errors);
     assert_int_equal(chdir("/"), 0);
