@@ -9,10 +9,10 @@
 
 #include "include/container_store.h"
 #include "objects/programs/container/base.h"
+#include "objects/programs/container/control.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/mounts.h"
 #include "objects/programs/container/state.h"
-#include "objects/programs/container/unit.h"
 #include "objects/programs/file_stream/pack.h"
 #include "objects/programs/file_stream/unpack.h"
 
@@ -218,26 +218,24 @@ static void switch_volume(const char *source)
 static void import_volume(char *const *words)
 {
     const char *source = words[0];
-    file_lock("lock");
-    mask_all_signals(SIG_BLOCK);
+    struct list options = {0};
+    list_add(&options, "until=started");
+    control_begin();
     if (!file_exists(staged_path(source)))
         die("another command has discarded the new files; nothing was imported");
     const struct list users = find_active_users(source, text_is_one_of("restart", words[1]));
-    for (size_t at = 0; at < users.count; at++)
-        say("%s: stopping", users.items[at]);
-    units_stop(&users);
+    const struct specs installed = specs_installed();
+    control_halt(&installed, &users, &options);
     const bool may_switch =
         text_is_one_of("replace", words[1]) || strcmp(content_of(source), "empty") == 0;
     if (may_switch)
         switch_volume(source);
-    for (size_t at = 0; at < users.count; at++) {
-        const struct spec spec = spec_load(users.items[at]);
-        say("%s: starting", spec.name);
-        unit_start(&spec);
-    }
+    const bool have_started = users.count == 0 || control_roll_out(&users, 0, &options) == 0;
     if (!may_switch)
         refuse_import("the volume has data now, which only --replace deletes");
     tree_remove("incoming");
+    if (!have_started)
+        die("the volume is imported, but not all of its services have started; see `logs`");
 }
 
 bool data_run(const char *verb, char *const *words, int count)

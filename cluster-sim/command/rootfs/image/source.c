@@ -201,27 +201,38 @@ static const char *copy_local(struct image_source *source)
                : "it changed while it was read: run the command again";
 }
 
-const char *source_store(const struct cache *cache, const char *archive, const char *reference)
+static const char *set_names(const struct cache *cache, const char *text,
+                             const struct digest *manifest)
 {
     char name[NAME_BYTES];
-    struct reference from, to;
+    struct reference reference;
+    struct digest stored;
+    const char *wrong = reference_parse(text, cache->work, &reference);
+    for (int has_v3 = 0; wrong == NULL && has_v3 <= 1; has_v3++) {
+        name_image(&reference, has_v3, name);
+        cache_set_name(cache, name, manifest);
+        if (!cache_find_name(cache, name, &stored) || strcmp(stored.hex, manifest->hex) != 0) {
+            wrong = fault("cannot write to %.400s; free some space there", cache->path);
+        }
+    }
+    return wrong;
+}
+
+const char *source_store(const struct cache *cache, const char *archive,
+                         const char *const *references)
+{
+    struct reference from;
     struct skopeo skopeo = {.cache = cache, .reference = &from, .directory = cache->work};
     struct digest manifest;
     int lock;
     const char *wrong = reference_parse(archive, cache->work, &from);
-    wrong = wrong == NULL ? reference_parse(reference, cache->work, &to) : wrong;
     wrong = wrong == NULL ? cache_lock(cache, &lock) : wrong;
     if (wrong != NULL) {
         return wrong;
     }
     wrong = skopeo_pull(&skopeo, &manifest);
-    for (int has_v3 = 0; wrong == NULL && has_v3 <= 1; has_v3++) {
-        struct digest stored;
-        name_image(&to, has_v3, name);
-        cache_set_name(cache, name, &manifest);
-        if (!cache_find_name(cache, name, &stored) || strcmp(stored.hex, manifest.hex) != 0) {
-            wrong = fault("cannot write to %.400s; free some space there", cache->path);
-        }
+    for (; wrong == NULL && *references != NULL; references++) {
+        wrong = set_names(cache, *references, &manifest);
     }
     close(lock);
     return wrong;

@@ -24,8 +24,9 @@ const char *source_open(struct image_source *source, const char *reference, cons
 void source_close(struct image_source *source);
 
 /* Copy the image `archive`, whose path is relative to the work directory, into the cache, as if it
- * had been pulled as `reference`. */
-const char *source_store(const struct cache *cache, const char *archive, const char *reference);
+ * had been pulled as each of `references`, which end with NULL. */
+const char *source_store(const struct cache *cache, const char *archive,
+                         const char *const *references);
 
 /* Layers are opened between these two calls. The image must have `count` of them. */
 const char *source_begin_layers(struct image_source *source, unsigned count);

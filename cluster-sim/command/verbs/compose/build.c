@@ -283,9 +283,21 @@ const char *build_image(const json_t *project, const char *name,
     wrong = wrong != NULL ? wrong : make(&build, options);
     wrong = wrong != NULL ? wrong : save(&build);
     if (wrong == NULL) {
-        wrong = source_store(&build.cache, "docker-archive:image.tar", build.image);
+        wrong =
+            source_store(&build.cache, "docker-archive:image.tar",
+                         (const char *[]){build.image, build_private_name(project, name), NULL});
     }
     cache_close(&build.cache);
     json_decref(build.words);
     return wrong;
+}
+
+const char *build_private_name(const json_t *project, const char *name)
+{
+    static char text[2 * PATH_MAX];
+    (void)snprintf(text, sizeof text, "%s %s %s/%s", name, member_text(project, "name"),
+                   member_text(project, "directory"), member_text(project, "file"));
+    const struct digest key = digest_of(text, strlen(text));
+    (void)snprintf(text, sizeof text, "localhost/eidolon-build:%s", key.hex);
+    return text;
 }

@@ -37,6 +37,15 @@ static enum outcome build(const struct plan *plan, const struct plan_service *se
     return wrong == NULL ? OUTCOME_OK : refuse(service, wrong);
 }
 
+/* `compose build` may have run before there was a world. */
+static bool load_earlier_build(const struct plan *plan, const struct plan_service *service)
+{
+    return json_object_size(json_object_get(plan->world, "services")) == 0 &&
+           oci_image_fetch(build_private_name(plan->project, service->name),
+                           member_text(plan->project, "directory"), IMAGE_PULL_NEVER,
+                           place_has_v3(plan->cluster, plan->request), service->image) == NULL;
+}
+
 /* Replaces the service's image with the world's, if there is one. */
 static enum outcome take_from_world(const struct plan *plan, const struct plan_service *service,
                                     bool *found)
@@ -94,7 +103,7 @@ static enum outcome fetch(const struct plan *plan, const struct plan_service *se
     }
     /* The cache may have another project's build under the same default name. */
     if (may_build && member_flag(json_object_get(service->file, "build"), "is_unnamed")) {
-        return build(plan, service);
+        return load_earlier_build(plan, service) ? OUTCOME_OK : build(plan, service);
     }
     if (asks || ((wrong = load(plan, service, IMAGE_PULL_NEVER)) != NULL && !never)) {
         wrong = load(plan, service, always ? IMAGE_PULL_ALWAYS : IMAGE_PULL_DEFAULT);

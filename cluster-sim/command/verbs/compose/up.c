@@ -31,6 +31,8 @@ static const struct command_option pull_option = {
     "--pull", "always|missing|never",
     .help = "fail if a registry is down; ask it only for new images; or never ask it",
     .fallback = "the registry, or else the world or the cache"};
+static const struct command_option build_option = {
+    "--build", .help = "build the images of services with `build`, even if they exist"};
 static const struct command_option timeout_option = {"--timeout", "S",
                                                      .help = "seconds to wait for the services",
                                                      .fallback = "0: as their health checks allow"};
@@ -173,6 +175,7 @@ static enum outcome up_command(const struct arguments *arguments)
         .pull = arguments_option(arguments, &pull_option),
         .timeout_s = arguments_option(arguments, &timeout_option),
         .may_replace = arguments_has(arguments, &up_replace_option),
+        .build = arguments_has(arguments, &build_option) ? UP_BUILD_ALWAYS : UP_BUILD_MISSING,
         .refreshes = true,
         .waits = true,
         .removes_orphans = true,
@@ -193,8 +196,9 @@ const struct command cmd_up = {
                "compose.yaml. After a change, it keeps a restore point and replaces only the "
                "containers that differ; volumes stay.",
     .options = {&source_file_option, &source_env_file_option, &source_profile_option,
-                &detach_option, &pull_option, &timeout_option, &up_replace_option, &up_nodes_option,
-                &up_size_option, &up_memory_option, &up_cpu_option, &up_accel_option},
+                &detach_option, &pull_option, &build_option, &timeout_option, &up_replace_option,
+                &up_nodes_option, &up_size_option, &up_memory_option, &up_cpu_option,
+                &up_accel_option},
     .example = "up shop compose.yaml",
     .alone = up_command,
 };

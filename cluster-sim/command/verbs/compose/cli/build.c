@@ -1,12 +1,11 @@
-/* `compose build`. It needs no cluster: the next `up` finds the images in the cache. */
+/* `compose build`. Like `pull`, it leaves the images in the cache and in the world, if there is one. */
 #include "cluster-sim/command/verbs/compose/build.h"
-
-#include <stdlib.h>
 
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/verbs/compose/choice.h"
 #include "cluster-sim/command/verbs/compose/cli/context.h"
+#include "cluster-sim/command/verbs/compose/images.h"
 
 static const char use_builder[] = "run buildah or docker yourself for that";
 
@@ -38,22 +37,24 @@ static void pass_on(json_t *words, const struct arguments *arguments,
     }
 }
 
-static enum outcome build_chosen(const struct plan *plan, const struct build_options *options)
+static enum outcome build_chosen(struct plan *plan, const struct build_options *options)
 {
     size_t count = 0;
     for (const struct plan_service *service = plan->services;
          service < plan->services + plan->count; service++) {
         const json_t *build = json_object_get(service->file, "build");
+        const char *image = member_text(service->file, "image");
         if (!service->is_chosen || build == NULL) {
             continue;
         }
         const char *wrong = build_image(plan->project, service->name, options);
+        wrong = wrong != NULL ? wrong : compose_images_bring(plan, image, IMAGE_PULL_NEVER);
         if (wrong != NULL) {
             return outcome_fail(OUTCOME_FAILED, "%s: cannot build the image of %s: %s",
                                 member_text(build, "at"), service->name, wrong);
         }
         if (!options->is_quiet) {
-            progress("%s: built %s", service->name, member_text(service->file, "image"));
+            progress("%s: built %s", service->name, image);
         }
         count++;
     }
@@ -65,11 +66,11 @@ static enum outcome build_chosen(const struct plan *plan, const struct build_opt
 
 static enum outcome build_services(struct compose *compose, const struct arguments *arguments)
 {
-    static struct up_request request;
+    static struct up_request request = {.ignores_orphans = true};
     request.services = compose_words(arguments);
     request.no_deps = !arguments_has(arguments, &dependencies_option);
     TRY(compose_read(compose, request.services));
-    compose->plan->project = compose->project;
+    TRY(compose_open_images(compose));
     compose->plan->request = &request;
     choice_make(compose->plan);
     const struct build_options options = {.no_cache = arguments_has(arguments, &no_cache_option),
@@ -80,7 +81,7 @@ static enum outcome build_services(struct compose *compose, const struct argumen
     pass_on(options.more, arguments, &ssh_option);
     const enum outcome outcome = build_chosen(compose->plan, &options);
     json_decref(options.more);
-    return outcome;
+    return outcome == OUTCOME_OK ? compose_images_send(compose->plan, compose->what) : outcome;
 }
 
 const struct command compose_build = {

@@ -1,0 +1,100 @@
+"""`build`, with the real buildah and a stand-in for docker's command line."""
+
+import os
+import shutil
+import subprocess
+
+import lab
+from compose_project import Project, layers
+from container_registry import Registry
+from lab import FAILED, OK
+
+DOCKER = """#!/bin/sh
+printf '%s\\n' "$@" >>"$XDG_CACHE_HOME/calls"
+[ "$1" = build ] || /bin/cp "$XDG_CACHE_HOME/web.tar" "${2#--output=}"
+"""
+DOCKERFILE = """FROM base AS wanted
+ARG WORD
+ENV WORD=$WORD
+COPY page /page
+HEALTHCHECK CMD true
+FROM scratch
+"""
+
+
+class Build(lab.TestCase):
+    def setUp(self):
+        self.project = Project(self.folder())
+        self.top = self.project.directory
+        self.app = lab.Cluster(str(self.top / "c"), self.project.environment)
+        self.addCleanup(self.remove_cluster, self.app)
+        self.environment = self.project.environment | {"EIDOLON_BUILDER": ""}
+
+    def command(self, *words, code=OK, says=()):
+        result = lab.eidolon(*words, folder=self.top, environment=self.environment, timeout_s=600)
+        self.assertExit(result, code, *says)
+        return result
+
+    def use_buildah(self, registry):
+        """Its store is in the project's directory, and the registry stands in for Docker Hub."""
+        subprocess.run([f"{lab.ROOT}/third-party/setup.sh", "packages-compose"], check=True)
+        self.project.write("storage.conf", f'[storage]\ndriver = "vfs"\n'
+                           f'graphroot = "{self.top}/graph"\nrunroot = "{self.top}/run"\n')
+        self.project.write("registries.conf", '[[registry]]\nprefix = "docker.io"\n'
+                           f'location = "{registry.address}"\ninsecure = true\n')
+        self.environment |= {"CONTAINERS_STORAGE_CONF": f"{self.top}/storage.conf",
+                             "CONTAINERS_REGISTRIES_CONF": f"{self.top}/registries.conf",
+                             "BUILDAH_ISOLATION": "chroot", "EIDOLON_BUILDER": "buildah"}
+
+    def shown(self, service):
+        return self.app.command("shell", "--service", service, "--", "sh", "-c",
+                                "echo $WORD; cat /page").split()
+
+    def test_an_image_is_built_if_it_is_missing_or_on_request(self):
+        registry = self.enterContext(Registry())
+        base = registry.push("library/base:latest", layers(), Cmd=["serve"])
+        self.use_buildah(registry)
+        self.project.write("src/Custom", DOCKERFILE)
+        self.project.write("src/page", "one")
+        web = {"image": None, "build": {"context": "src", "dockerfile": "Custom",
+                                        "target": "wanted", "args": ["WORD=file"]}}
+        self.project.describe({
+            "web": web, "pulled": {"image": base, "build": {"context": "absent", "later": 1}},
+            "inline": {"image": f"{registry.address}/absent", "build": {
+                "context": "src", "dockerfile_inline": "FROM base\nCOPY page /"}}}, name="shop")
+        self.command("compose", "c", "build", "--build-arg", "WORD=option", "web")
+        self.command("up", "c", "--nodes=1", "--size=256M", "--memory=256", says=["web: healthy"])
+        self.assertEqual((self.shown("web"), self.shown("inline")), (["option", "one"], ["one"]))
+
+        self.project.write("src/page", "two")
+        self.assertNotIn("building", self.command("compose", "c", "up", "-d").stderr)
+        self.command("compose", "c", "build", "web")
+        self.command("compose", "c", "up", "-d")
+        self.assertEqual(self.shown("web"), ["file", "two"])
+
+        self.project.describe({"web": web}, name="shop")
+        self.assertNotIn("creating", self.command("up", "c", "--build", says=["building"]).stderr)
+        self.project.write("src/page", "three")
+        self.project.describe({"web": web | {"pull_policy": "build"}}, name="shop")
+        self.command("compose", "c", "up", "-d")
+        (self.top / "src/page").unlink()
+        self.command("compose", "c", "up", "-d", code=FAILED, says=["`buildah build` ended"])
+        self.assertEqual(self.shown("web"), ["file", "three"])
+
+    def test_docker_serves_without_buildah_and_one_of_them_is_needed(self):
+        self.project.describe(
+            {"web": {"image": None, "build": {"args": {"A": "b c"}, "secrets": ["token"]}}},
+            name="shop", secrets={"token": {"environment": "TOKEN"}})
+        (self.top / "bin").mkdir()
+        (self.top / "bin/skopeo").symlink_to(shutil.which("skopeo"))
+        self.environment |= {"PATH": f"{self.top}/bin", "TOKEN": "hidden"}
+        self.command("up", "c", code=FAILED, says=["compose.yaml:", "apt-get install buildah"])
+        self.assertFalse(os.path.exists(self.app.directory))
+        self.project.write("bin/docker", DOCKER)
+        (self.top / "bin/docker").chmod(0o755)
+        self.command("compose", "c", "build", "--no-cache", "--pull", says=["built shop-web"])
+        self.assertRegex(";".join((self.top / "calls").read_text().splitlines()),
+                         "^build;[^;]*;--tag=shop-web;--build-arg=A=b c;--no-cache;--pull;"
+                         "--platform=linux/amd64;--secret=id=token,src=[^;]*/secret-0;"
+                         f"{self.top};save;--output=image.tar;shop-web:latest$")
+        self.assertEqual(list(self.top.rglob("secret-0")), [])
