@@ -47,7 +47,7 @@ static enum outcome open_catalog(struct compose *compose, json_t **catalog)
     plan->project = compose->project;
     plan->world = compose->world;
     find_record(plan);
-    return plan->record == NULL ? OUTCOME_OK : catalog_read(plan, compose->what, catalog);
+    return plan->record == NULL ? OUTCOME_OK : volume_catalog_read(plan, compose->what, catalog);
 }
 
 /* --- The list --- */
@@ -150,7 +150,7 @@ static enum outcome export_volume(struct compose *compose, const char *name, con
     TRY(data_check_output(file));
     TRY(open_catalog(compose, &catalog));
     const json_t *entry =
-        catalog_find(catalog, member_text(compose->plan->record, "directory"), name);
+        volume_catalog_find(catalog, member_text(compose->plan->record, "directory"), name);
     if (entry == NULL) {
         return outcome_fail(OUTCOME_FAILED, "no such volume: %s; see: %s compose %s volumes", name,
                             command_name(), compose->directory);

@@ -68,7 +68,7 @@ static void take_mount(json_t *catalog, const char *line)
     }
 }
 
-enum outcome catalog_read(const struct plan *plan, const char *what, json_t **catalog)
+enum outcome volume_catalog_read(const struct plan *plan, const char *what, json_t **catalog)
 {
     char *words[] = {(char *)CONTAINER_RUNTIME, (char *)"volumes"};
     char line[4 * LINE_CHARACTERS_MAX + 1];
@@ -93,21 +93,21 @@ enum outcome catalog_read(const struct plan *plan, const char *what, json_t **ca
 }
 
 /* An external volume may exist with and without the project's suffix; `up` mounts the first. */
-json_t *catalog_find(json_t *catalog, const char *directory, const char *name)
+json_t *volume_catalog_find(json_t *catalog, const char *directory, const char *name)
 {
     const char *source;
     json_t *entry, *found = NULL;
     json_object_foreach (catalog, source, entry) {
         if ((found == NULL || strchr(source, '@') != NULL) &&
             (member_is(entry, "name", name) || member_flag(json_object_get(entry, "whole"), name) ||
-             catalog_names_path(directory, name, member_text(entry, "path")))) {
+             volume_catalog_names_path(directory, name, member_text(entry, "path")))) {
             found = entry;
         }
     }
     return found;
 }
 
-bool catalog_names_path(const char *directory, const char *name, const char *path)
+bool volume_catalog_names_path(const char *directory, const char *name, const char *path)
 {
     struct reader reader;
     if (*name != '.' && *name != '/') {

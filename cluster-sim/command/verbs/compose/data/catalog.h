@@ -12,12 +12,13 @@
 
 /* Uses the plan's cluster, record, suffix and project; the record and project may be NULL. The world
  * has this release's runtime. The caller frees `catalog`. Failures are reported. */
-MUST_CHECK enum outcome catalog_read(const struct plan *plan, const char *what, json_t **catalog);
+MUST_CHECK enum outcome volume_catalog_read(const struct plan *plan, const char *what,
+                                            json_t **catalog);
 
 /* Finds an entry by its name, by a bind's path, or by SERVICE:TARGET. NULL: there is none. */
-json_t *catalog_find(json_t *catalog, const char *directory, const char *name);
+json_t *volume_catalog_find(json_t *catalog, const char *directory, const char *name);
 
 /* Whether `name` is the absolute `path` of a bind, as a file in `directory` could write it. */
-bool catalog_names_path(const char *directory, const char *name, const char *path);
+bool volume_catalog_names_path(const char *directory, const char *name, const char *path);
 
 #endif

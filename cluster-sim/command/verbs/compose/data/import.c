@@ -28,7 +28,8 @@ static bool names_mount(const json_t *project, const char *service, const json_t
                (strcmp(source, name) == 0 || (by_target && member_is(mount, "subpath", "")));
     }
     return member_is(mount, "type", "bind") && !member_flag(mount, "read_only") &&
-           (by_target || catalog_names_path(member_text(project, "directory"), name, source));
+           (by_target ||
+            volume_catalog_names_path(member_text(project, "directory"), name, source));
 }
 
 json_t *import_find_mount(json_t *project, const char *name)
@@ -51,7 +52,8 @@ static const char *find_source(const struct plan *plan, json_t *catalog, const c
 {
     const json_t *mount = import_find_mount(plan->project, name);
     const json_t *bind = json_object_get(mount, "bind");
-    const json_t *entry = catalog_find(catalog, member_text(plan->project, "directory"), name);
+    const json_t *entry =
+        volume_catalog_find(catalog, member_text(plan->project, "directory"), name);
     if (member_is(mount, "type", "volume")) {
         compose_volume_source(plan, member_text(mount, "source"), source);
         return NULL;
@@ -122,7 +124,7 @@ enum outcome import_run(struct plan *plan, const struct volume_import *import)
     TRY(projects_choose(plan, false));
     choice_make(plan);
     compose_binds_assign(plan);
-    TRY(catalog_read(plan, WHAT, &catalog));
+    TRY(volume_catalog_read(plan, WHAT, &catalog));
     const char *wrong = find_source(plan, catalog, import->name, source);
     wrong = wrong != NULL ? wrong : check_entry(json_object_get(catalog, source), import);
     json_decref(catalog);

@@ -6,7 +6,7 @@
 #include "cluster-sim/command/verbs/compose/plan.h"
 
 struct volume_import {
-    const char *name; /* as in catalog_find */
+    const char *name; /* as in volume_catalog_find */
     int tar;
     bool may_replace; /* its data, after a restore point is kept */
     bool may_restart; /* the services that use it */
