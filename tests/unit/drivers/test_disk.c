@@ -57,7 +57,7 @@ static enum status start(unsigned n, struct disk_shape *shape)
     }
     started = n;
     given_count = taken_count = 0;
-    *shape = (struct disk_shape){disks[n].bytes, transfers_max, MACHINE_REQUEST_BYTES_MAX};
+    *shape = (struct disk_shape){disks[n].bytes, transfers_max, MACHINE_REQUEST_BYTES_MAX, 0};
     return STATUS_OK;
 }
 

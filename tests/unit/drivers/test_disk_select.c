@@ -47,7 +47,7 @@ static enum status start(unsigned n, struct disk_shape *shape)
         return STATUS_NOT_FOUND;
     }
     current = &disks[n];
-    *shape = (struct disk_shape){current->bytes, 1, MACHINE_REQUEST_BYTES_MAX};
+    *shape = (struct disk_shape){current->bytes, 1, MACHINE_REQUEST_BYTES_MAX, 0};
     return STATUS_OK;
 }
 

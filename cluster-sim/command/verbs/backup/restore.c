@@ -58,7 +58,7 @@ static int take_world(void *context, const struct cluster *cluster,
         .digest = &heir->input.content.facts.digest,
         .page_count = heir->input.content.facts.page_count,
         .term = 1,
-        .retention = heir->content.facts.retention,
+        .retention = heir->input.content.facts.retention,
         .next = next_page,
         .context = heir,
     };

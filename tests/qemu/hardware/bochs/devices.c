@@ -57,7 +57,7 @@ static enum status start_disk(unsigned n, struct disk_shape *shape)
         return STATUS_NOT_FOUND;
     }
     run(ATA_IDENTIFY, 0, identity, 1);
-    *shape = (struct disk_shape){(uint64_t)identity[IDENTITY_SECTORS] * SECTOR_BYTES, 1, 65536};
+    *shape = (struct disk_shape){(uint64_t)identity[IDENTITY_SECTORS] * SECTOR_BYTES, 1, 65536, 0};
     return STATUS_OK;
 }
 
