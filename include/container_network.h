@@ -1,6 +1,7 @@
-/* How a network namespace is connected to its world: two ioctls on any IP socket of the namespace.
- * They take the place of Linux's veth pair, bridge and NAT rules, and need CAP_NET_ADMIN. Their
- * effect ends with the namespace. The Linux layer and the container runtime include this file. */
+/* How a network namespace is connected to its world: ioctls on any IP socket of the namespace.
+ * They take the place of Linux's veth pair, bridge and NAT rules, and need CAP_NET_ADMIN in the
+ * first PID namespace, so no container can use them. Their effect ends with the namespace. The
+ * Linux layer and the container runtime include this file. */
 #ifndef EIDOLON_CONTAINER_NETWORK_H
 #define EIDOLON_CONTAINER_NETWORK_H
 
@@ -23,7 +24,7 @@ struct bridge_join {
 
 /* What arrives for `world_port` goes to `port` of a namespace that has joined.
  * EADDRINUSE: the world's port is bound or published. ENOSPC: too many are published.
- * EINVAL: the namespace has not joined, or a port is 0. */
+ * EINVAL: the namespace has not joined or is internal, or a port is 0. */
 #define BRIDGE_PUBLISH 0x89e1
 struct bridge_publish {
     uint16_t world_port, port; /* in host byte order */
@@ -32,6 +33,23 @@ struct bridge_publish {
     uint16_t reserved;         /* 0 */
 };
 
+/* From now on, a member exchanges no packets with members that are only on other networks. One that
+ * is on no network still reaches all. EINVAL: it has not joined, or a value is out of range.
+ * EEXIST: it has its networks already. Releases before 0.14.0 lack this request. */
+#define BRIDGE_ISOLATE 0x89e2
+#define BRIDGE_NETWORKS_MAX 32 /* Docker's default address pools have 31 */
+struct bridge_isolate {
+    uint32_t count;                         /* at least 1 */
+    uint32_t is_internal;                   /* 1: nor with the world or the outside */
+    uint64_t networks[BRIDGE_NETWORKS_MAX]; /* any numbers that the members agree on */
+};
+
+/* In a member with networks, a socket at this address leaves its port free for a wildcard. */
+#define BRIDGE_RESOLVER 0x7f00000bu
+#define BRIDGE_RESOLVER_TEXT "127.0.0.11"
+#define BRIDGE_RESOLVER_PORT 53
+
+static_assert(sizeof(struct bridge_isolate) == 264, "the ABI");
 static_assert(sizeof(struct bridge_join) == 8 && sizeof(struct bridge_publish) == 8, "the ABI");
 
 #endif

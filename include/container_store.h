@@ -16,6 +16,7 @@
  *   previous/KEY-HASH       a file of binds/KEY, as it was before an edit last replaced it
  *   projects                one line of JSON, which only the command reads (compose/projects.h)
  *   services/NAME/          spec, state, lock, rootfs/, and hosts, hostname and resolv.conf
+ *   dns/names               lines of "HOST NETWORK NAME", for the containers' DNS servers
  *   undo                    the restore point before the last update, until an update succeeds
  *   deleted                 a volume, while it is being removed
  *   incoming/               for `apply`: services/NAME (specs), projects, copies/, binds/, copied/
@@ -39,8 +40,11 @@
  *   pids_max, oom_score_adj; the flags read_only, init, stdin_open and no_new_privileges
  *   base_digest                                of the above: `digest` before release 0.14
  *   version, tty                               3, absent before release 0.14; a flag
+ *   network*, internal                         without a network it reaches all, and has no DNS
+ *   network_mode                               `host` or `none`; its number on the bridge is then 0
  *   digest                                     of all the above: another one needs a new container
  *   image, order, hosts                        its reference; its place in the start; /etc/hosts
+ *   name*                                      "NETWORK NAME"; the first is for reverse lookups
  *   serves, external*                          its image exposes TCP; volumes that `down` spares
  *   needs.service*, .condition*, .flags*       `required` and `restart`
  *
@@ -74,6 +78,7 @@
  *
  *   has PATH                                   of the store
  *   undo MARK
+ *   lacks networks                             the world's code has no BRIDGE_ISOLATE
  *   free BYTES */
 #ifndef EIDOLON_CONTAINER_STORE_H
 #define EIDOLON_CONTAINER_STORE_H

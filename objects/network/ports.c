@@ -3,6 +3,7 @@
 #include <lwip/priv/tcp_priv.h>
 #include <lwip/udp.h>
 
+#include "objects/network/endpoint_lwip.h"
 #include "objects/network/ipv6/routes.h"
 #include "objects/network/tcp_index.h"
 #include "objects/network/vlan_link.h"
@@ -38,6 +39,13 @@ static bool interfaces_overlap(u8_t one, u8_t other)
     return one == NETIF_NO_INDEX || other == NETIF_NO_INDEX || one == other;
 }
 
+static bool conflicts(const ip_addr_t *wanted, const ip_addr_t *bound, u16_t port, u8_t interface)
+{
+    const struct endpoint local = endpoint_of(bound, port);
+    return netns_is_resolver(netns_of_index(interface), &local) ? ip_addr_eq(wanted, bound)
+                                                                : ports_overlap(wanted, bound);
+}
+
 bool ports_tcp_is_taken(const struct tcp_pcb *own, const ip_addr_t *address, u16_t port)
 {
     if (tcp_index_port_count(port) == 0)
@@ -47,7 +55,7 @@ bool ports_tcp_is_taken(const struct tcp_pcb *own, const ip_addr_t *address, u16
              other = other->next) {
             if (other == own || other->local_port != port || other->state == SYN_RCVD ||
                 !interfaces_overlap(own->netif_idx, other->netif_idx) ||
-                !ports_overlap(address, &other->local_ip))
+                !conflicts(address, &other->local_ip, port, other->netif_idx))
                 continue;
             unsigned both = own->so_options & other->so_options;
             if ((both & SOF_SHARES) == 0 && ((both & SOF_REUSEADDR) == 0 || other->state == LISTEN))
@@ -60,7 +68,8 @@ bool ports_tcp_is_taken(const struct tcp_pcb *own, const ip_addr_t *address, u16
 bool ports_udp_is_taken(const struct udp_pcb *own, const ip_addr_t *address, u16_t port)
 {
     for (const struct udp_pcb *other = udp_pcbs; other != NULL; other = other->next) {
-        if (other != own && other->local_port == port && ports_overlap(address, &other->local_ip) &&
+        if (other != own && other->local_port == port &&
+            conflicts(address, &other->local_ip, port, other->netif_idx) &&
             interfaces_overlap(own->netif_idx, other->netif_idx) &&
             (own->so_options & other->so_options & (SOF_SHARES | SOF_REUSEADDR)) == 0)
             return true;

@@ -1,5 +1,4 @@
-/* Networks, host names and name servers. All services share one network, so only names remain.
- * The functions are rows of tables (keys.h). */
+/* Networks, host names and name servers. The functions are rows of tables (keys.h). */
 #ifndef EIDOLON_COMMAND_COMPOSE_FILE_NETWORKS_H
 #define EIDOLON_COMMAND_COMPOSE_FILE_NETWORKS_H
 
@@ -13,5 +12,7 @@ void networks_parse_alias(const struct item *item, json_t *service);
 /* An entry of a service's `networks`, and one of the top-level `networks`. */
 void networks_parse_entry(const struct item *item, json_t *service);
 void networks_parse_definition(const struct item *item, json_t *project);
+/* Reads `network_mode`, and adds the default network. Call it after all other keys. */
+void networks_finish(const struct item *definition, json_t *service);
 
 #endif

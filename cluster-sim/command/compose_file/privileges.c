@@ -70,7 +70,7 @@ static const char *const resources[] = {
 enum {
     CAPABILITY_COUNT = sizeof capabilities / sizeof *capabilities,
     RESOURCE_COUNT = sizeof resources / sizeof *resources,
-    CAPABILITIES_REFUSED = 1 << CAP_NET_ADMIN | 1 << CAP_SYS_MODULE | 1 << CAP_SYS_RAWIO,
+    CAPABILITIES_REFUSED = 1 << CAP_SYS_MODULE | 1 << CAP_SYS_RAWIO,
 };
 
 static int find_name(const char *const *names, int count, const char *name)
@@ -109,9 +109,12 @@ void privileges_parse_cap_add(const struct item *item, json_t *service)
     const json_int_t added = capability_mask(item);
     if ((added & CAPABILITIES_REFUSED) != 0) {
         item_error(item,
-                   "%s is not supported: a service cannot configure networks, kernel modules or "
+                   "%s is not supported: a service cannot configure kernel modules or "
                    "hardware; remove it",
                    item->text);
+    } else if (added == 1 << CAP_NET_ADMIN) {
+        item_notice(item, "NET_ADMIN is granted, but interfaces, routes and firewall rules cannot "
+                          "be changed: a VPN or a DHCP server will not work");
     }
     json_integer_set(mask, json_integer_value(mask) | added);
 }

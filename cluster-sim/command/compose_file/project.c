@@ -221,6 +221,7 @@ static json_t *read_files(const struct item *files, const struct project_source 
     if (services != NULL && services->kind != ITEM_NULL && value_expect(services, ITEM_MAPPING)) {
         read_services(services, source, project);
     }
+    json_object_set_new(project, "networks", json_object());
     keys_read(root, top_keys, project);
     if (!reader_failed(reader) && json_object_size(json_object_get(project, "services")) == 0) {
         item_error(services != NULL ? services : root,

@@ -9,6 +9,7 @@
  *   directory  absolute; relative paths in the file start here
  *   file?      the name of the first file in it
  *   volumes    {NAME: {external: bool, at}}, those in use, by the name under which each is stored
+ *   networks   {KEY: {name?, internal}}; `default` needs no entry
  *   inactive   [SERVICE]: those whose profiles are not enabled
  *   unscaled?  {SERVICE: true}: those with no replicas
  *   services   {SERVICE: {...}}; each follows all that it depends on
@@ -22,7 +23,9 @@
  *   environment                {NAME: VALUE, or null to unset the image's}, with `env_file`
  *   user?, working_dir?, hostname?, domainname?
  *   group_add, dns, dns_search, dns_opt    [TEXT]
- *   aliases                    [NAME]: container_name, aliases of networks, others' `links`
+ *   aliases                    [NAME]: container_name and others' `links`, on all its networks
+ *   networks                   {KEY: {aliases}}; empty only with network_mode
+ *   network_mode?              "host" or "none"
  *   extra_hosts                [{name, address}]; the address may be "host-gateway"
  *   ports                      [{target, published (0: any), protocol, host_ip?, at}], no ranges
  *   mounts                     [{type, target (absolute, normalized), read_only, at, ...}],

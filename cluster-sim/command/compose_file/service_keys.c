@@ -205,8 +205,8 @@ static const struct key service_keys[] = {
     {"gpus", .refused = no_devices},
     {"ipc", .refused = no_sharing, .unless = "private, shareable"},
     {"models", .refused = no_plugins},
-    {"network_mode", .refused = "each service has its own address; remove it and use \"ports\"",
-     .unless = "bridge, default"},
+    {"network_mode", .refused = "use host, none or bridge, or connect services by \"networks\"",
+     .unless = "bridge, default, host, none"},
     {"pid", .refused = no_sharing, .unless = "private"},
     {"platform", .refused = "a world runs x86-64 programs; use linux/amd64",
      .unless = "linux, amd64, x86_64, linux/amd64, linux/amd64/v1, linux/x86_64, linux/x86-64"},
@@ -240,6 +240,7 @@ static json_t *new_service(const struct item *definition)
     for (size_t index = 0; index < sizeof flags / sizeof *flags; index++) {
         json_object_set_new(service, flags[index], json_false());
     }
+    json_object_set_new(service, "networks", json_object());
     return service;
 }
 
@@ -248,6 +249,7 @@ json_t *service_keys_read(const struct item *definition)
     json_t *service = new_service(definition);
     const bool valid = keys_read(definition, service_keys, service);
     mounts_finish(service);
+    networks_finish(definition, service);
     if (member_is(service, "pull_policy", "build") && json_object_get(service, "build") == NULL) {
         item_notice(item_get(definition, "pull_policy"), "ignored: the service has no \"build\"");
         json_object_set_new(service, "pull_policy", json_string(""));

@@ -146,7 +146,7 @@ bool ip_is_another_users(const struct socket *socket, const struct endpoint *loc
             (other->kind == KIND_TCP && !other->listens && !ip_of(other)->is_bound))
             continue;
         const struct endpoint its = ip_as_bound(other, local_of(other));
-        if (overlap(&its, local) &&
+        if (overlap(&its, local) && !netns_is_resolver(other->netns, &its) &&
             (other->listens || !reuses || option_value(other, SOL_SOCKET, SO_REUSEADDR) == 0))
             return true;
     }
@@ -235,7 +235,7 @@ int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
         return -ENETUNREACH;
     unsigned device = ip_device(socket);
     const unsigned owner = netns_of_target(socket->netns, remote);
-    if (owner == NETNS_ABSENT)
+    if (owner == NETNS_ABSENT || !netns_reaches(socket->netns, owner))
         return -EHOSTUNREACH;
     if (device != 0 && routes_is_on_bridge(remote))
         return -ENETUNREACH;

@@ -6,6 +6,7 @@
 #include "include/container_network.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/namespace.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/network/netns/publish.h"
@@ -74,11 +75,23 @@ static int64_t publish(unsigned netns, uint64_t argument)
     return status == NETWORK_FULL ? -ENOSPC : error_of(status);
 }
 
+static int64_t isolate(unsigned netns, uint64_t argument)
+{
+    struct bridge_isolate request;
+    if (!program_take(&request, argument, sizeof request))
+        return -EFAULT;
+    const enum network_status status = netns_isolate(netns, &request);
+    return status == NETWORK_CONNECTED ? -EEXIST : error_of(status);
+}
+
 int64_t net_namespace_control(const struct socket *socket, uint32_t request, uint64_t argument)
 {
     if (!socket_is_ip(socket))
         return -ENOTTY;
-    if (!credentials_capable(credentials_current(), CAP_NET_ADMIN))
+    if (!credentials_capable(credentials_current(), CAP_NET_ADMIN) ||
+        pid_namespace_current() != NULL)
         return -EPERM;
+    if (request == BRIDGE_ISOLATE)
+        return isolate(socket->netns, argument);
     return (request == BRIDGE_JOIN ? join : publish)(socket->netns, argument);
 }

@@ -21,7 +21,7 @@ unsigned net_namespace_current(void);
 /* Moves a new socket from the first namespace to `netns`, which it keeps until socket_end. */
 void socket_set_netns(struct socket *socket, unsigned netns);
 
-/* The ioctls BRIDGE_JOIN and BRIDGE_PUBLISH. */
+/* The ioctls of include/container_network.h. */
 int64_t net_namespace_control(const struct socket *socket, uint32_t request, uint64_t argument);
 
 #endif

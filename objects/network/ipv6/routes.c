@@ -64,8 +64,9 @@ static unsigned namespace_routes(unsigned netns, struct route *all)
                                       .source = bridge_endpoint(netns_host(netns), 0),
                                       .link = LINK_WIRE,
                                       .prefix_bits = BRIDGE_PREFIX_BITS};
-        all[count++] =
-            (struct route){.gateway = bridge_endpoint(BRIDGE_HOST_WORLD, 0), .link = LINK_WIRE};
+        if (netns_reaches(netns, NETNS_OUTSIDE))
+            all[count++] =
+                (struct route){.gateway = bridge_endpoint(BRIDGE_HOST_WORLD, 0), .link = LINK_WIRE};
     }
     if (netns_loopback_is_up(netns))
         all[count++] = (struct route){loopback6, any6, any6, .link = LINK_LOOP, .prefix_bits = 128};
@@ -275,7 +276,7 @@ static bool find_on_bridge(unsigned netns, const struct endpoint *target, struct
         ip_addr_isloopback(&address) || routes_is_for_many(target))
         return false;
     if (!bridge_contains(&address)) {
-        if (!find_gateway(target, &found->gateway))
+        if (!netns_reaches(netns, NETNS_OUTSIDE) || !find_gateway(target, &found->gateway))
             return false;
         found->gateway = bridge_endpoint(BRIDGE_HOST_WORLD, 0);
     }

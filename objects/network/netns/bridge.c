@@ -108,7 +108,7 @@ static err_t bridge_output(struct netif *netif, struct pbuf *packet, const ip4_a
     const struct endpoint target = endpoint_at(false, (const uint8_t *)address, 0);
     const unsigned from = netns_of_index(netif_get_index(netif));
     const unsigned to = netns_of_target(from, &target);
-    if (to == NETNS_OUTSIDE)
+    if (to == NETNS_OUTSIDE || !netns_reaches(from, to))
         return ERR_RTE;
     if (to == NETNS_FIRST && ip4_addr_isloopback(address)) /* lwIP answers where it received */
         return netif_loop_output(ip4_route(address), packet);

@@ -19,6 +19,7 @@ struct netns {
 
 STATE_VARIABLE(struct netns[UINT8_MAX + 1], netns_table);
 STATE_VARIABLE(uint8_t[UINT8_MAX + 1], netns_by_host); /* 0: absent */
+STATE_VARIABLE(struct bridge_isolate[UINT8_MAX + 1], netns_networks); /* zeros: it has none */
 
 enum network_status netns_new(unsigned *netns)
 {
@@ -68,6 +69,7 @@ void netns_release(unsigned netns, bool uses_ip)
     publish_remove_all(netns);
     STATE(netns_by_host)[own->host] = 0;
     own->host = 0;
+    STATE(netns_networks)[netns] = (struct bridge_isolate){0};
     orphan_connections(tcp_active_pcbs, netns);
     orphan_connections(tcp_tw_pcbs, netns);
     bridge_reset_port(netns);
@@ -99,6 +101,44 @@ enum network_status netns_join(unsigned netns, unsigned host)
     STATE(netns_table)[netns].host = (uint8_t)host;
     netns_set_loopback(netns, true);
     return NETWORK_OK;
+}
+
+enum network_status netns_isolate(unsigned netns, const struct bridge_isolate *request)
+{
+    if (netns_host(netns) == 0 || request->count == 0 || request->count > BRIDGE_NETWORKS_MAX ||
+        request->is_internal > 1)
+        return NETWORK_INVALID;
+    if (STATE(netns_networks)[netns].count != 0)
+        return NETWORK_CONNECTED;
+    STATE(netns_networks)[netns] = *request;
+    if (request->is_internal)
+        publish_remove_all(netns);
+    return NETWORK_OK;
+}
+
+bool netns_reaches(unsigned netns, unsigned other)
+{
+    const struct bridge_isolate *own = &STATE(netns_networks)[netns];
+    if (other == NETNS_FIRST || other == NETNS_OUTSIDE)
+        return netns == NETNS_FIRST || !own->is_internal;
+    const struct bridge_isolate *its = &STATE(netns_networks)[other];
+    if (netns == NETNS_FIRST)
+        return !its->is_internal;
+    for (unsigned i = 0; i < own->count; i++) {
+        for (unsigned j = 0; j < its->count; j++) {
+            if (own->networks[i] == its->networks[j])
+                return true;
+        }
+    }
+    return own->count == 0 || its->count == 0;
+}
+
+bool netns_is_resolver(unsigned netns, const struct endpoint *local)
+{
+    const uint32_t address = PP_HTONL(BRIDGE_RESOLVER);
+    return local->port == BRIDGE_RESOLVER_PORT && local->version == ENDPOINT_IP4 &&
+           memcmp(local->address, &address, sizeof address) == 0 &&
+           STATE(netns_networks)[netns].count != 0;
 }
 
 unsigned netns_host(unsigned netns)

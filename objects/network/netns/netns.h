@@ -40,6 +40,14 @@ void netns_release(unsigned netns, bool uses_ip);
  * IN_USE; UNREACHABLE: the world's own network needs the bridge's addresses. */
 enum network_status netns_join(unsigned netns, unsigned host);
 
+/* BRIDGE_ISOLATE. INVALID; CONNECTED: it has its networks already. */
+struct bridge_isolate;
+enum network_status netns_isolate(unsigned netns, const struct bridge_isolate *request);
+/* Whether their networks let packets pass, in both directions. `other` may be NETNS_OUTSIDE. */
+bool netns_reaches(unsigned netns, unsigned other);
+/* Whether a socket that is bound to `local` is the namespace's BRIDGE_RESOLVER. */
+bool netns_is_resolver(unsigned netns, const struct endpoint *local);
+
 /* The last byte of its bridge address. 0: it has not joined, or is the first. */
 unsigned netns_host(unsigned netns);
 

@@ -52,7 +52,8 @@ enum network_status publish_add(unsigned netns, const struct bridge_publish *req
 {
     if (netns_host(netns) == 0 || request->world_port == 0 || request->port == 0 ||
         (request->protocol != IP_PROTO_TCP && request->protocol != IP_PROTO_UDP) ||
-        request->loopback_only > 1 || request->reserved != 0)
+        request->loopback_only > 1 || request->reserved != 0 ||
+        !netns_reaches(netns, NETNS_OUTSIDE))
         return NETWORK_INVALID;
     if (STATE(published_count) == PUBLISHED_PORTS_MAX)
         return NETWORK_FULL;

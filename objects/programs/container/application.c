@@ -11,6 +11,8 @@
 #include "objects/programs/container/control.h"
 #include "objects/programs/container/edits.h"
 #include "objects/programs/container/files.h"
+#include "objects/programs/container/names.h"
+#include "objects/programs/container/network.h"
 #include "objects/programs/container/outdated.h"
 #include "objects/programs/container/report.h"
 #include "objects/programs/container/state.h"
@@ -27,6 +29,7 @@ int application_prepare(void)
     tree_remove("incoming");
     report_services(false);
     report_store();
+    network_report();
     return 0;
 }
 
@@ -141,6 +144,7 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *wo
         if (list_has(&repeating, spec->name)) /* a job runs again for a file that it names */
             tree_remove(spec_path(spec, "state"));
     }
+    names_publish();
     units_reload();
     for (size_t at = 0; at < resuming.count; at++)
         unit_start(specs_find(&installed, resuming.items[at]));

@@ -5,6 +5,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#define CAPABILITY_VERSION_3 0x20080522 /* of capset(2) */
+
 /* Prints a line to standard error. */
 __attribute__((format(printf, 1, 2))) void say(const char *format, ...);
 /* Prints it, then exits with CONTAINER_FAILED. */

@@ -17,7 +17,6 @@
 #include "objects/programs/container/files.h"
 #include "objects/programs/systemctl/accounts.h"
 
-#define CAPABILITY_VERSION_3 0x20080522
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 /* Returns the hard limit. */

@@ -23,6 +23,16 @@
 #define EDITS_NAMED_MAX 50 /* changed files, and as many conflicts; more are only counted */
 #define EDITS_PIECE_BYTES (64 << 10) /* read at once; holds any symbolic link */
 
+/* The DNS server of one container. */
+#define DNS_TTL_S 10             /* an `up` can give a name to another service */
+#define DNS_QUERY_BYTES_MAX 1232 /* a question has at most 271; the rest is for EDNS options */
+#define DNS_SERVERS_MAX 3        /* as in resolv.conf(5) */
+#define DNS_FORWARDS_MAX 128     /* by UDP at once; each takes two of the world's 1,024 sockets */
+#define DNS_CONNECTIONS_MAX 16   /* further clients wait in the backlog */
+#define DNS_NEXT_SERVER_MS 2000  /* the third is asked before a client's 5 s are over */
+#define DNS_WAIT_MS 10000        /* for the last server, and for a client over TCP */
+#define DNS_ACCEPT_PAUSE_MS 100  /* while the world has no socket left */
+
 /* While `up` waits. */
 #define ROLLOUT_POLL_MS 100
 #define ROLLOUT_CHECK_PAUSE_MS 500 /* or twice the check's duration, which leaves time to start */

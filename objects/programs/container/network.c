@@ -1,6 +1,8 @@
 #include "objects/programs/container/network.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sched.h>
@@ -13,13 +15,12 @@
 #include "include/container_network.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
+#include "objects/programs/container/resolution.h"
 
-void network_create(const struct spec *spec)
+static void join_bridge(int control, const struct spec *spec)
 {
     struct spec_port port;
     const struct bridge_join join = {.host = (uint32_t)spec_number(spec, "host", 0)};
-    must(unshare(CLONE_NEWNET), "create a network namespace");
-    const int control = must(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), "create a socket");
     must(ioctl(control, BRIDGE_JOIN, &join), "take the address " BRIDGE_PREFIX_TEXT "%u",
          join.host);
     for (size_t i = 0; spec_port(spec, i, &port); i++) {
@@ -30,42 +31,74 @@ void network_create(const struct spec *spec)
         must(ioctl(control, BRIDGE_PUBLISH, &publish), "publish port %u of the world",
              port.world_port);
     }
+}
+
+/* FNV-1a. Containers of different releases must agree on it. */
+static uint64_t number_of(const char *network)
+{
+    uint64_t hash = 0xcbf29ce484222325u;
+    for (; *network != 0; network++)
+        hash = (hash ^ (uint8_t)*network) * 0x100000001b3u;
+    return hash;
+}
+
+static void isolate(int control, const struct spec *spec)
+{
+    const struct list networks = spec_list(spec, "network");
+    struct bridge_isolate request = {.count = (uint32_t)networks.count,
+                                     .is_internal = spec_has(spec, "internal")};
+    for (size_t i = 0; i < networks.count && i < BRIDGE_NETWORKS_MAX; i++)
+        request.networks[i] = number_of(networks.items[i]);
+    must(ioctl(control, BRIDGE_ISOLATE, &request), "join the networks of %s", spec->name);
+}
+
+static int open_control(void)
+{
+    return must(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), "create a socket");
+}
+
+void network_create(const struct spec *spec)
+{
+    const char *mode = spec_text(spec, "network_mode", "");
+    const struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
+    if (strcmp(mode, "host") == 0)
+        return;
+    must(unshare(CLONE_NEWNET), "create a network namespace");
+    const int control = open_control();
+    if (strcmp(mode, "none") == 0)
+        must(ioctl(control, SIOCSIFFLAGS, &loopback), "bring the loopback up");
+    else
+        join_bridge(control, spec);
+    if (spec_has(spec, "network")) {
+        isolate(control, spec);
+        resolution_start(spec);
+    }
     close(control);
 }
 
-/* The lines of resolv.conf(5) with this keyword: the service's, or else the world's. */
-static const char *resolver_lines(const struct spec *spec, const char *key, const char *keyword,
-                                  const char *between)
+void network_report(void)
 {
-    struct list values = spec_list(spec, key);
-    if (values.count > 0)
-        return text_of("%s %s\n", keyword, list_join(&values, between));
-    for (char *rest = text_of_file("/etc/resolv.conf"); rest != NULL;) {
-        const char *line = strsep(&rest, "\n");
-        if (text_begins(line, keyword))
-            list_add(&values, text_of("%s\n", line));
-        if (text_begins(line, keyword) && text_begins(line, "nameserver 127."))
-            say("a container cannot reach the world's %s; set `dns` in the Compose file", line);
-    }
-    return list_join(&values, "");
+    const int control = open_control();
+    if (ioctl(control, BRIDGE_ISOLATE, &(struct bridge_isolate){0}) != 0 && errno == ENOTTY)
+        printf("lacks networks\n");
+    close(control);
 }
 
 void network_write_files(const struct spec *spec)
 {
     file_overwrite(spec_path(spec, "hosts"), spec_text(spec, "hosts", ""));
     file_overwrite(spec_path(spec, "hostname"), text_of("%s\n", spec_text(spec, "hostname", "")));
-    file_overwrite(spec_path(spec, "resolv.conf"),
-                   text_of("%s%s%s", resolver_lines(spec, "dns", "nameserver", "\nnameserver "),
-                           resolver_lines(spec, "dns_search", "search", " "),
-                           resolver_lines(spec, "dns_opt", "options", " ")));
+    file_overwrite(spec_path(spec, "resolv.conf"), resolution_config(spec));
 }
 
 static void add_listeners(const char *table, struct list *ports)
 {
+    const char *resolver = text_of("%08X", htonl(BRIDGE_RESOLVER));
     for (char *rest = text_of_file(table); rest != NULL;) {
+        char address[33];
         unsigned port, state;
-        if (sscanf(strsep(&rest, "\n"), "%*s %*[0-9A-F]:%x %*s %x", &port, &state) == 2 &&
-            state == TCP_LISTEN)
+        if (sscanf(strsep(&rest, "\n"), "%*s %32[0-9A-F]:%x %*s %x", address, &port, &state) == 3 &&
+            state == TCP_LISTEN && strcmp(address, resolver) != 0)
             list_add(ports, text_of("%u", port));
     }
 }

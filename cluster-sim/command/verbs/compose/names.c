@@ -2,6 +2,7 @@
 
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/verbs/compose/networks.h"
 
 enum outcome compose_names_plan(struct plan *plan)
 {
@@ -18,34 +19,53 @@ enum outcome compose_names_plan(struct plan *plan)
             next++;
         }
         service->now = json_object_get(present, service->name);
-        service->host =
-            service->now != NULL ? (uint8_t)member_number(service->now, "host") : next++;
+        service->host = (uint8_t)member_number(service->now, "host");
+        if (!member_is(service->file, "network_mode", "")) {
+            service->host = 0;
+        } else if (service->host == 0) {
+            service->host = next++;
+        }
         if (service->host > BRIDGE_HOST_LAST) {
             return plan_refuse(
                 member_text(service->file, "at"),
                 "no address is left for this service: remove old ones in an update of their own");
         }
     }
-    return OUTCOME_OK;
+    return compose_networks_plan(plan);
+}
+
+static void write_aliases(FILE *hosts, const char *address, const json_t *owner)
+{
+    const json_t *alias;
+    for (size_t at = 0; (alias = member_item(owner, "aliases", at)) != NULL; at++) {
+        fprintf(hosts, "%s\t%s\n", address, json_string_value(alias));
+    }
 }
 
 /* A line for each name: musl cuts long lines. The first is the canonical name. */
-static void write_service(FILE *hosts, const struct plan_service *service)
+static void write_service(FILE *hosts, const struct plan *plan, const struct plan_service *service)
 {
-    const json_t *alias;
-    const char *own = member_text(service->file, "hostname"),
-               *domain = member_text(service->file, "domainname");
-    own = *own == 0 ? service->name : own;
-    fprintf(hosts, BRIDGE_PREFIX_TEXT "%u\t", service->host);
+    char address[sizeof BRIDGE_PREFIX_TEXT "255"] = "127.0.1.1";
+    const char *own = member_text_or(service->file, "hostname", service->name),
+               *domain = member_text(service->file, "domainname"), *key;
+    json_t *network;
+    if (service->host != 0) {
+        (void)snprintf(address, sizeof address, BRIDGE_PREFIX_TEXT "%u", (uint8_t)service->host);
+    }
+    fprintf(hosts, "%s\t", address);
     if (*domain != 0) {
         fprintf(hosts, "%s.%s ", own, domain);
     }
     fprintf(hosts, "%s\n", own);
-    if (strcmp(own, service->name) != 0) {
-        fprintf(hosts, BRIDGE_PREFIX_TEXT "%u\t%s\n", service->host, service->name);
+    if (!member_flag(plan->world, "lacks_networks")) {
+        return;
     }
-    for (size_t at = 0; (alias = member_item(service->file, "aliases", at)) != NULL; at++) {
-        fprintf(hosts, BRIDGE_PREFIX_TEXT "%u\t%s\n", service->host, json_string_value(alias));
+    if (strcmp(own, service->name) != 0) {
+        fprintf(hosts, "%s\t%s\n", address, service->name);
+    }
+    write_aliases(hosts, address, service->file);
+    json_object_foreach (json_object_get(service->file, "networks"), key, network) {
+        write_aliases(hosts, address, network);
     }
 }
 
@@ -71,14 +91,17 @@ void compose_names_write(FILE *hosts, const struct plan *plan, const struct plan
     for (size_t at = 0; (item = member_item(service->file, "extra_hosts", at)) != NULL; at++) {
         write_extra(hosts, plan, item);
     }
-    write_service(hosts, service);
+    write_service(hosts, plan, service);
+    if (!member_flag(plan->world, "lacks_networks") || service->host == 0) {
+        return;
+    }
     for (size_t at = 0; at < plan->count; at++) {
-        if (&plan->services[at] != service) {
-            write_service(hosts, &plan->services[at]);
+        if (&plan->services[at] != service && plan->services[at].host != 0) {
+            write_service(hosts, plan, &plan->services[at]);
         }
     }
     json_object_foreach (json_object_get(plan->world, "services"), name, item) {
-        if (plan_spares(plan, name)) {
+        if (plan_spares(plan, name) && member_number(item, "host") != 0) {
             fprintf(hosts, BRIDGE_PREFIX_TEXT "%lld\t%s\n", member_number(item, "host"), name);
         }
     }

@@ -71,6 +71,8 @@ static void take_line(json_t *report, const char *line, json_t **service)
         json_object_set_new(report, "version", json_integer(bytes));
     } else if (sscanf(line, "has %255s", word) == 1) {
         json_object_set_new(json_object_get(report, "has"), word, json_true());
+    } else if (strcmp(line, "lacks networks") == 0) {
+        json_object_set_new(report, "lacks_networks", json_true());
     } else if (sscanf(line, "undo %255s", word) == 1) {
         json_object_set_new(report, "undo", json_string(word));
     } else if (sscanf(line, "free %18lld", &bytes) == 1) {

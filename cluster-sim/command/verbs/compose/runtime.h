@@ -8,7 +8,7 @@
  *   has       {PATH: true}
  *   external  {VOLUME: true}
  *   projects  projects.h
- *   suffix?, version?, undo?, free? */
+ *   suffix?, version?, undo?, free?, lacks_networks? */
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_RUNTIME_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_RUNTIME_H
 

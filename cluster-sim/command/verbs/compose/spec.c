@@ -8,6 +8,7 @@
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/verbs/compose/limits.h"
 #include "cluster-sim/command/verbs/compose/names.h"
+#include "cluster-sim/command/verbs/compose/networks.h"
 #include "include/check.h"
 #include "include/container_store.h"
 
@@ -309,6 +310,7 @@ static void put_relations(struct draft *draft, const struct plan *plan,
         put(draft, "needs.flags=%s%s", member_flag(need, "required") ? "required " : "",
             member_flag(need, "restart") ? "restart" : "");
     }
+    compose_networks_write_names(draft.stream, plan, service);
     fputs("hosts=", draft->stream);
     compose_names_write(draft->stream, plan, service);
     fputc(0, draft->stream);
@@ -336,6 +338,7 @@ static const char *pack(struct plan *plan, struct plan_service *service)
     compute_digest(text, bytes, digest);
     put(&draft, "base_digest=%s", digest);
     put_additions(&draft, service);
+    compose_networks_write(draft.stream, plan, service);
     (void)fflush(draft.stream);
     compute_digest(text, bytes, digest);
     service->is_changed = !member_is(service->now, "digest", digest);

@@ -1,0 +1,17 @@
+/* The names of all services, in one file for the containers' DNS servers. */
+#ifndef OBJECTS_PROGRAMS_CONTAINER_NAMES_H
+#define OBJECTS_PROGRAMS_CONTAINER_NAMES_H
+
+#include "objects/programs/container/dns.h"
+#include "objects/programs/systemctl/pool.h"
+
+#define NAMES_DIRECTORY "dns"
+
+/* Writes it from the installed specs. The caller holds the store's lock. */
+void names_publish(void);
+
+/* The current names on these networks, which are the same in each call. The working directory is
+ * NAMES_DIRECTORY. Valid until the next call. If the file cannot be read, the old names stay. */
+const struct dns_zone *names_visible(const struct list *networks);
+
+#endif
