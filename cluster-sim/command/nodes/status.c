@@ -247,7 +247,9 @@ static void parse_info(struct cluster_status *status, char *text)
     char *rest = text;
     for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
         unsigned target, port, host_port;
-        if (sscanf(line, "forward %u %u %u", &target, &port, &host_port) == 3 && target == 0) {
+        char address; /* only a forward that is not on 127.0.0.1 has one */
+        if (sscanf(line, "forward %u %u %u %c", &target, &port, &host_port, &address) == 3 &&
+            target == 0) {
             status->attach_port = port == COMMAND_WORLD_TERMINAL_PORT ? host_port : status->attach_port;
             status->ssh_port = port == COMMAND_WORLD_SSH_PORT ? host_port : status->ssh_port;
         }

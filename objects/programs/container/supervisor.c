@@ -113,7 +113,8 @@ static bool await(struct supervisor *self, int64_t deadline_ms)
     (void)poll(waits, sizeof waits / sizeof *waits, left_ms > INT_MAX ? -1 : (int)left_ms);
     while (waits[0].revents != 0 && read(self->signals, &signal, sizeof signal) > 0)
         self->stops = self->stops || signal.ssi_signo == SIGTERM;
-    if (waits[0].revents != 0 && waitpid(-1, &status, WNOHANG) > 0) {
+    if (waits[0].revents != 0 && self->state.process != 0 &&
+        waitpid(self->state.process, &status, WNOHANG) > 0) {
         self->state.process = 0;
         self->state.exit_code = exit_code_of(status);
     }

@@ -218,7 +218,8 @@ class Services(Compose):
         self.assertEqual(
             self.sh("web", "echo $KEPT $PWD; id -G; ulimit -n; grep far /etc/hosts; cd /sys/fs; "
                     "cat /etc/resolv.conf cgroup/pids.max cgroup/memory.max /note").split(),
-            "image /work 65534 5 99 192.0.2.1 far nameserver 10.77.0.3 20 33554432 noted".split())
+            "image /work 65534 5 99 192.0.2.1 far nameserver 127.0.0.11 options ndots:0 "
+            "20 33554432 noted".split())
         self.assertExit(self.inside("web", "touch /x", "--user", "0"), 1, "Read-only")
         self.assertExit(self.inside("web", "chown 1 /www", "--user", "0"), 1, "not permitted")
         self.world("test ! -e /etc/eidolon/escaped")

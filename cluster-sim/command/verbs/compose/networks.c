@@ -83,7 +83,8 @@ enum outcome compose_networks_plan(const struct plan *plan)
         }
     }
     if (is_old) {
-        progress("the world runs an earlier release, so containers get no DNS server; for that, "
+        progress("the world runs an earlier release, so containers get no DNS server, `tty` or "
+                 "/.dockerenv; for those, "
                  "run `%s upgrade %s`, and `up` again",
                  command_name(), cluster);
     }

@@ -34,7 +34,7 @@ struct plan {
     char suffix[COMPOSE_SUFFIX_BYTES];
     bool replaces;  /* another project, which has containers or data */
     bool has_edits; /* of writable bind mounts */
-    const char *listen; /* --listen, or NULL (ports.h) */
+    const char *listen; /* of the request or an earlier one; or NULL */
     struct upload upload;
     size_t count, image_count;
     struct oci_image images[BRIDGE_HOST_LAST];

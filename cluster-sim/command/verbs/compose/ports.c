@@ -222,6 +222,7 @@ static enum outcome choose_listen_address(struct plan *plan)
 {
     static char saved[PORT_ADDRESS_BYTES];
     struct forward_rule rule = {0};
+    plan->listen = plan->request->listen;
     if (plan->listen != NULL) {
         const char *wrong = placement_of(plan->cluster)->has_world_address
                                 ? "a cluster on hosts publishes at the world's address; omit it"

@@ -11,7 +11,7 @@
 
 enum { PORT_ADDRESS_BYTES = 32 };
 
-/* Its value is the plan's `listen`. COMPOSE_LISTEN_FILE remembers it for later plans. */
+/* Its value is the request's `listen`. COMPOSE_LISTEN_FILE remembers it. */
 extern const struct command_option compose_listen_option;
 
 /* Sets each service's `ports`. */

@@ -132,7 +132,9 @@ static void fill_json(json_t *object, const struct cluster *cluster, const char 
              json_time((uint64_t)member_number(service, "since") * 1000,
                        member_number(service, "since") > 0));
     json_put(object, "address",
-             json_sprintf(BRIDGE_PREFIX_TEXT "%lld", member_number(service, "host")));
+             member_number(service, "host") == 0
+                 ? json_null()
+                 : json_sprintf(BRIDGE_PREFIX_TEXT "%lld", member_number(service, "host")));
     for (size_t at = 0; (port = member_item(service, "ports", at)) != NULL; at++) {
         json_t *item = json_append_object(ports);
         json_put(item, "target", json_integer(member_number(port, "target")));

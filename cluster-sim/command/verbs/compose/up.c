@@ -174,6 +174,7 @@ static enum outcome up_command(const struct arguments *arguments)
         .sizes = arguments,
         .pull = arguments_option(arguments, &pull_option),
         .timeout_s = arguments_option(arguments, &timeout_option),
+        .listen = arguments_option(arguments, &compose_listen_option),
         .may_replace = arguments_has(arguments, &up_replace_option),
         .build = arguments_has(arguments, &build_option) ? UP_BUILD_ALWAYS : UP_BUILD_MISSING,
         .refreshes = true,
@@ -198,7 +199,7 @@ const struct command cmd_up = {
     .options = {&source_file_option, &source_env_file_option, &source_profile_option,
                 &detach_option, &pull_option, &build_option, &timeout_option, &up_replace_option,
                 &up_nodes_option, &up_size_option, &up_memory_option, &up_cpu_option,
-                &up_accel_option},
+                &up_accel_option, &compose_listen_option},
     .example = "up shop compose.yaml",
     .alone = up_command,
 };

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/verbs/compose/cli/logs.h"
 #include "cluster-sim/command/verbs/compose/cli/options.h"
 #include "cluster-sim/command/verbs/compose/place.h"
+#include "cluster-sim/command/verbs/compose/ports.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
 
 static const struct command_option detach_option = {
@@ -116,6 +117,7 @@ static enum outcome take_up_request(const struct arguments *arguments, struct up
     request->no_deps = arguments_has(arguments, &no_deps_option);
     request->no_start = arguments_has(arguments, &no_start_option);
     request->waits = arguments_has(arguments, &compose_wait_option);
+    request->listen = arguments_option(arguments, &compose_listen_option);
     request->may_replace = arguments_has(arguments, &up_replace_option);
     request->is_attached =
         !arguments_has(arguments, &detach_option) && !request->waits && !request->no_start;
@@ -275,6 +277,7 @@ const struct command compose_up_command = {
                 &no_prefix_option,
                 &timestamps_option,
                 &up_replace_option,
+                &compose_listen_option,
                 &up_nodes_option,
                 &up_size_option,
                 &up_memory_option,
