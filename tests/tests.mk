@@ -165,6 +165,11 @@ $(build)/asan/tests/unit/test_compose_identity: \
 	$(call objects_of,asan,cluster-sim/command/verbs/compose/identity.c)
 $(build)/asan/tests/unit/test_compose_identity: test_uses := -ljansson
 
+# The DNS server of containers.
+$(build)/fuzz/tests/fuzz/fuzz_dns: $(call objects_of,fuzz,objects/programs/container/dns.c)
+$(build)/asan/tests/unit/test_container_dns: $(call objects_of,asan, \
+	$(addprefix objects/programs/container/,dns.c resolver.c))
+
 # libeidolon. The test chooses callers' user IDs; the fuzzer has no sockets, and knows the secrets.
 $(build)/asan/tests/unit/test_libeidolon: \
 	$(call objects_of,asan,$(libeidolon_sources) tests/unit/objects/object_servers.c)

@@ -39,6 +39,10 @@ def join(host, space=None):
 def publish(space, outer, inner, protocol=6, loopback_only=0):
     request = struct.pack('HHBBH', outer, inner, protocol, loopback_only, 0)
     fcntl.ioctl(inside(space), 0x89e1, request)
+def isolate(space, *networks, internal=0):
+    request = struct.pack(f'II{len(networks)}Q', len(networks), internal, *networks)
+    fcntl.ioctl(inside(space), 0x89e2, request.ljust(264, bytes(1)))
+    return space
 def listen(space, port, host=''):
     s = inside(space, socket, AF_INET6 if ':' in host else AF_INET)
     s.setsockopt(SOL_SOCKET, SO_REUSEADDR, 1); s.bind((host, port)); s.listen()
@@ -90,6 +94,56 @@ class Case(unittest.TestCase):
                        f"{[IP, *words.split()]}, capture_output=True, text=True))\n"
                        "r.stdout + r.stderr")
         return " ".join(said.split())
+
+
+class Networks(Case):
+    def check_barred(self, space, address, error="EHOSTUNREACH"):
+        for family, target in ("AF_INET", address), ("AF_INET6", f"::ffff:{address}"):
+            self.check(f"inside({space}, socket, {family}).connect(('{target}', 80))", error)
+            self.check(f"inside({space}, socket, {family}, SOCK_DGRAM)"
+                       f".sendto(b'?', ('{target}', 80))", error)
+        for kind in "SOCK_DGRAM", "SOCK_RAW":
+            self.check(f"inside({space}, socket, AF_INET, {kind}, {ICMP})"
+                       f".sendto(b'\\10' + bytes(7), ('{address}', 0))", error)
+
+    def test_members_reach_each_other_only_on_a_shared_network(self):
+        self.check("a, b, both = isolate(join(2), 7), isolate(join(3), 8), isolate(join(4), 8, 7)\n"
+                   "older = join(5); la = listen(a, 80)")
+        self.world.renew()
+        self.check_barred("b", A)
+        self.check_barred("a", B)
+        for space in "both", "older", "world":
+            self.check(f"meet(call({space}, '{A}', 80), la)[1]", A)
+        self.check("isolate(b, 7)", "EEXIST")
+        for arguments in "older", "older, *range(33)", "older, 1, internal=2", "world, 1":
+            self.check(f"isolate({arguments})", "EINVAL")
+        self.check(f"del b; b = join(3)\nmeet(call(b, '{A}', 80), la)[0]", B)
+
+    def test_an_internal_member_reaches_only_its_network(self):
+        self.check("a, b = isolate(join(2), 7, internal=1), isolate(join(3), 7)\n"
+                   f"lb = listen(b, 80)\nmeet(call(a, '{B}', 80), lb)[0]", A)
+        self.check_barred("a", GATEWAY)
+        self.check_barred("world", A)
+        for address in WORLD, PEER:
+            self.check_barred("a", address, "ENETUNREACH")
+        self.check("publish(a, 80, 80)", "EINVAL")
+        self.assertNotIn("default", self.ip("a", "route"))
+
+    def test_root_in_a_container_cannot_change_the_bridge(self):
+        self.check("s = inside(join(2)); libc.unshare(0x20000000)\n"
+                   "if os.fork() == 0:\n"
+                   "    os._exit(sum(libc.ioctl(s.fileno(), 0x89e0 + i, bytes(264)) == -1 and\n"
+                   "                 ctypes.get_errno() == 1 for i in range(3)))\n"
+                   "os.wait()[1] >> 8", 3)
+
+    def test_the_resolver_leaves_its_port_to_a_wildcard(self):
+        self.check("a = isolate(join(2), 7); own = '127.0.0.11', 53; tcp = listen(a, 53, own[0])\n"
+                   "u = inside(a, socket, AF_INET, SOCK_DGRAM); u.bind(own)\n"
+                   "other, v, client = listen(a, 53, '::'), udp(a, 53), udp(a)\n"
+                   f"meet(call(a, *own), tcp); meet(call(a, '{A}', 53), other)\n"
+                   f"client.sendto(b'u', own); client.sendto(b'v', ('{A}', 53))\n"
+                   "u.recv(1) + v.recv(1)", b"uv")
+        self.check("del other; listen(a, 53, own[0])", "EADDRINUSE")
 
 
 class Inside(Case):

@@ -100,6 +100,43 @@ class Forwards(fakes.FakeTestCase):
                 card.send(frame)
             self.assertEqual(client.recv(100), b"%40d" % port)
 
+    def test_udp_clients_with_one_port_number_get_their_own_replies(self):
+        def request():
+            frame = card.receive(1) or b""
+            return frame[42:45] == b"ask" and frame
+
+        cluster, port = self.fake_cluster(nodes=1, world=False, start=False), self.reserve()
+        self.assertExit(cluster.try_command("start", "--timeout", 1), lab.TIMED_OUT)
+        card, seen = self.card(cluster, 1), {}
+        cluster.command("forward", f"{port}:53/udp", "--listen", "127.0.0.2")
+        for host in "127.0.0.3", "127.0.0.4":
+            client = self.socket(socket.SOCK_DGRAM)
+            client.bind((host, port))
+            client.connect(("127.0.0.2", port))
+            client.send(b"ask")
+            seen[client] = int.from_bytes(lab.wait_until(request, "it", pause_s=0)[34:36], "big")
+        for client, its in seen.items():
+            card.send(wire.udp_frame((*WORLD, 53), (GATEWAY_MAC, "10.77.0.2", its), b"%40d" % its))
+            self.assertEqual(client.recv(100), b"%40d" % its)
+
+    def test_a_chosen_address_stays_until_another_one_works(self):
+        def forward(address, *words):
+            return cluster.try_command("forward", "--listen", address, *words)
+
+        cluster, port = self.fake_cluster(nodes=1), self.reserve()
+        cluster.forward(f"{port}:80")
+        self.assertEqual(forward("127.0.0.2", f"{port}:80").stdout, f"127.0.0.2:{port}\n")
+        cluster.stop()
+        cluster.start()
+        with socket.create_server(("127.0.0.3", port)):
+            self.assertExit(forward("127.0.0.3", f"{port}:80"), FAILED, "taken")
+        socket.create_connection(("127.0.0.2", port)).close()
+        self.assertRaises(ConnectionRefusedError, socket.create_connection, ("127.0.0.1", port))
+        for words in [7000], [7080], ["--node", 1, 80]:
+            self.assertExit(forward("127.0.0.2", *words), USAGE, "only on 127.0.0.1")
+        for address in "::1", "localhost", "127.1":
+            self.assertExit(forward(address, 80), USAGE, "IPv4")
+
     def test_an_older_background_process_is_named_as_the_reason(self):
         cluster = self.fake_cluster(nodes=1, start=False)
         answers = {b"info\n": b"forward 0 80 8080\nok\n"}

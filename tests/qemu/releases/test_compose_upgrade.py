@@ -32,6 +32,10 @@ class OldApplication(lab.TestCase):
         cluster.environment = cluster.old.environment = {"XDG_CACHE_HOME": str(top)}
         cluster.old.command("up", project.describe(SERVICES, volumes={"db": {}, "cache": {}}))
         inside(f"echo live | tee {BINDS} {VOLUMES}")
+        file = project.describe(SERVICES, volumes={"db": {}, "cache": {}},
+                                networks={"default": {"internal": True}})
+        self.assertExit(cluster.try_command("up", file), FAILED, "cannot isolate", "upgrade")
+        project.describe(SERVICES, volumes={"db": {}, "cache": {}})
         cluster.command("upgrade")
 
         self.assertExit(cluster.try_command("down", project.file, "cache", "--volumes"), OK,
