@@ -35,7 +35,10 @@ static enum outcome do_command(const struct command *command, int count, char **
     static struct cluster cluster;
     struct arguments arguments;
     unsigned node = 0;
-    TRY(arguments_take(&arguments, command, count, texts));
+    if (arguments_take(&arguments, command, count, texts) != OUTCOME_OK) {
+        compose_hint(&arguments);
+        return OUTCOME_USAGE;
+    }
     if (arguments.help) {
         return help_print_command(command->name);
     }

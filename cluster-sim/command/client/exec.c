@@ -1,5 +1,6 @@
 #include "cluster-sim/command/client/exec.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -13,6 +14,7 @@
 #include "cluster-sim/command/client/exec_input.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/files.h"
 
 const struct command_option session_option = {"--session", "NAME", .help = "the session",
                                               .fallback = "main"};
@@ -357,6 +359,11 @@ static enum outcome exec_source(struct cluster *cluster, const struct arguments 
         text_shell_word(word, sizeof word, source);
         progress("%s is a file here; to run it: %s run %s %s", word, command_name(), cluster->shown,
                  word);
+    }
+    if (outcome == OUTCOME_FAILED && isalpha((unsigned char)*source) &&
+        strpbrk(source, " \n()[=/") == NULL && access(COMPOSE_LOCK_FILE, F_OK) == 0) {
+        progress("`exec` runs Python; for a Compose service, use: %s compose %s exec %s PROGRAM",
+                 command_name(), cluster->shown, source);
     }
     return outcome;
 }

@@ -86,12 +86,18 @@ ARGUMENTS = {
     "up": {"FILE": "NEW missing => missing", "--env-file": "NEW --env-file missing => missing",
            "--profile": "NEW profile.yaml --profile p --pull never => localhost/extra",
            "--pull": "NEW --pull never => localhost/plain", "--timeout": "compose cut_short",
+           "--file": "NEW --file missing => missing",
+           "--detach": "compose_commands needs_no_registry",
            "--replace": "compose needs_replace",
            "--nodes": "DIR --nodes 3 => exists with --nodes",
            "--size": "DIR --size 9G => exists with --size",
            "--memory": "DIR --memory 999 => exists with --memory",
            "--cpu": "DIR --cpu x86-64-v3 => exists with --cpu",
            "--accel": "DIR --accel tcg => exists with --accel"},
+    "compose": {"SUBCOMMAND": "NEW fly => fly", "ARGUMENT": "NEW config fly => fly",
+                **{option: f"NEW {option} Missing config => Missing" for option in (
+                    "--file", "--project-name", "--profile", "--env-file", "--project-directory")},
+                "--progress": "compose_commands global_options"},
     "down": dict.fromkeys(["FILE", "SERVICE", "--volumes"], "compose down_deletes_only"),
     "ps": {"-o": "every_command compose_service"},
     "shell": {"--session": "data_loss program_is_not_started",
@@ -288,7 +294,7 @@ class Parser(lab.TestCase):
         for name in forms():
             for option, _, kind in (each.partition(" ") for each in accepted_options(name)):
                 once = [option, valid(kind)] if kind else [option]
-                if option not in ("--env", "--package"):
+                if option not in ("--env", "--package", "--file", "--env-file", "--profile"):
                     self.refuse([*name.split(), *once, *once], f"{option} is given twice")
                 self.refuse([*name.split(), option if kind else f"{option}=no"],
                             "needs a value" if kind else "takes no value")
@@ -305,6 +311,7 @@ class Parser(lab.TestCase):
                 with self.subTest(name):
                     rest = [valid(word) for word in words_of(name)[1:] if f"-- {word}" not in form]
                     rest += ["--iso", "a"] if name == "image" else []
+                    rest = ["ps"] if name == "compose" else rest
                     self.assertExit(eidolon(*name.split(), place, *rest), NOT_FOUND, "no cluster")
         self.assertEqual({name: os.path.getsize(os.path.join(place, name))
                           for name in os.listdir(place)}, dict.fromkeys(names, 4))

@@ -78,7 +78,7 @@ class OneNode(Commands):
     def sessions(self):
         return {each["name"]: each for each in self.listing("session", "list")["sessions"]}
 
-    @covers("up", "ps", "down")
+    @covers("up", "ps", "down", "compose")
     def test_a_compose_service_answers_until_it_is_down(self):
         project = compose_project.Project(self.place)
         file = project.describe({"web": {"ports": ["80"]}})
@@ -86,6 +86,8 @@ class OneNode(Commands):
         self.assertExit(result, OK)
         self.assertEqual(compose_project.page(compose_project.addresses(result)["web"]), "web")
         self.assertEqual([each["health"] for each in self.listing("ps")["services"]], ["healthy"])
+        self.cluster.command("compose", "-f", file, "stop")
+        self.assertEqual([each["state"] for each in self.listing("ps")["services"]], ["stopped"])
         self.cluster.command("down")
         self.assertEqual(self.listing("ps")["services"], [])
 

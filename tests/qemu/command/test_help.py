@@ -37,7 +37,8 @@ def block(name, heading):
 
 
 def described_options(name):
-    return {option: " ".join(text.split()) for option, text in ITEM.findall(block(name, "options"))}
+    return {option.split(", ")[-1]: " ".join(text.split())
+            for option, text in ITEM.findall(block(name, "options"))}
 
 
 class Help(lab.TestCase):
@@ -108,6 +109,6 @@ class Help(lab.TestCase):
         self.assertEqual(list(sections), list(forms()))
         for name, section in sections.items():
             for option in accepted_options(name):
-                self.assertIn(f".B {option}\n{described_options(name)[option]}\n", section)
+                self.assertIn(f" {option}\n{described_options(name)[option]}\n", section)
             self.assertIn(block(name, "example").strip(), section)
         self.assertRegex(page, r"(?s)\.SH EXIT STATUS\n.*\.SH ENVIRONMENT\n.*EIDOLON_QEMU")

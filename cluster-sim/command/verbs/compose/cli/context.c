@@ -45,7 +45,8 @@ enum outcome compose_read(struct compose *compose, const char *const *services)
     return OUTCOME_OK;
 }
 
-/* A file with errors does not keep its own project from being inspected or stopped. */
+/* Stricter than `up`, which follows a renamed checkout: as in Docker, the names must be equal.
+ * A file with errors does not keep its own project from being inspected or stopped. */
 static bool is_project(const struct compose *compose, json_t *record)
 {
     const json_t *found = compose->source.found;
@@ -53,7 +54,8 @@ static bool is_project(const struct compose *compose, json_t *record)
         json_t *identity = identity_of(compose->project);
         const bool matches = identity_matches(record, identity);
         json_decref(identity);
-        return matches;
+        return matches && (member_is(record, "name", "") ||
+                           member_is(record, "name", member_text(found, "name")));
     }
     if (member_flag(found, "has_no_file")) {
         const char *name =
@@ -117,8 +119,8 @@ enum outcome compose_open(struct compose *compose, unsigned flags)
 
 bool compose_enables(const struct compose *compose, const char *name)
 {
-    return compose->project == NULL ||
-           json_object_get(json_object_get(compose->project, "services"), name) != NULL;
+    const json_t *services = json_object_get(compose->source.found, "services");
+    return services == NULL || json_object_get(services, name) != NULL;
 }
 
 enum outcome compose_choose(const struct compose *compose, const char *const *services,

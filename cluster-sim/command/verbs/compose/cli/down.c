@@ -31,7 +31,7 @@ static void choose(const struct compose *compose, const char *const *named, bool
     const char *name;
     json_t *service;
     json_object_foreach (json_object_get(compose->world, "services"), name, service) {
-        const bool is_inactive = plan_is_inactive(compose->project, name);
+        const bool is_inactive = plan_is_inactive(compose->source.found, name);
         if (is_meant(compose, named, name) ||
             (with_orphans && !is_inactive && !compose_enables(compose, name))) {
             json_object_set(chosen, name, service);

@@ -2,8 +2,10 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/verbs/compose/cli/context.h"
 #include "cluster-sim/command/verbs/compose/source.h"
 
@@ -63,6 +65,20 @@ const struct command *compose_find(const char *name)
         command++;
     }
     return *command;
+}
+
+void compose_hint(const struct arguments *arguments)
+{
+    char path[PATH_MAX];
+    const char *directory = arguments_word(arguments, 0), *name = arguments->command->name;
+    if (directory == NULL || compose_find(name) == NULL) {
+        return;
+    }
+    (void)snprintf(path, sizeof path, "%s/" COMPOSE_LOCK_FILE, directory);
+    if (access(path, F_OK) == 0) {
+        progress("for Docker Compose's command, use: %s compose %s %s ...", command_name(),
+                 directory, name);
+    }
 }
 
 static enum outcome refuse(const char *directory, const char *name)
@@ -125,6 +141,6 @@ const struct command cmd_compose = {
                "`eidolon help compose SUBCOMMAND` lists a subcommand's options.",
     .options = {&source_file_option, &name_option, &source_profile_option, &source_env_file_option,
                 &directory_option, &progress_option, &ansi_option, &dry_run_option},
-    .example = "compose shop up -d",
+    .example = "compose shop restart web",
     .subcommands = subcommands,
 };
