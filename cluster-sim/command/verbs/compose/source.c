@@ -14,7 +14,7 @@ const struct command_option source_file_option = {
     .letter = 'f',
     .list = OPTION_REPEATED,
     .help = "a Compose file, or - for standard input; later ones override earlier ones",
-    .fallback = "COMPOSE_FILE, or compose.yaml here or above"};
+    .fallback = "COMPOSE_FILE, or compose.yaml"};
 const struct command_option source_env_file_option = {
     "--env-file", "FILE", .list = OPTION_REPEATED,
     .help = "variables for the Compose file; repeatable", .fallback = ".env beside it"};

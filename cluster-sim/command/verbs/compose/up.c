@@ -30,7 +30,7 @@ static const struct command_option detach_option = {
 static const struct command_option pull_option = {
     "--pull", "always|missing|never",
     .help = "fail if a registry is down; ask it only for new images; or never ask it",
-    .fallback = "the registry, or else the world or the cache"};
+    .fallback = "the registry, or else a stored image"};
 static const struct command_option build_option = {
     "--build", .help = "build the images of services with `build`, even if they exist"};
 static const struct command_option timeout_option = {"--timeout", "S",

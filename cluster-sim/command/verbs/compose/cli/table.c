@@ -47,7 +47,7 @@ static const struct {
 
 static const struct command_option name_option = {
     "--project-name", "NAME", .letter = 'p', .help = "the project's name",
-    .fallback = "COMPOSE_PROJECT_NAME, `name`, or its directory's"};
+    .fallback = "`name` in the file, or its directory's"};
 static const struct command_option directory_option = {"--project-directory", "PATH",
                                                        .help = "where relative paths start",
                                                        .fallback = "the first file's directory"};

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/shell.h"
@@ -16,6 +17,7 @@
 #include "cluster-sim/command/verbs/compose/place.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
+#include "include/container_store.h"
 
 static const struct command_option detach_option = {
     "--detach", .letter = 'd', .help = "return when the services have started"};
@@ -186,13 +188,26 @@ static enum outcome follow(const struct compose *compose, const struct arguments
     return request.count == 0 ? OUTCOME_OK : outcome_fail(OUTCOME_FAILED, "no follower yet");
 }
 
+/* Whether it succeeded. Some codes may be the runtime's own, and then the services may still run. */
+static bool await_follower(pid_t child, int code)
+{
+    const bool is_bounded = code == SHELL_FAILED || code == CONTAINER_FAILED ||
+                            code == 128 + SIGHUP || code == 128 + SIGQUIT;
+    int status = 0;
+    for (int left_s = DEADLINE_CLIENT_S;
+         left_s > 0 && TEMP_FAILURE_RETRY(waitpid(child, &status, is_bounded ? WNOHANG : 0)) == 0;
+         left_s--) {
+        (void)sleep(1);
+    }
+    return status == 0;
+}
+
 /* The runtime waits for the services and gets the signals. A child prints the output meanwhile; it
  * has its own session, so that it still prints what they write after Ctrl-C. */
 static enum outcome attend(const struct compose *compose, const struct arguments *arguments,
                            json_t *started)
 {
     const pid_t parent = getpid();
-    int status = 0;
     (void)fflush(stdout);
     const pid_t child = freopen("/dev/null", "r", stdin) == NULL ? -1 : fork();
     if (child < 0) {
@@ -217,10 +232,12 @@ static enum outcome attend(const struct compose *compose, const struct arguments
     runtime_add(words, "code_from", arguments_option(arguments, &code_option));
     runtime_add(words, "grace", arguments_option(arguments, &compose_grace_option));
     const int code = runtime_attend(compose->cluster, compose->what, words);
-    if (code != SHELL_FAILED && code != 128 + SIGHUP && code != 128 + SIGQUIT) {
-        (void)TEMP_FAILURE_RETRY(waitpid(child, &status, 0));
+    if (code == 128 + SIGINT || code == 128 + SIGTERM) { /* it may not have been ready for that */
+        words = runtime_words("stop");
+        runtime_add_names(words, started);
+        TRY(runtime_call(compose->cluster, compose->what, words));
     }
-    return code == 0 && status != 0 ? OUTCOME_FAILED : (enum outcome)code;
+    return await_follower(child, code) || code != 0 ? (enum outcome)code : OUTCOME_FAILED;
 }
 
 static enum outcome up_command(struct compose *compose, const struct arguments *arguments)
