@@ -170,6 +170,14 @@ $(build)/fuzz/tests/fuzz/fuzz_dns: $(call objects_of,fuzz,objects/programs/conta
 $(build)/asan/tests/unit/test_container_dns: $(call objects_of,asan, \
 	$(addprefix objects/programs/container/,dns.c resolver.c))
 
+# Files and volumes of containers.
+$(build)/asan/tests/unit/test_file_stream: test_uses := -larchive
+$(build)/asan/tests/unit/test_file_stream: $(call objects_of,asan, \
+	$(wildcard objects/programs/file_stream/*.c) cluster-sim/command/verbs/compose/data/tar.c \
+	$(addprefix cluster-sim/command/base/,amount.c file.c outcome.c progress.c))
+$(build)/fuzz/tests/fuzz/fuzz_file_stream: \
+	$(call objects_of,fuzz,objects/programs/file_stream/stream.c)
+
 # libeidolon. The test chooses callers' user IDs; the fuzzer has no sockets, and knows the secrets.
 $(build)/asan/tests/unit/test_libeidolon: \
 	$(call objects_of,asan,$(libeidolon_sources) tests/unit/objects/object_servers.c)
