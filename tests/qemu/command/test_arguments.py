@@ -88,6 +88,7 @@ ARGUMENTS = {
            "--pull": "NEW --pull never => localhost/plain", "--timeout": "compose cut_short",
            "--file": "NEW --file missing => missing",
            "--detach": "compose_commands needs_no_registry",
+           "--build": "compose_build missing_or_on_request",
            "--replace": "compose needs_replace",
            "--nodes": "DIR --nodes 3 => exists with --nodes",
            "--size": "DIR --size 9G => exists with --size",
