@@ -56,6 +56,24 @@ class OldApplication(lab.TestCase):
         self.assertEqual(inside(f"cat {BINDS} /photos/index; find /unnamed /db -type f"),
                          ["live"] * 3 + ["edited"])
 
+    def test_compose_controls_it_without_an_upgrade(self):
+        def compose(line):
+            return cluster.command("compose", *line.split(), folder=project.directory).split()
+
+        project = Project(self.folder())
+        cluster = compat.released_cluster(self, "--system", "small", "--nodes", 1, "--size", "1G",
+                                          release=compat.RELEASE_0_8_5)
+        cluster.environment = cluster.old.environment = project.environment
+        cluster.old.command("up", project.describe({"db": {}, "web": {}}))
+        compose("stop -t0 web")
+        self.assertEqual(compose("ps --services"), ["db"])
+        for line in "restart db", "start --wait", "pull":
+            compose(line)
+        self.assertEqual(cluster.command("shell", "--service", "web", "--", "wget", "-qO-", "db"),
+                         "db\n")
+        compose("down -t0 --rmi all")
+        self.assertEqual(compose("ps -aq"), [])
+
     def test_its_containers_restart_once_at_the_next_up_and_keep_their_files(self):
         def inside(service, line):
             return cluster.command("shell", "--service", service, "--", "sh", "-c", line).split()
