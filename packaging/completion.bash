@@ -57,7 +57,7 @@ _eidolon() {
             done
             mapfile -t COMPREPLY < <(compgen -d -W "$choices" -- "$word")
             ;;
-        FILE* | PATH)
+        FILE* | PATH | REPOSITORY)
             compopt -o filenames
             mapfile -t COMPREPLY < <(compgen -f -- "$word")
             ;;

@@ -61,7 +61,7 @@ case ${places[$#given + 1]:-$places[-1]} in
         done
         _directories
         ;;
-    FILE* | PATH) _files ;;
+    FILE* | PATH | REPOSITORY) _files ;;
     NODE | A | B)
         choices=($~given[1]/node[1-9](N:t))
         compadd -- ${choices#node}

@@ -69,6 +69,11 @@ $(test_programs): $(test_libraries)
 	$(quiet)$(CC) $(asan_flags) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(test_uses) -lcmocka -o $@
 
 $(build)/asan/tests/unit/test_encrypted_file: test_uses := -lzstd
+$(build)/asan/tests/unit/test_repository: test_uses := -lzstd -Wl,--wrap=write,--wrap=fsync \
+	-Wl,--wrap=rename,--wrap=unlink,--wrap=mkdir,--wrap=crypto_pwhash_argon2id
+$(build)/asan/tests/unit/test_repository: $(call objects_of,asan, \
+	$(filter cluster-sim/command/repository/%,$(command_sources)) \
+	$(patsubst %,cluster-sim/command/%.c,disks/encrypted_file base/amount base/file base/progress))
 $(build)/asan/tests/unit/test_tar_write: test_uses := -larchive
 $(build)/asan/tests/unit/test_tar_write: $(call objects_of,asan, \
 	$(patsubst %,cluster-sim/command/%.c,client/tar_write base/file base/outcome))

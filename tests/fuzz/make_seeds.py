@@ -32,6 +32,7 @@ record = struct.pack("<4I4Q2I3Q2I", 1, 1, 1, 1, 16 << 20, 1, 5, 6, 0, 1, 0, 0, 0
 record += struct.pack("<8I", 0, 16, 2, 0, 512, 100, 3, 0)
 seed("world_record", "two_segments", [3], record)
 seed("world_record", "overlap", [3], record.replace(struct.pack("<2I", 512, 100), struct.pack("<2I", 15, 100)))
+seed("repository", "one_page", [8] * 5)
 seed("backup", "one_page", [7], struct.pack("<II", 1, 368), bytes(188), struct.pack("<I", 1), bytes(168 + 1536), struct.pack("<QII", 5, 0, 0))
 
 # Steps of fuzz_owner.c: kind, client, value.

@@ -1,12 +1,13 @@
 """`backup`, `recover`, `get --at` and `scrub` on disks with damaged blocks."""
 
 import errno
+import json
 import os
 import struct
 import subprocess
 
 import large_files
-from lab import DEGRADED, EIDOLON, FAILED, OK, Cluster, TestCase, wait_until
+from lab import DEGRADED, EIDOLON, FAILED, OK, Cluster, TestCase, eidolon, wait_until
 
 BLOCK = 4096
 MIB = 12  # of /cold
@@ -60,6 +61,10 @@ class Rescue(TestCase):
     def backup(self):
         return self.clone.try_command("backup", f"{self.folder()}/backup", *self.secret)
 
+    def add_to_repository(self, *options):
+        return self.clone.try_command("backup", f"{self.place}/vault", "--incremental",
+                                      *options, *self.secret)
+
     def assert_backup_while_flipped(self, blocks, code):
         self.flip(*blocks)
         self.assertExit(self.backup(), code)
@@ -101,7 +106,13 @@ class Rescue(TestCase):
         self.flip(*[LEAVES[0]] * 3)
         self.assertExit(self.backup(), DEGRADED, "64 lost pages", "damaged file: /cold\n")
         self.assert_pipe_carries_a_backup(DEGRADED)
+        self.assertExit(self.add_to_repository(), DEGRADED, "64 lost pages", "file: /cold\n")
+        self.assertExit(eidolon("restore", f"{self.place}/vault", self.new_place().directory,
+                                *self.secret), OK, "pages that were lost (64)")
         self.flip(*[LEAVES[0]] * 3)
+        healed = self.add_to_repository("-o", "json")
+        self.assertExit(healed, OK)
+        self.assertEqual(json.loads(healed.stdout)["changed_bytes"], 64 * BLOCK)
 
         clone.start()
         clone.wait_ok()

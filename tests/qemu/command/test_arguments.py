@@ -33,6 +33,7 @@ ONLY_PROFILE = "services:\n  b: {image: localhost/extra, profiles: [p]}\n"
 NODE = {"NODE": "DIR 9 => no node 9"}
 MAPPING = {"[LOCAL:]PORT[/udp]": "every_command forward_carries_udp",
            "--node": "DIR 80 --node 9 => no node 9"}
+REPOSITORY = {"-o": "incremental listed_pruned", "--passphrase-file": "every_command a_repository"}
 WIRE = {"--bridge": "NEW --bridge a/b => a/b", "--tap": "NEW --tap a/b => a/b"}
 
 
@@ -207,8 +208,21 @@ ARGUMENTS = {
               "--erase": "NEW --code 1 --disk a --erase b => either --disk or --erase",
               **dict.fromkeys(("--flush", "--power-cut", "--watchdog"), "metal_check consent")},
     "backup": {"FILE": "DIR DIR/kernel.next => own files", "--at": "past clone_and_backup",
+               "--incremental": "DIR - --incremental => name a directory",
+               "--read-all": "DIR NEW --read-all => needs --incremental",
+               "-o": "DIR - -o json => name a file",
                "--passphrase-file": "DIR NEW --passphrase-file missing => missing"},
-    "restore": {"FILE": "missing NEW => missing", "--at": "DIR NEW --at 1 --folder-only => --at",
+    "backup --list": {"REPOSITORY": "DIR => not a backup repository", **REPOSITORY},
+    "backup --verify": {"FILE": "compose.yaml => not a backup", **REPOSITORY,
+                        "--backup": "compose.yaml --backup 1 => not a directory"},
+    "backup --prune": {"REPOSITORY": "NEW => No such file", **REPOSITORY,
+                       **{f"--keep-{rule}": f"NEW --keep-{rule} 0 => keep no backup"
+                          for rule in ("last", "daily", "weekly", "monthly")},
+                       "--backup": "NEW --backup 1 --keep-last 1 => not both",
+                       "--max-unused": "NEW --max-unused 101 => 0 to 100",
+                       "--dry-run": "incremental listed_pruned"},
+    "restore": {"--backup": "compose.yaml NEW --backup 1 => not a directory",
+                "FILE": "missing NEW => missing", "--at": "DIR NEW --at 1 --folder-only => --at",
                 "--clone": "missing NEW --folder-only --clone => leave the other options out",
                 "--folder-only": "missing NEW --folder-only --accel tcg => --folder-only",
                 "--passphrase-file": "DIR NEW --at 1 --passphrase-file a => --passphrase-file",

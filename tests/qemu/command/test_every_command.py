@@ -283,6 +283,15 @@ class OneNode(Commands):
                       self.cluster.command("scrub"))
         self.assertIsNotNone(self.cluster.node(1)["last_scrub"])
 
+    @covers("backup --list", "backup --verify", "backup --prune")
+    def test_a_repository_is_listed_verified_and_pruned(self):
+        vault = self.path("vault"), "--passphrase-file", self.write("words", "four words of mine\n")
+        self.cluster.command("backup", *vault, "--incremental")
+        for verb, state in ("--list", "finished"), ("--verify", "intact"), ("--prune", "kept"):
+            result = eidolon("backup", verb, *vault)
+            self.assertExit(result, OK)
+            self.assertIn(state, result.stdout)
+
     @covers("backup", "restore", "destroy")
     def test_a_backup_is_restored_as_a_clone_which_is_destroyed(self):
         secret = "--passphrase-file", self.write("passphrase", "four words of mine\n")

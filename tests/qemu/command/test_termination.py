@@ -42,6 +42,7 @@ COMMANDS = {
 CURES = {"recover": "--yes", "fault heal": "", "node stop": "1", "node kill": "1", "stop": "",
          "destroy": ""}
 WITHOUT_CLUSTER = {"list", "host drain", "host resume",
+                   "backup --list", "backup --verify", "backup --prune",
                    "create", "restore", "demo", "--version", "node install", "node run",
                    "node uninstall", "switch", "guard", "check"}
 WAITS = "#!/bin/sh\necho ready; exec sleep 1000000\n"
@@ -126,7 +127,7 @@ class Table(lab.TestCase):
         table = pathlib.Path(ROOT, "cluster-sim/command/table.c").read_text()
         names = {*COMMANDS, *CURES, *WITHOUT_CLUSTER}
         self.assertEqual(set(re.findall(r"&cmd_(\w+)", table)),
-                         {re.sub("[ -]", "_", name.lstrip("-")) for name in names})
+                         {re.sub("[ -]+", "_", name.lstrip("-")) for name in names})
 
 
 class Local(Checks, lab.TestCase):

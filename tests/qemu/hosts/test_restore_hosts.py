@@ -1,6 +1,7 @@
 """`eidolon restore` for hosts of their own (test_hosts.py): the world of a backup begins there, or
 the folder of a cluster that runs there comes back."""
 
+import json
 import os
 import shutil
 
@@ -72,7 +73,10 @@ class FolderLost(OnHosts):
         self.wait_state("ok")
         self.assertEqual(self.text_of("print(root.newer)"), "1")  # today's world
         self.assertEqual(self.text_of("import eidolon; print(eidolon.restored())"), "None")
-        self.done("backup", self.directory, f"{saved}.again", *options)
+        again = "backup", self.directory, f"{saved}.again", "--incremental", "-o", "json", *options
+        full, second = (json.loads(self.eidolon(*again).stdout) for _ in range(2))
+        self.assertLess(second["read_bytes"], full["read_bytes"] / 2)
+        self.done("backup", "--verify", f"{saved}.again", *options)
         self.done("node", "stop", self.directory, 1)
         shutil.rmtree(self.files(self.hosts[0]), ignore_errors=True)
         self.hosts[0].die()

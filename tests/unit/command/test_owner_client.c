@@ -271,6 +271,23 @@ static void test_owner_client_scattered_disk_reads_fetch_one_chunk_each(void **s
     check_read(2 * CHUNK - 5, STATUS_OK);
 }
 
+static void test_owner_client_exact_disk_reads_fetch_one_block_each(void **state)
+{
+    (void)state;
+    open_disk();
+    host_disk_expect_scattered(lab.disk);
+    for (size_t at = 1; at <= 40; at++) {
+        check_read(CHUNK + 3 * at * BLOCK, STATUS_OK);
+    }
+    assert_int_equal(lab.moved_bytes, CHUNK + 40 * BLOCK);
+    assert_int_equal(host_disk_read_bytes(lab.disk), lab.moved_bytes);
+    check_read(2 * CHUNK - 5, STATUS_OK);
+    lab.bad_offset = CHUNK + BLOCK;
+    for (size_t at = 0; at <= DISK; at += BLOCK) {
+        check_read(at, at == lab.bad_offset || at == DISK ? STATUS_IO_ERROR : STATUS_OK);
+    }
+}
+
 static void test_owner_client_bad_first_sector_costs_one_block(void **state)
 {
     (void)state;
@@ -313,6 +330,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_owner_client_sequential_disk_reads_are_pipelined,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_owner_client_scattered_disk_reads_fetch_one_chunk_each,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_owner_client_exact_disk_reads_fetch_one_block_each,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_owner_client_bad_first_sector_costs_one_block, set_up,
                                         tear_down),

@@ -354,7 +354,7 @@ static enum outcome back_up_to_repository(struct cluster *cluster, const struct 
     enum outcome outcome = incremental_open(&backup, cluster, request->file,
                                             request->passphrase_file, request->reads_all);
     outcome = outcome == OUTCOME_OK ? world_take(cluster, &taker) : outcome;
-    outcome = outcome == OUTCOME_OK ? incremental_finish(&backup) : outcome;
+    outcome = outcome == OUTCOME_OK ? incremental_finish(&backup, request->point.time_ms) : outcome;
     if (outcome == OUTCOME_OK) {
         outcome = conclude(cluster, request);
         outcome = incremental_report_damage(&backup) == OUTCOME_OK ? outcome : OUTCOME_DEGRADED;

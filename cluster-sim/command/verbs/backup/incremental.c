@@ -85,7 +85,6 @@ enum status incremental_write(struct incremental *backup, struct world_source *s
     if (status != STATUS_OK) {
         return status;
     }
-    root->made_s = source->restore_point_ms != 0 ? source->restore_point_ms / 1000 : root->made_s;
     root->flags = source->lost_count > 0 || source->may_be_behind ? ROOT_INCOMPLETE : 0;
     const int error =
         backup_head_build(backup->cluster, source, backup->head.data, &backup->head.bytes);
@@ -97,8 +96,11 @@ enum status incremental_write(struct incremental *backup, struct world_source *s
     return error == 0 ? STATUS_OK : STATUS_IO_ERROR;
 }
 
-enum outcome incremental_finish(struct incremental *backup)
+enum outcome incremental_finish(struct incremental *backup, uint64_t point_ms)
 {
+    if (point_ms != 0) {
+        backup->save.entry.root.made_s = point_ms / 1000;
+    }
     return save_finish(&backup->save, &backup->head);
 }
 

@@ -22,8 +22,9 @@ MUST_CHECK enum outcome incremental_open(struct incremental *backup, const struc
 /* Store the pages, as `read` of struct world_taker. Updates the source's `lost_count`. */
 MUST_CHECK enum status incremental_write(struct incremental *backup, struct world_source *source,
                                          bool *failed);
-/* The last world that was written becomes a backup. */
-MUST_CHECK enum outcome incremental_finish(struct incremental *backup);
+/* The last world that was written becomes a backup. `point_ms`: the time of its restore point;
+ * 0: it is the present, by this machine's clock. */
+MUST_CHECK enum outcome incremental_finish(struct incremental *backup, uint64_t point_ms);
 /* Print the result, or add it to `json` if that is not NULL. */
 void incremental_report(const struct incremental *backup, json_t *json);
 /* DEGRADED: the backup has met damage in the repository. */
