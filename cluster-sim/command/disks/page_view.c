@@ -103,9 +103,9 @@ enum status page_view_read_ahead(const struct page_view *view, uint32_t page, ui
         needs_base = item_at(view, --at).kind == DELTA_KIND_RUNS;
     }
     struct page_sums sums;
-    enum status status =
-        needs_base ? view->base.read(view->base.context, page, ahead, content, &sums)
-                   : STATUS_NOT_FOUND;
+    enum status status = needs_base
+                             ? view->base.read(view->base.context, page, ahead, content, &sums)
+                             : STATUS_NOT_FOUND;
     if (status == STATUS_NOT_FOUND) {
         memset(content, 0, REPLICATE_PAGE_BYTES);
     } else if (status != STATUS_OK) {

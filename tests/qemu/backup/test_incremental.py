@@ -5,8 +5,9 @@ import json
 import pathlib
 import shutil
 import subprocess
+import tempfile
 
-from lab import DEGRADED, EIDOLON, FAILED, NOT_FOUND, OK, USAGE, Cluster, TestCase, eidolon
+from lab import DEGRADED, EIDOLON, FAILED, NOT_FOUND, OK, USAGE, Cluster, TestCase
 from processes import Process, wait_for
 
 SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
@@ -28,13 +29,17 @@ def files_of(directory):
 
 class Incremental(TestCase):
     def setUp(self):
-        self.place = pathlib.Path(self.folder())
+        self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.vault = self.place / "vault"
         (self.place / "passphrase").write_text("four words of mine\n")
         self.secret = "--passphrase-file", str(self.place / "passphrase")
 
+    def eidolon(self, *words):
+        return subprocess.run([EIDOLON, *map(str, words), *self.secret], cwd=self.place, input="",
+                              capture_output=True, text=True, timeout=180)
+
     def backup(self, *words):
-        return eidolon("backup", *map(str, words), *self.secret, folder=self.place)
+        return self.eidolon("backup", *words)
 
     def report(self, *words, code=OK):
         result = self.backup(*words, "-o", "json")
@@ -48,7 +53,7 @@ class Incremental(TestCase):
         return [each["state"] for each in self.report(*words, code=code)["backups"]]
 
     def restore(self, source, *options):
-        return eidolon("restore", source, "new", *options, *self.secret, folder=self.place)
+        return self.eidolon("restore", source, "new", *options)
 
     def restored(self, source, *options):
         self.assertExit(self.restore(source, "--clone", *options), OK, "restored")

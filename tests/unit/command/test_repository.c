@@ -140,7 +140,7 @@ const char *command_name(void)
 
 /* --- The world --- */
 
-/* It compresses to an eighth. High versions end with words that erase the hash (include/hash64.h). */
+/* It compresses to an eighth. High versions end with words that erase the hash. */
 static void generate(uint32_t version, uint8_t *content)
 {
     uint64_t words[PAGE / 8] = {0};
