@@ -16,6 +16,8 @@
  *   agent kill        stop it as a power failure would
  *   agent log FROM    a chunk of the node's log at offset FROM: `log next N end 0|1` and, unless
  *                     it is empty, `data BASE64`. N: the next offset; end 1: no more data yet
+ *   agent log older FROM
+ *                     hosts only, since release 0.14: the same of the log before its last rotation
  *   agent events MS   the node's events since MS (ms since 1970), oldest first: lines
  *                     `event TIME LEVEL KIND sentence` (cluster-sim/command/state/event_file.h),
  *                     then `events next MS end 0|1`. MS: where to continue; end 1: no more

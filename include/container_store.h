@@ -16,6 +16,9 @@
  *   previous/KEY-HASH       a file of binds/KEY, as it was before an edit last replaced it
  *   projects                one line of JSON, which only the command reads (compose/projects.h)
  *   services/NAME/          spec, state, lock, rootfs/, and hosts, hostname and resolv.conf
+ *     log, log.1, started   its output, each line after its RFC 3339 time; the time of its start
+ *   runs/NAME/              likewise of a one-off container, with volumes/ and the lock `owner`
+ *   incoming/dormant/NAME   a spec that `apply` installs without a container
  *   dns/names               lines of "HOST NETWORK NAME", for the containers' DNS servers
  *   undo                    the restore point before the last update, until an update succeeds
  *   deleted                 a volume, while it is being removed
@@ -46,6 +49,7 @@
  *   image, order, hosts                        its reference; its place in the start; /etc/hosts
  *   name*                                      "NETWORK NAME"; the first is for reverse lookups
  *   serves, external*                          its image exposes TCP; volumes that `down` spares
+ *   one_off, at_exit                           in runs/: its service; `remove` or `keep`
  *   needs.service*, .condition*, .flags*       `required` and `restart`
  *
  * These verbs take options, as KEY=VALUE among their services:
@@ -56,6 +60,10 @@
  *   start; restart      timeout=SECONDS; no_deps=
  *   remove; kill        image*=REFERENCE, to remove it too; signal=NUMBER
  *   attend              abort=exit|failure, code_from=SERVICE. It waits until the services end
+ *   logs                service*, tail, since_ms, until_ms; follow=, attached=,
+ *                       times=, prefix=, color=
+ *   enter NAME          argument*, variable*, user and directory, over the spec's; detach=
+ *   once NAME           runs a one-off container; detach=, or cancel= to remove it instead
  *
  * These verbs of version 3 copy files, as a stream (objects/programs/file_stream/stream.h) on their
  * standard input or output. SOURCE is a path in the store, and FLAGS are words in one argument:
@@ -70,6 +78,7 @@
  * The runtime's `list` prints lines, and `prepare` adds the second group:
  *
  *   service NAME DIGEST HOST STATE EXIT_CODE RESTARTS SINCE HEALTH IMAGE
+ *   run NAME ..., one_off SERVICE              likewise a one-off container; these come first
  *   port ...                                   as in the spec, of the service above
  *   mount file|directory SOURCE TARGET         likewise, if it mounts a whole bind or copy
  *   external NAME, suffix SUFFIX               of the services' project

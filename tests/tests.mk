@@ -166,6 +166,8 @@ compose_tests := $(addprefix $(build)/asan/tests/unit/test_compose_,keys merge s
 $(compose_tests): $(call objects_of,asan,$(compose_reader) cluster-sim/command/base/file.c)
 $(build)/fuzz/tests/fuzz/fuzz_compose: $(call objects_of,fuzz,$(compose_reader))
 $(compose_tests) $(build)/fuzz/tests/fuzz/fuzz_compose: test_uses := -ljansson -lyaml
+$(build)/asan/tests/unit/test_log_cursor: $(call objects_of,asan, \
+	cluster-sim/command/nodes/log_cursor.c cluster-sim/command/verbs/compose/cli/log_time.c)
 $(build)/asan/tests/unit/test_compose_identity: \
 	$(call objects_of,asan,cluster-sim/command/verbs/compose/identity.c)
 $(build)/asan/tests/unit/test_compose_identity: test_uses := -ljansson

@@ -77,8 +77,9 @@ static void answer_disk_data(struct agent *agent, const struct owner_request *re
 }
 
 /* Bytes of the log or the disk from `from` on. */
-static void answer_piece(struct agent *agent, uint64_t ticket, bool disk, const char *from)
+static void answer_piece(struct agent *agent, uint64_t ticket, const char *file, const char *from)
 {
+    const bool disk = strcmp(file, "disk.img") == 0;
     static uint8_t piece[AGENT_LOG_PIECE_BYTES];
     static char text[ANSWER_BYTES];
     struct stat about;
@@ -87,9 +88,8 @@ static void answer_piece(struct agent *agent, uint64_t ticket, bool disk, const 
         answer(agent, ticket, "error INVALID a place in a file is a whole number\n");
         return;
     }
-    const ssize_t got =
-        read_file(agent, disk ? "disk.img" : "node.log", piece,
-                  disk ? AGENT_DISK_PIECE_BYTES : AGENT_LOG_PIECE_BYTES, at, &about);
+    const ssize_t got = read_file(agent, file, piece,
+                                  disk ? AGENT_DISK_PIECE_BYTES : AGENT_LOG_PIECE_BYTES, at, &about);
     if (got < 0) {
         (void)snprintf(text, sizeof text, "error IO_ERROR %s\n", strerror(errno));
     } else {
@@ -382,12 +382,14 @@ static bool asked(void *context, const struct owner_request *request)
     } else if (strcmp(what, "backup") == 0) {
         status_past_note_backup(agent->node);
         answer(agent, ticket, "ok\n");
+    } else if (strncmp(what, "log older ", 10) == 0) {
+        answer_piece(agent, ticket, "node.log.1", what + 10);
     } else if (strncmp(what, "log ", 4) == 0) {
-        answer_piece(agent, ticket, false, what + 4);
+        answer_piece(agent, ticket, "node.log", what + 4);
     } else if (strncmp(what, "disk ", 5) == 0 && strchr(what + 5, ' ') != NULL) {
         answer_disk_data(agent, request, what + 5);
     } else if (strncmp(what, "disk ", 5) == 0) {
-        answer_piece(agent, ticket, true, what + 5);
+        answer_piece(agent, ticket, "disk.img", what + 5);
     } else if (strncmp(what, "uncache ", 8) == 0) {
         answer(agent, ticket, uncache(agent, what + 8));
     } else if (strncmp(what, "kernel ", 7) == 0) {

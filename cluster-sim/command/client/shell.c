@@ -41,7 +41,7 @@ static struct cluster_status status;
 static const int passed_on[] = {SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2};
 enum { PASSED_ON = sizeof passed_on / sizeof passed_on[0] };
 
-static volatile sig_atomic_t came[PASSED_ON], size_changed;
+static volatile sig_atomic_t came[PASSED_ON], size_changed, interruption;
 static struct sigaction handled_before[PASSED_ON];
 
 static void on_signal(int number)
@@ -50,9 +50,17 @@ static void on_signal(int number)
         came[at] = came[at] || passed_on[at] == number;
     }
     size_changed = size_changed || number == SIGWINCH;
+    if (number == SIGINT || number == SIGTERM || number == SIGHUP) {
+        interruption = number;
+    }
     if (number == SIGTERM) {
         deadline_after_signal(number, DEADLINE_CLIENT_S);
     }
+}
+
+int shell_interruption(void)
+{
+    return interruption;
 }
 
 static void take_signals(void)
@@ -173,14 +181,25 @@ static int take_data(struct run *run, const char *data, size_t bytes)
     return 0;
 }
 
+/* It ends as a program whose reader has gone. */
+static void end_unread(struct run *run, int error)
+{
+    if (error != EPIPE && run->kind == 'o' && run->program->output == 0) {
+        (void)outcome_fail(OUTCOME_FAILED, "standard output cannot be written: %s",
+                           strerror(error));
+    }
+    run->over = true;
+    run->result = error == EPIPE && run->program->is_viewer ? 0 : 128 + SIGPIPE;
+}
+
 static void take_bytes(struct run *run, const char *bytes, size_t count)
 {
     for (size_t at = 0; at < count && !run->over;) {
         if (run->left > 0) {
             size_t part = count - at < run->left ? count - at : (size_t)run->left;
-            if (take_data(run, bytes + at, part) != 0) {
-                run->over = true; /* as a program whose reader has gone */
-                run->result = 128 + SIGPIPE;
+            const int error = take_data(run, bytes + at, part);
+            if (error != 0) {
+                end_unread(run, error);
             }
             at += part;
         } else if (bytes[at] == '\n' || run->head_bytes == sizeof run->head - 1) {
@@ -272,10 +291,11 @@ static void look_after_cluster(struct run *run)
                 : SHELL_FAILED;
     } else if (!run->world_waits &&
                (status.state == CLUSTER_NO_QUORUM || status.state == CLUSTER_STOPPED)) {
+        const char *keys = run->program->is_viewer ? "Ctrl-C" : "Ctrl-C, four times,";
         run->world_waits = true;
         progress("%s[%s: the world waits, and the program with it; %s ends this command]%s",
                  run->terminal ? "\r\n" : "", cluster_state_name(status.state),
-                 run->terminal ? "Ctrl-]" : "Ctrl-C, four times,", run->terminal ? "\r" : "");
+                 run->terminal ? "Ctrl-]" : keys, run->terminal ? "\r" : "");
     }
 }
 
@@ -306,6 +326,11 @@ static void await_termination(struct run *run)
 static bool carry(struct run *run)
 {
     struct exec_input *input = &run->input;
+    const struct shell_program *program = run->program;
+    if ((program->no_input || program->is_viewer) && exec_input_is_wanted(input)) {
+        input->wanted = 0;
+        return say(run, "i 0\n");
+    }
     bool sends = exec_input_waits(input);
     if (!sends && !pass_signals_on(run)) {
         return false;
@@ -315,8 +340,13 @@ static bool carry(struct run *run)
     }
     struct pollfd waits[] = {
         {.fd = run->descriptor, .events = (short)(POLLIN | (sends ? POLLOUT : 0))},
-        {.fd = !sends && exec_input_is_wanted(input) ? STDIN_FILENO : -1, .events = POLLIN}};
-    int ready = poll(waits, 2, LOOK_PAUSE_MS);
+        {.fd = !sends && exec_input_is_wanted(input) ? STDIN_FILENO : -1, .events = POLLIN},
+        {.fd = program->is_viewer ? STDOUT_FILENO : -1}};
+    int ready = poll(waits, 3, LOOK_PAUSE_MS);
+    if (waits[2].revents != 0) {
+        end_unread(run, EPIPE);
+        return true;
+    }
     if (ready > 0 && waits[1].revents != 0) {
         exec_input_read(input);
         if (wants_to_leave(run)) {
@@ -336,7 +366,8 @@ static bool carry(struct run *run)
 
 static void begin_terminal(struct run *run)
 {
-    run->terminal = run->program->output == 0 && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) &&
+    run->terminal = run->program->output == 0 && !run->program->no_terminal &&
+                    !run->program->is_viewer && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) &&
                     tcgetattr(STDIN_FILENO, &run->before) == 0;
 }
 
@@ -381,7 +412,9 @@ int shell_run(const struct shell_program *program)
     const char *kind = getenv("TERM") == NULL ? "xterm" : getenv("TERM");
     char *wish = write_request(program, run.terminal ? kind : NULL, &bytes);
     (void)snprintf(first, sizeof first, "program %zu\n", bytes);
-    take_signals();
+    if (!program->is_viewer) {
+        take_signals();
+    }
     bool connected = wish != NULL && say(&run, first) &&
                      descriptor_write(run.descriptor, wish, bytes, &(sig_atomic_t){0}) == 0;
     free(wish);
@@ -394,7 +427,9 @@ int shell_run(const struct shell_program *program)
         deadline_restore_terminal(NULL);
     }
     close(run.descriptor);
-    return_signals();
+    if (!program->is_viewer) {
+        return_signals();
+    }
     return tell_end(&run, connected);
 }
 

@@ -20,10 +20,16 @@ struct shell_program {
     bool logs_in;            /* root's login shell runs in place of the words */
     bool stays;              /* it keeps running after this command exits */
     bool decides_on_sigterm; /* a user's program: the command waits for it even after SIGTERM */
+    bool no_terminal, no_input;
+    /* It only prints. Signals are left to the caller, and it ends with 0 when nobody reads it. */
+    bool is_viewer;
 };
 
 /* Run it and wait. Returns its exit status, 128 plus its signal, or SHELL_FAILED (reported). */
 int shell_run(const struct shell_program *program);
+
+/* The last SIGINT, SIGTERM or SIGHUP that was passed to a program; 0: none. */
+int shell_interruption(void);
 
 /* Say that a world of Linux programs is too old for `what`. Returns FAILED. */
 enum outcome shell_fail_older(const struct cluster *cluster, const char *what);

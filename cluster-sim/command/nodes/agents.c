@@ -192,11 +192,6 @@ static enum outcome judge(unsigned node, enum status status, const char *what)
                               "%s of node %u failed: %s", what, node, calls[node - 1].sentence);
 }
 
-static enum outcome ask_one(unsigned node, const char *line, unsigned within_ms, const char *what)
-{
-    return judge(node, request(node, line, within_ms), what);
-}
-
 enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node, const char *verb)
 {
     char line[32];
@@ -280,36 +275,31 @@ unsigned agents_send_to_all(const struct cluster *cluster, const char *verb,
 
 /* --- Logs --- */
 
-enum outcome agents_print_log(const struct cluster *cluster, unsigned node)
+enum outcome agents_read_log(unsigned node, bool older, uint64_t from, struct log_piece *piece)
 {
-    static uint8_t piece[AGENT_LOG_PIECE_BYTES];
-    struct background_call *call = &calls[node - 1];
-    unsigned long long from = 0;
-    int end = 0;
-    (void)cluster;
-    while (end == 0) {
-        char line[64];
-        size_t bytes = 0;
-        (void)snprintf(line, sizeof line, "agent log %llu", from);
-        enum outcome outcome = ask_one(node, line, COMMAND_MANAGEMENT_DEADLINE_MS, "log");
-        if (outcome != OUTCOME_OK) {
-            return outcome;
-        }
-        const char *data = strstr(call->text, "\ndata ");
-        if (sscanf(call->text, "log next %llu end %d", &from, &end) != 2 ||
-            (data != NULL &&
-             sodium_base642bin(piece, sizeof piece, data + 6, strcspn(data + 6, "\n"), NULL, &bytes,
-                               NULL, sodium_base64_VARIANT_ORIGINAL) != 0)) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "the agent of node %u gave an answer that this release cannot read",
-                                node);
-        }
-        int error = file_write_all(STDOUT_FILENO, piece, bytes);
-        if (error != 0) {
-            return outcome_fail(OUTCOME_FAILED, "standard output cannot be written: %s",
-                                strerror(error));
-        }
-        end |= bytes == 0;
+    const struct background_call *call = &calls[node - 1];
+    unsigned long long next = from;
+    char line[64];
+    (void)snprintf(line, sizeof line, "agent log %s%llu", older ? "older " : "", next);
+    const enum status status = request(node, line, COMMAND_MANAGEMENT_DEADLINE_MS);
+    piece->bytes = 0;
+    piece->next = from;
+    piece->failure = call->sentence;
+    if (older && (status == STATUS_INVALID || status == STATUS_IO_ERROR)) {
+        return OUTCOME_OK; /* bare metal, an earlier release, or no such file */
     }
+    if (status != STATUS_OK) {
+        return status == STATUS_TIMED_OUT ? OUTCOME_TIMED_OUT : OUTCOME_FAILED;
+    }
+    const char *data = strstr(call->text, "\ndata ");
+    if (sscanf(call->text, "log next %llu", &next) != 1 ||
+        (data != NULL && sodium_base642bin((uint8_t *)piece->text, sizeof piece->text, data + 6,
+                                           strcspn(data + 6, "\n"), NULL, &piece->bytes, NULL,
+                                           sodium_base64_VARIANT_ORIGINAL) != 0) ||
+        next < from + piece->bytes) {
+        piece->failure = "its agent gave an answer that this release cannot read";
+        return OUTCOME_FAILED;
+    }
+    piece->next = next;
     return OUTCOME_OK;
 }

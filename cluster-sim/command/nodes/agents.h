@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdbool.h>
 
+#include "cluster-sim/command/nodes/log_cursor.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/event_file.h"
@@ -85,7 +86,6 @@ MUST_CHECK enum outcome agents_send_monitor(const struct cluster *cluster,
 /* Record the time of a backup on all reachable hosts. */
 void agents_note_backup(const struct cluster *cluster);
 
-/* Print the node's log. FAILED: reported. */
-MUST_CHECK enum outcome agents_print_log(const struct cluster *cluster, unsigned node);
+log_read agents_read_log;
 
 #endif

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster-sim/command/nodes/log_cursor.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"
 
@@ -48,7 +49,9 @@ struct node_ops {
     void (*survey)(const struct cluster *cluster, struct cluster_status *status);
     /* OK: a request to the node's management port may be sent. */
     enum outcome (*prepare_request)(const struct cluster *cluster, unsigned node);
-    enum outcome (*print_log)(const struct cluster *cluster, unsigned node);
+    /* OK: `read_log` may be called. */
+    enum outcome (*prepare_log)(const struct cluster *cluster, unsigned node);
+    log_read *read_log;
     /* Add all nodes' events from `since_ms` on. `reasons`: for each node why they are missing. */
     enum outcome (*list_events)(const struct cluster *cluster, struct event_list *list,
                                 uint64_t since_ms, const char *reasons[COMMAND_NODES_MAX]);

@@ -136,12 +136,6 @@ static enum outcome prepare_request(const struct cluster *cluster, unsigned node
     return background_process_need(cluster);
 }
 
-static enum outcome print_log(const struct cluster *cluster, unsigned node)
-{
-    TRY(background_process_need(cluster));
-    return agents_print_log(cluster, node);
-}
-
 static enum outcome list_events(const struct cluster *cluster, struct event_list *list,
                                 uint64_t since_ms, const char *reasons[COMMAND_NODES_MAX])
 {
@@ -245,7 +239,8 @@ const struct node_ops node_ops_hosts = {
     .none_runs = none_runs,
     .survey = survey,
     .prepare_request = prepare_request,
-    .print_log = print_log,
+    .prepare_log = prepare_request,
+    .read_log = agents_read_log,
     .list_events = list_events,
     .note_backup = agents_note_backup,
     .write_first_disk = write_first_disk,

@@ -223,32 +223,22 @@ static enum outcome prepare_request(const struct cluster *cluster, unsigned node
                               node, command_name(), cluster->shown, node);
 }
 
-static enum outcome copy_file(const struct cluster *cluster, const char *path)
+static enum outcome read_log(unsigned node, bool older, uint64_t from, struct log_piece *piece)
 {
-    static char buffer[65536];
-    int descriptor = open(path, O_RDONLY | O_CLOEXEC);
-    if (descriptor < 0) {
-        return outcome_fail(OUTCOME_FAILED, "cannot read %s/%s: %s", cluster->shown, path,
-                            strerror(errno));
+    char path[NODE_PATH_BYTES];
+    const int file =
+        open(node_path(path, node, older ? "node.log.1" : "node.log"), O_RDONLY | O_CLOEXEC);
+    const ssize_t got = file < 0 ? -1 : pread(file, piece->text, sizeof piece->text, (off_t)from);
+    piece->failure = strerror(errno);
+    piece->bytes = got < 0 ? 0 : (size_t)got;
+    piece->next = from + piece->bytes;
+    if (file >= 0) {
+        close(file);
     }
-    enum outcome outcome = OUTCOME_OK;
-    for (;;) {
-        ssize_t got = read(descriptor, buffer, sizeof buffer);
-        if (got == 0) {
-            break;
-        }
-        int error = got < 0 ? errno : file_write_all(STDOUT_FILENO, buffer, (size_t)got);
-        if (error != 0) {
-            outcome = outcome_fail(OUTCOME_FAILED, "copying %s/%s to standard output failed: %s",
-                                   cluster->shown, path, strerror(error));
-            break;
-        }
-    }
-    close(descriptor);
-    return outcome;
+    return got >= 0 || older ? OUTCOME_OK : OUTCOME_FAILED;
 }
 
-static enum outcome print_log(const struct cluster *cluster, unsigned node)
+static enum outcome prepare_log(const struct cluster *cluster, unsigned node)
 {
     char path[NODE_PATH_BYTES];
     if (access(node_path(path, node, "node.log"), F_OK) != 0) {
@@ -257,7 +247,7 @@ static enum outcome print_log(const struct cluster *cluster, unsigned node)
             "node %u has no log: it has never been started; start it with: %s node start %s %u",
             node, command_name(), cluster->shown, node);
     }
-    return copy_file(cluster, path);
+    return OUTCOME_OK;
 }
 
 static enum outcome list_events(const struct cluster *cluster, struct event_list *list,
@@ -372,7 +362,8 @@ const struct node_ops node_ops_local = {
     .none_runs = none_runs,
     .survey = survey,
     .prepare_request = prepare_request,
-    .print_log = print_log,
+    .prepare_log = prepare_log,
+    .read_log = read_log,
     .list_events = list_events,
     .note_backup = note_backup,
     .write_first_disk = write_first_disk,

@@ -1,6 +1,7 @@
 #include "cluster-sim/command/rootfs/services.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,7 +74,28 @@ enum outcome services_welcome(const struct cluster *cluster)
     return outcome == OUTCOME_OK && look.screen == SCREEN_AT_BOOT ? screen_await(cluster) : outcome;
 }
 
-enum outcome services_print_log(const struct cluster *cluster, const char *name)
+/* With systemd, an earlier release would ignore the options; it refuses this verb. */
+static int print_tail(const struct cluster *cluster, const char *name, const char *tail,
+                      bool follows)
+{
+    const char *words[] = {SERVICES_PROGRAM, follows ? "log-follow" : "log-tail", "--",
+                           tail == NULL ? "all" : tail, name};
+    const int status = shell_run(&(struct shell_program){.cluster = cluster,
+                                                         .what = "log",
+                                                         .words = (char **)words,
+                                                         .count = sizeof words / sizeof *words,
+                                                         .is_viewer = true});
+    if (status == 1) {
+        progress("a world of a release before 0.14 has no --follow and --tail until: %s upgrade %s",
+                 command_name(), cluster->shown);
+    } else if (status == 128 + SIGTERM || status == 128 + SIGKILL || status == 128 + SIGHUP) {
+        progress("the log's reader in the world was stopped, as by a reboot; run this again");
+    }
+    return status;
+}
+
+enum outcome services_print_log(const struct cluster *cluster, const char *name, const char *tail,
+                                bool follows)
 {
     struct system_look look;
     TRY(defaults_require_linux(cluster, "log --service"));
@@ -87,7 +109,8 @@ enum outcome services_print_log(const struct cluster *cluster, const char *name)
     char *words[] = {(char *)SERVICES_PROGRAM, (char *)"log", (char *)"--", (char *)name};
     const struct shell_program program = {
         .cluster = cluster, .what = "log", .words = words, .count = sizeof words / sizeof *words};
-    int status = shell_run(&program);
+    const int status =
+        tail != NULL || follows ? print_tail(cluster, name, tail, follows) : shell_run(&program);
     return status == OUTCOME_OK || status == OUTCOME_NOT_FOUND ? (enum outcome)status
                                                                : OUTCOME_FAILED;
 }

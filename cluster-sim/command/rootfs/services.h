@@ -11,6 +11,7 @@ MUST_CHECK enum outcome services_welcome(const struct cluster *cluster);
 
 /* `eidolon log DIR --service NAME`. NOT_FOUND: there is no such service. FAILED: the world has none
  * at all, or was not reached. Both are reported. */
-MUST_CHECK enum outcome services_print_log(const struct cluster *cluster, const char *name);
+MUST_CHECK enum outcome services_print_log(const struct cluster *cluster, const char *name,
+                                           const char *tail, bool follows);
 
 #endif

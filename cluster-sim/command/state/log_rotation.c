@@ -1,6 +1,7 @@
 #include "cluster-sim/command/state/log_rotation.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -45,6 +46,21 @@ static int copy_log(const char *path, const char *older)
     return error;
 }
 
+/* Appends what the node has logged since the copy, and truncates the log at once. */
+static int truncate_log(const char *path, const char *older)
+{
+    char piece[BUFSIZ];
+    const int copy = open(older, O_WRONLY | O_CLOEXEC), log = open(path, O_RDONLY | O_CLOEXEC);
+    for (bool has_more = copy >= 0 && log >= 0; has_more;) {
+        const ssize_t got = pread(log, piece, sizeof piece, lseek(copy, 0, SEEK_END));
+        has_more = got > 0 && file_write_all(copy, piece, (size_t)got) == 0;
+    }
+    const int error = truncate(path, 0) == 0 ? 0 : errno;
+    close(log);
+    close(copy);
+    return error;
+}
+
 /* QEMU keeps the file open, so it is copied and truncated. Events are saved after the copy:
  * otherwise each failed attempt would append them again, and displace older ones. */
 void log_rotate_running(unsigned node)
@@ -57,7 +73,7 @@ void log_rotate_running(unsigned node)
     int error = copy_log(path, node_path(older, node, "node.log.1"));
     if (error == 0) {
         event_keep(node);
-        error = truncate(path, 0) == 0 ? 0 : errno;
+        error = truncate_log(path, older);
     }
     if (error != 0 && !has_failed[node]) {
         progress("cannot rotate the log of node %u: %s", node, strerror(error));

@@ -13,6 +13,7 @@
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/names.h"
 #include "objects/programs/container/network.h"
+#include "objects/programs/container/one_off.h"
 #include "objects/programs/container/outdated.h"
 #include "objects/programs/container/report.h"
 #include "objects/programs/container/state.h"
@@ -27,6 +28,7 @@ int application_prepare(void)
     control_begin();
     must(chmod(".", 0700), "protect " CONTAINER_STORE);
     tree_remove("incoming");
+    one_offs_collect();
     report_services(false);
     report_store();
     network_report();
@@ -66,7 +68,8 @@ static void install(const struct spec *old, const struct spec *spec, bool is_cha
     file_move(text_of("incoming/services/%s", spec->name), spec_path(spec, "spec"));
     if (differs(old, spec, "hosts"))
         file_overwrite(spec_path(spec, "hosts"), spec_text(spec, "hosts", ""));
-    unit_write(spec);
+    if (!spec->is_one_off)
+        unit_write(spec);
 }
 
 static bool is_replaced(const struct spec *old, const struct specs *incoming)
@@ -134,6 +137,8 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *wo
     }
     if (*undo != 0)
         file_replace("undo", undo);
+    one_offs_remove(&(struct list){0}, &leaving, -1);
+    one_off_take_service();
     control_halt(&installed, &stopping, words);
     edits_apply(&installed, &stopping);
     for (size_t at = 0; at < leaving.count; at++)
@@ -149,7 +154,10 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *wo
     for (size_t at = 0; at < resuming.count; at++)
         unit_start(specs_find(&installed, resuming.items[at]));
     const int code = control_roll_out(&starting, timeout_s, words);
-    tree_remove(code == 0 ? "undo" : "incoming");
+    const char *one_off = control_option(words, "unstarted");
+    if (one_off != NULL)
+        one_off_hand_over(one_off, code == 0);
+    tree_remove(code == 0 && (one_off == NULL || *undo != 0) ? "undo" : "incoming");
     if (code == 0) /* otherwise the user may go back to the old file, with its images and copies */
         store_collect();
     return code;
@@ -158,17 +166,17 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *wo
 int application_down(const struct list *chosen, bool with_volumes)
 {
     control_begin();
-    const struct specs installed = specs_installed();
+    const struct specs installed = specs_installed(), all = specs_with_one_offs();
     struct list names = {0};
     for (size_t at = 0; at < chosen->count; at++) {
-        if (strchr(chosen->items[at], '=') == NULL &&
-            specs_find(&installed, chosen->items[at]) == NULL)
+        if (strchr(chosen->items[at], '=') == NULL && specs_find(&all, chosen->items[at]) == NULL)
             die("there is no service `%s`; nothing was changed", chosen->items[at]);
     }
     for (size_t at = 0; at < installed.count; at++) {
         if (chosen->count == 0 || list_has(chosen, installed.all[at].name))
             list_add(&names, installed.all[at].name);
     }
+    one_offs_remove(chosen, chosen->count == 0 ? &names : &(struct list){0}, control_grace(chosen));
     control_halt(&installed, &names, chosen);
     store_collect();
     for (size_t at = 0; at < names.count; at++) {

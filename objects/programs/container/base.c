@@ -79,6 +79,15 @@ int await_exit(pid_t child)
     return exit_code_of(status);
 }
 
+bool relay_errors(int pipe)
+{
+    char piece[CHECK_OUTPUT_BYTES];
+    bool has_any = false;
+    for (ssize_t got; (got = read(pipe, piece, sizeof piece)) > 0; has_any = true)
+        (void)!write(STDERR_FILENO, piece, (size_t)got);
+    return has_any;
+}
+
 void mask_all_signals(int how)
 {
     sigset_t all;

@@ -2,6 +2,7 @@
 #ifndef OBJECTS_PROGRAMS_CONTAINER_BASE_H
 #define OBJECTS_PROGRAMS_CONTAINER_BASE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -21,6 +22,8 @@ int64_t allow_for_emulation(int64_t ms);
 /* Converts a wait status as a shell does. */
 int exit_code_of(int status);
 int await_exit(pid_t child);
+/* Copies a pipe to standard error until its end. False: it had nothing. */
+bool relay_errors(int pipe);
 /* SIG_BLOCK or SIG_UNBLOCK. */
 void mask_all_signals(int how);
 /* Forwards all signals, which must be blocked, to `target` (as in kill(2)), and reaps children

@@ -36,7 +36,7 @@ void cgroup_mount(void)
 
 void cgroup_enter_new(const struct spec *spec)
 {
-    if (unit_manager_is_systemd())
+    if (unit_manager_is_systemd() && !spec->is_one_off)
         return;
     if (!file_exists(directory_of(spec)))
         must(mkdir(directory_of(spec), 0755), "create a control group");

@@ -1,7 +1,7 @@
 # build/container: the runtime that `eidolon up` sends into a world.
 
 container_sources := $(sort $(wildcard objects/programs/container/*.c))
-container_shared := $(addprefix objects/programs/systemctl/,pool.c accounts.c)
+container_shared := $(addprefix objects/programs/systemctl/,pool.c accounts.c log_reader.c)
 container_shared += $(wildcard objects/programs/file_stream/*.[ch])
 
 $(build)/eidolon: | $(build)/container

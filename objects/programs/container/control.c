@@ -12,6 +12,7 @@
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/limits.h"
+#include "objects/programs/container/one_off.h"
 #include "objects/programs/container/rollout.h"
 #include "objects/programs/container/state.h"
 #include "objects/programs/container/unit.h"
@@ -42,6 +43,11 @@ static int64_t number_option(const struct list *words, const char *key, int64_t 
     return text == NULL ? otherwise : strtoll(text, NULL, 10);
 }
 
+int64_t control_grace(const struct list *words)
+{
+    return number_option(words, "grace", -1);
+}
+
 bool control_restarts_with(const struct spec *spec, const struct list *names)
 {
     const char *name;
@@ -55,7 +61,7 @@ bool control_restarts_with(const struct spec *spec, const struct list *names)
 /* Those of `names` that have a container. */
 static struct specs choose(const struct list *names)
 {
-    const struct specs installed = specs_installed();
+    const struct specs installed = specs_with_one_offs();
     struct specs chosen = {.all = installed.all};
     for (struct spec *spec = installed.all; spec < installed.all + installed.count; spec++) {
         if (list_has(names, spec->name) && file_exists(spec_path(spec, "rootfs")))
@@ -104,7 +110,7 @@ static void stop_directly(const struct specs *specs, int64_t grace_s)
 
 static void stop_together(const struct list *names, const struct list *words)
 {
-    const int64_t grace_s = number_option(words, "grace", -1);
+    const int64_t grace_s = control_grace(words);
     if (grace_s >= 0)
         file_lock("grace");
     if (grace_s >= 0 || control_option(words, "attached") != NULL) {
@@ -150,6 +156,7 @@ static void stop_for_user(const struct list *names, const struct list *words)
 int control_stop(const struct list *words)
 {
     control_begin();
+    one_offs_stop(words, &(struct list){0}, control_grace(words));
     stop_for_user(words, words);
     return 0;
 }

@@ -10,6 +10,8 @@
 void control_begin(void);
 /* The value of an option. NULL: it is absent. */
 const char *control_option(const struct list *words, const char *key);
+/* The option `grace`, in seconds; or -1. */
+int64_t control_grace(const struct list *words);
 /* Whether `spec` depends on one of `names` with `restart: true`. */
 bool control_restarts_with(const struct spec *spec, const struct list *names);
 /* Stops `names` in the reverse order of the start; together as far as dependencies allow. */

@@ -1,15 +1,19 @@
 #include "objects/programs/container/enter.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "include/container_store.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/cgroup.h"
 #include "objects/programs/container/launch.h"
@@ -56,6 +60,46 @@ int enter_run(const struct spec *spec, const char *user, char *const *words)
 {
     const pid_t child = spawn(spec, user, words);
     return relay_signals(child, -child);
+}
+
+static _Noreturn void be_detached(const struct spec *spec, char *const *words, int errors)
+{
+    must(dup2(errors, STDERR_FILENO), "connect the output");
+    must(dup2(must(open("/dev/null", O_RDWR), "open /dev/null"), STDIN_FILENO), "close the input");
+    must(dup2(STDIN_FILENO, STDOUT_FILENO), "close the output");
+    must(setsid(), "begin a session");
+    launch_prepare(spec, NULL);
+    must(prctl(PR_SET_PDEATHSIG, 0), "leave the parent");
+    errors = must(fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0), "keep a pipe");
+    must(dup2(STDIN_FILENO, STDERR_FILENO), "close the output");
+    execvp(words[0], words);
+    const int error = errno;
+    (void)dprintf(errors, "cannot execute %s: %s\n", words[0], strerror(error));
+    _exit(error == ENOENT ? CONTAINER_NO_PROGRAM : CONTAINER_CANNOT_EXECUTE);
+}
+
+/* Until the program has started, or has failed to. */
+static int detach(const struct spec *spec, char *const *words)
+{
+    int errors[2];
+    join_namespaces(spec);
+    must(pipe2(errors, O_CLOEXEC), "create a pipe");
+    const pid_t child = must(fork(), "start a process in %s", spec->name);
+    if (child == 0)
+        be_detached(spec, words, errors[1]);
+    close(errors[1]);
+    return relay_errors(errors[0]) ? await_exit(child) : 0;
+}
+
+int enter_with_options(const char *name, char *const *entries)
+{
+    const struct spec spec = spec_extend(spec_load(name), entries);
+    const struct spec options = spec_extend((struct spec){0}, entries);
+    const struct list words = spec_list(&options, "argument");
+    if (words.count == 0)
+        die("a program is missing");
+    return spec_has(&options, "detach") ? detach(&spec, words.items)
+                                        : enter_run(&spec, NULL, words.items);
 }
 
 static _Noreturn void be_check(const struct spec *spec, int output)

@@ -33,6 +33,12 @@
 #define DNS_WAIT_MS 10000        /* for the last server, and for a client over TCP */
 #define DNS_ACCEPT_PAUSE_MS 100  /* while the world has no socket left */
 
+#define ONE_OFF_START_S 120 /* for the command to start the container that it has created */
+
+#define OUTPUT_LOG_BYTES (1 << 20) /* a log is then rotated; a follower may lag as much */
+#define LOGS_TURN_LINES 4096       /* printed before silent containers are read again */
+#define LOGS_BATCH_MS 50           /* a follower wakes no more often */
+
 /* While `up` waits. */
 #define ROLLOUT_POLL_MS 100
 #define ROLLOUT_CHECK_PAUSE_MS 500 /* or twice the check's duration, which leaves time to start */

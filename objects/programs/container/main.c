@@ -15,6 +15,8 @@
 #include "objects/programs/container/control.h"
 #include "objects/programs/container/data.h"
 #include "objects/programs/container/enter.h"
+#include "objects/programs/container/logs.h"
+#include "objects/programs/container/one_off.h"
 #include "objects/programs/container/report.h"
 #include "objects/programs/container/store.h"
 #include "objects/programs/container/supervisor.h"
@@ -64,7 +66,7 @@ int main(int count, char **words)
 {
     const char *verb = count > 1 ? words[1] : "";
     const bool has_argument = count > 2;
-    if (has_argument && text_is_one_of(verb, "exec list apply start"))
+    if (has_argument && text_is_one_of(verb, "exec enter list apply start"))
         seal_self(words);
     (void)prctl(PR_SET_NAME, "container");
     must(prctl(PR_SET_DUMPABLE, 0), "hide the runtime's files");
@@ -77,6 +79,12 @@ int main(int count, char **words)
         const struct spec spec = spec_load(words[2]);
         return enter_run(&spec, *words[3] == 0 ? NULL : words[3], words + 4);
     }
+    if (strcmp(verb, "enter") == 0 && has_argument)
+        return enter_with_options(words[2], words + 3);
+    if (strcmp(verb, "once") == 0 && has_argument)
+        return one_off_run(words[2], (struct spec[]){spec_extend((struct spec){0}, words + 3)});
+    if (strcmp(verb, "logs") == 0)
+        return logs_print((struct spec[]){spec_extend((struct spec){0}, words + 2)});
     if (strcmp(verb, "list") == 0) {
         report_services(has_argument);
         return 0;

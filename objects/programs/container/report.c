@@ -55,7 +55,7 @@ static void report_project(const struct specs *specs)
 
 void report_services(bool checks)
 {
-    const struct specs specs = specs_installed();
+    const struct specs specs = specs_with_one_offs();
     for (size_t at = 0, mark = pool_mark(); at < specs.count; at++, pool_back_to(mark)) {
         const struct spec *spec = &specs.all[at];
         const struct state state = state_read(spec);
@@ -63,12 +63,14 @@ void report_services(bool checks)
         const char *health = "-";
         if (checks && state.phase == RUNNING && spec_has(spec, "check"))
             health = enter_check(spec) == NULL ? "healthy" : "unhealthy";
-        printf("service %s %s %s %s %d %u %lld %s %s\n", spec->name, spec_text(spec, "digest", "-"),
-               spec_text(spec, "host", "0"),
+        printf("%s %s %s %s %s %d %u %lld %s %s\n", spec->is_one_off ? "run" : "service",
+               spec->name, spec_text(spec, "digest", "-"), spec_text(spec, "host", "0"),
                file_exists(spec_path(spec, "rootfs")) ? state_name(&state) : "down",
                state.exit_code, state.restarts, state.since, health, spec_text(spec, "image", "-"));
         for (size_t i = 0; i < ports.count; i++)
             printf("port %s\n", ports.items[i]);
+        if (spec->is_one_off)
+            printf("one_off %s\n", spec_text(spec, "one_off", ""));
         report_mounts(spec);
     }
     report_project(&specs);

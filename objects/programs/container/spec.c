@@ -12,9 +12,10 @@
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 
-static struct spec load(const char *name, const char *path)
+/* Takes `file`, the result of opening `path`. */
+static struct spec load(const char *name, const char *path, int file)
 {
-    const int file = must(open(path, O_RDONLY | O_CLOEXEC), "read the service %s", name);
+    must(file, "read the service %s", name);
     const size_t bytes = (size_t)lseek(file, 0, SEEK_END);
     const char *text = bytes > CONTAINER_SPEC_BYTES_MAX
                            ? MAP_FAILED
@@ -22,12 +23,43 @@ static struct spec load(const char *name, const char *path)
     close(file);
     if (text == MAP_FAILED || text[bytes - 1] != 0)
         die("%s/%s is damaged; remove it, and run `up` again", CONTAINER_STORE, path);
-    return (struct spec){name, text, bytes};
+    struct spec spec = {.name = name, .text = text, .bytes = bytes};
+    spec.is_one_off = spec_has(&spec, "one_off");
+    return spec;
 }
 
 struct spec spec_load(const char *name)
 {
-    return load(name, text_of("services/%s/spec", name));
+    const char *path = text_of("services/%s/spec", name);
+    path = file_exists(path) ? path : text_of("runs/%s/spec", name);
+    return load(name, path, open(path, O_RDONLY | O_CLOEXEC));
+}
+
+static bool is_overridden(const char *entry, char *const *entries)
+{
+    if (!text_begins(entry, "variable="))
+        return false;
+    const size_t bytes = strlen("variable=") + strcspn(entry + strlen("variable="), "=") + 1;
+    while (*entries != NULL && strncmp(*entries, entry, bytes) != 0)
+        entries++;
+    return *entries != NULL;
+}
+
+struct spec spec_extend(struct spec base, char *const *entries)
+{
+    size_t bytes = base.bytes;
+    for (size_t i = 0; entries[i] != NULL; i++)
+        bytes += strlen(entries[i]) + 1;
+    char *text = pool_take(bytes), *end = text;
+    for (size_t i = 0; entries[i] != NULL; i++)
+        end = stpcpy(end, entries[i]) + 1;
+    for (size_t at = 0; at < base.bytes; at += strlen(base.text + at) + 1) {
+        if (!is_overridden(base.text + at, entries))
+            end = stpcpy(end, base.text + at) + 1;
+    }
+    base.text = text;
+    base.bytes = (size_t)(end - text);
+    return base;
 }
 
 static int compare_order(const void *one, const void *other)
@@ -41,8 +73,9 @@ static struct specs load_all(const char *directory, const char *suffix)
     struct specs specs = {.all = pool_take(names.count * sizeof *specs.all)};
     for (size_t i = 0; i < names.count; i++) {
         const char *path = text_of("%s/%s%s", directory, names.items[i], suffix);
-        if (file_exists(path))
-            specs.all[specs.count++] = load(names.items[i], path);
+        const int file = open(path, O_RDONLY | O_CLOEXEC);
+        if (file >= 0 || (errno != ENOENT && errno != ENOTDIR))
+            specs.all[specs.count++] = load(names.items[i], path, file);
     }
     qsort(specs.all, specs.count, sizeof *specs.all, compare_order);
     return specs;
@@ -51,6 +84,15 @@ static struct specs load_all(const char *directory, const char *suffix)
 struct specs specs_installed(void)
 {
     return load_all("services", "/spec");
+}
+
+struct specs specs_with_one_offs(void)
+{
+    const struct specs runs = load_all("runs", "/spec"), services = specs_installed();
+    struct spec *all = pool_take((runs.count + services.count) * sizeof *all);
+    memcpy(all, runs.all, runs.count * sizeof *all);
+    memcpy(all + runs.count, services.all, services.count * sizeof *all);
+    return (struct specs){all, runs.count + services.count};
 }
 
 struct specs specs_incoming(void)
@@ -132,5 +174,5 @@ bool spec_port(const struct spec *spec, size_t index, struct spec_port *port)
 
 const char *spec_path(const struct spec *spec, const char *file)
 {
-    return text_of("services/%s/%s", spec->name, file);
+    return text_of("%s/%s/%s", spec->is_one_off ? "runs" : "services", spec->name, file);
 }

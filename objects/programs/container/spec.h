@@ -10,6 +10,7 @@ struct spec {
     const char *name;
     const char *text; /* mapped until the process ends */
     size_t bytes;
+    bool is_one_off; /* its directory is in runs/ */
 };
 
 struct specs {
@@ -28,6 +29,10 @@ struct spec spec_load(const char *name);
 struct specs specs_installed(void);
 struct specs specs_incoming(void);
 struct specs specs_of_tags(void);
+/* The one-off containers, and then the installed specs. */
+struct specs specs_with_one_offs(void);
+/* `base`, with `entries` (KEY=VALUE, up to a NULL) before its own, so that they count first. */
+struct spec spec_extend(struct spec base, char *const *entries);
 /* NULL: none has this name. */
 const struct spec *specs_find(const struct specs *specs, const char *name);
 

@@ -7,6 +7,7 @@
 #include "include/container_store.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
+#include "objects/programs/container/output.h"
 #include "objects/programs/container/rootfs.h"
 #include "objects/programs/container/tags.h"
 
@@ -97,6 +98,7 @@ void store_build(const struct spec *old, const struct spec *spec)
 void store_switch(const struct spec *spec)
 {
     const char *root = spec_path(spec, "rootfs");
+    output_remove(spec);
     if (!file_exists(next_root(spec))) {
         tree_remove(root);
         return;
@@ -142,7 +144,7 @@ void store_collect_images(const struct specs *users)
 
 void store_collect(void)
 {
-    const struct specs specs = specs_installed();
+    const struct specs specs = specs_with_one_offs();
     tree_remove("incoming");
     tree_remove("deleted");
     const struct specs users = tags_collect(&specs);
@@ -195,7 +197,7 @@ static void remove_volumes_in(const struct specs *specs, const char *directory,
 
 void store_remove_volumes(const struct list *services)
 {
-    const struct specs specs = specs_installed();
+    const struct specs specs = specs_with_one_offs();
     remove_volumes_in(&specs, "volumes", services);
     remove_volumes_in(&specs, "anonymous", services);
 }

@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -20,6 +19,7 @@
 #include "objects/programs/container/limits.h"
 #include "objects/programs/container/mounts.h"
 #include "objects/programs/container/network.h"
+#include "objects/programs/container/output.h"
 #include "objects/programs/container/state.h"
 #include "objects/programs/container/terminal.h"
 #include "objects/programs/container/unit.h"
@@ -31,9 +31,10 @@ struct supervisor {
     struct state state;
     int signals;
     int input;                /* a pipe for `stdin_open`; -1: the container's own /dev/null */
-    int output[2];            /* a pipe to relay; [0] is -1 if the unit's own output is one */
+    int output[2];            /* a pipe to relay to both logs */
     struct terminal terminal; /* of the current run */
-    bool stops;
+    bool stops, is_attached;
+    bool is_interrupted; /* SIGINT takes the place of its stop signal */
 };
 
 /* For `init: true`. */
@@ -45,14 +46,26 @@ static _Noreturn void be_init(char *const *words)
     _exit(relay_signals(child, child));
 }
 
+static void leave_supervisor(const struct supervisor *self)
+{
+    if (!self->is_attached) {
+        must(dup2(self->output[1], STDOUT_FILENO), "connect the output");
+        must(dup2(self->output[1], STDERR_FILENO), "connect the output");
+    }
+    if (self->is_attached && isatty(STDIN_FILENO)) {
+        must(setpgid(0, 0), "begin a process group");
+        must(tcsetpgrp(STDIN_FILENO, getpid()), "take the terminal");
+    } else {
+        must(setsid(), "begin a session");
+    }
+}
+
 static _Noreturn void be_container(const struct supervisor *self, int supervisor)
 {
     const struct spec spec = spec_load(self->spec.name); /* other services may have come since */
     const char *name = spec_text(&spec, "hostname", ""),
                *domain = spec_text(&spec, "domainname", NULL);
-    must(dup2(self->output[1], STDOUT_FILENO), "connect the output");
-    must(dup2(self->output[1], STDERR_FILENO), "connect the output");
-    must(setsid(), "begin a session");
+    leave_supervisor(self);
     must(sethostname(name, strlen(name)), "set the host name");
     if (domain != NULL)
         must(setdomainname(domain, strlen(domain)), "set the domain name");
@@ -62,7 +75,7 @@ static _Noreturn void be_container(const struct supervisor *self, int supervisor
     mounts_enter(&spec);
     must(dup2(self->input >= 0 ? self->input : open("/dev/null", O_RDWR), STDIN_FILENO),
          "connect the input");
-    if (spec_has(&spec, "tty"))
+    if (spec_has(&spec, "tty") && !self->is_attached)
         terminal_create(supervisor);
     launch_prepare(&spec, NULL);
     if (spec_has(&spec, "init"))
@@ -94,9 +107,25 @@ static bool relay_output(int source)
 {
     static char piece[65536];
     const ssize_t got = source < 0 ? 0 : read(source, piece, sizeof piece);
-    if (got > 0)
-        (void)!write(STDOUT_FILENO, piece, (size_t)got);
-    return got > 0;
+    if (got <= 0)
+        return false;
+    output_add(piece, (size_t)got);
+    (void)!write(STDOUT_FILENO, piece, (size_t)got);
+    return true;
+}
+
+static void take_signal(struct supervisor *self, int number)
+{
+    if (!self->spec.is_one_off || self->state.process == 0) {
+        self->stops = self->stops || number == SIGTERM;
+    } else if (number == SIGINT && self->stops) {
+        (void)kill(self->state.process, SIGKILL);
+    } else if (number == SIGINT || number == SIGTERM || number == SIGHUP) {
+        self->stops = true;
+        self->is_interrupted = number == SIGINT;
+    } else if (number == SIGQUIT || number == SIGUSR1 || number == SIGUSR2) {
+        (void)kill(self->state.process, number);
+    }
 }
 
 /* Until something has happened. False: the deadline has come. */
@@ -112,7 +141,7 @@ static bool await(struct supervisor *self, int64_t deadline_ms)
         return false;
     (void)poll(waits, sizeof waits / sizeof *waits, left_ms > INT_MAX ? -1 : (int)left_ms);
     while (waits[0].revents != 0 && read(self->signals, &signal, sizeof signal) > 0)
-        self->stops = self->stops || signal.ssi_signo == SIGTERM;
+        take_signal(self, (int)signal.ssi_signo);
     if (waits[0].revents != 0 && self->state.process != 0 &&
         waitpid(self->state.process, &status, WNOHANG) > 0) {
         self->state.process = 0;
@@ -133,19 +162,21 @@ static void signal_and_await(struct supervisor *self, int number, int64_t deadli
 static void run_once(struct supervisor *self)
 {
     const int64_t grace_ms = spec_number(&self->spec, "stop_grace_ms", STOP_GRACE_MS);
+    const int stop_signal = (int)spec_number(&self->spec, "stop_signal", SIGTERM);
     start(self);
     while (self->state.process != 0 && !self->stops)
         (void)await(self, NO_DEADLINE);
     if (self->state.process != 0)
-        signal_and_await(self, (int)spec_number(&self->spec, "stop_signal", SIGTERM),
+        signal_and_await(self, self->is_interrupted ? SIGINT : stop_signal,
                          file_lock_holder("grace") != 0 ? NO_DEADLINE : monotonic_ms() + grace_ms);
     if (self->state.process != 0) {
         say("%s did not stop in %lld ms (stop_grace_period), and is killed", self->spec.name,
             (long long)grace_ms);
         signal_and_await(self, SIGKILL, NO_DEADLINE);
     }
-    while (relay_output(self->terminal.master)) {
+    while (relay_output(self->terminal.master) || relay_output(self->output[0])) {
     }
+    output_end_line();
     terminal_close(&self->terminal);
 }
 
@@ -178,28 +209,25 @@ static void run_by_policy(struct supervisor *self)
     }
 }
 
-/* The journal's socket cannot be opened as /dev/stdout, which images do. */
 static void open_files(struct supervisor *self)
 {
-    struct stat facts;
     sigset_t signals;
     int input[2] = {-1, -1};
     sigfillset(&signals);
     self->signals = must(signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK), "receive signals");
     if (spec_has(&self->spec, "stdin_open"))
         must(pipe2(input, O_CLOEXEC), "create a pipe");
-    self->input = input[0];
-    if (fstat(STDOUT_FILENO, &facts) == 0 && S_ISFIFO(facts.st_mode))
-        return;
+    self->input = self->is_attached ? STDIN_FILENO : input[0];
     must(pipe2(self->output, O_CLOEXEC), "create a pipe");
     must(fcntl(self->output[0], F_SETFL, O_NONBLOCK), "set up a pipe");
 }
 
 int supervisor_run(const char *name)
 {
-    struct supervisor self = {.spec = spec_load(name), .output = {-1, STDOUT_FILENO}};
+    struct supervisor self = {.spec = spec_load(name)};
     file_lock(spec_path(&self.spec, "lock"));
     mask_all_signals(SIG_BLOCK);
+    output_begin(&self.spec);
     state_enter(&self.spec, &self.state, STARTING);
     unit_enable(&self.spec, true);
     open_files(&self);
@@ -211,4 +239,18 @@ int supervisor_run(const char *name)
         unit_enable(&self.spec, false);
     state_enter(&self.spec, &self.state, self.stops ? STOPPED : EXITED);
     return self.stops ? 0 : self.state.exit_code;
+}
+
+int supervisor_run_once(const struct spec *spec, bool is_attached)
+{
+    struct supervisor self = {.spec = *spec, .is_attached = is_attached};
+    file_lock(spec_path(spec, "lock"));
+    output_begin(spec);
+    state_enter(spec, &self.state, STARTING);
+    open_files(&self);
+    cgroup_mount();
+    network_create(spec);
+    run_once(&self);
+    state_enter(spec, &self.state, self.stops ? STOPPED : EXITED);
+    return self.state.exit_code;
 }

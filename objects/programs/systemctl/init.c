@@ -186,6 +186,15 @@ static char *unit_of_service(char *name)
     return access(text_of(SERVICES_UNITS "/%s", unit), F_OK) == 0 ? unit : name;
 }
 
+/* For `eidolon log --service` with --tail or --follow. */
+static int print_tail(const char *name, const char *lines, bool follows)
+{
+    if (systemd_runs())
+        return systemd_print_log(name, lines, follows);
+    execl(SERVICES_PROGRAM, "journalctl", follows ? "-fn" : "-n", lines, "-u", name, (char *)NULL);
+    return complain("cannot run " SERVICES_PROGRAM ": %s", strerror(errno));
+}
+
 void init_dispatch(int count, char **words)
 {
     const char *called = count > 0 ? path_name(words[0]) : "", *first = count > 1 ? words[1] : "";
@@ -206,5 +215,7 @@ void init_dispatch(int count, char **words)
     if (strcmp(first, "log") == 0 && count > 2)
         words[count - 1] = unit_of_service(words[count - 1]);
     if (strcmp(first, "log") == 0 && count > 2 && systemd_runs())
-        exit(systemd_print_log(words[count - 1]));
+        exit(systemd_print_log(words[count - 1], "all", false));
+    if (text_is_one_of(first, "log-tail log-follow") && count == 5)
+        exit(print_tail(unit_of_service(words[4]), words[3], text_ends(first, "follow")));
 }

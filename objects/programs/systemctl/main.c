@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "objects/programs/systemctl/crontab.h"
+#include "objects/programs/systemctl/follow.h"
 #include "objects/programs/systemctl/init.h"
 #include "objects/programs/systemctl/jobs.h"
 #include "objects/programs/systemctl/limits.h"
@@ -25,6 +26,7 @@ static const char help[] =
     "systemctl daemon-reload|reset-failed|is-system-running [--wait]\n"
     "systemctl reboot|poweroff|halt [--force]\n"
     "journalctl -u UNIT [-n LINES]\n"
+    "journalctl -f [-u UNIT]... [-n LINES]\n"
     "\n" SERVICES_SIGN ", by the units that systemd would read.\n";
 
 static struct {
@@ -32,7 +34,7 @@ static struct {
     struct selection selection;
     size_t lines;
     int signal;
-    bool now, bare, waits, in_background, quiet, has_lines;
+    bool now, bare, waits, in_background, quiet, has_lines, follows;
 } asked;
 
 /* --- Verbs that are made of others -------------------------------------------------------------- */
@@ -194,7 +196,7 @@ static const struct option options[] = {{"quiet", 0, NULL, 'q'},
                                         {"version", 0, NULL, 'V'},
                                         {"user", 0, NULL, '!'},
                                         {"global", 0, NULL, 'G'},
-                                        {"follow", 0, NULL, '!'},
+                                        {"follow", 0, NULL, 'f'},
                                         {"system", 0, NULL, 'i'},
                                         {"no-pager", 0, NULL, 'i'},
                                         {"no-legend", 0, NULL, 'i'},
@@ -281,6 +283,7 @@ static void take_option(int letter, const char *typed)
     default:
         asked.bare = asked.bare || letter == 'v';
         asked.selection.with_inactive = asked.selection.with_inactive || letter == 'a';
+        asked.follows = asked.follows || letter == 'f';
         asked.now = asked.now || letter == 'N';
         asked.waits = asked.waits || letter == 'w';
         asked.in_background = asked.in_background || letter == 'B';
@@ -345,6 +348,10 @@ static int obey(const struct verb *verb, const char *typed)
         return complain("only root may %s", typed);
     if (asked.waits && verb->alone != report_whole)
         return complain("--wait works only with is-system-running here");
+    if (asked.follows && verb->each != print_log)
+        return complain("--follow works only with journalctl");
+    if (asked.follows)
+        return follow_logs(&asked.units, asked.has_lines ? asked.lines : STATUS_LINES);
     if (asked.quiet && (verb->traits & TESTS) != 0)
         (void)!freopen("/dev/null", "w", stdout);
     asked.selection.patterns = asked.units;
@@ -367,7 +374,7 @@ int main(int count, char **words)
     opterr = 0;
     /* Options such as -p and -t mean something else to journalctl. */
     const char *letters =
-        strcmp(called, "journalctl") == 0 ? "qu:n:o:halxeb" : "qp:P:s:u:n:t:o:halxeb";
+        strcmp(called, "journalctl") == 0 ? "qu:n:o:halxebf" : "qp:P:s:u:n:t:o:halxeb";
     for (int letter; (letter = getopt_long(count, words, letters, options, NULL)) > 0;)
         take_option(letter, words[optind - 1]);
     const char *typed = strcmp(called, "journalctl") == 0 ? "log"

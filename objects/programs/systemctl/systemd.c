@@ -119,11 +119,13 @@ static bool prints(const char *const *words, const char *expected)
     return is_read && strcmp(text, expected) == 0;
 }
 
-int systemd_print_log(const char *name)
+int systemd_print_log(const char *name, const char *lines, bool follows)
 {
+    const char *tail = strcmp(lines, "all") == 0 ? "--no-tail" : text_of("-n%s", lines);
+    const char *const words[] = {
+        "journalctl", follows ? "-qaf" : "-qa", "--no-pager", "-ocat", tail, "-u", name, NULL};
     if (!prints((const char *[]){"journalctl", "-q", "-n1", "-u", name, NULL}, ""))
-        return become(
-            (const char *[]){"journalctl", "-qa", "--no-pager", "-ocat", "-u", name, NULL});
+        return become(words);
     if (prints((const char *[]){"systemctl", "show", "-pLoadState", "--", name, NULL},
                "LoadState=not-found\n")) {
         (void)fprintf(stderr,
@@ -133,5 +135,5 @@ int systemd_print_log(const char *name)
         return REPORT_NO_SUCH_SERVICE;
     }
     (void)fprintf(stderr, "the journal has no messages of %s\n", name);
-    return 0;
+    return follows ? become(words) : 0;
 }

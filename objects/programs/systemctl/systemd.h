@@ -20,6 +20,6 @@ int systemd_call(const char *const *words, int output);
 /* Executes `systemctl is-system-running --wait`. */
 int systemd_await(void);
 /* Print a unit's messages from the journal. */
-int systemd_print_log(const char *name);
+int systemd_print_log(const char *name, const char *lines, bool follows);
 
 #endif

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/compose/identity.h"
+#include "cluster-sim/command/verbs/compose/one_off.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
 #include "cluster-sim/command/verbs/compose/projects.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
@@ -121,7 +122,9 @@ enum outcome down_run(struct cluster *cluster, json_t *world, json_t *chosen, bo
 {
     struct undo undo = {.number = 0};
     json_t *services = json_object_get(world, "services"), *service;
-    const bool is_all = json_object_size(chosen) == json_object_size(services);
+    json_t *runs = json_object_get(world, "runs");
+    const bool is_all =
+        json_object_size(chosen) == json_object_size(services) + json_object_size(runs);
     const char *name;
     const enum outcome outcome = remove_services(cluster, world, chosen, deletes, options, &undo);
     if (outcome == OUTCOME_OK) {
@@ -131,8 +134,9 @@ enum outcome down_run(struct cluster *cluster, json_t *world, json_t *chosen, bo
     undo_advise(cluster, &undo);
     json_object_foreach (chosen, name, service) {
         json_object_del(services, name);
+        json_object_del(runs, name);
     }
-    return outcome == OUTCOME_OK ? compose_ports_keep(cluster, services) : outcome;
+    return outcome == OUTCOME_OK ? compose_ports_keep(cluster, world) : outcome;
 }
 
 /* NOT_FOUND: a word names nothing. FAILED: also if it names another project. Both are reported. */
@@ -152,6 +156,7 @@ static enum outcome down_command(struct cluster *cluster, const struct arguments
         if (json_object_size(chosen) == 0) {
             json_object_update(chosen, json_object_get(world, "services"));
         }
+        one_offs_add_to(chosen, world, false);
         outcome =
             down_run(cluster, world, chosen, arguments_has(arguments, &down_volumes_option), NULL);
     }

@@ -3,6 +3,7 @@
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/compose/networks.h"
+#include "cluster-sim/command/verbs/compose/one_off.h"
 
 enum outcome compose_names_plan(struct plan *plan)
 {
@@ -10,6 +11,9 @@ enum outcome compose_names_plan(struct plan *plan)
     json_t *present = json_object_get(plan->world, "services"), *now;
     const char *name;
     unsigned next = BRIDGE_HOST_FIRST;
+    json_object_foreach (json_object_get(plan->world, "runs"), name, now) {
+        is_taken[(uint8_t)member_number(now, "host")] |= one_off_is_alive(now);
+    }
     json_object_foreach (present, name, now) {
         is_taken[(uint8_t)member_number(now, "host")] = true;
     }

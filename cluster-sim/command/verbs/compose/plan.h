@@ -22,6 +22,8 @@ struct plan_service {
     size_t order;            /* among all services of the file */
     bool is_chosen;          /* the others only count for the mounts (choice.h) */
     bool is_changed;
+    bool is_dormant;               /* it gets no container, since only a copy of it is run */
+    const struct one_off *one_off; /* of that copy (one_off.h) */
 };
 
 struct plan {

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/compose/limits.h"
+#include "cluster-sim/command/verbs/compose/one_off.h"
 #include "cluster-sim/command/verbs/forward.h"
 
 const struct command_option compose_listen_option = {
@@ -64,12 +65,24 @@ static const json_t *find_in(const json_t *ports, const char *key, const struct 
     return NULL;
 }
 
+static bool is_of_one_off(const json_t *world, const struct forward_rule *rule)
+{
+    const char *name;
+    json_t *run;
+    json_object_foreach (json_object_get(world, "runs"), name, run) {
+        if (one_off_is_alive(run) && find_in(json_object_get(run, "ports"), "world", rule)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether a service has that port of the world when the plan is carried out. */
 static bool is_planned(const struct plan *plan, const struct forward_rule *rule)
 {
     const char *name;
     json_t *service;
-    bool found = false;
+    bool found = is_of_one_off(plan->world, rule);
     for (size_t at = 0; at < plan->count; at++) {
         found = found || find_in(plan->services[at].ports, "world", rule) != NULL;
     }
@@ -299,20 +312,20 @@ enum outcome compose_ports_open(const struct plan *plan)
     return error == 0 ? outcome : files_fail_write(plan->cluster, COMPOSE_LISTEN_FILE, error);
 }
 
-static bool is_published(json_t *services, const struct forward_rule *rule)
+static bool is_published(const json_t *world, const struct forward_rule *rule)
 {
     const char *name;
     json_t *service;
-    bool found = false;
-    json_object_foreach (services, name, service) {
+    bool found = is_of_one_off(world, rule);
+    json_object_foreach (json_object_get(world, "services"), name, service) {
         found = found || (!member_is(service, "state", "down") &&
                           find_in(json_object_get(service, "ports"), "world", rule) != NULL);
     }
     return found;
 }
 
-/* Those that neither the plan, if there is one, nor `services` need. */
-static enum outcome close_others(struct cluster *cluster, const struct plan *plan, json_t *services)
+/* Those that neither the plan, if there is one, nor `world` needs. */
+static enum outcome close_others(struct cluster *cluster, const struct plan *plan, json_t *world)
 {
     struct forward_rules rules;
     const int error = forward_rules_read(COMPOSE_FORWARDS_FILE, &rules);
@@ -320,7 +333,7 @@ static enum outcome close_others(struct cluster *cluster, const struct plan *pla
         error == 0 ? OUTCOME_OK : files_fail_write(cluster, COMPOSE_FORWARDS_FILE, error);
     for (unsigned at = 0; outcome == OUTCOME_OK && at < rules.count; at++) {
         if ((plan == NULL || !is_planned(plan, &rules.all[at])) &&
-            !is_published(services, &rules.all[at])) {
+            !is_published(world, &rules.all[at])) {
             outcome = forward_drop(cluster, &rules.all[at]);
             outcome = outcome == OUTCOME_OK ? record(cluster, &rules.all[at], false) : outcome;
         }
@@ -333,9 +346,9 @@ enum outcome compose_ports_close(struct cluster *cluster, const struct plan *pla
     return close_others(cluster, plan, NULL);
 }
 
-enum outcome compose_ports_keep(struct cluster *cluster, json_t *services)
+enum outcome compose_ports_keep(struct cluster *cluster, json_t *world)
 {
-    return close_others(cluster, NULL, services);
+    return close_others(cluster, NULL, world);
 }
 
 bool compose_port_address(const struct cluster *cluster, const json_t *port,

@@ -19,8 +19,8 @@ MUST_CHECK enum outcome compose_ports_plan(struct plan *plan);
 MUST_CHECK enum outcome compose_ports_open(const struct plan *plan);
 /* Closes the forwards that the plan does not need. */
 MUST_CHECK enum outcome compose_ports_close(struct cluster *cluster, const struct plan *plan);
-/* Closes all but those of `services`, which is as in a report (runtime.h), or NULL. */
-MUST_CHECK enum outcome compose_ports_keep(struct cluster *cluster, json_t *services);
+/* Closes all but those of `world`, which is a report (runtime.h), or NULL. */
+MUST_CHECK enum outcome compose_ports_keep(struct cluster *cluster, json_t *world);
 
 /* Where clients connect, as ADDRESS:PORT. False: it has no forward, so nowhere. */
 bool compose_port_address(const struct cluster *cluster, const json_t *port,

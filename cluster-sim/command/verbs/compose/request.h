@@ -9,7 +9,7 @@ struct up_request {
     const char *directory;           /* DIR */
     const struct arguments *sizes;   /* of a command with the options of place.h, or NULL */
     const char *const *services;     /* up to a NULL, with their dependencies; NULL or empty: all */
-    const char *unstarted;           /* is created, and its dependencies are awaited; or NULL */
+    const struct one_off *one_off;   /* is created, and its dependencies are awaited; or NULL */
     const char *pull;                /* in place of the file's policies, or NULL */
     const char *timeout_s, *grace_s; /* to wait for the start, and for a stop; or NULL */
     enum { UP_BUILD_MISSING, UP_BUILD_ALWAYS, UP_BUILD_NEVER } build;

@@ -25,23 +25,22 @@ enum { LINE_CHARACTERS_MAX = 1024 };
 
 json_t *runtime_empty_report(void)
 {
-    return json_pack("{s{}s{}s{}s{}}", "services", "has", "external", "projects");
+    return json_pack("{s{}s{}s{}s{}s{}}", "services", "runs", "has", "external", "projects");
 }
 
-static json_t *take_service(json_t *report, const char *line)
+static json_t *take_service(json_t *all, const char *line)
 {
     char name[129], digest[65], state[16], health[16];
     int host, code, restarts, image = 0;
     long long since;
-    if (sscanf(line, "service %128[A-Za-z0-9._-] %64s %3d %15s %3d %9d %12lld %15s %n", name,
+    if (sscanf(line, "%*s %128[A-Za-z0-9._-] %64s %3d %15s %3d %9d %12lld %15s %n", name,
                digest, &host, state, &code, &restarts, &since, health, &image) != 8) {
         return NULL;
     }
     json_t *service = json_pack("{ss si ss si si sI ss ss s[] s{}}", "digest", digest, "host", host,
                                 "state", state, "exit_code", code, "restarts", restarts, "since",
                                 since, "health", health, "image", line + image, "ports", "mounts");
-    return json_object_set_new(json_object_get(report, "services"), name, service) == 0 ? service
-                                                                                        : NULL;
+    return json_object_set_new(all, name, service) == 0 ? service : NULL;
 }
 
 /* Lines of later releases are left out. `*service` is the one that ports belong to. */
@@ -52,7 +51,11 @@ static void take_line(json_t *report, const char *line, json_t **service)
     long long bytes;
     int target_at = 0;
     if (strncmp(line, "service ", strlen("service ")) == 0) {
-        *service = take_service(report, line);
+        *service = take_service(json_object_get(report, "services"), line);
+    } else if (strncmp(line, "run ", strlen("run ")) == 0) {
+        *service = take_service(json_object_get(report, "runs"), line);
+    } else if (sscanf(line, "one_off %255s", word) == 1) {
+        json_object_set_new(*service, "service", json_string(word));
     } else if (sscanf(line, "port %3s %5hu %5hu %5hu %1hu", word, &target, &published, &world,
                       &is_local) == 5) {
         json_array_append_new(json_object_get(*service, "ports"),
@@ -273,14 +276,24 @@ void runtime_unlock(void)
     }
 }
 
+static bool waits_for_lock;
+
+void runtime_wait_for_lock(void)
+{
+    waits_for_lock = true;
+}
+
 enum outcome runtime_lock(const struct cluster *cluster)
 {
     const int lock = open(COMPOSE_LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock < 0) {
         return files_fail_write(cluster, COMPOSE_LOCK_FILE, errno);
     }
+    if (waits_for_lock && lockf(lock, F_TEST, 0) != 0) {
+        progress("waiting for another Compose command on %s", cluster->shown);
+    }
     /* A record lock, which the nodes that this command starts do not inherit. */
-    return lockf(lock, F_TLOCK, 0) == 0
+    return lockf(lock, waits_for_lock ? F_LOCK : F_TLOCK, 0) == 0
                ? OUTCOME_OK
                : outcome_fail(
                      OUTCOME_FAILED,

@@ -5,6 +5,7 @@
  *
  *   services  {NAME: {digest, host, state, exit_code, restarts, since, health, image, ports,
  *                     mounts: {TARGET: {source, is_file}}}}
+ *   runs      likewise, with `service`: the one-off containers
  *   has       {PATH: true}
  *   external  {VOLUME: true}
  *   projects  projects.h
@@ -49,6 +50,8 @@ int runtime_attend(const struct cluster *cluster, const char *what, json_t *word
 
 /* Locks out any other `up` or `down` until the command ends. FAILED: another one runs. */
 MUST_CHECK enum outcome runtime_lock(const struct cluster *cluster);
+/* From now on runtime_lock waits for the other command instead. */
+void runtime_wait_for_lock(void);
 void runtime_unlock(void);
 
 #endif

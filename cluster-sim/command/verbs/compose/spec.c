@@ -9,6 +9,7 @@
 #include "cluster-sim/command/verbs/compose/limits.h"
 #include "cluster-sim/command/verbs/compose/names.h"
 #include "cluster-sim/command/verbs/compose/networks.h"
+#include "cluster-sim/command/verbs/compose/one_off.h"
 #include "include/check.h"
 #include "include/container_store.h"
 
@@ -346,11 +347,16 @@ static const char *pack(struct plan *plan, struct plan_service *service)
     service->is_changed = !member_is(service->now, "digest", digest);
     put(&draft, "digest=%s", digest);
     put_hints(&draft, plan);
+    if (service->one_off != NULL) {
+        put(&draft, "one_off=%s", service->one_off->service);
+        put(&draft, "at_exit=%s", service->one_off->is_removed ? "remove" : "keep");
+    }
     put_relations(&draft, plan, service);
     if (fclose(draft.stream) != 0 || bytes > CONTAINER_SPEC_BYTES_MAX) {
         draft.wrong = fault("its settings have more than %u MiB", CONTAINER_SPEC_BYTES_MAX >> 20);
     }
-    (void)snprintf(path, sizeof path, "incoming/services/%s", service->name);
+    (void)snprintf(path, sizeof path, "incoming/%s/%s", service->is_dormant ? "dormant" : "services",
+                   service->name);
     if (draft.wrong == NULL) {
         draft.wrong = upload_add_text(&plan->upload, path, &upload_private, text, bytes);
     }

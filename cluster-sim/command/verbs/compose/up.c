@@ -17,6 +17,7 @@
 #include "cluster-sim/command/verbs/compose/images.h"
 #include "cluster-sim/command/verbs/compose/mounts.h"
 #include "cluster-sim/command/verbs/compose/names.h"
+#include "cluster-sim/command/verbs/compose/one_off.h"
 #include "cluster-sim/command/verbs/compose/place.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
 #include "cluster-sim/command/verbs/compose/projects.h"
@@ -53,8 +54,11 @@ static enum outcome make_plan(struct plan *plan)
 {
     TRY(projects_choose(plan, plan->request->may_replace));
     choice_make(plan);
+    TRY(one_off_choose(plan));
     TRY(compose_images_fetch(plan));
+    one_off_add(plan);
     TRY(compose_mounts_plan(plan));
+    one_off_place_volumes(plan);
     choice_narrow(plan);
     TRY(compose_names_plan(plan));
     TRY(compose_ports_plan(plan));
@@ -87,7 +91,7 @@ static bool is_update(const struct plan *plan)
 {
     json_t *present = json_object_get(plan->world, "services");
     bool changes = plan->has_edits;
-    for (size_t at = 0; at < plan->count; at++) {
+    for (size_t at = 0; plan->request->one_off == NULL && at < plan->count; at++) {
         changes = changes || plan->services[at].is_changed ||
                   choice_recreates(plan, plan->services[at].name);
     }
@@ -116,7 +120,7 @@ static enum outcome apply(const struct plan *plan, const struct undo *undo)
     }
     runtime_add(words, "until", request->no_start ? "created" : request->waits ? NULL : "started");
     runtime_add(words, "attached", request->is_attached ? "" : NULL);
-    runtime_add(words, "unstarted", request->unstarted);
+    runtime_add(words, "unstarted", request->one_off == NULL ? NULL : request->one_off->name);
     runtime_add(words, "grace", request->grace_s);
     deadline_set((unsigned)strtoul(timeout_s, NULL, 10)); /* the world's own may pause */
     const enum outcome outcome = runtime_call(plan->cluster, "up", words);

@@ -127,15 +127,20 @@ enum outcome compose_choose(const struct compose *compose, const char *const *se
                             json_t **chosen)
 {
     json_t *present = json_object_get(compose->world, "services"), *service;
+    const json_t *runs = json_object_get(compose->world, "runs");
     const json_t *defined =
         json_object_get(json_object_get(compose->source.found, "document"), "services");
     const char *name;
     for (size_t at = 0; services != NULL && (name = services[at]) != NULL; at++) {
-        if (json_object_get(present, name) == NULL && json_object_get(defined, name) == NULL) {
+        if (json_object_get(present, name) == NULL && json_object_get(defined, name) == NULL &&
+            json_object_get(runs, name) == NULL) {
             return refuse_service(compose, name);
         }
     }
     *chosen = json_object();
+    for (size_t at = 0; services != NULL && (name = services[at]) != NULL; at++) {
+        json_object_set(*chosen, name, json_object_get(runs, name)); /* NULL sets nothing */
+    }
     json_object_foreach (present, name, service) {
         if (plan_names_include(services, name) && !member_is(service, "state", "down")) {
             json_object_set(*chosen, name, service);

@@ -20,6 +20,11 @@ static enum outcome add_services(struct compose *compose, const struct arguments
     const char *const *named = compose_words(arguments), *name, *missing = NULL;
     json_t *chosen, *service;
     TRY(compose_open(compose, COMPOSE_LOCK | COMPOSE_RUNTIME));
+    for (size_t at = 0; if_missing != OUTCOME_OK && named[at] != NULL; at++) {
+        if (json_object_get(json_object_get(compose->world, "runs"), named[at]) != NULL) {
+            return outcome_fail(if_missing, "%s runs only once; use `run` again", named[at]);
+        }
+    }
     TRY(compose_choose(compose, named, &chosen));
     json_object_foreach (json_object_get(compose->world, "services"), name, service) {
         if (*named == NULL && !compose_enables(compose, name)) {

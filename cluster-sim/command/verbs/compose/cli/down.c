@@ -4,6 +4,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/verbs/compose/cli/context.h"
 #include "cluster-sim/command/verbs/compose/cli/options.h"
+#include "cluster-sim/command/verbs/compose/one_off.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
 #include "cluster-sim/command/verbs/compose/services.h"
@@ -63,7 +64,7 @@ static enum outcome remove_chosen(struct compose *compose, json_t *chosen, bool 
     enum outcome outcome;
     if (json_object_size(chosen) == 0) {
         progress("there is no container to remove");
-        outcome = compose_ports_keep(compose->cluster, json_object_get(compose->world, "services"));
+        outcome = compose_ports_keep(compose->cluster, compose->world);
     } else {
         outcome = down_run(compose->cluster, compose->world, chosen, deletes, options);
     }
@@ -84,11 +85,14 @@ static enum outcome down_command(struct compose *compose, const struct arguments
             "the file has an error, so no volume is deleted; correct it, or leave out -v");
     }
     TRY(compose_choose(compose, named, &chosen));
-    json_object_clear(chosen);
+    if (*named == NULL) {
+        json_object_clear(chosen);
+    }
     choose(compose, named,
            arguments_has(arguments, &compose_orphans_option) ||
                compose_setting("COMPOSE_REMOVE_ORPHANS"),
            chosen);
+    one_offs_add_to(chosen, compose->world, *named == NULL);
     json_t *options = json_array();
     runtime_add(options, "grace", arguments_option(arguments, &compose_grace_option));
     if (arguments_has(arguments, &images_option)) {
@@ -112,6 +116,13 @@ static enum outcome rm_command(struct compose *compose, const struct arguments *
         if (!is_meant(compose, named, name) ||
             (services_is_active(service) && !arguments_has(arguments, &stop_option))) {
             json_object_del(chosen, name);
+        }
+    }
+    json_object_foreach (json_object_get(compose->world, "runs"), name, service) {
+        if (one_off_is_alive(service) && !arguments_has(arguments, &stop_option)) {
+            json_object_del(chosen, name);
+        } else if (plan_names_include(named, member_text(service, "service"))) {
+            json_object_set(chosen, name, service);
         }
     }
     return remove_chosen(compose, chosen, false, NULL);

@@ -2,8 +2,6 @@
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_CLI_LOGS_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_CLI_LOGS_H
 
-#include <signal.h>
-
 #include "cluster-sim/command/state/cluster.h"
 
 /* Zeros print all that all services have logged. */
@@ -14,13 +12,11 @@ struct logs_request {
     int64_t since_ms, until_ms; /* since 1970, by the world's clock; 0: no bound */
     bool follows;               /* until none of the containers runs */
     bool is_attached;           /* only since each was last started, and with all exit codes */
-    bool ends_with_first;       /* only until one of them has ended */
     bool timestamps, no_prefix, no_color;
-    const volatile sig_atomic_t *stop; /* the caller's signal handler sets it; or NULL */
 };
 
 /* Prints to standard output. The world needs this release's runtime. It handles no signals.
- * OK: also after `stop`, or if the reader has gone. FAILED: reported. */
+ * OK: also if the reader has gone. FAILED: reported. */
 MUST_CHECK enum outcome compose_logs_print(const struct cluster *cluster,
                                            const struct logs_request *request);
 

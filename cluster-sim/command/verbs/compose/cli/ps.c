@@ -5,6 +5,7 @@
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/verbs/compose/cli/context.h"
+#include "cluster-sim/command/verbs/compose/one_off.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
 #include "cluster-sim/command/verbs/compose/projects.h"
 #include "cluster-sim/command/verbs/compose/services.h"
@@ -67,11 +68,12 @@ static void print_json(const struct compose *compose, const char *name, const js
 {
     char status[SERVICES_STATUS_BYTES];
     const char *project = member_text(projects_installed(compose->world), "name");
+    const char *owner = member_optional(service, "service"); /* of a one-off container */
     json_t *line = json_pack(
         "{ss so ss ss ss ss ss ss sI so}", "ID", member_text(service, "digest"), "Name",
-        json_sprintf("%s-%s-1", project, name), "Project", project, "Service", name, "Image",
-        member_text(service, "image"), "State", docker_state(service), "Status",
-        services_describe(service, status), "Health",
+        owner != NULL ? json_string(name) : json_sprintf("%s-%s-1", project, name), "Project",
+        project, "Service", owner != NULL ? owner : name, "Image", member_text(service, "image"),
+        "State", docker_state(service), "Status", services_describe(service, status), "Health",
         member_is(service, "health", "-") ? "" : member_text(service, "health"), "ExitCode",
         member_is(service, "state", "running") ? 0 : member_number(service, "exit_code"),
         "Publishers", publishers(compose->cluster, service));
@@ -94,6 +96,9 @@ static enum outcome ps_command(struct compose *compose, const struct arguments *
     }
     TRY(compose_open(compose, is_short ? 0 : COMPOSE_HEALTH));
     TRY(compose_choose(compose, compose_words(arguments), &chosen));
+    if (!arguments_has(arguments, &services_option)) {
+        one_offs_add_to(chosen, compose->world, arguments->word_count == 0);
+    }
     json_object_foreach_safe(chosen, next, name, service)
     {
         if (!is_listed(service, arguments)) {

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/verbs/compose/cli/context.h"
 #include "cluster-sim/command/verbs/compose/source.h"
 
+extern const struct command compose_logs, compose_exec, compose_run;
 extern const struct command compose_up_command;
 extern const struct command compose_down, compose_ps, compose_start, compose_stop, compose_restart,
     compose_kill, compose_create, compose_rm, compose_pull, compose_config, compose_port,
@@ -17,6 +18,7 @@ extern const struct command compose_build, compose_cp, compose_volumes, compose_
 
 static const struct command *const subcommands[] = {
     &compose_up_command, &compose_down,    &compose_ps,
+    &compose_logs,       &compose_exec,    &compose_run,
     &compose_start,      &compose_stop,    &compose_restart,
     &compose_kill,       &compose_create,  &compose_rm,
     &compose_pull,       &compose_config,  &compose_port,

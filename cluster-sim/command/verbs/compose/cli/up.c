@@ -185,7 +185,7 @@ static enum outcome follow(const struct compose *compose, const struct arguments
             shown[request.count++] = (char *)name;
         }
     }
-    return request.count == 0 ? OUTCOME_OK : outcome_fail(OUTCOME_FAILED, "no follower yet");
+    return request.count == 0 ? OUTCOME_OK : compose_logs_print(compose->cluster, &request);
 }
 
 /* Whether it succeeded. Some codes may be the runtime's own, and then the services may still run. */
