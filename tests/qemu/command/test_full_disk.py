@@ -10,6 +10,7 @@ import compat
 import fakes
 import lab
 from container_registry import Registry
+from follower import Follower
 from lab import EIDOLON, FAILED, OK, eidolon, wait_until
 from privileges import needs_root
 from processes import Process, wait_for
@@ -224,8 +225,15 @@ class Logs(OwnFileSystem, fakes.FakeTestCase):
         cluster.start_node(1)
         log = self.place / "c/node1/node.log"
         log.write_text("1.0 info event 1 start marked\n")
+        follower = Follower(self, "log", cluster.directory, 1, "-f")
+        follower.expect("marked\n")
+        follower.process.send_signal(signal.SIGSTOP)
         os.truncate(log, 33 * MIB)
         wait_until(lambda: log.stat().st_size < MIB, "the rotation")
+        log.write_text("rotated\n")
+        follower.process.send_signal(signal.SIGCONT)
+        follower.expect("rotated\n")
+        self.assertEqual(follower.text().index("rotated\n"), 33 * MIB)
         self.assertIn("marked", cluster.command("events"))
 
     def test_a_log_stays_until_its_events_can_be_saved(self):

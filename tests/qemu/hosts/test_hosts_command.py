@@ -3,10 +3,12 @@ machine, and a host that does not answer is named."""
 
 import json
 import os
+import pathlib
 import signal
 import socket
 
 import lab
+from follower import Follower
 from lab import EIDOLON, wait_until
 from test_hosts import Hosts as HostsOfTest
 
@@ -60,6 +62,18 @@ class Command(OnHosts):
         self.assertIn(f"node {node}", result.stdout + result.stderr)
         return result.returncode == 0
 
+    def follow_a_rotation(self, node):
+        host = self.hosts[node - 1]
+        log = pathlib.Path(self.files(host), self.node(host), "node.log")
+        follower = Follower(self, "log", self.directory, node, "-f",
+                            program=self.client.command(EIDOLON))
+        follower.expect(before := log.read_text())
+        log.with_suffix(".log.1").write_text(before + "unread\n")
+        log.write_text("rotated\n")
+        follower.expect("rotated\n")
+        self.assertEqual(follower.text(), before + "unread\nrotated\n")
+        self.assertEqual(follower.end(signal.SIGTERM), -signal.SIGTERM)
+
     def look_on_hosts(self):
         """`status` on each host, in its node's folder, says what that node does."""
         for host in self.hosts:
@@ -98,6 +112,7 @@ class Command(OnHosts):
         self.done("node", "manage", self.directory, host, "--raw", input="garbage\n")
         self.assertIn(f"node {host} of 3", self.done("log", self.directory, host))
         self.done("node", "kill", self.directory, other)
+        self.follow_a_rotation(other)
         node = wait_until(
             lambda: next(
                 (n for n in self.status()["nodes"] if n["id"] == other and n["pid"] is None), None

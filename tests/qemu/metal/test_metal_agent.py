@@ -1,10 +1,12 @@
 """The ordinary commands, on a node with a built-in agent."""
 
 import os
+import signal
 import socket
 
 import lab
 import metal
+from follower import Follower
 from lab import wait_until
 from vlan_port import VlanPort
 
@@ -32,12 +34,18 @@ class BuiltInAgent(metal.TestCase):
         for _ in range(3):
             self.log_until_written()
 
+        follower = Follower(self, "log", monitor.directory, 1, "-f", "--tail", 1)
+        follower.expect("\n")
         self.box.pull_plug()
         self.box.cpu += ",tcg-cpuid=off,hypervisor=off"  # like a physical Westmere
         self.box.power_on(self.iso)
         self.box.wait_log("net: node")
         plant.wait_ok(metal.BOOT_S)
 
+        follower.expect("boot: node 1 of 1")
+        self.assertNotIn("missing]", follower.text())
+        self.assertEqual(follower.text().count("boot: node 1 of 1"), 1)
+        follower.end(signal.SIGTERM)
         self.assertEqual(monitor.log(1)[:len(log)], log)
         self.assertIn("boot: node 1 of 1", monitor.log(1)[len(log):])
         self.assertLess(set(events.splitlines()), set(monitor.command("events").splitlines()))

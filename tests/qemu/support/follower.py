@@ -9,11 +9,11 @@ import lab
 
 
 class Follower:
-    def __init__(self, test, *words, **options):
+    def __init__(self, test, *words, program=(lab.EIDOLON,), **options):
         self.path = pathlib.Path(test.folder(), "output")
         with open(self.path, "wb") as output:
             self.process = test.enterContext(subprocess.Popen(
-                [lab.EIDOLON, *map(str, words)], stdin=subprocess.DEVNULL, stderr=output,
+                [*program, *map(str, words)], stdin=subprocess.DEVNULL, stderr=output,
                 preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
                 **{"stdout": output, **options}))
         test.addCleanup(self.process.kill)

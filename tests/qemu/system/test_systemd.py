@@ -7,6 +7,7 @@ import time
 
 import lab
 from compose_project import Project, addresses, page
+from follower import Follower
 from lab import NOT_FOUND, OK, ROOT, USAGE, wait_until
 
 DEADLINE_S = 900
@@ -72,6 +73,15 @@ class Systemd(lab.TestCase):
                                              "/sys/fs/cgroup/pids.max"), "20\n")
         wait_until(lambda: "nginx serves" in self.debian.command("log", "--service", "nginx"),
                    "its output in the journal")
+        follower = Follower(self, "log", self.debian.directory, "--service", "nginx", "-f")
+        follower.expect("nginx serves")
+        compose = "compose", self.debian.directory, "-f", file
+        self.assertEqual(lab.eidolon(*compose, "logs").stdout, "nginx-1  | nginx serves\n")
+        result = lab.eidolon(*compose, "run", "--rm", "nginx", "cat", "/sys/fs/cgroup/pids.max",
+                             environment=project.environment)
+        self.assertEqual(result.stdout, "20\n", result.stderr)
+        self.debian.command("down")
+        follower.expect("nginx stops")
 
     def test_it_restarts_a_service_after_an_outage(self):
         first = self.nginx()
