@@ -210,7 +210,7 @@ static void complete(struct sim *sim, void *context, uint64_t argument)
             count_written(node, request);
         } else if (request->operation == BLOCK_DISCARD) {
             destroy(node, request);
-            disk->is_discarding = false;
+            disk->discard = NULL;
         }
         bool written = request->operation == BLOCK_WRITE;
         uint64_t offset = request->offset;
@@ -260,7 +260,7 @@ static enum status submit(void *context, struct block_request *request)
         CHECK(request->offset >= node->disk.created.store_offset);
         sim_survey_write(node, request);
         destroy(node, request);
-        node->disk.is_discarding = true;
+        node->disk.discard = request;
         delay += !sim->healed && sim_chance(sim, 10) ? sim_below(sim, LATE_DISCARD_MS * SIM_MS) : 0;
     } else {
         delay += node->site.flush_ns;
@@ -340,7 +340,7 @@ void sim_disk_attach(struct sim_node *node)
     node->machine.block_submit = submit;
     node->machine.can_discard =
         node->sim->discards && node->sim->disk_bytes >> 30 < DISCARDING_DISK_GIB_MAX;
-    node->disk.is_discarding = false;
+    node->disk.discard = NULL;
     node->disk.outstanding = 0;
     node->disk.error_told = false;
     find_durable(&node->disk);

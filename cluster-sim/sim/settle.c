@@ -99,7 +99,7 @@ static unsigned node_in_upkeep(const struct sim *sim)
         const struct sim_node *node = &sim->nodes[i];
         if (sim_serving(node) && (store_upkeep_deadline_ns(node->node->store) != UINT64_MAX ||
                                   store_discard_deadline_ns(node->node->store) != UINT64_MAX ||
-                                  node->disk.is_discarding || sim_lacks_moments(node))) {
+                                  node->disk.discard != NULL || sim_lacks_moments(node))) {
             return i;
         }
     }

@@ -88,7 +88,7 @@ struct sim_write {
 };
 
 struct sim_disk {
-    bool is_discarding;
+    const struct block_request *discard; /* under way; or NULL */
     uint8_t *bytes;
     uint64_t *ever_written;          /* a bit for each block; the others are zero */
     uint64_t extent;                 /* no byte from here on was ever written, in `older` either */

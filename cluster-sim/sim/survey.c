@@ -5,7 +5,8 @@
  *   3. No write changes a block of the checkpoint that a power failure would leave, except to
  *      repair it: then the new content verifies against the same reference. A ledger that the
  *      store has discarded is no such block: a start rebuilds one that does not verify.
- *   4. Nor is such a block discarded. */
+ *   4. Nor is such a block discarded, or an owned one. No write overlaps a pending discard.
+ *      Peers would repair what that destroys, and hide the defect. */
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
@@ -200,6 +201,20 @@ static bool has_ledger(const struct store *store)
     return count > 0;
 }
 
+static void check_discards(struct sim_node *node, const struct block_request *request,
+                           uint32_t slot)
+{
+    const struct store *store = node->node->store;
+    const struct block_request *pending = node->disk.discard;
+    if (request->operation == BLOCK_DISCARD
+            ? store_slot_owned(store, slot)
+            : pending != NULL &&
+                  store_slot_offset(store, slot) - pending->offset < pending->bytes) {
+        sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_SLOTS,
+                 "SLOTS node %u uses slot %u while it is discarded", node->number, slot);
+    }
+}
+
 void sim_survey_write(struct sim_node *node, const struct block_request *request)
 {
     const struct sim_survey *survey = &node->survey;
@@ -213,6 +228,7 @@ void sim_survey_write(struct sim_node *node, const struct block_request *request
     for (size_t at = 0; at < request->bytes; at += SIM_PAGE_BYTES) {
         const uint32_t slot =
             (uint32_t)((request->offset + at - first_offset) / SIM_PAGE_BYTES) + 1;
+        check_discards(node, request, slot);
         if (survey->marks[slot].guarded != survey->guard_number ||
             (survey->marks[slot].is_ledger && !has_ledger(node->node->store))) {
             continue;

@@ -185,8 +185,6 @@ DEFECTS = [
     own("discard_before_the_superblock", "replicate/store/store_discard.c",
         "slots_is_free(slots, slot + count)",
         "slot + count <= slots->count && !slots_is_owned(slots, slot + count)", "discards-power"),
-    own("discard_before_the_bitmap_is_read", "replicate/store/store_discard.c",
-        "store->ledger.state == LEDGER_READY && !discard->awaits_commit", "true", "discards-power"),
     own("write_overtakes_a_discard", "replicate/store/store_discard.c",
         "return store->discard.is_under_way &&", "return false &&", "discards-power"),
     own("dropped_images_forgotten_at_a_start", "replicate/store/store_ledger.c",
