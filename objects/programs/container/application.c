@@ -132,7 +132,8 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *wo
              (list_has(&changed, name) || control_restarts_with(next, &changed) ||
               control_restarts_with(next, &repeating) || state.phase == RESTARTING)))
             list_add(&stopping, name);
-        else if (next == NULL && list_has(&stopping, name) && state_is_active(&state))
+        if ((next == NULL || list_has(words, "until=created")) && !list_has(&leaving, name) &&
+            !list_has(&changed, name) && list_has(&stopping, name) && state_is_active(&state))
             list_add(&resuming, name);
     }
     if (*undo != 0)
@@ -187,7 +188,7 @@ int application_down(const struct list *chosen, bool with_volumes)
     if (names.count == installed.count)
         tree_remove("undo");
     if (with_volumes)
-        store_remove_volumes(&names);
+        store_remove_volumes(&names, chosen);
     if (control_option(chosen, "image") != NULL)
         tags_remove(chosen);
     return 0;

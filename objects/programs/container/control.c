@@ -178,6 +178,7 @@ int control_roll_out(const struct list *names, int64_t timeout_s, const struct l
     const struct specs specs = choose(names);
     const struct rollout_goal goal = {.timeout_s = timeout_s,
                                       .only_starts = list_has(words, "until=started"),
+                                      .allows_exits = list_has(words, "attached=aborts"),
                                       .unstarted = control_option(words, "unstarted")};
     const int code = list_has(words, "until=created") ? 0 : rollout_run(&specs, &goal);
     if (code == ROLLOUT_INTERRUPTED && control_option(words, "attached") != NULL)

@@ -222,6 +222,25 @@ static void begin(const struct rollout *rollout)
     }
 }
 
+/* Whether the rollout can succeed although this member has failed. */
+static bool is_excused(const struct rollout *rollout, const struct member *member)
+{
+    if (!rollout->goal->only_starts || !member->has_run)
+        return false;
+    if (!member->is_awaited)
+        return rollout->goal->allows_exits;
+    for (size_t at = 0; at < rollout->specs->count; at++) {
+        const struct member *other = &rollout->members[at];
+        for (size_t i = 0; spec_at(other->spec, "needs.service", i) != NULL; i++) {
+            if (dependency(rollout, other, i) == member &&
+                !has_condition(other, i, "service_started") &&
+                text_is_one_of("required", spec_field(other->spec, "needs.flags", i)))
+                return false;
+        }
+    }
+    return true;
+}
+
 /* Returns the names of those that are not through. */
 static struct list advance(const struct rollout *rollout, bool *has_failed)
 {
@@ -236,9 +255,7 @@ static struct list advance(const struct rollout *rollout, bool *has_failed)
         pool_back_to(mark);
         if (member->step == WAITING || member->step == STARTED)
             list_add(&pending, member->spec->name);
-        /* Those that require it fail in its place. */
-        const bool is_excused = rollout->goal->only_starts && member->is_awaited && member->has_run;
-        *has_failed = *has_failed || (member->step == FAILED && !is_excused);
+        *has_failed = *has_failed || (member->step == FAILED && !is_excused(rollout, member));
     }
     return pending;
 }

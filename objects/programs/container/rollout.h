@@ -9,6 +9,7 @@ enum { ROLLOUT_INTERRUPTED = -1 };
 struct rollout_goal {
     int64_t timeout_s;     /* 0: none */
     bool only_starts;      /* waits for health or completion only where another service does */
+    bool allows_exits;     /* with that: even of a program that cannot be executed */
     bool ignores_needs;    /* starts all at once */
     const char *unstarted; /* a service whose dependencies are only awaited; or NULL */
 };

@@ -173,7 +173,7 @@ static void remove_volume(const char *path)
 }
 
 static void remove_volumes_in(const struct specs *specs, const char *directory,
-                              const struct list *services)
+                              const struct list *services, const struct list *words)
 {
     const struct list names = directory_names(directory);
     const char *suffix = specs->count == 0 ? "" : spec_text(specs->all, "project", "");
@@ -187,6 +187,9 @@ static void remove_volumes_in(const struct specs *specs, const char *directory,
                 say(CONTAINER_STORE "/%s stays, since no service of the project mounts it", path);
         } else if (is_used(specs, "external", text_of("%.*s", bytes, name))) {
             say(CONTAINER_STORE "/%s stays, since it is external", path);
+        } else if (list_has(words, "volume=") &&
+                   !list_has(words, text_of("volume=%.*s", bytes, name))) {
+            say(CONTAINER_STORE "/%s stays, since the file no longer mounts it as its own", path);
         } else if (other != NULL) {
             say(CONTAINER_STORE "/%s stays, since %s also mounts it", path, other);
         } else {
@@ -195,9 +198,9 @@ static void remove_volumes_in(const struct specs *specs, const char *directory,
     }
 }
 
-void store_remove_volumes(const struct list *services)
+void store_remove_volumes(const struct list *services, const struct list *words)
 {
     const struct specs specs = specs_with_one_offs();
-    remove_volumes_in(&specs, "volumes", services);
-    remove_volumes_in(&specs, "anonymous", services);
+    remove_volumes_in(&specs, "volumes", services, words);
+    remove_volumes_in(&specs, "anonymous", services, &(struct list){0});
 }

@@ -15,7 +15,7 @@ void store_collect(void);
 /* Removes the images and layers that none of `users` names. */
 void store_collect_images(const struct specs *users);
 /* Removes the volumes that only these services mount, but no external ones or bind mounts. Prints
- * which are removed and which are kept. */
-void store_remove_volumes(const struct list *services);
+ * which are removed and which are kept. `words` are those of `remove`. */
+void store_remove_volumes(const struct list *services, const struct list *words);
 
 #endif

@@ -130,7 +130,9 @@ class LifeCycle(Commands):
     def test_up_changes_only_the_chosen_services(self):
         services = {"db": {}, "web": {"depends_on": {"db": {"condition": "service_healthy"}}},
                     "tool": {"profiles": ["tools"]}}
-        self.project.describe({**services, "broken": {"image": "docker-archive:./absent.tar"}})
+        self.project.describe({**services, "broken": {
+            "image": "docker-archive:./absent.tar", "volumes": ["absent:/data"]}},
+            volumes={"absent": {"external": True}})
         self.compose("up --no-start --no-deps web")
         self.assertEqual((self.listed(), self.compose("ps -q")), ({"web": "created"}, ""))
         self.compose("up -d web tool", says=["db: healthy"])
@@ -153,7 +155,6 @@ class LifeCycle(Commands):
         self.project.describe({"deaf": {**DEAF, "restart": "always"}, "slow": {
             "command": ["sh", "-c", slow + "wait; wait"], "stop_grace_period": "1ms",
             "depends_on": ["deaf"]}})
-        self.compose("start", code=FAILED, says=["no container"])
         self.compose("up -d")  # although neither becomes healthy
         self.sh("slow", "touch /tmp/mine")
         self.await_log("slow", "ready")
@@ -171,6 +172,32 @@ class LifeCycle(Commands):
         self.compose("stop slow")
         self.compose("rm -f")
         self.assertEqual(self.listed(), {"deaf": "running"})
+        self.compose("start slow", code=FAILED, says=["no container"])
+
+    def test_rm_and_down_remove_only_what_is_meant(self):
+        self.project.describe({"web": {"volumes": ["a:/a", "b:/b"]}}, volumes={"a": {}, "b": {}})
+        self.compose("up -d")
+        self.addCleanup(self.app.command, "shell", "--", "rm", "-r", f"{STORE}/volumes")
+        self.compose("run web true")
+        self.compose("rm -f")
+        self.assertEqual(self.listed(), {"web": "running"})
+        self.project.describe({"web": {"volumes": ["a:/a", "b:/b"]}},
+                              volumes={"a": {"external": True}, "b": {}})
+        self.compose("down -v")
+        self.assertEqual(self.app.command("shell", "--", "ls", f"{STORE}/volumes"), "a\n")
+
+    def test_a_changed_job_fails_up_although_its_dependent_runs(self):
+        def describe(command, restart):
+            self.project.describe({"job": {"command": command}, "web": {"depends_on": {
+                "job": {"condition": "service_completed_successfully", "restart": restart}}}})
+
+        describe("true", False)
+        self.compose("up -d")
+        describe("false", False)
+        self.compose("up -d", code=FAILED, says=["job: exited with code 1"])
+        describe("true", True)
+        self.compose("create")
+        wait_until(lambda: self.listed() == {"job": "created", "web": "running"}, "web runs again")
 
     def test_a_command_for_another_project_changes_nothing(self):
         self.project.describe({"web": {}})
@@ -217,10 +244,10 @@ class LifeCycle(Commands):
 
     def test_an_attached_up_returns_a_service_s_exit_code(self):
         self.project.describe({"db": {}, "job": {"command": "true"}, "test": {
-            "command": "sh -c 'wget -qO- db; exit 42'",
+            "command": "sh -c 'wget -qO- db; exit 127'",
             "depends_on": {"db": {"condition": "service_healthy"},
                            "job": {"condition": "service_completed_successfully"}}}})
-        output = self.compose("up --exit-code-from test", code=42)
+        output = self.compose("up --exit-code-from test", code=127)
         self.assertRegex(output, r"(?s)test-1 +\| db\n.*db stops")
         self.assertEqual(self.compose("ps --services"), "")
         self.assertIn("exited with code 0", self.compose("up job"))

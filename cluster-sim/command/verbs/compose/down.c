@@ -103,6 +103,7 @@ static enum outcome remove_services(const struct cluster *cluster, const json_t 
                                     struct undo *undo)
 {
     if (!deletes && json_array_size(options) == 0 &&
+        json_object_size(json_object_get(world, "runs")) == 0 &&
         json_object_size(chosen) == json_object_size(json_object_get(world, "services"))) {
         return runtime_change(cluster, "down", (const char *[]){CONTAINER_RUNTIME, "down"}, 2);
     }

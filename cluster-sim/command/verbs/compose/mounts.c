@@ -218,6 +218,9 @@ enum outcome compose_mounts_plan(struct plan *plan)
         const json_t *item;
         json_t *volumes = json_object_get(service->image->config, "Volumes");
         service->mounts = json_array();
+        if (service->image->config == NULL) { /* no chosen service needs it (images.h) */
+            continue;
+        }
         if (add_each(plan, service, add_own) != OUTCOME_OK ||
             add_each(plan, service, add_nested) != OUTCOME_OK) {
             return OUTCOME_FAILED;

@@ -20,9 +20,10 @@ struct up_request {
         UP_RECREATE_ALL,
         UP_RECREATE_NONE
     } recreate;
-    bool refreshes; /* without a policy, the registry is asked first */
+    bool refreshes;     /* without a policy, the registry is asked first */
     const char *listen; /* --listen, or NULL */
     bool no_deps, no_start, waits, removes_orphans, ignores_orphans, may_replace;
+    bool aborts;      /* the caller then acts on exit codes */
     bool is_attached; /* an interrupt stops the services */
 };
 

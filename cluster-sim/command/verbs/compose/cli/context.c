@@ -78,7 +78,8 @@ static enum outcome check_project(const struct compose *compose, const json_t *e
     }
     return outcome_fail(OUTCOME_FAILED,
                         "%s has %s, and this command is for another project; nothing was changed; "
-                        "run it in that directory, with the -f and -p that `up` had",
+                        "run it in that directory, with the -f and -p that `up` had, or first "
+                        "change the project with `up --replace`",
                         compose->cluster->shown, projects_describe(record));
 }
 

@@ -58,6 +58,17 @@ static void add_images(const struct compose *compose, json_t *chosen, const char
     }
 }
 
+/* The file may protect a volume that the containers still count as the project's own. */
+static void add_volumes(const json_t *project, json_t *options)
+{
+    const char *name;
+    json_t *volume;
+    runtime_add(options, "volume", "");
+    json_object_foreach (json_object_get(project, "volumes"), name, volume) {
+        runtime_add(options, "volume", member_flag(volume, "external") ? NULL : name);
+    }
+}
+
 static enum outcome remove_chosen(struct compose *compose, json_t *chosen, bool deletes,
                                   json_t *options)
 {
@@ -78,6 +89,7 @@ static enum outcome down_command(struct compose *compose, const struct arguments
     const char *const *named = compose_words(arguments);
     const bool deletes = arguments_has(arguments, &down_volumes_option);
     json_t *chosen;
+    compose->source.targets = named;
     TRY(compose_open(compose, COMPOSE_LOCK));
     if (deletes && compose->project == NULL && !member_flag(compose->source.found, "has_no_file")) {
         return outcome_fail(
@@ -95,6 +107,9 @@ static enum outcome down_command(struct compose *compose, const struct arguments
     one_offs_add_to(chosen, compose->world, *named == NULL);
     json_t *options = json_array();
     runtime_add(options, "grace", arguments_option(arguments, &compose_grace_option));
+    if (deletes && compose->project != NULL) {
+        add_volumes(compose->project, options);
+    }
     if (arguments_has(arguments, &images_option)) {
         add_images(compose, chosen, arguments_option(arguments, &images_option), options);
     }

@@ -113,6 +113,9 @@ static enum outcome take_up_request(const struct arguments *arguments, struct up
         request->recreate =
             request->recreate == UP_RECREATE_NAMED ? UP_RECREATE_ALL : UP_RECREATE_DEPENDENCIES;
     }
+    request->aborts = arguments_has(arguments, &abort_option) ||
+                      arguments_has(arguments, &failure_option) ||
+                      arguments_has(arguments, &code_option);
     request->sizes = arguments;
     request->timeout_s = arguments_option(arguments, &compose_wait_timeout_option);
     request->grace_s = arguments_option(arguments, &compose_grace_option);
