@@ -204,13 +204,17 @@ static struct list find_active_users(const char *source, bool may_restart)
     return users;
 }
 
-/* The project's record comes first, so that no bind is ever without one. */
-static void switch_volume(const char *source)
+/* Does all that needs space, before any service is stopped. The project's record comes first, so
+ * that no bind is ever without one. */
+static void prepare_switch(const char *source)
 {
-    const char *staged = staged_path(source);
     file_move("incoming/projects", "projects");
     path_make_directories(text_of("%.*s", (int)strcspn(source, "/"), source));
-    must(syscall(SYS_renameat2, AT_FDCWD, staged, AT_FDCWD, source,
+}
+
+static void switch_volume(const char *source)
+{
+    must(syscall(SYS_renameat2, AT_FDCWD, staged_path(source), AT_FDCWD, source,
                  file_exists(source) ? EXCHANGE : 0),
          "replace %s", source);
 }
@@ -225,6 +229,7 @@ static void import_volume(char *const *words)
         die("another command has discarded the new files; nothing was imported");
     const struct list users = find_active_users(source, text_is_one_of("restart", words[1]));
     const struct specs installed = specs_installed();
+    prepare_switch(source);
     control_halt(&installed, &users, &options);
     const bool may_switch =
         text_is_one_of("replace", words[1]) || strcmp(content_of(source), "empty") == 0;

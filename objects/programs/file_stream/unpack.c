@@ -198,6 +198,8 @@ static bool defer(struct unpack *unpack)
 static bool put_at(struct unpack *unpack, int parent, const char *name)
 {
     struct stat facts;
+    if (unpack->target->may_write != NULL && !unpack->target->may_write(parent, name))
+        return refuse(unpack, "it is protected");
     if (!S_ISDIR(unpack->stream->entry.header.mode))
         return put_file(unpack, parent, name);
     if (fstatat(parent, name, &facts, AT_SYMLINK_NOFOLLOW) != 0)
@@ -253,6 +255,9 @@ static bool put_top(struct unpack *unpack)
     const bool is_directory = S_ISDIR(unpack->stream->entry.header.mode);
     if (!is_directory && !unpack->is_inside && paths_names_directory(unpack->target->path))
         return refuse(unpack, "there is no such directory");
+    if (S_ISLNK(unpack->stream->entry.header.mode) && !unpack->is_inside &&
+        unpack->target->refuses_link)
+        return refuse(unpack, "the source is a symbolic link; add -L, or copy it into a directory");
     if (!put_at(unpack, unpack->parent, unpack->name))
         return false;
     unpack->top = is_directory ? openat(unpack->parent, unpack->name, O_PATH | DIRECTORY) : -1;

@@ -20,6 +20,9 @@ struct unpack_target {
     bool needs_directory;  /* the path must be one already, and the stream may lack its top */
     bool keeps_owners;     /* also gives existing directories the stream's attributes */
     bool keeps_privileges; /* devices, extended attributes, and set-ID bits of files */
+    bool refuses_link;     /* as DESTINATION itself: the next copy would follow it */
+    /* Optional. False: a file of this name must not be written. */
+    bool (*may_write)(int directory, const char *name);
 };
 
 /* Reads up to the end of the stream. After an error, the files before it remain. */

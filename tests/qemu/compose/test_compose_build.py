@@ -1,11 +1,13 @@
 """`build`, with the real buildah and a stand-in for docker's command line."""
 
+import json
 import os
 import shutil
 import subprocess
 
 import lab
 from compose_project import Project, layers
+from container_images import configuration
 from container_registry import Registry
 from lab import FAILED, OK
 
@@ -52,7 +54,10 @@ class Build(lab.TestCase):
 
     def test_an_image_is_built_if_it_is_missing_or_on_request(self):
         registry = self.enterContext(Registry())
-        base = registry.push("library/base:latest", layers(), Cmd=["serve"])
+        config = json.loads(configuration(layers(), Cmd=["serve"]))
+        config["history"] = [{"created": "2020-01-01T00:00:00Z"} for _ in layers()]
+        registry.put_image("library/base:latest", layers(), json.dumps(config).encode())
+        base = f"{registry.address}/library/base"
         self.use_buildah(registry)
         self.project.write("src/Custom", DOCKERFILE)
         self.project.write("src/page", "one")
@@ -92,6 +97,10 @@ class Build(lab.TestCase):
         self.assertFalse(os.path.exists(self.app.directory))
         self.project.write("bin/docker", DOCKER)
         (self.top / "bin/docker").chmod(0o755)
+        self.project.write("lab/other/node1/boot.conf", "")
+        self.project.write(".dockerignore", "*\n!lab\n")
+        self.command("compose", "c", "build", code=FAILED, says=["add the line `lab/other`"])
+        self.project.write(".dockerignore", "/lab/\n")
         self.command("compose", "c", "build", "--no-cache", "--pull", says=["built shop-web"])
         self.assertRegex(";".join((self.top / "calls").read_text().splitlines()),
                          "^build;[^;]*;--tag=shop-web;--build-arg=A=b c;--no-cache;--pull;"

@@ -134,6 +134,8 @@ class Data(lab.TestCase):
         for words, code, says in ((("web:/absent", "."), FAILED, "No such file"),
                                   (("absent", "web:/"), FAILED, "No such file"),
                                   (("c", "web:/"), FAILED, "cluster's directory"),
+                                  (("web:/settings", "c/cluster"), FAILED, "protected"),
+                                  (("web:/escape", "made"), FAILED, "add -L"),
                                   (("web:/proc", "."), FAILED, "kernel"),
                                   (("tree", "other:/site"), FAILED, "Read-only"),
                                   (("tree", "typo:/"), FAILED, "no such service"),

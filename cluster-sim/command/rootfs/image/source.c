@@ -226,6 +226,8 @@ const char *source_store(const struct cache *cache, const char *archive,
     struct digest manifest;
     int lock;
     const char *wrong = reference_parse(archive, cache->work, &from);
+    wrong = wrong == NULL ? skopeo_copy(&skopeo) : wrong; /* only this reads repeated layers */
+    wrong = wrong == NULL ? reference_parse("dir:./" SKOPEO_COPY, cache->work, &from) : wrong;
     wrong = wrong == NULL ? cache_lock(cache, &lock) : wrong;
     if (wrong != NULL) {
         return wrong;

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
@@ -15,11 +14,13 @@
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/rootfs/image/source.h"
+#include "cluster-sim/command/verbs/compose/build_context.h"
 #include "include/check.h"
 
-#define DROP_INS "containers/registries.conf.d/*.conf"
+#define REGISTRIES "containers/registries.conf"
+#define SEARCH_KEY "unqualified-search-registries"
 
-enum { NOT_EXECUTED = 127 };
+enum { NOT_EXECUTED = 127, REGISTRIES_BYTES_MAX = 1 << 20 };
 
 struct build {
     const json_t *keys; /* compose_file/build.h */
@@ -111,25 +112,37 @@ static const char *run(struct build *build, const char *directory, const char *v
 
 /* --- Its options --- */
 
-/* `FROM nginx` means Docker Hub, but Debian's buildah searches no registry. The directory that says
- * so replaces the usual drop-in directories, so it gets links to their files. */
-static const char *add_default_registry(struct build *build)
+/* As containers-registries.conf(5) says. */
+static const char *find_registries(char path[CACHE_PATH_BYTES])
 {
-    char path[CACHE_PATH_BYTES], name[32];
-    glob_t found = {0};
-    const char *wrong =
-        write_text(work_path(build, "0.conf", path), "unqualified-search-registries = "
-                                                     "[\"docker.io\"]\n");
-    (void)glob("{/etc,~/.config}/" DROP_INS, GLOB_BRACE | GLOB_TILDE, NULL, &found);
-    for (size_t at = 0; wrong == NULL && at < found.gl_pathc; at++) {
-        (void)snprintf(name, sizeof name, "1-%05zu.conf", at);
-        if (symlink(found.gl_pathv[at], work_path(build, name, path)) != 0) {
-            wrong = fault("cannot create %.400s: %s", path, strerror(errno));
+    const char *named = getenv("CONTAINERS_REGISTRIES_CONF"), *home = getenv("HOME");
+    (void)snprintf(path, CACHE_PATH_BYTES, "%s/.config/" REGISTRIES, home != NULL ? home : "");
+    return named != NULL ? named : access(path, F_OK) == 0 ? path : "/etc/" REGISTRIES;
+}
+
+static bool has_line(const char *text, const char *start)
+{
+    for (; *(text += strspn(text, " \t\n\"")) != 0; text += strcspn(text, "\n")) {
+        if (strncmp(text, start, strlen(start)) == 0) {
+            return true;
         }
     }
-    globfree(&found);
-    add(build, "--registries-conf-dir=%s", build->cache.work);
-    return wrong;
+    return false;
+}
+
+/* `FROM nginx` means Docker Hub, but Debian's buildah searches no registry. So it gets a copy of its
+ * configuration with that default. The tables of the older format cannot be mixed with the key. */
+static const char *add_default_registry(struct build *build)
+{
+    static const char line[] = SEARCH_KEY " = [\"docker.io\"]\n";
+    static char text[sizeof line + REGISTRIES_BYTES_MAX];
+    char path[CACHE_PATH_BYTES], *own = stpcpy(text, line);
+    const int error = file_read(find_registries(path), own, REGISTRIES_BYTES_MAX, NULL);
+    if (error != 0 || has_line(own, SEARCH_KEY) || has_line(own, "[registries.")) {
+        return NULL;
+    }
+    add(build, "--registries-conf=%s", work_path(build, "registries.conf", path));
+    return write_text(path, text);
 }
 
 /* One option for a string, for each string of an array, or for each NAME=VALUE of an object. */
@@ -273,6 +286,7 @@ const char *build_image(const json_t *project, const char *name,
                           .words = json_array()};
     const char *wrong = check(&build);
     wrong = wrong != NULL ? wrong : choose_program(&build);
+    wrong = wrong != NULL ? wrong : build_context_check(build.keys, build.is_buildah);
     wrong = wrong != NULL ? wrong : cache_open(&build.cache);
     if (wrong == NULL && build.cache.is_temporary) {
         wrong = "there is no cache to keep it in; set XDG_CACHE_HOME to a directory of your own";

@@ -72,8 +72,15 @@ const char *copies_plan(struct plan *plan, const struct plan_service *service, c
     format_hex(hash, sizeof hash, digits);
     plan_name_source(source, "copies",
                      host_path_portable(member_text(plan->project, "directory"), path), digits, "");
-    wrong = wrong != NULL ? wrong : send_list(plan, source, &files);
-    return wrong != NULL || *real == 0 || !plan_claim(plan, source)
-               ? wrong
-               : send_files(plan, real, source, member_text(present, "source"));
+    if (wrong == NULL && *real != 0 && plan_claim(plan, source)) {
+        uint8_t again[COMPOSE_KEY_BYTES];
+        wrong = send_files(plan, real, source, member_text(present, "source"));
+        files.count = 0;
+        /* A copy of files that changed meanwhile gets no list, which would not describe it. */
+        if (wrong != NULL || host_tree_hash_each(real, again, &files) != NULL ||
+            memcmp(hash, again, sizeof hash) != 0) {
+            return wrong;
+        }
+    }
+    return wrong != NULL ? wrong : send_list(plan, source, &files);
 }

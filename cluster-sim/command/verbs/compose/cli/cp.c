@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/verbs/compose/cli/context.h"
 #include "cluster-sim/command/verbs/compose/data/transfer.h"
 #include "include/container_store.h"
@@ -38,6 +39,15 @@ static const char *leave_out_clusters(int directory)
                : NULL;
 }
 
+static bool is_free_name(int directory, const char *name)
+{
+    char link[32], path[PATH_MAX + NAME_MAX + 2];
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", directory);
+    const ssize_t bytes = readlink(link, path, PATH_MAX);
+    return bytes > 0 && snprintf(path + bytes, NAME_MAX + 2, "/%s", name) > 0 &&
+           files_refuse_reserved(path) == OUTCOME_OK;
+}
+
 static enum outcome upload(const struct copy *copy)
 {
     const struct pack_source source = {copy->local, copy->follows, leave_out_clusters};
@@ -56,8 +66,11 @@ static enum outcome upload(const struct copy *copy)
 static enum outcome download(const struct copy *copy)
 {
     struct data_transfer transfer = copy->transfer;
-    const struct unpack_target target = {
-        .path = copy->local, .name = transfer.top, .keeps_owners = copy->keeps_owners};
+    const struct unpack_target target = {.path = copy->local,
+                                         .name = transfer.top,
+                                         .keeps_owners = copy->keeps_owners,
+                                         .refuses_link = true,
+                                         .may_write = is_free_name};
     transfer.words = (const char *[]){CONTAINER_RUNTIME,
                                       "send",
                                       copy->service,
