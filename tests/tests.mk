@@ -421,6 +421,7 @@ test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 	@$(long_test) minor_releases
 	@$(long_test) paging_proof
 	@EIDOLON_FAULTS=$(or $(FAULTS),10) $(long_test) compose_proof
+	@$(long_test) backup_proof
 	@BUILD=$(abspath $(build)) tests/linux/run earlier_release
 
 # tests/lint/run, with the flags of each variant. Clang does not know two of gcc's options.
