@@ -17,7 +17,8 @@
  *   projects                one line of JSON, which only the command reads (compose/projects.h)
  *   services/NAME/          spec, state, lock, rootfs/, and hosts, hostname and resolv.conf
  *     log, log.1, started   its output, each line after its RFC 3339 time; the time of its start
- *   runs/NAME/              likewise of a one-off container, with volumes/ and the lock `owner`
+ *   runs/NAME/              likewise of a one-off container, with volumes/, the lock `owner`, and
+ *                           `stopped` after the verb `stop`
  *   incoming/dormant/NAME   a spec that `apply` installs without a container
  *   dns/names               lines of "HOST NETWORK NAME", for the containers' DNS servers
  *   undo                    the restore point before the last update, until an update succeeds
@@ -49,7 +50,7 @@
  *   image, order, hosts                        its reference; its place in the start; /etc/hosts
  *   name*                                      "NETWORK NAME"; the first is for reverse lookups
  *   serves, external*                          its image exposes TCP; volumes that `down` spares
- *   one_off, at_exit                           in runs/: its service; `remove` or `keep`
+ *   one_off, at_exit, at_interrupt             in runs/: its service; `remove` or `keep`
  *   needs.service*, .condition*, .flags*       `required` and `restart`
  *
  * These verbs take options, as KEY=VALUE among their services:

@@ -120,6 +120,13 @@ static void set_variables(const struct spec *spec, const char *home)
     }
 }
 
+static int kept = STDERR_FILENO;
+
+void launch_keep(int socket)
+{
+    kept = socket;
+}
+
 void launch_prepare(const struct spec *spec, const char *user)
 {
     const char *directory = spec_text(spec, "directory", "/");
@@ -129,7 +136,9 @@ void launch_prepare(const struct spec *spec, const char *user)
     set_variables(spec, account.home);
     give_streams(account.id);
     /* Before any path is opened: /proc/self/fd could lead to the world's files. */
-    must(syscall(SYS_close_range, STDERR_FILENO + 1, ~0u, 0), "close the runtime's files");
+    for (int file = STDERR_FILENO + 1; file < kept; file++)
+        close(file);
+    must(syscall(SYS_close_range, kept + 1, ~0u, 0), "close the runtime's files");
     must(chdir(directory), "enter the working directory %s", directory);
     set_groups(spec, &account, group == NULL ? "" : group);
     set_user(account.id, (uint64_t)spec_number(spec, "capabilities", 0));

@@ -9,5 +9,7 @@
 void launch_prepare(const struct spec *spec, const char *user);
 /* Searches the container's PATH. No shell is involved. */
 _Noreturn void launch_execute(char *const *words);
+/* Makes launch_prepare spare a close-on-exec socket, whose peer then sees the execution. */
+void launch_keep(int socket);
 
 #endif

@@ -40,9 +40,9 @@ static pid_t owner_of(const char *name)
     return file_lock_holder(text_of("runs/%s/owner", name));
 }
 
-static bool is_temporary(const struct spec *spec)
+static bool is_removed(const struct spec *spec, const char *when)
 {
-    return strcmp(spec_text(spec, "at_exit", ""), "remove") == 0;
+    return strcmp(spec_text(spec, when, ""), "remove") == 0;
 }
 
 /* --- Creation --- */
@@ -84,7 +84,10 @@ static int own(const struct spec *spec, bool is_attached)
     const int code = child < 0 ? CONTAINER_FAILED : relay_signals(child, child);
     const enum phase phase = state_read(spec).phase;
     cgroup_remove(spec);
-    if (is_temporary(spec) || phase == CREATED || (is_attached && phase == STOPPED))
+    const bool is_interrupted =
+        is_attached && phase == STOPPED && !file_exists(spec_path(spec, "stopped"));
+    if (phase == CREATED || is_removed(spec, "at_exit") ||
+        (is_interrupted && is_removed(spec, "at_interrupt")))
         discard(spec->name);
     return code;
 }
@@ -158,6 +161,9 @@ void one_offs_stop(const struct list *names, const struct list *services, int64_
         file_lock("grace");
     for (size_t at = 0; at < specs.count; at++) {
         const pid_t owner = owner_of(specs.all[at].name);
+        const int lock = lock_runs();
+        (void)mknod(spec_path(&specs.all[at], "stopped"), S_IFREG | 0600, 0); /* it may be gone */
+        close(lock);
         if (owner > 0 && kill(owner, SIGTERM) == 0)
             say("%s: stopping", specs.all[at].name);
     }
@@ -191,7 +197,7 @@ static bool is_abandoned(const char *name)
         return true;
     const struct spec spec = spec_load(name);
     return state_read(&spec).phase == CREATED ? time(NULL) - facts.st_mtime > ONE_OFF_START_S
-                                              : is_temporary(&spec);
+                                              : is_removed(&spec, "at_exit");
 }
 
 void one_offs_collect(void)

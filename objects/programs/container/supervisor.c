@@ -77,6 +77,8 @@ static _Noreturn void be_container(const struct supervisor *self, int supervisor
          "connect the input");
     if (spec_has(&spec, "tty") && !self->is_attached)
         terminal_create(supervisor);
+    if (!spec_has(&spec, "init"))
+        launch_keep(supervisor);
     launch_prepare(&spec, NULL);
     if (spec_has(&spec, "init"))
         be_init(spec_list(&spec, "argument").items);
@@ -99,7 +101,10 @@ static void start(struct supervisor *self)
     self->terminal = terminal_receive(entered[0]);
     must(read(entered[0], &byte, 1), "wait for the container");
     close(entered[0]);
-    state_enter(&self->spec, &self->state, RUNNING);
+    siginfo_t end = {0};
+    (void)waitid(P_PID, (id_t)self->state.process, &end, WEXITED | WNOHANG | WNOWAIT);
+    if (end.si_pid == 0)
+        state_enter(&self->spec, &self->state, RUNNING);
 }
 
 /* A log that takes nothing is no reason to stop the service. False: there was no output. */

@@ -168,6 +168,7 @@ class Run(Application):
         for name in "one", "tool":
             self.compose("run", "--name", name, "db", code=FAILED, says=["choose another"])
         self.compose("rm", "-f")
+        self.compose("exec", "db", "true")
         self.assertEqual(self.leftovers(), "")
         self.assertNotIn(one, self.app.command("forward", "--list"))
 

@@ -9,7 +9,7 @@
 struct one_off {
     const char *service, *name;
     json_t *file; /* the service of compose_file/project.h, with the options applied */
-    bool is_removed;
+    bool is_removed, is_named;
 };
 
 /* After choice_make: the service's image is needed. FAILED: a name is taken; reported. */

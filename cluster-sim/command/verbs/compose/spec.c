@@ -350,6 +350,7 @@ static const char *pack(struct plan *plan, struct plan_service *service)
     if (service->one_off != NULL) {
         put(&draft, "one_off=%s", service->one_off->service);
         put(&draft, "at_exit=%s", service->one_off->is_removed ? "remove" : "keep");
+        put(&draft, "at_interrupt=%s", service->one_off->is_named ? "keep" : "remove");
     }
     put_relations(&draft, plan, service);
     if (fclose(draft.stream) != 0 || bytes > CONTAINER_SPEC_BYTES_MAX) {

@@ -1,7 +1,6 @@
 /* `compose DIR run`: `up` starts the dependencies and creates a one-off container, under the Compose
  * lock. The container then runs without that lock, so other commands work beside it. */
 #include <ctype.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -16,6 +15,7 @@
 #include "cluster-sim/command/verbs/compose/place.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
+#include "include/check.h"
 
 static const struct command_option rm_option = {"--rm", .help = "remove the container at its end"};
 static const struct command_option name_option = {"--name", "NAME", .help = "the container's name",
@@ -68,8 +68,11 @@ static enum outcome choose_name(const struct arguments *arguments, const char **
                             "letter or digit, not `%s`",
                             NAME_BYTES_MAX, given);
     }
+    unsigned number = 0;
+    const bool is_random = getentropy(&number, sizeof number) == 0;
+    CHECK(is_random);
     (void)snprintf(made, sizeof made, "%.50s-run-%08x", arguments_word(arguments, 0),
-                   randombytes_random());
+                   number);
     *name = given != NULL ? given : made;
     return OUTCOME_OK;
 }
@@ -172,6 +175,7 @@ static enum outcome run_command(struct compose *compose, const struct arguments 
     const char *const *services = compose_words(arguments);
     run.service = services[0];
     run.is_removed = arguments_has(arguments, &rm_option);
+    run.is_named = arguments_has(arguments, &name_option);
     TRY(choose_name(arguments, &run.name));
     TRY(compose_read(compose, services));
     run.file =
