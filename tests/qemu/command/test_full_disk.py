@@ -233,7 +233,8 @@ class Logs(OwnFileSystem, fakes.FakeTestCase):
         log.write_text("rotated\n")
         follower.process.send_signal(signal.SIGCONT)
         follower.expect("rotated\n")
-        self.assertEqual(follower.text().index("rotated\n"), 33 * MIB)
+        self.assertTrue(follower.text().startswith(log.with_suffix(".log.1").read_text()))
+        self.assertNotIn("missing]", follower.text().replace("\0", ""))
         self.assertIn("marked", cluster.command("events"))
 
     def test_a_log_stays_until_its_events_can_be_saved(self):

@@ -54,7 +54,7 @@ class Application(lab.TestCase):
 class Run(Application):
     @classmethod
     def setUpClass(cls):
-        cls.create({"db": {"environment": {"A": "file", "B": "file"}},
+        cls.create({"db": {"environment": {"A": "file", "B": "file"}, "volumes": ["./conf:/conf"]},
                     "web": {"depends_on": {"db": {"condition": "service_healthy"}}, "ports": ["80"],
                             "volumes": ["data:/data", "/scratch"], "restart": "always",
                             "command": ["false"]},
@@ -120,6 +120,12 @@ class Run(Application):
             for option in "--no-tty", "--no-TTY", "--tty=false":
                 terminal = open_terminal(*verb, option, "db", "sh", "-c", "[ -t 1 ] || exit 9")
                 self.assertEqual(terminal.process.wait(lab.DEADLINE_S), 9)
+
+    def test_a_run_brings_only_the_edits_of_its_own_mounts(self):
+        self.project.write("conf/new", "edited\n")
+        self.compose("run", "--rm", "tool")
+        self.assertEqual(self.compose("exec", "db", "ls", "/conf"), "")
+        self.assertEqual(self.compose("run", "--rm", "db", "cat", "/conf/new"), "edited\n")
 
     def test_runs_share_named_volumes_until_down_deletes_them(self):
         self.project.write("input", "given\n")

@@ -304,6 +304,23 @@ static void assign(const struct binds *binds, json_t *mount)
     json_object_set_new(mount, "subpath", json_string_nocheck(subpath));
 }
 
+/* `run` brings no edits that none of its new containers sees, since they restart services. */
+static bool is_wanted(const struct plan *plan, const json_t *bind)
+{
+    const json_t *mount;
+    for (const struct plan_service *service = plan->services;
+         service < plan->services + plan->count; service++) {
+        for (size_t at = 0; (mount = member_item(service->file, "mounts", at)) != NULL; at++) {
+            if (service->is_chosen && member_is(mount, "type", "bind") &&
+                (json_object_get(mount, "bind") == bind ||
+                 host_path_is_within(member_text(bind, "path"), member_text(mount, "source")))) {
+                return true;
+            }
+        }
+    }
+    return plan->request->one_off == NULL || !plan_has(plan, member_text(bind, "source"));
+}
+
 static enum outcome bring(const struct binds *binds, const json_t *bind)
 {
     size_t at;
@@ -380,7 +397,8 @@ enum outcome compose_binds_plan(struct plan *plan)
     const struct binds binds = assign_all(plan);
     enum outcome outcome = OUTCOME_OK;
     for (size_t at = 0; outcome == OUTCOME_OK && at < json_array_size(binds.list); at++) {
-        outcome = bring(&binds, json_array_get(binds.list, at));
+        const json_t *bind = json_array_get(binds.list, at);
+        outcome = is_wanted(plan, bind) ? bring(&binds, bind) : OUTCOME_OK;
     }
     json_decref(binds.mounts);
     return outcome;
