@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 
 enum { DIRECTORIES = 256, REPORTED_MAX = 20, CIPHER_BLOCK_BYTES = 64 };
@@ -339,11 +338,8 @@ struct blob_address packs_last_blob(struct repository *repository, uint64_t run)
 /* Returns 0 or an errno value. */
 static int flag(const struct repository *repository, const struct pack *pack)
 {
-    char name[REPOSITORY_NAME_BYTES], path[PATH_MAX];
-    repository_path(repository, "damaged", path);
-    const int error = mkdir(path, 0700) == 0 || errno == EEXIST ? file_keep_name(path) : errno;
-    repository_path(repository, flag_name(pack_address(pack, 0), name), path);
-    return error != 0 ? error : file_write(path, "", 0);
+    char name[REPOSITORY_NAME_BYTES];
+    return repository_try_write(repository, flag_name(pack_address(pack, 0), name), "", 0);
 }
 
 size_t packs_report(struct repository *repository)
@@ -363,8 +359,10 @@ size_t packs_report(struct repository *repository)
             error = flag(repository, pack); /* the other faults show without reading */
         }
         if (count++ < REPORTED_MAX) {
-            progress("%s/%s %s%s", repository->shown, name, pack->fault,
-                     pack->error != 0 ? strerror(pack->error) : "");
+            progress("%s/%s %s%s%s", repository->shown, name, pack->fault,
+                     pack->error != 0 ? strerror(pack->error) : "",
+                     pack->has_other_files ? "; move it aside to use the other file of that pack"
+                                           : "");
         }
     }
     if (count > REPORTED_MAX) {

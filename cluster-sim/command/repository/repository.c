@@ -104,8 +104,9 @@ static enum outcome take_lock(struct repository *repository, int kind)
     char path[PATH_MAX];
     const bool only_reads = repository->use == REPOSITORY_READ;
     if (repository->lock < 0) { /* NFS locks exclusively only what is open for writing */
-        repository->lock = open(repository_path(repository, "lock", path),
-                                (only_reads ? O_RDONLY : O_RDWR) | O_CREAT | O_CLOEXEC, 0600);
+        repository->lock = open(
+            repository_path(repository, "lock", path),
+            (only_reads ? O_RDONLY : O_RDWR) | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
     }
     int error = repository->lock >= 0 && flock(repository->lock, kind | LOCK_NB) == 0 ? 0 : errno;
     if (error == EWOULDBLOCK) {
@@ -201,6 +202,20 @@ static enum outcome read_key(struct repository *repository, const char *passphra
     }
 }
 
+/* Files are written and deleted in these directories, which must not lead elsewhere. */
+static enum outcome refuse_link(const struct repository *repository, const char *name)
+{
+    char path[PATH_MAX];
+    struct stat about;
+    if (lstat(repository_path(repository, name, path), &about) != 0 || !S_ISLNK(about.st_mode)) {
+        return OUTCOME_OK;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s/%s is a symbolic link, which a repository never has; put the directory "
+                        "itself there",
+                        repository->shown, name);
+}
+
 /* Roots are listed first, so the packs of a backup that ends meanwhile do not seem missing. */
 enum outcome repository_open(struct repository *repository, const char *passphrase)
 {
@@ -208,6 +223,7 @@ enum outcome repository_open(struct repository *repository, const char *passphra
     TRY(repository->is_new ? OUTCOME_OK : read_key(repository, passphrase));
     TRY(take_lock(repository, repository->use == REPOSITORY_PRUNE ? LOCK_EX : LOCK_SH));
     TRY(catalog_load(repository));
+    TRY(refuse_link(repository, "packs"));
     return packs_load(repository);
 }
 
@@ -232,10 +248,11 @@ const char *repository_path(const struct repository *repository, const char *nam
     return path;
 }
 
-enum outcome repository_write(struct repository *repository, const char *name, const void *data,
-                              size_t bytes)
+int repository_try_write(const struct repository *repository, const char *name, const void *data,
+                         size_t bytes)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], temporary[PATH_MAX + sizeof ".new"];
+    struct stat about;
     int error = 0;
     repository_path(repository, name, path);
     for (char *slash = path + strlen(repository->path);
@@ -243,7 +260,18 @@ enum outcome repository_write(struct repository *repository, const char *name, c
         *slash = 0; /* whoever created it may have been killed before the flush */
         error = mkdir(path, 0700) == 0 || errno == EEXIST ? file_keep_name(path) : errno;
     }
-    TRY(check_error(repository, "write", name, error != 0 ? error : file_write(path, data, bytes)));
+    (void)snprintf(temporary, sizeof temporary, "%s.new", path);
+    if (error == 0 && lstat(temporary, &about) == 0 && unlink(temporary) != 0) {
+        return errno; /* it may be a link, which file_write would follow */
+    }
+    return error != 0 ? error : file_write(path, data, bytes);
+}
+
+enum outcome repository_write(struct repository *repository, const char *name, const void *data,
+                              size_t bytes)
+{
+    TRY(check_error(repository, "write", name,
+                    repository_try_write(repository, name, data, bytes)));
     repository->written_bytes += bytes;
     return OUTCOME_OK;
 }
@@ -271,6 +299,7 @@ enum outcome repository_list(struct repository *repository, const char *director
 {
     char path[PATH_MAX], name[REPOSITORY_NAME_BYTES];
     enum outcome outcome = OUTCOME_OK;
+    TRY(refuse_link(repository, directory));
     DIR *entries = opendir(repository_path(repository, directory, path));
     if (entries == NULL) {
         return check_error(repository, "read", directory, errno == ENOENT ? 0 : errno);

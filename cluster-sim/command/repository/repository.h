@@ -56,6 +56,9 @@ const char *repository_path(const struct repository *repository, const char *nam
 /* Atomic and durable; creates the directories above it. */
 MUST_CHECK enum outcome repository_write(struct repository *repository, const char *name,
                                          const void *data, size_t bytes);
+/* The same, but silent. Returns 0 or an errno value. */
+MUST_CHECK int repository_try_write(const struct repository *repository, const char *name,
+                                    const void *data, size_t bytes);
 /* The file need not exist. Not durable before repository_sync. */
 MUST_CHECK enum outcome repository_delete(struct repository *repository, const char *name);
 /* Flush the directory that has `name`, if it exists. */

@@ -20,23 +20,21 @@ static void period_of(const struct catalog_entry *entry, unsigned rule, char per
     }
 }
 
-/* For the cluster of the first entry. */
+/* For the cluster of the first entry. Backups with any of `ignored_flags` do not count. */
 static void apply_to_cluster(struct catalog_entry *entries, size_t count,
-                             const unsigned keep[RETENTION_RULES])
+                             const unsigned keep[RETENTION_RULES], uint32_t ignored_flags)
 {
     char periods[RETENTION_RULES][PERIOD_BYTES] = {""}, period[PERIOD_BYTES] = "";
     unsigned kept[RETENTION_RULES] = {0};
     uint64_t last_sequence = 0;
-    bool has_complete = false;
     for (size_t at = count; at-- > 0;) {
         struct catalog_entry *entry = &entries[at];
         if (entry->is_unreadable || entry->is_unfinished || !catalog_same_cluster(entry, entries)) {
             continue;
         }
         last_sequence = entry->root.sequence > last_sequence ? entry->root.sequence : last_sequence;
-        if (!has_complete && (entry->root.flags & ROOT_INCOMPLETE) == 0) {
-            has_complete = true;
-            entry->is_unwanted = false;
+        if ((entry->root.flags & ignored_flags) != 0) {
+            continue;
         }
         for (unsigned rule = 0; rule < RETENTION_RULES; rule++) {
             period_of(entry, rule, period);
@@ -68,7 +66,8 @@ void retention_apply(struct catalog_entry *entries, size_t count,
             first++;
         }
         if (first == at) {
-            apply_to_cluster(entries + at, count - at, keep);
+            apply_to_cluster(entries + at, count - at, keep, 0);
+            apply_to_cluster(entries + at, count - at, keep, ROOT_INCOMPLETE);
         }
     }
 }

@@ -612,6 +612,19 @@ static void test_repository_only_prune_excludes_other_commands(void **state)
     close(other);
 }
 
+static void test_repository_links_are_not_followed(void **state)
+{
+    char path[PATH_MAX];
+    (void)state;
+    begin();
+    assert_true(back_up());
+    assert_int_equal(symlink("key", repository_path(&repository, "file.new", path)), 0);
+    assert_int_equal(repository_write(&repository, "file", "", 0), OUTCOME_OK);
+    assert_string_equal(verify(), "i");
+    assert_int_equal(symlink("00", repository_path(&repository, "packs/07", path)), 0);
+    assert_false(reopen(REPOSITORY_PRUNE));
+}
+
 enum { DATES = 7 };
 
 static void assert_keeps(struct catalog_entry entries[DATES], const unsigned rules[RETENTION_RULES],
@@ -644,6 +657,7 @@ static void test_repository_retention_keeps_the_newest_of_each_period(void **sta
     entries[5].is_unfinished = true;
     entries[6].root.flags = ROOT_INCOMPLETE;
     assert_keeps(entries, (unsigned[]){1, 0, 0, 0}, "k-k-k-k");
+    assert_keeps(entries, (unsigned[]){0, 2, 0, 0}, "k-kkk-k");
 }
 
 int main(void)
@@ -662,6 +676,7 @@ int main(void)
         cmocka_unit_test(test_repository_another_node_continues_after_the_last_pack),
         cmocka_unit_test(test_repository_equal_sums_fool_neither_read_all_nor_another_cluster),
         cmocka_unit_test(test_repository_only_prune_excludes_other_commands),
+        cmocka_unit_test(test_repository_links_are_not_followed),
         cmocka_unit_test(test_repository_retention_keeps_the_newest_of_each_period),
     };
     return cmocka_run_group_tests(tests, NULL, clean_up);
