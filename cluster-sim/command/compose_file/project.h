@@ -42,7 +42,7 @@
  *                              timeout_ms?, start_period_ms?, start_interval_ms?}
  *   restart, restarts_max      "no", "always", "unless-stopped" or "on-failure"; 0: no bound
  *   stop_signal?, stop_grace_ms?           numbers
- *   read_only, init, stdin_open, tty?, no_new_privileges     booleans
+ *   read_only, init, stdin_open, tty?, attach?, no_new_privileges     booleans
  *   capabilities               a mask: Docker's default with cap_add and cap_drop
  *   ulimits                    [{resource (RLIMIT_...), soft, hard}]; -1: unlimited
  *   shm_bytes?, memory_bytes_max?, pids_max?, oom_score_adj? */

@@ -51,7 +51,7 @@ static json_t *pull_policy_value(const struct item *item)
     }
     if (text_is_among(item->text, "refresh, daily, weekly") ||
         text_after(item->text, "every_") != NULL) {
-        item_notice(item, "ignored: each `up` asks the registry");
+        item_notice(item, "ignored: images are not pulled on a schedule");
         return NULL;
     }
     return value_choice(item, "missing, always, never, build");
@@ -129,6 +129,7 @@ static const struct key service_keys[] = {
     {"init", .value = value_boolean},
     {"stdin_open", .value = value_boolean},
     {"tty", .value = value_boolean},
+    {"attach", .value = value_boolean},
 
     {"hostname", .value = networks_uts_name_value},
     {"domainname", .value = networks_uts_name_value},
@@ -170,7 +171,6 @@ static const struct key service_keys[] = {
     {.name = "volumes_from"},
 
     {"annotations", .ignored = no_labels},
-    {"attach", .ignored = "services run in the background", .unless = "false"},
     {"blkio_config", .ignored = "a world has no block devices"},
     {"cgroup_parent", .ignored = "each service gets a control group of its own"},
     {"cpu_count", .ignored = no_cpu_limits},

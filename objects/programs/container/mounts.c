@@ -169,8 +169,8 @@ static void mount_own(const struct spec *spec, int root)
     }
 }
 
-/* Before the mounts, so that no volume gets them. A container also starts without them, as it must
- * in a full world. */
+/* Before the mounts, so that no volume gets them. If they cannot be created, as in a full world,
+ * the container starts without them. */
 static void add_docker_files(int root)
 {
     struct stat facts;

@@ -40,7 +40,7 @@ class Environment(lab.TestCase):
         self.app.command("up", self.project.describe(services, name="environment"))
 
     def compose(self, *words):
-        self.app.command("compose", "-f", self.project.file, *words)
+        return self.app.command("compose", "-f", self.project.file, *words)
 
     def sh(self, service, line):
         return self.app.command("shell", "--service", service, "--", "sh", "-c", line).split()
@@ -108,6 +108,13 @@ class Environment(lab.TestCase):
                  "only": {"command": []}})
         rest = {name: self.sh(name, "xargs -0 </proc/1/cmdline")[2:] for name in self.ps("name")}
         self.assertEqual(rest, {"list": [], "string": ["argument"], "only": []})
+
+    def test_attach_false_hides_a_services_output(self):
+        self.addCleanup(self.app.command, "down")
+        self.project.describe({"loud": {"command": "echo shown"},
+                               "quiet": {"command": "echo hidden", "attach": False}},
+                              name="environment")
+        self.assertEqual(re.findall("shown|hidden", self.compose("up")), ["shown"])
 
     def test_after_a_stop_a_reboot_starts_only_what_restarts_always(self):
         unless = {"restart": "unless-stopped"}

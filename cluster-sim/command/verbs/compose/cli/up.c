@@ -184,7 +184,10 @@ static enum outcome follow(const struct compose *compose, const struct arguments
                                    ? names(arguments, &attach_option, name)
                                    : arguments_has(arguments, &attach_deps_option) ||
                                          plan_names_include(compose->source.targets, name);
-        if (is_wanted && !names(arguments, &no_attach_option, name)) {
+        const json_t *file = json_object_get(json_object_get(compose->project, "services"), name);
+        const bool is_hidden = json_is_false(json_object_get(file, "attach")) &&
+                               !arguments_has(arguments, &attach_option);
+        if (is_wanted && !is_hidden && !names(arguments, &no_attach_option, name)) {
             shown[request.count++] = (char *)name;
         }
     }
