@@ -18,7 +18,7 @@ struct netns {
 };
 
 STATE_VARIABLE(struct netns[UINT8_MAX + 1], netns_table);
-STATE_VARIABLE(uint8_t[UINT8_MAX + 1], netns_by_host); /* 0: absent */
+STATE_VARIABLE(uint8_t[UINT8_MAX + 1], netns_by_host);                /* 0: absent */
 STATE_VARIABLE(struct bridge_isolate[UINT8_MAX + 1], netns_networks); /* zeros: it has none */
 
 enum network_status netns_new(unsigned *netns)

@@ -85,6 +85,13 @@ class Network(lab.TestCase):
                          ["app", unknown, barred, no_route])
         self.assertEqual(self.fetch("alone", "alone", hosts["app"]), ["alone", no_route])
 
+        rights = self.app.command("shell", "--", "sh", "-c", "for p in $(pidof container-dns); do "
+                                  "grep CapPrm /proc/$p/status; done")
+        self.assertEqual(rights.split(), ["CapPrm:", "0" * 16] * 4)
+        once = self.app.command("compose", "-f", self.project.file, "run", "--rm", "proxy", "sh",
+                                "-c", f"wget -qO- {hosts['db']} 2>&1; wget -qO- app", stdin="")
+        self.assertRegex(once, f"{barred}\napp")
+
         self.sh("proxy", "touch /dev/shm/same")
         services["app"]["networks"]["front"] = None
         services["next"] = {"networks": {"front": {"aliases": ["api"]}}}
