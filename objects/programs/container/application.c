@@ -150,7 +150,7 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *wo
         if (list_has(&repeating, spec->name)) /* a job runs again for a file that it names */
             tree_remove(spec_path(spec, "state"));
     }
-    names_publish();
+    must(names_publish(), "write the names of the services");
     units_reload();
     for (size_t at = 0; at < resuming.count; at++)
         unit_start(specs_find(&installed, resuming.items[at]));
@@ -191,5 +191,7 @@ int application_down(const struct list *chosen, bool with_volumes)
         store_remove_volumes(&names, chosen);
     if (control_option(chosen, "image") != NULL)
         tags_remove(chosen);
+    if (names_publish() != 0) /* `down` must work in a full world */
+        say("their names stay in the DNS until the next `up`: %s", strerror(errno));
     return 0;
 }

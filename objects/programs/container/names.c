@@ -1,6 +1,5 @@
 #include "objects/programs/container/names.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +7,6 @@
 #include <unistd.h>
 
 #include "include/container_network.h"
-#include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/spec.h"
 
@@ -28,25 +26,27 @@ static void write_older(FILE *file, const struct spec *spec, const char *host)
     }
 }
 
-void names_publish(void)
+int names_publish(void)
 {
     static const char next[] = NAMES_DIRECTORY "/" NAMES_FILE ".new";
     const struct specs specs = specs_installed();
     path_make_directories(NAMES_DIRECTORY);
     FILE *file = fopen(next, "we");
     if (file == NULL)
-        die("cannot create %s: %s", next, strerror(errno));
+        return -1;
     for (size_t at = 0, mark = pool_mark(); at < specs.count; at++, pool_back_to(mark)) {
         const struct spec *spec = &specs.all[at];
         const struct list names = spec_list(spec, "name");
         const char *host = spec_text(spec, "host", "0");
+        if (!file_exists(spec_path(spec, "rootfs")))
+            continue;
         if (!spec_has(spec, "network"))
             write_older(file, spec, host);
         for (size_t i = 0; i < names.count; i++)
             (void)fprintf(file, "%s %s\n", host, names.items[i]);
     }
-    must(ferror(file) ? -1 : fclose(file), "write %s", next);
-    file_move(next, NAMES_DIRECTORY "/" NAMES_FILE);
+    const bool has_failed = ferror(file) != 0;
+    return fclose(file) != 0 || has_failed ? -1 : rename(next, NAMES_DIRECTORY "/" NAMES_FILE);
 }
 
 /* The zone borrows `text`. False: there is no memory. */

@@ -7,8 +7,9 @@
 
 #define NAMES_DIRECTORY "dns"
 
-/* Writes it from the installed specs. The caller holds the store's lock. */
-void names_publish(void);
+/* Writes it from the specs of the services that have a container. The caller holds the store's
+ * lock. Returns 0, or -1 with errno; the old names then stay. */
+int names_publish(void);
 
 /* The current names on these networks, which are the same in each call. The working directory is
  * NAMES_DIRECTORY. Valid until the next call. If the file cannot be read, the old names stay. */

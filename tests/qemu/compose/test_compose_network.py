@@ -6,6 +6,7 @@ import json
 import pathlib
 import re
 import socket
+import tempfile
 
 import lab
 import system_files
@@ -19,7 +20,7 @@ PRIVATE = {"front": {}, "back": {"internal": True}}
 
 class Network(lab.TestCase):
     def setUp(self):
-        self.project = Project(self.folder())
+        self.project = Project(self.enterContext(tempfile.TemporaryDirectory(prefix="eidolon-")))
         self.app = lab.Cluster(str(self.project.directory / "c"), self.project.environment)
         self.addCleanup(self.remove_cluster, self.app)
 
@@ -57,6 +58,7 @@ class Network(lab.TestCase):
                     "world": {"network_mode": "host"}}
         self.up(services, says=["forward"])
         self.assertEqual(page(self.app.forward(80)), "world")
+        self.assertEqual(self.fetch("world", "127.0.0.1:7000"), ["Permission denied"])
         self.app.command("shell", "--", "sh", "-c",
                          "rm /etc/resolv.conf; echo nameserver 10.77.1.1 >/etc/resolv.conf")
         services |= {
@@ -99,6 +101,8 @@ class Network(lab.TestCase):
         self.assertEqual(self.sh("proxy", "ls /dev/shm; wget -qO- api").split(), ["same", "next"])
         self.app.command("shell", "--", "systemctl", "restart", "compose-next")
         wait_until(lambda: self.fetch("proxy", "api") == ["next"], "its address to be taken again")
+        self.app.command("down", "next")
+        self.assertEqual(self.fetch("proxy", "api"), [unknown])
 
     def test_the_address_of_published_ports_is_remembered(self):
         services = {"web": {"ports": ["80"]}, "private": {"ports": ["127.0.0.1::80"]}}
@@ -109,4 +113,6 @@ class Network(lab.TestCase):
         self.assertEqual(self.up(services), first)
         self.app.command("compose", "-f", self.project.file, "up", "-d", "--listen", "127.0.0.3")
         self.assertEqual(page(first["web"].replace("127.0.0.2", "127.0.0.3")), "web")
-        self.assertNotIn("127.0.0.2", self.app.command("forward", "list"))
+        self.app.command("compose", "-f", self.project.file, "up", "-d", "--listen", "127.0.0.1",
+                         "private")
+        self.assertNotRegex(self.app.command("forward", "list"), r"127\.0\.0\.[23]")

@@ -32,10 +32,6 @@ class OldApplication(lab.TestCase):
         cluster.environment = cluster.old.environment = {"XDG_CACHE_HOME": str(top)}
         cluster.old.command("up", project.describe(SERVICES, volumes={"db": {}, "cache": {}}))
         inside(f"echo live | tee {BINDS} {VOLUMES}")
-        file = project.describe(SERVICES, volumes={"db": {}, "cache": {}},
-                                networks={"default": {"internal": True}})
-        self.assertExit(cluster.try_command("up", file), FAILED, "cannot isolate", "upgrade")
-        project.describe(SERVICES, volumes={"db": {}, "cache": {}})
         cluster.command("upgrade")
 
         self.assertExit(cluster.try_command("down", project.file, "cache", "--volumes"), OK,
@@ -71,6 +67,14 @@ class OldApplication(lab.TestCase):
             compose(line)
         self.assertEqual(cluster.command("shell", "--service", "web", "--", "wget", "-qO-", "db"),
                          "db\n")
+        file = project.describe({"db": {}, "web": {"cap_add": ["NET_ADMIN"]}})
+        self.assertExit(cluster.try_command("up", file), FAILED, "cannot confine", "upgrade")
+        project.describe({"db": {"container_name": "sql"}, "web": {}},
+                         networks={"default": {"internal": True}})
+        result = cluster.try_command("compose", "-f", file, "up", "-d", "web")
+        self.assertExit(result, OK, "not isolated", "upgrade")
+        self.assertNotIn("stopping", result.stderr)
+        self.assertEqual(compose("exec -T web wget -qO- sql"), ["db"])
         compose("down -t0 --rmi all")
         self.assertEqual(compose("ps -aq"), [])
 

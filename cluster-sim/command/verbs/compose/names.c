@@ -106,7 +106,11 @@ void compose_names_write(FILE *hosts, const struct plan *plan, const struct plan
     }
     json_object_foreach (json_object_get(plan->world, "services"), name, item) {
         if (plan_spares(plan, name) && member_number(item, "host") != 0) {
-            fprintf(hosts, BRIDGE_PREFIX_TEXT "%lld\t%s\n", member_number(item, "host"), name);
+            const struct plan_service spared = {
+                .name = name,
+                .file = json_object_get(json_object_get(plan->project, "services"), name),
+                .host = (uint8_t)member_number(item, "host")};
+            write_service(hosts, plan, &spared);
         }
     }
 }

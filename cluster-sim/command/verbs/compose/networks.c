@@ -54,8 +54,7 @@ static bool needs_isolation(const struct plan *plan, const json_t *service)
             return true;
         }
     }
-    return is_internal(plan, service) ||
-           (member_number(service, "capabilities") & 1 << CAP_NET_ADMIN) != 0;
+    return is_internal(plan, service);
 }
 
 enum outcome compose_networks_plan(const struct plan *plan)
@@ -66,12 +65,16 @@ enum outcome compose_networks_plan(const struct plan *plan)
          service < plan->services + plan->count; service++) {
         const char *at = member_text(service->file, "at");
         json_t *ports = json_object_get(service->file, "ports");
-        if (is_old && needs_isolation(plan, service->file)) {
-            return plan_refuse(at, fault("the world runs an earlier release, which cannot isolate "
-                                         "%s; first run `%s upgrade %s`",
-                                         service->name, command_name(), cluster));
+        if (is_old && (member_number(service->file, "capabilities") & 1 << CAP_NET_ADMIN) != 0) {
+            return plan_refuse(at, fault("the world runs an earlier release, which cannot confine "
+                                         "NET_ADMIN; first run `%s upgrade %s`",
+                                         command_name(), cluster));
         }
-        if (is_internal(plan, service->file) && json_array_size(ports) > 0) {
+        if (is_old && needs_isolation(plan, service->file)) {
+            progress("%s: warning: %s is not isolated by its networks; that needs an upgrade", at,
+                     service->name);
+        }
+        if (!is_old && is_internal(plan, service->file) && json_array_size(ports) > 0) {
             progress("%s: the ports of %s are not published: all its networks are internal", at,
                      service->name);
             json_array_clear(ports);
@@ -118,7 +121,7 @@ void compose_networks_write(FILE *spec, const struct plan *plan, const struct pl
         fprintf(spec, "network=%s%c", json_string_value(json_array_get(ids, at)), 0);
     }
     json_decref(ids);
-    if (is_internal(plan, service->file)) {
+    if (networks_of(plan, service) != NULL && is_internal(plan, service->file)) {
         fprintf(spec, "internal=%c", 0);
     }
     if (!member_is(service->file, "network_mode", "")) {

@@ -290,9 +290,25 @@ static enum outcome record(const struct cluster *cluster, const struct forward_r
     return error == 0 ? OUTCOME_OK : files_fail_write(cluster, COMPOSE_FORWARDS_FILE, error);
 }
 
+/* --listen also limits the forwards of services that the plan leaves alone. */
+static enum outcome narrow_all(const struct plan *plan)
+{
+    struct forward_rules rules;
+    const int error = forward_rules_read(COMPOSE_FORWARDS_FILE, &rules);
+    for (struct forward_rule *rule = rules.all; rule < rules.all + rules.count; rule++) {
+        const char *address = local_address(plan, rule->listen, rule->listen[0] == 0);
+        if (strcmp(address, forward_rule_address(rule)) != 0) {
+            (void)forward_rule_set_address(rule, address);
+            TRY(forward_keep(plan->cluster, rule));
+            TRY(record(plan->cluster, rule, true));
+        }
+    }
+    return error == 0 ? OUTCOME_OK : files_fail_write(plan->cluster, COMPOSE_FORWARDS_FILE, error);
+}
+
 enum outcome compose_ports_open(const struct plan *plan)
 {
-    enum outcome outcome = OUTCOME_OK;
+    enum outcome outcome = plan->request->listen != NULL ? narrow_all(plan) : OUTCOME_OK;
     for (size_t at = 0; at < plan->count; at++) {
         for (size_t i = 0; outcome == OUTCOME_OK && i < json_array_size(plan->services[at].ports);
              i++) {
