@@ -33,7 +33,7 @@ class Environment(lab.TestCase):
         cls.app.start()
 
     def setUp(self):
-        self.project = Project(self.folder())
+        self.project = Project(self.enterContext(tempfile.TemporaryDirectory()))
 
     def up(self, services):
         self.addCleanup(self.app.command, "down")
@@ -64,7 +64,7 @@ class Environment(lab.TestCase):
         return self.app.command("log", "--service", service)
 
     def test_java_sizes_its_heap_by_the_memory_limit(self):
-        os.mkdir(app := f"{self.folder()}/app")
+        os.mkdir(app := f"{self.enterContext(tempfile.TemporaryDirectory())}/app")
         layer = pathlib.Path(runtimes.system(runtimes.java(app), app)).read_bytes()
         (self.project.directory / "java.tar").write_bytes(docker([layer]))
         self.up({"java": {

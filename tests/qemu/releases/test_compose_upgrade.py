@@ -1,6 +1,7 @@
 """An application of release 0.8.5, which recorded neither its project nor its bind mounts."""
 
 import re
+import tempfile
 
 import compat
 import earlier_releases
@@ -82,7 +83,7 @@ class OldApplication(lab.TestCase):
         def inside(service, line):
             return cluster.command("shell", "--service", service, "--", "sh", "-c", line).split()
 
-        project = Project(self.folder())
+        project = Project(self.enterContext(tempfile.TemporaryDirectory()))
         project.write("html/index", "")
         services = {
             "job": {"command": "echo ran"}, "edited": {},

@@ -356,8 +356,8 @@ static const char *pack(struct plan *plan, struct plan_service *service)
     if (fclose(draft.stream) != 0 || bytes > CONTAINER_SPEC_BYTES_MAX) {
         draft.wrong = fault("its settings have more than %u MiB", CONTAINER_SPEC_BYTES_MAX >> 20);
     }
-    (void)snprintf(path, sizeof path, "incoming/%s/%s", service->is_dormant ? "dormant" : "services",
-                   service->name);
+    (void)snprintf(path, sizeof path, "incoming/%s/%s",
+                   service->is_dormant ? "dormant" : "services", service->name);
     if (draft.wrong == NULL) {
         draft.wrong = upload_add_text(&plan->upload, path, &upload_private, text, bytes);
     }
