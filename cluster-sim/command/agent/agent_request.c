@@ -88,8 +88,8 @@ static void answer_piece(struct agent *agent, uint64_t ticket, const char *file,
         answer(agent, ticket, "error INVALID a place in a file is a whole number\n");
         return;
     }
-    const ssize_t got = read_file(agent, file, piece,
-                                  disk ? AGENT_DISK_PIECE_BYTES : AGENT_LOG_PIECE_BYTES, at, &about);
+    const ssize_t got = read_file(
+        agent, file, piece, disk ? AGENT_DISK_PIECE_BYTES : AGENT_LOG_PIECE_BYTES, at, &about);
     if (got < 0) {
         (void)snprintf(text, sizeof text, "error IO_ERROR %s\n", strerror(errno));
     } else {

@@ -10,8 +10,8 @@
 
 struct log_reader;
 
-/* Begins before the last `lines` (SIZE_MAX: all). The log need not exist yet. `name` is for notices.
- * It copies both, and does not use the pool. Exits if there is no memory. */
+/* Begins before the last `lines` (SIZE_MAX: all). The log need not exist yet. `name` is for
+ * notices. It copies both, and does not use the pool. Exits if there is no memory. */
 struct log_reader *log_reader_open(const char *name, const char *path, size_t lines);
 void log_reader_close(struct log_reader *reader);
 

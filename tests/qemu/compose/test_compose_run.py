@@ -71,6 +71,11 @@ class Run(Application):
         return self.world(f"find {STORE} /sys/fs/cgroup /etc/systemd /var/log -maxdepth 2 "
                           "-name '*-run-*' -o -path '*/runs/*'; ps | grep 'sleep [9]999' || :")
 
+    def forwards(self, *addresses):
+        rules = self.project.directory / "c/compose.forwards"
+        words = rules.read_text().split() if rules.exists() else []
+        return [address for address in addresses if address.partition(":")[2] in words]
+
     def test_the_first_run_creates_the_cluster_and_starts_only_dependencies(self):
         self.assertEqual(self.first.stdout, "db\n")
         self.assertEqual(self.compose("ps", "-a", "--services"), "db\n")
@@ -166,7 +171,7 @@ class Run(Application):
         one, two = (re.search(r"(\S+) -> 80/tcp", text)[1]
                     for text in (result.stderr, other.text()))
         self.assertEqual((page(two), other.end(signal.SIGTERM), page(one)), ("two", OK, "one"))
-        self.assertNotIn(two, self.app.command("forward", "--list"))
+        self.assertEqual(self.forwards(one, two), [one])
         self.assertEqual(self.compose("exec", "one", "hostname"), "one\n")
         self.compose("stop", "one")
         self.compose("start", "one", code=FAILED, says=["only once"])
@@ -176,7 +181,7 @@ class Run(Application):
         self.compose("rm", "-f")
         self.compose("exec", "db", "true")
         self.assertEqual(self.leftovers(), "")
-        self.assertNotIn(one, self.app.command("forward", "--list"))
+        self.assertEqual(self.forwards(one), [])
 
 
 class Logs(Application):

@@ -34,8 +34,8 @@ struct plan {
     json_t *world;  /* runtime.h; its `has` also gets what the upload brings */
     json_t *record; /* of the project, in `world` (projects.h) */
     char suffix[COMPOSE_SUFFIX_BYTES];
-    bool replaces;  /* another project, which has containers or data */
-    bool has_edits; /* of writable bind mounts */
+    bool replaces;      /* another project, which has containers or data */
+    bool has_edits;     /* of writable bind mounts */
     const char *listen; /* of the request or an earlier one; or NULL */
     struct upload upload;
     size_t count, image_count;

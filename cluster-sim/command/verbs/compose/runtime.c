@@ -33,8 +33,8 @@ static json_t *take_service(json_t *all, const char *line)
     char name[129], digest[65], state[16], health[16];
     int host, code, restarts, image = 0;
     long long since;
-    if (sscanf(line, "%*s %128[A-Za-z0-9._-] %64s %3d %15s %3d %9d %12lld %15s %n", name,
-               digest, &host, state, &code, &restarts, &since, health, &image) != 8) {
+    if (sscanf(line, "%*s %128[A-Za-z0-9._-] %64s %3d %15s %3d %9d %12lld %15s %n", name, digest,
+               &host, state, &code, &restarts, &since, health, &image) != 8) {
         return NULL;
     }
     json_t *service = json_pack("{ss si ss si si sI ss ss s[] s{}}", "digest", digest, "host", host,

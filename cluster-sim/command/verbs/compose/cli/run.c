@@ -1,4 +1,4 @@
-/* `compose DIR run`: `up` starts the dependencies and creates a one-off container, under the Compose
+/* `compose DIR run`: `up` starts the dependencies and creates a one-off container, under the
  * lock. The container then runs without that lock, so other commands work beside it. */
 #include <ctype.h>
 #include <stdio.h>
@@ -71,8 +71,7 @@ static enum outcome choose_name(const struct arguments *arguments, const char **
     unsigned number = 0;
     const bool is_random = getentropy(&number, sizeof number) == 0;
     CHECK(is_random);
-    (void)snprintf(made, sizeof made, "%.50s-run-%08x", arguments_word(arguments, 0),
-                   number);
+    (void)snprintf(made, sizeof made, "%.50s-run-%08x", arguments_word(arguments, 0), number);
     *name = given != NULL ? given : made;
     return OUTCOME_OK;
 }
