@@ -132,7 +132,7 @@ static enum step check_settled(const struct member *member)
     return READY;
 }
 
-/* As in Docker, only a program that cannot be executed is a failure. That shows a moment after the
+/* As in Docker, only a program that cannot be executed is a failure. That shows soon after the
  * container has its process. */
 static enum step check_started(struct member *member, const struct state *state)
 {

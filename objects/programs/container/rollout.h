@@ -14,7 +14,7 @@ struct rollout_goal {
     const char *unstarted; /* a service whose dependencies are only awaited; or NULL */
 };
 
-/* Signals must be blocked. Returns the exit code, or ROLLOUT_INTERRUPTED after SIGINT or SIGTERM. */
+/* Signals must be blocked. Returns the exit code, or ROLLOUT_INTERRUPTED after a signal. */
 int rollout_run(const struct specs *specs, const struct rollout_goal *goal);
 /* Whether one of `specs` waits for its completion. */
 bool rollout_is_job(const struct specs *specs, const struct spec *spec);

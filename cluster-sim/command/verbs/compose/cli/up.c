@@ -194,7 +194,7 @@ static enum outcome follow(const struct compose *compose, const struct arguments
     return request.count == 0 ? OUTCOME_OK : compose_logs_print(compose->cluster, &request);
 }
 
-/* Whether it succeeded. Some codes may be the runtime's own, and then the services may still run. */
+/* Whether it succeeded. Some codes may be the runtime's own; the services may then still run. */
 static bool await_follower(pid_t child, int code)
 {
     const bool is_bounded = code == SHELL_FAILED || code == CONTAINER_FAILED ||
