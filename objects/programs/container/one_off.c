@@ -92,7 +92,7 @@ static int own(const struct spec *spec, bool is_attached)
     return code;
 }
 
-/* Until the container has run for a moment, which shows a program that cannot be executed. */
+/* Until the container is seen running twice, which shows a program that cannot be executed. */
 static int await_start(const struct spec *spec, pid_t owner, int errors)
 {
     int status;

@@ -4,13 +4,14 @@ import os
 import pathlib
 import signal
 import subprocess
+import tempfile
 
 import lab
 
 
 class Follower:
     def __init__(self, test, *words, program=(lab.EIDOLON,), **options):
-        self.path = pathlib.Path(test.folder(), "output")
+        self.path = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory()), "output")
         with open(self.path, "wb") as output:
             self.process = test.enterContext(subprocess.Popen(
                 [*program, *map(str, words)], stdin=subprocess.DEVNULL, stderr=output,
