@@ -90,7 +90,7 @@ ARGUMENTS = {
            "--file": "NEW --file missing => missing",
            "--detach": "compose_commands needs_no_registry",
            "--build": "compose_build missing_or_on_request",
-           "--replace": "compose needs_replace",
+           "--replace": "compose needs_replace", "--listen": "compose_network is_remembered",
            "--nodes": "DIR --nodes 3 => exists with --nodes",
            "--size": "DIR --size 9G => exists with --size",
            "--memory": "DIR --memory 999 => exists with --memory",
@@ -149,7 +149,7 @@ ARGUMENTS = {
                "--install": "screen_access what_is_missing"},
     "forward list": {"-o": "every_command forward_carries_udp"},
     "forward remove": MAPPING,
-    "forward": MAPPING,
+    "forward": {**MAPPING, "--listen": "DIR 80 --listen lan => IPv4 address"},
     "move": {**NODE, "--force": "processor unless_it_is_forced"},
     "network set": {option: f"DIR {option} none => for a cluster on hosts"
                     for option in ("--world-address", "--gateway", "--resolver", "--mtu")},
