@@ -48,7 +48,7 @@ enum {
     CAPABILITY_FINALIZE = 1u << 20,    /* can be finalized (replicate/node/node_finalize.h) */
     CAPABILITY_FINALIZED = 1u << 21,   /* its disk is finalized */
     CAPABILITY_AES = 1u << 22,         /* its processor has AES-NI */
-    CAPABILITY_RETENTION = 1u << 26,   /* reads lists of MOMENT_LIST_VERSION_RETENTION */
+    CAPABILITY_RETENTION = 1u << 26,   /* reads lists of RETENTION_LIST_VERSION */
     CAPABILITY_OUTAGES = 1u << 28,     /* understands NODE_MESSAGE_AVAILABLE */
     CAPABILITY_ROSTER = 1u << 29,      /* stores and follows rosters (include/roster.h) */
 };

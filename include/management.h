@@ -77,7 +77,8 @@
  *                 moments keep themselves each MS (100..600000; 0: as usual) and age that much faster, while this node
  *                 hosts and until its next boot: for tests
  *
- *                 The next five are for the host (else `error NOT_LEADER`). Each is asked again, also of a new host,
+ *                 The next five are for the host (else `error NOT_LEADER`).
+ *                 Each is asked again, also of a new host,
  *                 until its line has 1 in place of 0; one that is not repeated for ten seconds may be forgotten. TOKEN: a
  *                 number from 1 to 2^63 that the asker draws, so that what is asked again is done once. `error BUSY`:
  *                 another request is under way; ask again. `error UNSUPPORTED`: the first moment needs all

@@ -149,7 +149,7 @@ static void start_transfer(struct catchup *catchup, unsigned peer)
     const struct moment_list *list = pinned ? store_pinned_moments(store) : store_moments(store);
     const bool has_moments = !moment_list_is_blank(list);
     const uint32_t needed =
-        moment_list_has_retention(list) ? CAPABILITY_RETENTION : CAPABILITY_MOMENTS;
+        retention_is_set(list) ? CAPABILITY_RETENTION : CAPABILITY_MOMENTS;
     if (has_moments && (release_hello_of(hello->flags).capabilities & needed) == 0) {
         return; /* it would take the world without its past, and might lead */
     }

@@ -100,6 +100,7 @@ struct keeper {
     bool holds;        /* freezes and checkpoints wait for it */
     uint64_t every_ms; /* how long ten minutes of the schedule last; 0: ten minutes */
     uint64_t look_ns, expiry_ns;
+    uint64_t newest_since_ns; /* since when this node has known the newest restore point */
     uint64_t retention_index; /* of the last entry whose list had a retention */
     uint64_t failed_token;
     enum status failure;

@@ -18,6 +18,9 @@ static void take_list(struct node *node, const struct moment_list *list)
     if (list->count == 0) {
         keeper->empty_since_ns = node_now_ns(node);
     }
+    if (list->last_number != keeper->list.last_number) {
+        keeper->newest_since_ns = node_now_ns(node);
+    }
     keeper->list = *list;
     keeper->speaks |= !moment_list_is_blank(list);
     keeper->waits = false;
@@ -204,7 +207,7 @@ enum status keeper_apply(struct node *node, uint64_t index, uint64_t term,
     if (status == STATUS_OK) {
         take_list(node, list);
         keeper->list_index = index;
-        keeper->retention_index = moment_list_has_retention(list) ? index : keeper->retention_index;
+        keeper->retention_index = retention_is_set(list) ? index : keeper->retention_index;
         keeper->speaks = true;
         keeper->submitted = keeper->holds = false;
     }

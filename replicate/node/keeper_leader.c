@@ -26,7 +26,7 @@ static uint64_t scale_ms(const struct keeper *keeper)
 
 uint64_t keeper_every_ms(const struct keeper *keeper)
 {
-    return moment_list_every_ms(&keeper->list, scale_ms(keeper));
+    return retention_every_ms(&keeper->list, scale_ms(keeper));
 }
 
 /* The world's clocks now. Those of a stopped one may not be known. */
@@ -142,7 +142,7 @@ static uint32_t submit_present(struct node *node, struct moment moment)
     displaced = displaced != NULL ? moment_list_find(&keeper->list, displaced->number) : NULL;
     uint32_t number = moment_list_add(&keeper->draft, &moment, &uses);
     if (moment.kind == MOMENT_SCHEDULED) {
-        moment_list_thin(&keeper->draft, moment.time_ms, scale_ms(keeper), &uses);
+        retention_thin(&keeper->draft, moment.time_ms, scale_ms(keeper), &uses);
     }
     if (request->kind == REQUEST_KEEP && request->token != 0) {
         keeper->draft.asked_token = request->token;
@@ -208,10 +208,11 @@ static void drop_step(struct node *node)
 static unsigned draft_retention(struct node *node, struct retention retention)
 {
     struct keeper *keeper = &node->keeper;
-    const struct restore_point_uses uses = keeper_uses(node);
+    struct restore_point_uses uses = keeper_uses(node);
+    uses.idle_ms = (node_now_ns(node) - keeper->newest_since_ns) / MS;
     keeper->draft = keeper->list;
-    moment_list_set_retention(&keeper->draft, retention);
-    moment_list_thin(&keeper->draft, time_of(node).wall_ns / MS, scale_ms(keeper), &uses);
+    retention_set(&keeper->draft, retention);
+    retention_thin(&keeper->draft, time_of(node).wall_ns / MS, scale_ms(keeper), &uses);
     return keeper->list.count - keeper->draft.count;
 }
 
@@ -227,7 +228,7 @@ static void retain_step(struct node *node)
     if (!submit(node, epoch)) {
         return;
     }
-    if (!retention_equals(wanted, moment_list_retention(&keeper->list))) {
+    if (!retention_equals(wanted, retention_of(&keeper->list))) {
         node_event(node, LOG_INFO, EVENT_HISTORY,
                    "the retention is set to every %u min, for %u min; restore points dropped: %u",
                    (unsigned)wanted.every_minutes, (unsigned)wanted.keep_minutes, dropped);
@@ -348,7 +349,7 @@ static enum status judge(const struct node *node, const struct keeper_request *r
                       : "the first restore point needs all nodes, and one is away: start it first";
         return STATUS_UNSUPPORTED;
     }
-    if (request->kind == REQUEST_RETAIN && !moment_list_has_retention(list) &&
+    if (request->kind == REQUEST_RETAIN && !retention_is_set(list) &&
         (node_capabilities(node) & CAPABILITY_RETENTION) == 0) {
         *reason = "a node is down, or runs a release before 0.14: start or upgrade it first";
         return STATUS_UNSUPPORTED;
@@ -366,8 +367,7 @@ static enum status judge(const struct node *node, const struct keeper_request *r
     } else if (request->kind == REQUEST_DROP && request->number == 0 &&
                moment_list_named(list) > 0) {
         *reason = "some restore points have names: drop each of these first";
-    } else if (request->kind == REQUEST_DROP && request->number == 0 &&
-               moment_list_has_retention(list)) {
+    } else if (request->kind == REQUEST_DROP && request->number == 0 && retention_is_set(list)) {
         *reason = "the retention is not the default: reset it first";
     }
     return *reason != NULL ? STATUS_REFUSED : STATUS_OK;
@@ -435,7 +435,7 @@ static bool trim_is_due(struct node *node)
 static bool expiry_is_due(struct node *node, const struct world_facts *world)
 {
     struct keeper *keeper = &node->keeper;
-    if (!moment_list_has_retention(&keeper->list) || world->life != WORLD_LIFE_RUNNING ||
+    if (!retention_is_set(&keeper->list) || world->life != WORLD_LIFE_RUNNING ||
         node_now_ns(node) < keeper->expiry_ns) {
         return false;
     }

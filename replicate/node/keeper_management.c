@@ -37,7 +37,7 @@ static void say_restore_point(const struct node *node, const struct node_answer 
 /* As `format` in include/management.h. */
 static int disk_format(const struct node *node)
 {
-    if (moment_list_has_retention(store_moments(node->store)) ||
+    if (retention_is_set(store_moments(node->store)) ||
         node->keeper.retention_index > store_checkpoint(node->store)->raft_index) {
         return 4;
     }
@@ -47,7 +47,7 @@ static int disk_format(const struct node *node)
 static void command_list(const struct node *node, const struct node_answer *answer)
 {
     const struct keeper *keeper = &node->keeper;
-    const struct retention retention = moment_list_retention(&keeper->list);
+    const struct retention retention = retention_of(&keeper->list);
     uint64_t short_ms =
         keeper->short_ms > keeper->list.short_ms ? keeper->short_ms : keeper->list.short_ms;
     node_say(answer,
@@ -194,9 +194,9 @@ static void command_retain(struct node *node, const struct node_answer *answer,
                            const struct keeper_request *request)
 {
     const struct retention wanted = request->retention;
-    const bool is_set = retention_equals(wanted, moment_list_retention(&node->keeper.list));
+    const bool is_set = retention_equals(wanted, retention_of(&node->keeper.list));
     const bool is_done =
-        is_set && retention_equals(wanted, moment_list_retention(store_moments(node->store)));
+        is_set && retention_equals(wanted, retention_of(store_moments(node->store)));
     ask(node, answer, is_set ? NULL : request, is_done ? "set 1" : "set 0");
 }
 

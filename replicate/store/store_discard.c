@@ -147,7 +147,8 @@ uint64_t store_discard_deadline_ns(const struct store *store)
         discard->is_under_way || discard->failures >= FAILURES_MAX) {
         return UINT64_MAX;
     }
-    const bool knows_free_slots = store->ledger.state == LEDGER_READY && !discard->awaits_commit;
+    const bool knows_free_slots = store->ledger.state == LEDGER_READY && !discard->awaits_commit &&
+                                  !(store->ledger.leaks && store->upkeep.survey_wanted);
     return knows_free_slots && !store->failed && store_broken(store) == NULL ? discard->next_ns
                                                                              : UINT64_MAX;
 }

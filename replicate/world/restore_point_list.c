@@ -16,7 +16,7 @@ static_assert(MOMENTS_NAMED_MAX + 2 <= MOMENTS_MAX, "one without a name can alwa
 void moment_list_clear(struct moment_list *list)
 {
     memset(list, 0, sizeof *list);
-    list->version = MOMENT_LIST_VERSION;
+    list->version = DEFAULT_LIST_VERSION;
 }
 
 static bool is_zero(const void *bytes, size_t count)
@@ -57,11 +57,11 @@ static bool moment_valid(const struct moment *moment)
 
 enum status moment_list_check(const struct moment_list *list)
 {
-    if (list->version != MOMENT_LIST_VERSION && !moment_list_has_retention(list)) {
+    if (list->version != DEFAULT_LIST_VERSION && !retention_is_set(list)) {
         return STATUS_UNKNOWN_VERSION;
     }
-    if (moment_list_has_retention(list) ? !retention_is_valid(list->retention)
-                                        : !is_zero(&list->retention, sizeof list->retention)) {
+    if (retention_is_set(list) ? !retention_is_valid(list->retention)
+                               : !is_zero(&list->retention, sizeof list->retention)) {
         return STATUS_INVALID;
     }
     if (list->count > MOMENTS_MAX || list->last_number == UINT32_MAX ||
@@ -82,37 +82,37 @@ enum status moment_list_check(const struct moment_list *list)
     return fits ? STATUS_OK : STATUS_INVALID;
 }
 
-bool moment_list_has_retention(const struct moment_list *list)
+bool retention_is_set(const struct moment_list *list)
 {
-    return list->version == MOMENT_LIST_VERSION_RETENTION;
+    return list->version == RETENTION_LIST_VERSION;
 }
 
 bool moment_list_is_blank(const struct moment_list *list)
 {
-    return list->count == 0 && !moment_list_has_retention(list);
+    return list->count == 0 && !retention_is_set(list);
 }
 
-struct retention moment_list_retention(const struct moment_list *list)
+struct retention retention_of(const struct moment_list *list)
 {
     return retention_or(list->retention, RETENTION_DEFAULT);
 }
 
-void moment_list_set_retention(struct moment_list *list, struct retention retention)
+void retention_set(struct moment_list *list, struct retention retention)
 {
     const bool is_default = retention_equals(retention, RETENTION_DEFAULT);
     CHECK(retention_is_valid(retention));
-    list->version = is_default ? MOMENT_LIST_VERSION : MOMENT_LIST_VERSION_RETENTION;
+    list->version = is_default ? DEFAULT_LIST_VERSION : RETENTION_LIST_VERSION;
     list->retention = is_default ? (struct retention){0} : retention;
 }
 
 static uint64_t scaled_ms(uint32_t minutes, uint64_t scale_ms)
 {
-    return minutes * scale_ms / (MOMENTS_EVERY_MS / 60000);
+    return minutes * scale_ms / RETENTION_DEFAULT.every_minutes;
 }
 
-uint64_t moment_list_every_ms(const struct moment_list *list, uint64_t scale_ms)
+uint64_t retention_every_ms(const struct moment_list *list, uint64_t scale_ms)
 {
-    return scaled_ms(moment_list_retention(list).every_minutes, scale_ms);
+    return scaled_ms(retention_of(list).every_minutes, scale_ms);
 }
 
 const char *moment_kind_word(enum moment_kind kind)
@@ -239,11 +239,11 @@ static uint64_t age_of(const struct moment_list *list, uint32_t row, uint64_t no
 
 /* Does the schedule do without the one in `row`, which is not the last? */
 static bool is_outlived(const struct moment_list *list, uint32_t row, uint64_t now_ms,
-                        uint64_t scale_ms)
+                        uint64_t scale_ms, uint64_t idle_ms)
 {
     const struct moment *moment = &list->moments[row], *next = moment + 1;
-    const uint64_t every_ms = moment_list_every_ms(list, scale_ms);
-    const uint64_t keep_ms = scaled_ms(moment_list_retention(list).keep_minutes, scale_ms);
+    const uint64_t every_ms = retention_every_ms(list, scale_ms);
+    const uint64_t keep_ms = scaled_ms(retention_of(list).keep_minutes, scale_ms);
     const uint64_t hour_ms = later(scaled_ms(RETENTION_HOUR, scale_ms), every_ms);
     const uint64_t day_ms = scaled_ms(RETENTION_DAY, scale_ms), daily_ms = DAYS * day_ms;
     const uint64_t long_ms = later(day_ms, (later(keep_ms, daily_ms) - daily_ms) / LONG_SPANS);
@@ -251,7 +251,7 @@ static bool is_outlived(const struct moment_list *list, uint32_t row, uint64_t n
     if (moment->kind != MOMENT_SCHEDULED) {
         return moment->kind != MOMENT_NAMED && is_old;
     }
-    if (age_of(list, row + 1, now_ms, long_ms) >= keep_ms) {
+    if (later(age_of(list, row + 1, now_ms, long_ms), idle_ms) >= keep_ms) {
         return true;
     }
     if (is_old) { /* an undo point is about to expire, and cannot stand in */
@@ -264,11 +264,12 @@ static bool is_outlived(const struct moment_list *list, uint32_t row, uint64_t n
            moment_kind_of(next) != MOMENT_BEFORE_CRASH;
 }
 
-void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t scale_ms,
-                      const struct restore_point_uses *uses)
+void retention_thin(struct moment_list *list, uint64_t now_ms, uint64_t scale_ms,
+                    const struct restore_point_uses *uses)
 {
     for (uint32_t row = 0; row + 1 < list->count;) {
-        if (!is_in_use(&list->moments[row], uses) && is_outlived(list, row, now_ms, scale_ms)) {
+        if (!is_in_use(&list->moments[row], uses) &&
+            is_outlived(list, row, now_ms, scale_ms, uses != NULL ? uses->idle_ms : 0)) {
             remove_row(list, row);
         } else {
             row++;

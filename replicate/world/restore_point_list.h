@@ -23,8 +23,8 @@
 #define MOMENT_LIST_WORLD UINT32_MAX
 
 enum {
-    MOMENT_LIST_VERSION = 2,
-    MOMENT_LIST_VERSION_RETENTION = 3, /* only while the retention is not the default */
+    DEFAULT_LIST_VERSION = 2,
+    RETENTION_LIST_VERSION = 3, /* only while the retention is not the default */
     MOMENT_NAME_BYTES = 32,
 };
 
@@ -58,7 +58,7 @@ struct moment_rewind {
 };
 
 struct moment_list {
-    uint32_t version; /* MOMENT_LIST_VERSION, at the offset of a delta's version */
+    uint32_t version; /* DEFAULT_LIST_VERSION, at the offset of a delta's version */
     uint32_t count;
     uint32_t last_number;  /* the last one assigned */
     uint32_t asked_number; /* the last restore point created on request */
@@ -77,6 +77,8 @@ static_assert(sizeof(struct moment_list) == 4096, "a list is a block");
 struct restore_point_uses {
     uint32_t target; /* of a rewind */
     uint32_t read[MOMENTS_READERS_MAX];
+    /* The newest one's least age by a clock that cannot step. Thinning counts that in full. */
+    uint64_t idle_ms;
 };
 
 /* The order in which restore points are dropped for room. */
@@ -93,16 +95,16 @@ void moment_list_clear(struct moment_list *list);
 MUST_CHECK enum status moment_list_check(const struct moment_list *list);
 
 /* Is its retention other than the default? Releases before 0.14 refuse such a list. */
-bool moment_list_has_retention(const struct moment_list *list);
+bool retention_is_set(const struct moment_list *list);
 /* Has it neither that nor restore points? */
 bool moment_list_is_blank(const struct moment_list *list);
 /* The one in effect, without zeros. */
-struct retention moment_list_retention(const struct moment_list *list);
+struct retention retention_of(const struct moment_list *list);
 /* `retention` must be valid. */
-void moment_list_set_retention(struct moment_list *list, struct retention retention);
+void retention_set(struct moment_list *list, struct retention retention);
 /* The time between scheduled restore points. `scale_ms` is how long ten minutes last:
  * MOMENTS_EVERY_MS, or less in tests. */
-uint64_t moment_list_every_ms(const struct moment_list *list, uint64_t scale_ms);
+uint64_t retention_every_ms(const struct moment_list *list, uint64_t scale_ms);
 
 /* A letter, then letters, digits, '.', '_' and '-': at most MOMENT_NAME_BYTES - 1 in all. */
 bool moment_name_valid(const char *name);
@@ -130,8 +132,8 @@ void moment_list_remove(struct moment_list *list, uint32_t number);
  * after 24 hours the last of each day, after 14 days that of each sixth of the remaining time.
  * Age counts from the next restore point, as the world may have been idle until then. A long
  * gap, such as a clock step, counts as one interval. Those in use stay. */
-void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t scale_ms,
-                      const struct restore_point_uses *uses);
+void retention_thin(struct moment_list *list, uint64_t now_ms, uint64_t scale_ms,
+                    const struct restore_point_uses *uses);
 
 /* Convert a restore point's `record` and image `digest` to those of the rewind's epoch. */
 void moment_rewind_record(const struct moment_rewind *rewind, struct world_record *record,

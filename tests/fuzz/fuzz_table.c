@@ -230,7 +230,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     use(list.moments[(flags >> 4) % list.count].number, (flags & 2) != 0);
     if ((flags & 4) != 0 && list.last_number < UINT32_MAX - 1) {
         CHECK(fill_restart(&machine.fake, store, image) == STATUS_OK);
-        moment_list_thin(&list, fuzz_number(&input), MOMENTS_EVERY_MS, NULL);
+        retention_thin(&list, fuzz_number(&input), MOMENTS_EVERY_MS, NULL);
         keep(&list, MOMENTS + 2);
         CHECK(moment_list_check(&list) == STATUS_OK);
         survey();

@@ -53,7 +53,7 @@ static enum status import(const struct first_world *world, struct store_file *fi
     struct checkpoint checkpoint = *store_checkpoint(store); /* of a cluster that begins */
     struct moment_list list;
     moment_list_clear(&list);
-    moment_list_set_retention(&list, retention_or(world->retention, RETENTION_DEFAULT));
+    retention_set(&list, retention_or(world->retention, RETENTION_DEFAULT));
     store_tell_moments(store, &list);
     enum status status = import_pages(world, file);
     if (status != STATUS_OK) {

@@ -1,6 +1,7 @@
 """Disk files shrink, the retention can be set, and the age of the last backup is reported."""
 
 import os
+import tempfile
 
 import lab
 from lab import OK, USAGE, wait_until
@@ -20,10 +21,14 @@ def allocated_mib(cluster):
 
 def fill_and_free(cluster):
     """Returns the MiB that were allocated before."""
+    def used_mib():
+        return cluster.status()["worlds"][0]["memory_used"] >> 20
+
+    empty_mib = used_mib()
     cluster.execute(FILL)
     cluster.command("history", "keep", "full")
     cluster.command("shell", "--", "sh", "-c", "rm /big; echo kept >/small")
-    wait_until(lambda: cluster.status()["worlds"][0]["memory_used"] < 64 << 20, "it is freed")
+    wait_until(lambda: used_mib() < empty_mib + 8, "the world has freed the file")
     before = allocated_mib(cluster)
     cluster.command("history", "drop", "full")
     return before
@@ -52,7 +57,8 @@ class Space(lab.TestCase):
         self.check_shrinks({"EIDOLON_QEMU": BOARD_QEMU})
 
     def test_backup_has_an_age_and_the_retention(self):
-        cluster, place = self.cluster(1, system="small"), self.folder()
+        place = self.enterContext(tempfile.TemporaryDirectory())
+        cluster = self.cluster(1, system="small")
         secret = ("--passphrase-file", passphrase_file(place))
         cluster.command("history", "retention", "--every", "2h")
         self.assertExit(cluster.try_command("history", "retention", "--keep", "1h"), USAGE,

@@ -185,7 +185,7 @@ class OneNode(Commands):
     def test_the_retention_is_set_shown_and_reset(self):
         self.cluster.command("history", "retention", "--keep", "3d")
         self.assertEqual(json.loads(self.cluster.command("history", "retention", "-o", "json")),
-                         {"every_s": 600, "keep_s": 3 * 86400, "default": False})
+                         {"schema": 1, "every_s": 600, "keep_s": 3 * 86400, "default": False})
         self.assertIn("14d (the default)", self.cluster.command("history", "retention", "--reset"))
 
     @covers("desktop")

@@ -158,7 +158,7 @@ static void test_crash_point_does_not_stand_in_for_a_scheduled_one(void **state)
                                      .time_ms = at * MOMENTS_EVERY_MS};
         (void)moment_list_add(&draft, &later, NULL);
     }
-    moment_list_thin(&draft, 20ull * MOMENTS_EVERY_MS, MOMENTS_EVERY_MS, NULL);
+    retention_thin(&draft, 20ull * MOMENTS_EVERY_MS, MOMENTS_EVERY_MS, NULL);
     assert_int_equal(draft.count, 3 + 20);
 }
 

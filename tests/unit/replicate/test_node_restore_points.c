@@ -965,6 +965,15 @@ static void test_retention_expires_only_scheduled_points_also_at_rest(void **sta
     assert_int_equal(list->count, 3);
     assert_int_equal(list->moments[0].number, named);
     assert_int_equal(list->moments[1].number, undo);
+
+    assert_says(request("moments retention 10 4320"), "set 1");
+    work(300);
+    (void)rest();
+    (void)nodes_run(nodes, 2000, NULL);
+    assert_true(list->count > 3);
+    nodes_host(nodes)->node->keeper.newest_since_ns -= 432ull * 100 * 1000000ull;
+    (void)nodes_run(nodes, 2000, NULL);
+    assert_int_equal(list->count, 3);
 }
 
 static void test_bad_requests_are_refused(void **state)

@@ -208,7 +208,7 @@ static void keep_at(uint64_t time_ms, enum moment_kind kind)
         .kind = (uint16_t)kind, .world = WORLD_NUMBER, .epoch = 1, .time_ms = time_ms};
     moment.name[0] = kind == MOMENT_NAMED ? 'a' : 0;
     (void)moment_list_add(&list, &moment, NULL);
-    moment_list_thin(&list, time_ms, MOMENTS_EVERY_MS, NULL);
+    retention_thin(&list, time_ms, MOMENTS_EVERY_MS, NULL);
     assert_int_equal(moment_list_check(&list), STATUS_OK);
 }
 
@@ -247,15 +247,13 @@ static void test_any_retention_fits_and_reaches_back(void **state)
     for (unsigned at = 0; at < sizeof cases / sizeof *cases; at++) {
         const uint64_t keep = cases[at].retention.keep_minutes;
         moment_list_clear(&list);
-        moment_list_set_retention(&list, cases[at].retention);
-        keep_at(0, MOMENT_NAMED);
+        retention_set(&list, cases[at].retention);
         for (uint64_t now = 0; now < 3 * keep; now += cases[at].retention.every_minutes) {
             keep_at(now * MINUTE_MS, MOMENT_SCHEDULED);
-            assert_true(list.count <= 1 + 54);
-            assert_in_range(now - list.moments[1].time_ms / MINUTE_MS, now < 2 * keep ? 0 : keep,
+            assert_true(list.count <= 54);
+            assert_in_range(now - list.moments[0].time_ms / MINUTE_MS, now < 2 * keep ? 0 : keep,
                             keep + cases[at].excess_minutes_max);
         }
-        assert_int_equal(list.moments[0].kind, MOMENT_NAMED);
     }
     list.retention.every_minutes = 0;
     assert_int_equal(moment_list_check(&list), STATUS_INVALID);

@@ -96,8 +96,8 @@ bool past_parse(struct past *past, const char *answer)
 void past_take_list(struct past *past, const struct moment_list *list)
 {
     *past = (struct past){.is_new_format = !moment_list_is_blank(list),
-                          .stores_retention = moment_list_has_retention(list),
-                          .retention = moment_list_retention(list),
+                          .stores_retention = retention_is_set(list),
+                          .retention = retention_of(list),
                           .short_ms = list->short_ms,
                           .count = list->count};
     for (unsigned at = 0; at < past->count; at++) {

@@ -12,9 +12,11 @@
 enum { DURATION_BYTES = 16 };
 
 static const struct command_option every_option = {
-    "--every", "DURATION", .help = "take a restore point this often, from 1m to 1d"};
+    "--every", "DURATION", .help = "take a restore point this often, from 1m to 1d",
+    .fallback = "unchanged"};
 static const struct command_option keep_option = {
-    "--keep", "DURATION", .help = "keep scheduled ones this long, from 1h to 365d"};
+    "--keep", "DURATION", .help = "keep scheduled ones this long, from 1h to 365d",
+    .fallback = "unchanged"};
 static const struct command_option reset_option = {
     "--reset", .help = "return to the default: every 10m, for 14d"};
 
