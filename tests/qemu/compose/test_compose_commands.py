@@ -22,8 +22,8 @@ class Commands(lab.TestCase):
     def setUp(self):
         self.project = Project(self.folder())
 
-    def eidolon(self, verb, *words, code=OK, says=(), folder=None, stdin=None, **variables):
-        result = lab.eidolon(verb, self.directory, *words, folder=folder or self.project.directory,
+    def eidolon(self, verb, *words, code=OK, says=(), cwd=None, stdin=None, **variables):
+        result = lab.eidolon(verb, self.directory, *words, folder=cwd or self.project.directory,
                              environment=self.project.environment | variables, stdin=stdin)
         self.assertExit(result, code, *says)
         return result.stdout
@@ -52,7 +52,7 @@ class Grammar(Commands):
                              "config c --services": "c", "config --profiles": "x y",
                              "config --volumes": "data", "config --images=false -qq": ""}.items():
             self.assertEqual(self.compose(line).split(), output.split(), line)
-        self.assertEqual(self.model(folder=self.project.directory / "empty"), self.model())
+        self.assertEqual(self.model(cwd=self.project.directory / "empty"), self.model())
         self.assertEqual(self.model("-p mine", COMPOSE_PROJECT_NAME="other")["name"], "mine")
         self.assertEqual(self.compose("config --images", COMPOSE_FILE="more.yml"), "more\n")
         self.eidolon("compose", "--progress", "plain", "version")
@@ -105,7 +105,7 @@ class LifeCycle(Commands):
 
     def setUp(self):
         super().setUp()
-        self.addCleanup(self.compose, "down -vt0", folder=self.folder())
+        self.addCleanup(self.compose, "down -vt0", cwd=self.folder())
 
     def listed(self, key="State", options="-a"):
         lines = self.compose(f"ps {options} --format json").splitlines()
@@ -205,11 +205,11 @@ class LifeCycle(Commands):
         other = Project(self.folder())
         other.describe({"web": {}})
         for line in "down -v", "stop", "restart web", "pull", "ps":
-            self.compose(line, folder=other.directory, code=FAILED, says=["another project"])
-        self.compose("-p other down", folder=self.folder(), code=FAILED, says=["another project"])
+            self.compose(line, cwd=other.directory, code=FAILED, says=["another project"])
+        self.compose("-p other down", cwd=self.folder(), code=FAILED, says=["another project"])
         for project in other, self.project:
             project.describe({"web": {"image": "${UNSET:?}"}})
-        self.compose("down", folder=other.directory, code=FAILED, says=["UNSET"])
+        self.compose("down", cwd=other.directory, code=FAILED, says=["UNSET"])
         self.compose("down -v", code=FAILED, says=["no volume is deleted"])
         self.assertEqual(self.listed(), {"web": "running"})
         self.eidolon("exec", "web", "sh", code=USAGE, says=[f"compose {self.directory} exec"])
