@@ -130,7 +130,7 @@ static bool has_line(const char *text, const char *start)
     return false;
 }
 
-/* `FROM nginx` means Docker Hub, but Debian's buildah searches no registry. So it gets a copy of its
+/* `FROM nginx` means Docker Hub, but Debian's buildah searches no registry. It gets a copy of its
  * configuration with that default. The tables of the older format cannot be mixed with the key. */
 static const char *add_default_registry(struct build *build)
 {

@@ -16,7 +16,7 @@ struct build_options {
 /* The project's service `name` must have `build`. The builder prints to standard error. */
 const char *build_image(const json_t *project, const char *name,
                         const struct build_options *options);
-/* A second name of that image in the cache, which no other project has. Valid until the next call. */
+/* A second name of that image in the cache, unique to the project. Valid until the next call. */
 const char *build_private_name(const json_t *project, const char *name);
 
 #endif

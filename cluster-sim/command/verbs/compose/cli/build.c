@@ -1,4 +1,4 @@
-/* `compose build`. Like `pull`, it leaves the images in the cache and in the world, if there is one. */
+/* `compose build`. Like `pull`, it leaves the images in the cache and in the world, if any. */
 #include "cluster-sim/command/verbs/compose/build.h"
 
 #include "cluster-sim/command/base/json_member.h"

@@ -1,4 +1,4 @@
-/* `compose cp`. The receiving end applies Docker's rules (objects/programs/file_stream/unpack.h). */
+/* `compose cp`. The receiver applies Docker's rules (objects/programs/file_stream/unpack.h). */
 #include <string.h>
 #include <unistd.h>
 

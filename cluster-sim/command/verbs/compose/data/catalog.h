@@ -4,13 +4,13 @@
  *             user?}}
  *
  * `source` is in the store. `type` is "volume", "bind" or "anonymous"; `content` is "empty", "data"
- * or "file". `whole` has the mounts without a subpath. `user` is a running container that has it. */
+ * or "file". `whole` has the mounts without a subpath. `user` is a running container with it. */
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_DATA_CATALOG_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_DATA_CATALOG_H
 
 #include "cluster-sim/command/verbs/compose/plan.h"
 
-/* Uses the plan's cluster, record, suffix and project; the record and project may be NULL. The world
+/* Uses the plan's cluster, record, suffix and project; record and project may be NULL. The world
  * has this release's runtime. The caller frees `catalog`. Failures are reported. */
 MUST_CHECK enum outcome volume_catalog_read(const struct plan *plan, const char *what,
                                             json_t **catalog);

@@ -32,7 +32,7 @@ uint64_t data_archive_bytes(int file);
 /* Makes a path of the command line absolute. USAGE: it is too long. */
 MUST_CHECK enum outcome data_resolve(const struct cluster *cluster, const char *path,
                                      char absolute[PATH_MAX]);
-/* The name of a copy of `path`; `.` stands for a directory's contents. Valid until the next call. */
+/* The name of a copy of `path`; `.` means a directory's contents. Valid until the next call. */
 const char *data_top_name(const char *path);
 
 #endif
