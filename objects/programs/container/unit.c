@@ -29,6 +29,14 @@ bool unit_manager_is_systemd(void)
     return file_exists(SYSTEMD_SOCKET);
 }
 
+static void drop_pending_signals(void)
+{
+    sigset_t all;
+    sigfillset(&all);
+    while (sigtimedwait(&all, NULL, &(struct timespec){0}) > 0) {
+    }
+}
+
 /* In a session of its own, so that the user's interrupt does not leave its work half done. */
 static pid_t call(const char *const *words, bool is_quiet)
 {
@@ -36,6 +44,7 @@ static pid_t call(const char *const *words, bool is_quiet)
     if (child != 0)
         return child;
     (void)setsid();
+    drop_pending_signals(); /* those sent to the parent's process group since the fork */
     mask_all_signals(SIG_UNBLOCK);
     if (is_quiet)
         (void)dup2(must(open("/dev/null", O_WRONLY), "open /dev/null"), STDERR_FILENO);
