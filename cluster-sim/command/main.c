@@ -16,6 +16,19 @@
 #include "cluster-sim/command/verbs/enter.h"
 #include "include/check.h"
 
+/* An option that selects a command, as in `backup --list`, may stand anywhere before `--`. */
+static void move_to_front(const char *option, int count, char **texts)
+{
+    for (int at = 0; at < count && strcmp(texts[at], "--") != 0; at++) {
+        char *text = texts[at];
+        if (strcmp(text, option) == 0) {
+            memmove(texts + 1, texts, (size_t)at * sizeof *texts);
+            texts[0] = text;
+            return;
+        }
+    }
+}
+
 /* How many of `texts` are the command's name; 0: it is another one. */
 static int match(const struct command *command, int count, char **texts)
 {
@@ -26,6 +39,9 @@ static int match(const struct command *command, int count, char **texts)
     }
     if (space == NULL) {
         return 1;
+    }
+    if (space[1] == '-') {
+        move_to_front(space + 1, count - 1, texts + 1);
     }
     return count > 1 && strcmp(texts[1], space + 1) == 0 ? 2 : 0;
 }

@@ -140,7 +140,7 @@ class Incremental(TestCase):
         self.assertExit(self.backup("--verify", "vault"), OK)
 
         size = self.report(cluster.directory, "single")["written_bytes"]
-        self.assertEqual(self.states("--verify", "single"), ["intact"])
+        self.assertEqual(self.states("single", "--verify"), ["intact"])
         for end, code in (size, OK), (size - 1, FAILED):
             piped = subprocess.run([EIDOLON, "backup", "--verify", "-", *self.secret], timeout=180,
                                    input=(self.place / "single").read_bytes()[:end],
