@@ -142,11 +142,11 @@ void up_print_ports(const struct plan *plan)
     }
 }
 
-enum outcome up_run(struct plan *plan, const struct up_request *request)
+static enum outcome run_request(struct plan *plan)
 {
+    const struct up_request *request = plan->request;
     struct cluster *cluster = plan->cluster;
     struct undo undo;
-    plan->request = request;
     TRY(place_find(cluster, request));
     TRY(prepare(plan));
     TRY(undo_prepare(cluster, "up", is_update(plan), member_text(plan->world, "undo"), &undo));
@@ -164,6 +164,13 @@ enum outcome up_run(struct plan *plan, const struct up_request *request)
     }
     outcome = compose_ports_close(cluster, plan);
     runtime_unlock();
+    return outcome;
+}
+
+enum outcome up_run(struct plan *plan, const struct up_request *request)
+{
+    plan->request = request;
+    const enum outcome outcome = run_request(plan);
     plan->request = NULL;
     return outcome;
 }
