@@ -161,13 +161,27 @@ int control_stop(const struct list *words)
     return 0;
 }
 
+static void await_death(const struct spec *spec, pid_t process)
+{
+    for (size_t mark = pool_mark();; pool_back_to(mark)) {
+        const struct state state = state_read(spec);
+        if (state.phase != RUNNING || state.process != process)
+            return;
+        (void)usleep(ROLLOUT_POLL_MS * 1000);
+    }
+}
+
 int control_kill(const struct list *words)
 {
     const struct specs specs = choose(words);
     const int number = (int)number_option(words, "signal", SIGKILL);
-    for (const struct spec *spec = specs.all; spec < specs.all + specs.count; spec++)
-        say("%s: %s", spec->name,
-            signal_container(spec, number) ? text_of("got signal %d", number) : "not running");
+    for (const struct spec *spec = specs.all; spec < specs.all + specs.count; spec++) {
+        const pid_t process = state_read(spec).process;
+        const bool is_sent = signal_container(spec, number);
+        if (is_sent && number == SIGKILL)
+            await_death(spec, process);
+        say("%s: %s", spec->name, is_sent ? text_of("got signal %d", number) : "not running");
+    }
     return 0;
 }
 

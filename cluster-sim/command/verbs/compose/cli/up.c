@@ -208,6 +208,15 @@ static bool await_follower(pid_t child, int code)
     return status == 0;
 }
 
+static json_t *attached_words(const char *verb, const struct arguments *arguments, json_t *started)
+{
+    json_t *words = runtime_words(verb);
+    runtime_add_names(words, started);
+    runtime_add(words, "attached", "");
+    runtime_add(words, "grace", arguments_option(arguments, &compose_grace_option));
+    return words;
+}
+
 /* The runtime waits for the services and gets the signals. A child prints the output meanwhile; it
  * has its own session, so that it still prints what they write after Ctrl-C. */
 static enum outcome attend(const struct compose *compose, const struct arguments *arguments,
@@ -228,20 +237,16 @@ static enum outcome attend(const struct compose *compose, const struct arguments
     }
     const bool aborts =
         arguments_has(arguments, &abort_option) || arguments_has(arguments, &code_option);
-    json_t *words = runtime_words("attend");
-    runtime_add_names(words, started);
-    runtime_add(words, "attached", "");
+    json_t *words = attached_words("attend", arguments, started);
     runtime_add(words, "abort",
                 arguments_has(arguments, &failure_option) ? "failure"
                 : aborts                                  ? "exit"
                                                           : NULL);
     runtime_add(words, "code_from", arguments_option(arguments, &code_option));
-    runtime_add(words, "grace", arguments_option(arguments, &compose_grace_option));
     const int code = runtime_attend(compose->cluster, compose->what, words);
     if (code == 128 + SIGINT || code == 128 + SIGTERM) { /* it may not have been ready for that */
-        words = runtime_words("stop");
-        runtime_add_names(words, started);
-        TRY(runtime_call(compose->cluster, compose->what, words));
+        TRY(runtime_call(compose->cluster, compose->what,
+                         attached_words("stop", arguments, started)));
     }
     return await_follower(child, code) || code != 0 ? (enum outcome)code : OUTCOME_FAILED;
 }
