@@ -21,6 +21,8 @@ KEYS = "$ref $bytes $text $int $float $decimal $date $datetime $map $ value _key
 SCALARS = [None, True, 0, -1, 2**64, 1e308, "", "AAE=", "nan", "sNaN", "1e99999", "2027-01-31",
            "\ud800", "\0", '\\"[', "_secret", "__dict__", "frame", "child", "public", "echo"]
 PIECES = [b"[" * 70, b'{"a":' * 70, b'"', b"\\", b"\xff", b"NaN", b"1e999", b"9" * 5000, b"]", b","]
+# Its result cannot be sent. Random lines reach that error too rarely for every seed to do so.
+FIRST_LINE = b'{"jsonrpc": "2.0", "id": 1, "method": "rpc.get", "params": ["frame"]}'
 
 
 class Target:
@@ -75,8 +77,8 @@ class Decoder(unittest.TestCase):
             if run % 20 == 0:
                 references.revoke(lambda reference: True)
                 target = Target(Target())
-                caller = requests.Caller(os.geteuid() + choose.randrange(2), lambda: target)
-            line = random_line(choose, list(references.table))
+                caller = requests.Caller(os.geteuid() + run // 20 % 2, lambda: target)
+            line = random_line(choose, list(references.table)) if run else FIRST_LINE
             context = f"EIDOLON_SEED={seed}: {line[:400]}"
             reply = requests.answer(caller, target, line).decode()
             self.assertFalse(SECRET in reply or "\n" in reply, f"{context}\n{reply}")

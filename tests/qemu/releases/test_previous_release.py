@@ -177,13 +177,15 @@ class Upgrade:
         ask(2)
         self.assertLessEqual(points, {(one["number"], one["name"]) for one in cluster.moments()})
         self.assert_holds(cluster, notes)
-        if self.has_compose:  # it is still the same project, and its container stays
-            self.assertEqual(self.up(cluster), self.address)
         self.note(cluster, "upgraded")
         cluster.kill(leader := cluster.wait_host())
         ask(3)
         cluster.start_node(leader)
         cluster.wait_ok()
+        if self.has_compose:  # the same project; its container may restart, but is not replaced
+            cluster.command("shell", "--service", "db", "--", "touch", "/own")
+            self.assertEqual(self.up(cluster), self.address)
+            cluster.command("shell", "--service", "db", "--", "test", "-e", "/own")
 
         self.assert_restore_points_work(cluster, [*notes, "upgraded"])
         cluster.command("destroy")
