@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 
 import runtimes
-from lab import ROOT, TestCase
+from lab import ROOT, TestCase, wait_until
 
 SOURCES = os.path.join(ROOT, "tests", "programs", "cores")
 
@@ -35,3 +35,14 @@ class ParallelCase(TestCase):
 
     def on_linux(self, command):
         return subprocess.check_output(command.replace("/app", self.app).split(), text=True)
+
+    def assert_equal_digests(self, cluster):
+        """It asks the nodes. `status` also asks the world, and followers lag behind that epoch."""
+        def digests_of_one_epoch():
+            worlds = [re.findall(r"epoch (\d+) committed (\d+) digest (\w+)",
+                                 cluster.command("node", "manage", node, "status"))[0]
+                      for node in (1, 2, 3)]
+            epochs = {epoch for world in worlds for epoch in world[:2]}
+            return len(epochs) == 1 and {world[2] for world in worlds}
+        digests = wait_until(digests_of_one_epoch, "all nodes hold the same epoch")
+        self.assertEqual(len(digests), 1, digests)

@@ -99,7 +99,7 @@ class Proof(ChecksumsCase):
                       cluster.command("upgrade", "--to", OTHER_KERNEL, timeout_s=PATIENCE_S))
         self.assert_as_on_linux(cluster, *PROGRAMS)
         shell(cluster, "killall checksums go java")
-        cluster.wait_equal_digests(pause_s=1)
+        self.assert_equal_digests(cluster)
         for node in 1, 2, 3:
             self.assertNotRegex(cluster.log(node), "does not respond|another digest|CHECK")
 

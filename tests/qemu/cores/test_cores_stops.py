@@ -81,7 +81,7 @@ class Stops(ParallelCase):
         self.nodes.heal()
         self.assert_work_goes_on()
         shell(self.nodes, "killall checksums")
-        self.nodes.wait_equal_digests(pause_s=1)
+        self.assert_equal_digests(self.nodes)
         for node in leader, successor:
             self.assertNotRegex(self.nodes.log(node), "no longer has the hash|another digest|CHECK")
 

@@ -215,7 +215,7 @@ class Cluster:
             return host if host and host != other_than else None
         return wait_until(found, f"a node other than {other_than} runs the world", deadline_s)
 
-    def wait_equal_digests(self, deadline_s=DEADLINE_S, pause_s=0.05):
+    def wait_equal_digests(self, deadline_s=DEADLINE_S):
         """Wait until all nodes hold the same epoch of the world; their digests must be equal then. Returns (epoch, digest)."""
         def same_epoch():
             worlds = [node["worlds"][0] for node in self.status()["nodes"] if node["worlds"]]
@@ -223,7 +223,7 @@ class Cluster:
             epochs = {(world["epoch"], world["committed"]) for world in worlds}
             return worlds if full and len(epochs) == 1 and worlds[0]["epoch"] == worlds[0]["committed"] else None
         # `status` causes epochs, and followers learn of the last commit by a heartbeat.
-        worlds = wait_until(same_epoch, "all nodes hold the same epoch", deadline_s, pause_s)
+        worlds = wait_until(same_epoch, "all nodes hold the same epoch", deadline_s)
         digests = {world["digest"] for world in worlds}
         if len(digests) != 1:
             raise AssertionError(f"ONE-STORY: nodes at epoch {worlds[0]['epoch']} have digests {digests}")
