@@ -18,6 +18,7 @@
 #define BLANKS " \t\r"
 
 static pid_t server;
+static struct resolver server_setup; /* the ports stay open, and queue queries during a restart */
 
 /* The values that follow `keyword` in the world's resolv.conf. */
 static struct list world_settings(const char *keyword)
@@ -89,7 +90,8 @@ static void choose_servers(const struct spec *spec, struct resolver *resolver)
 static int open_port(int type)
 {
     const struct sockaddr_in address = address_of(htonl(BRIDGE_RESOLVER));
-    const int port = must(socket(AF_INET, type | SOCK_NONBLOCK, 0), "create a socket");
+    const int port =
+        must(socket(AF_INET, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), "create a socket");
     must(bind(port, (const struct sockaddr *)&address, sizeof address), "open the DNS port");
     return port;
 }
@@ -117,23 +119,45 @@ static _Noreturn void be_server(struct resolver *resolver, pid_t parent)
 /* The container's address is free only when the server has ended. */
 static void end_server(void)
 {
-    if (waitpid(server, NULL, WNOHANG) == 0 && kill(server, SIGKILL) == 0)
+    if (server > 0 && waitpid(server, NULL, WNOHANG) == 0 && kill(server, SIGKILL) == 0)
         (void)waitpid(server, NULL, 0);
+}
+
+static pid_t fork_server(void)
+{
+    const pid_t parent = getpid();
+    server = fork();
+    if (server == 0)
+        be_server(&server_setup, parent);
+    return server;
 }
 
 void resolution_start(const struct spec *spec)
 {
-    struct resolver resolver = {.udp = open_port(SOCK_DGRAM),
-                                .tcp = open_port(SOCK_STREAM),
-                                .networks = spec_list(spec, "network")};
-    const pid_t parent = getpid();
-    must(listen(resolver.tcp, SOMAXCONN), "open the DNS port");
-    choose_servers(spec, &resolver);
+    server_setup = (struct resolver){.udp = open_port(SOCK_DGRAM),
+                                     .tcp = open_port(SOCK_STREAM),
+                                     .networks = spec_list(spec, "network")};
+    must(listen(server_setup.tcp, SOMAXCONN), "open the DNS port");
+    choose_servers(spec, &server_setup);
     path_make_directories(NAMES_DIRECTORY);
-    server = must(fork(), "start the DNS server");
-    if (server == 0)
-        be_server(&resolver, parent);
-    close(resolver.udp);
-    close(resolver.tcp);
+    must(fork_server(), "start the DNS server");
     (void)atexit(end_server);
+}
+
+/* A server that exits by itself could not be set up, and would fail again at once. */
+void resolution_supervise(void)
+{
+    int status;
+    if (server <= 0 || waitpid(server, &status, WNOHANG) <= 0)
+        return;
+    if (WIFSIGNALED(status) && fork_server() > 0) {
+        say("the container's DNS server was killed by signal %d, and restarts", WTERMSIG(status));
+        return;
+    }
+    say("the container's DNS server ended with code %d, so names do not resolve; restart the "
+        "service",
+        exit_code_of(status));
+    server = 0;
+    close(server_setup.udp);
+    close(server_setup.tcp);
 }

@@ -6,6 +6,8 @@
 
 /* Starts the server in the caller's network namespace, as a child that ends with the caller. */
 void resolution_start(const struct spec *spec);
+/* After SIGCHLD: restarts a server that was killed, and logs any end of it. */
+void resolution_supervise(void);
 const char *resolution_config(const struct spec *spec);
 
 #endif

@@ -20,6 +20,7 @@
 #include "objects/programs/container/mounts.h"
 #include "objects/programs/container/network.h"
 #include "objects/programs/container/output.h"
+#include "objects/programs/container/resolution.h"
 #include "objects/programs/container/state.h"
 #include "objects/programs/container/terminal.h"
 #include "objects/programs/container/unit.h"
@@ -133,27 +134,35 @@ static void take_signal(struct supervisor *self, int number)
     }
 }
 
+static void take_signals(struct supervisor *self)
+{
+    struct signalfd_siginfo signal;
+    int status;
+    while (read(self->signals, &signal, sizeof signal) > 0)
+        take_signal(self, (int)signal.ssi_signo);
+    if (self->state.process != 0 && waitpid(self->state.process, &status, WNOHANG) > 0) {
+        self->state.process = 0;
+        self->state.exit_code = exit_code_of(status);
+    }
+    resolution_supervise();
+}
+
 /* Until something has happened. False: the deadline has come. */
 static bool await(struct supervisor *self, int64_t deadline_ms)
 {
-    struct signalfd_siginfo signal;
     struct pollfd waits[] = {{.fd = self->signals, .events = POLLIN},
                              {.fd = self->output[0], .events = POLLIN},
                              {.fd = self->terminal.master, .events = POLLIN}};
     const int64_t left_ms = deadline_ms - monotonic_ms();
-    int status;
     if (left_ms <= 0)
         return false;
     (void)poll(waits, sizeof waits / sizeof *waits, left_ms > INT_MAX ? -1 : (int)left_ms);
-    while (waits[0].revents != 0 && read(self->signals, &signal, sizeof signal) > 0)
-        take_signal(self, (int)signal.ssi_signo);
-    if (waits[0].revents != 0 && self->state.process != 0 &&
-        waitpid(self->state.process, &status, WNOHANG) > 0) {
-        self->state.process = 0;
-        self->state.exit_code = exit_code_of(status);
-    }
-    (void)relay_output(self->output[0]);
-    (void)relay_output(self->terminal.master);
+    if (waits[0].revents != 0)
+        take_signals(self);
+    if (waits[1].revents != 0)
+        (void)relay_output(self->output[0]);
+    if (waits[2].revents != 0)
+        (void)relay_output(self->terminal.master);
     return true;
 }
 

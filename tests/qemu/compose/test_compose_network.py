@@ -87,6 +87,12 @@ class Network(lab.TestCase):
                          ["app", unknown, barred, no_route])
         self.assertEqual(self.fetch("alone", "alone", hosts["app"]), ["alone", no_route])
 
+        self.app.command("shell", "--", "killall", "-9", "container-dns")
+        for service in "proxy", "app", "db", "hole":
+            self.assertIn(hosts["app"], self.sh(service, "nslookup -type=a app 127.0.0.11").split())
+        wait_until(lambda: "DNS server was killed by signal 9" in self.app.command(
+            "log", "--service", "proxy"), "the restart is in the log")
+
         rights = self.app.command("shell", "--", "sh", "-c", "for p in $(pidof container-dns); do "
                                   "grep CapPrm /proc/$p/status; done")
         self.assertEqual(rights.split(), ["CapPrm:", "0" * 16] * 4)
