@@ -18,3 +18,6 @@ from .programs import program as _program  # the world calls it
 from .server import modbus_server
 from .tasks import status, task
 from .trends import trend
+
+# `eidolon upgrade` replaces a lower one. With each change, raise it here and in upgrade_control.c.
+_REVISION = 1

@@ -147,8 +147,9 @@ class Device:
 
     def _see_whether_driven(self) -> None:
         is_forced = self.outputs.forced or self.output_bits.forced
+        is_set = self._is_set() or self.outputs._assigned or self.output_bits._assigned
         has_none = not len(self.outputs) and not len(self.output_bits)
-        self._driven = bool(self._driven or self._is_set() or is_forced or has_none)
+        self._driven = bool(self._driven or is_set or is_forced or has_none)
 
     def give(self) -> None:
         with self.lock:

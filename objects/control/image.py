@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-writer: "list[Any]" = [None]  # the task whose scan runs
+scanning: "dict[int, Any]" = {}  # the task whose scan runs, by its thread's identifier
 
 
 def signed(word: int) -> int:
@@ -47,7 +47,8 @@ class Table:
         self.name, self._kind = name, kind
         self._program = [empty] * entries
         self._clients = [empty] * entries
-        self._set: "dict[int, Any]" = {}  # by the program since the last exchange: by which task
+        self._set: "dict[int, Any]" = {}  # by a scan since the last exchange: its task
+        self._assigned: "dict[int, Any]" = {}  # by other threads since then: the value
         self._written: "dict[int, Any]" = {}  # by clients since the last scan began
         self._forced: "dict[int, Any]" = {}
         self.forced: "dict[int, Any]" = {}  # from the next scan on
@@ -75,8 +76,13 @@ class Table:
         return self._kind("%s[%d]" % (self.name, at), value)
 
     def __setitem__(self, at: int, value: Any) -> None:
-        self._program[at] = self.checked(at, value)
-        self._set[at] = writer[0]
+        value = self.checked(at, value)
+        task = scanning.get(_thread.get_ident())
+        self._program[at] = value
+        if task is None:
+            self._assigned[at] = value
+        else:
+            self._set[at] = task
 
     def __repr__(self) -> str:
         shown = ["%d: %s" % (at, value) for at, value in enumerate(self[:]) if value]
@@ -106,6 +112,9 @@ class Table:
 
     def _give(self) -> None:
         done, self._set = self._set, {}
+        if self._assigned:
+            assigned, self._assigned = self._assigned, {}
+            done = dict.fromkeys(assigned) | done
         self.used.update(done)
         for at in done:
             if at not in self._written:
@@ -122,13 +131,17 @@ class Table:
     def _undo(self) -> None:
         done, self._set = self._set, {}
         for at in done:
-            self._program[at] = self._clients[at]
+            self._restore(at)
+
+    def _restore(self, at: int) -> None:
+        # No call, not even of `get`: after one, another thread can run and assign this entry.
+        self._program[at] = self._assigned[at] if at in self._assigned else self._clients[at]
 
     def leave_to_others(self, task: Any) -> None:
         """Takes back what `task` has just set where another one wrote last."""
         for at in [at for at in self._set if self.used.get(at) not in (None, task)]:
             del self._set[at]
-            self._program[at] = self._clients[at]
+            self._restore(at)
 
 
 class Image:

@@ -27,7 +27,7 @@ from _control import start_thread, thread_number
 
 from .clock import now_ms
 from .dropped import dropped
-from .image import images, writer
+from .image import images, scanning
 from .lead import lead
 from .limits import (
     ERROR_BYTES_MAX,
@@ -273,12 +273,13 @@ class Task:
             self._place = place
 
     def _call(self, function: Any, limit_ms: Any, due_ms: int = 0) -> None:
-        writer[0], self._begun = self, (thread_number(), now_ms())
+        scanning[_thread.get_ident()], self._begun = self, (thread_number(), now_ms())
         try:
             outages.is_scanning = True
             _control.call(self._enter, function, limit_ms, due_ms)
         finally:
-            writer[0] = self._begun = None
+            self._begun = None
+            scanning.clear()
             try:
                 outages.look()
             finally:

@@ -109,6 +109,38 @@ class TaskTest(ControlTest):
         self.assertEqual(client.read_input_registers(0, 1).registers, [3])
         self.assertEqual(self.status()["state"], "runs")
 
+    def test_scan_that_raises_keeps_what_the_prompt_assigned_meanwhile(self):
+        self.run_source(
+            TANK
+            + """
+import threading
+began, assigned = threading.Event(), threading.Event()
+@control.task(60000)
+def scan(t):
+    tank.outputs[0] = tank.outputs[1] = 99
+    began.set()
+    assigned.wait()
+    tank.outputs[2] = 99
+    raise ValueError
+began.wait()
+tank.outputs[1], tank.outputs[2], tank.outputs[3] = 1, 2, 3
+assigned.set()
+"""
+        )
+        wait_until(lambda: self.status()["state"] == "safe", "the scan has raised")
+        self.world.rest()
+        self.assertEqual(self.world.value("tank.outputs[:4]"), "[0, 1, 2, 3]")
+        self.assertEqual(self.modbus().read_input_registers(0, 4).registers, [0, 1, 2, 3])
+
+    def test_task_that_stops_keeps_what_the_prompt_assigned_unless_safe_sets_it(self):
+        self.run_source(COPIES)
+        self.cycle()
+        self.run_source("tank.outputs[0] = tank.outputs[1] = 5; scan.stop()")
+        self.world.command("forward 60000")
+        self.wait_value("tank.outputs[0]", "7")
+        self.world.rest()
+        self.assertEqual(self.modbus().read_input_registers(0, 2).registers, [7, 5])
+
     def test_scan_that_raises_gives_its_commands_to_the_version_before(self):
         source = "@control.task(60000)\ndef scan(t):\n    taken.extend(moves.take())"
         self.run_source(TANK + "moves, taken = tank.commands(0), []\n" + source)

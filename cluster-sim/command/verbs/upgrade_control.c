@@ -20,6 +20,7 @@
 #define DEFECT "after a long outage it drives the plant from the inputs of before"
 
 enum { TEXT_BYTES = 16384, ASK_S = 60 };
+enum { REVISION = 1 }; /* of objects/control/__init__.py */
 
 /* Prints `old NAME` for each session that has the old module, or does not answer. A session with a
  * process of its own is asked as the desktop asks it. */
@@ -61,6 +62,14 @@ struct module {
     bool fits; /* the world's Python has all that the new module calls, as since release 0.4 */
 };
 
+/* 0 before release 0.14.1. */
+static unsigned long revision_in(const char *package)
+{
+    static const char assignment[] = "\n_REVISION = ";
+    const char *line = strstr(package, assignment);
+    return line == NULL ? 0 : strtoul(line + strlen(assignment), NULL, 10);
+}
+
 static enum outcome look(const struct cluster *cluster, struct module *module)
 {
     static struct remote remote;
@@ -69,7 +78,7 @@ static enum outcome look(const struct cluster *cluster, struct module *module)
     enum outcome outcome = read_text(&remote, LAST_FILE, package);
     outcome = outcome == OUTCOME_OK ? read_text(&remote, LIBRARY "_control.py", calls) : outcome;
     remote_close(&remote);
-    module->is_old = calls[0] != 0 && strstr(package, "rtu.py") == NULL;
+    module->is_old = calls[0] != 0 && revision_in(package) < REVISION;
     module->has_defect = module->is_old && strstr(package, "outage.py") == NULL;
     module->fits = strstr(calls, "was_early") != NULL;
     return outcome;

@@ -9,13 +9,12 @@ from scenario import Scenario
 PROGRAM = """
 import control
 plant = control.modbus_server(502)
-hangs = False
 @control.task(100)
 def scan(t):
     plant.outputs[0] = 1000 // plant.registers[0]
 @control.task(100)
 def display(t):
-    while hangs: pass
+    while plant.registers[1]: pass
 plant.registers[0] = 1
 high = control.alarm("high")
 high(True)
@@ -44,7 +43,7 @@ class Real(Scenario):
         wait_until(lambda: self.states() == {"scan": "safe", "display": "runs"}, "all is told")
         told = self.control()
         self.assertEqual((told["forced"], told["alarms"]), (1, 1))
-        self.cluster.execute("hangs = True")  # a raising scan could discard a write to the image
+        self.cluster.execute("plant.registers[1] = 1")
         wait_until(lambda: self.states() == {}, "both are overdue")
 
 

@@ -1,11 +1,13 @@
-"""`upgrade` of a world whose control loop runs the module of release 0.8.5."""
+"""`upgrade` of a world whose control loop runs the module of an earlier release."""
 
 import re
 import shlex
 
 import compat
+import earlier_releases
 from lab import OK, TestCase, eidolon
 
+RELEASE_0_13 = earlier_releases.commits()["0.13.0"]
 LOOP = "import control\n@control.task(200)\ndef scan(t): pass\n"
 
 
@@ -27,4 +29,14 @@ class OldModule(TestCase):
         for line in re.findall(r"^  \S*eidolon (.*)", told, re.M):
             self.assertExit(eidolon(*shlex.split(line.split("<")[0]), stdin=LOOP), OK)
         self.assertEqual(cluster.execute("print(scan.outages, root.kept)").strip(), "0 42")
+        self.assertNotIn("control", cluster.command("upgrade"))
+
+    @earlier_releases.needs(RELEASE_0_13)
+    def test_module_of_a_lower_revision_is_replaced_once_and_its_task_keeps_running(self):
+        cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
+                                          release=RELEASE_0_13)
+        cluster.execute(LOOP)
+        self.assertIn("`control` is updated", cluster.command("upgrade"))
+        self.assertEqual(cluster.execute("print(scan.state())").strip(), "runs")
+        cluster.execute(LOOP + "assert control._REVISION >= 1", session="new")
         self.assertNotIn("control", cluster.command("upgrade"))
