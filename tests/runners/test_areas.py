@@ -1,12 +1,20 @@
 """Which areas a change selects, and which programs the runner of unit tests then runs."""
 
 import os
+import runpy
 import unittest
 
 import areas
 from scratch_clone import ScratchClone
 
 ALL = "core disks network"
+
+
+class Stages(unittest.TestCase):
+    def test_run_areas_has_a_stage_for_each_kind_of_test_in_an_area(self):
+        runner = runpy.run_path(os.path.join(os.path.dirname(areas.__file__), "run-areas"))
+        kinds = set().union(*map(areas.kinds_of, areas.table()))
+        self.assertEqual(kinds, {*runner["WAITING"], *runner["COMPUTING"]})
 
 
 class Changed(unittest.TestCase):
