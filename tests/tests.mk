@@ -173,9 +173,10 @@ $(build)/asan/tests/unit/test_compose_identity: \
 $(build)/asan/tests/unit/test_compose_identity: test_uses := -ljansson
 
 # The DNS server of containers.
-$(build)/fuzz/tests/fuzz/fuzz_dns: $(call objects_of,fuzz,objects/programs/container/dns.c)
+$(build)/fuzz/tests/fuzz/fuzz_dns: $(call objects_of,fuzz, \
+	objects/programs/container/network/dns.c)
 $(build)/asan/tests/unit/test_container_dns: $(call objects_of,asan, \
-	$(addprefix objects/programs/container/,dns.c resolver.c))
+	$(addprefix objects/programs/container/network/,dns.c resolver.c))
 
 # Files and volumes of containers.
 $(build)/asan/tests/unit/test_file_stream: test_uses := -larchive

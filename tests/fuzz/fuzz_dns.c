@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/programs/container/dns.h"
+#include "objects/programs/container/network/dns.h"
 #include "tests/fuzz/support/fuzz.h"
 
 enum { NAMES = 40, RECORD_HEADER_BYTES = 12 };

@@ -10,7 +10,7 @@
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/limits.h"
-#include "objects/programs/container/network.h"
+#include "objects/programs/container/network/network.h"
 
 #define HARMLESS (MS_NOSUID | MS_NODEV | MS_NOEXEC)
 

@@ -8,7 +8,7 @@
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/enter.h"
 #include "objects/programs/container/limits.h"
-#include "objects/programs/container/network.h"
+#include "objects/programs/container/network/network.h"
 #include "objects/programs/container/state.h"
 #include "objects/programs/container/unit.h"
 

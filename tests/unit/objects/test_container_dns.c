@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "objects/programs/container/base.h"
-#include "objects/programs/container/names.h"
-#include "objects/programs/container/resolver.h"
+#include "objects/programs/container/network/names.h"
+#include "objects/programs/container/network/resolver.h"
 
 #define QUERY(name, type) "id\1\0\0\1\0\0\0\0\0\0" name "\0\0" type "\0\1"
 #define LOCAL QUERY("\2dB", "\1")

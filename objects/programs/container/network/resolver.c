@@ -5,7 +5,7 @@
  *
  * A local answer skips the two in the middle, and a server that fails leads back to ASKING. UDP has
  * only those two. */
-#include "objects/programs/container/resolver.h"
+#include "objects/programs/container/network/resolver.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "objects/programs/container/base.h"
-#include "objects/programs/container/names.h"
+#include "objects/programs/container/network/names.h"
 
 enum { PREFIX_BYTES = 2 }; /* the length before each message over TCP; the buffers always have it */
 enum { EXCHANGES_MAX = DNS_FORWARDS_MAX + DNS_CONNECTIONS_MAX };

@@ -1,4 +1,4 @@
-#include "objects/programs/container/dns.h"
+#include "objects/programs/container/network/dns.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* The names of all services, in one file for the containers' DNS servers. */
-#ifndef OBJECTS_PROGRAMS_CONTAINER_NAMES_H
-#define OBJECTS_PROGRAMS_CONTAINER_NAMES_H
+#ifndef OBJECTS_PROGRAMS_CONTAINER_NETWORK_NAMES_H
+#define OBJECTS_PROGRAMS_CONTAINER_NETWORK_NAMES_H
 
-#include "objects/programs/container/dns.h"
+#include "objects/programs/container/network/dns.h"
 #include "objects/programs/systemctl/pool.h"
 
 #define NAMES_DIRECTORY "dns"

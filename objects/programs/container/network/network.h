@@ -1,6 +1,6 @@
 /* A container's network namespace (include/container_network.h) and name resolution. */
-#ifndef OBJECTS_PROGRAMS_CONTAINER_NETWORK_H
-#define OBJECTS_PROGRAMS_CONTAINER_NETWORK_H
+#ifndef OBJECTS_PROGRAMS_CONTAINER_NETWORK_NETWORK_H
+#define OBJECTS_PROGRAMS_CONTAINER_NETWORK_NETWORK_H
 
 #include <sys/types.h>
 

@@ -1,4 +1,4 @@
-#include "objects/programs/container/network.h"
+#include "objects/programs/container/network/network.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +15,7 @@
 #include "include/container_network.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
-#include "objects/programs/container/resolution.h"
+#include "objects/programs/container/network/resolution.h"
 
 static void join_bridge(int control, const struct spec *spec)
 {

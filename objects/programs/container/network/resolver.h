@@ -1,7 +1,7 @@
 /* A container's DNS server: answers for the services on its networks, and forwards other queries.
  * It never blocks on one client or server, and has no timer while it is idle. */
-#ifndef OBJECTS_PROGRAMS_CONTAINER_RESOLVER_H
-#define OBJECTS_PROGRAMS_CONTAINER_RESOLVER_H
+#ifndef OBJECTS_PROGRAMS_CONTAINER_NETWORK_RESOLVER_H
+#define OBJECTS_PROGRAMS_CONTAINER_NETWORK_RESOLVER_H
 
 #include <netinet/in.h>
 

@@ -1,4 +1,4 @@
-#include "objects/programs/container/names.h"
+#include "objects/programs/container/network/names.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* DNS messages (RFC 1035): parses a container's queries, and answers those about services. It does
  * no I/O, and trusts no message. */
-#ifndef OBJECTS_PROGRAMS_CONTAINER_DNS_H
-#define OBJECTS_PROGRAMS_CONTAINER_DNS_H
+#ifndef OBJECTS_PROGRAMS_CONTAINER_NETWORK_DNS_H
+#define OBJECTS_PROGRAMS_CONTAINER_NETWORK_DNS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* Sets up a container's name resolution: its resolv.conf(5), and the process of its DNS server. */
-#ifndef OBJECTS_PROGRAMS_CONTAINER_RESOLUTION_H
-#define OBJECTS_PROGRAMS_CONTAINER_RESOLUTION_H
+#ifndef OBJECTS_PROGRAMS_CONTAINER_NETWORK_RESOLUTION_H
+#define OBJECTS_PROGRAMS_CONTAINER_NETWORK_RESOLUTION_H
 
 #include "objects/programs/container/spec.h"
 

@@ -1,4 +1,4 @@
-#include "objects/programs/container/resolution.h"
+#include "objects/programs/container/network/resolution.h"
 
 #include <arpa/inet.h>
 #include <signal.h>
@@ -12,8 +12,8 @@
 #include "include/container_network.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
-#include "objects/programs/container/names.h"
-#include "objects/programs/container/resolver.h"
+#include "objects/programs/container/network/names.h"
+#include "objects/programs/container/network/resolver.h"
 
 #define BLANKS " \t\r"
 
