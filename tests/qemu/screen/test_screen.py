@@ -150,7 +150,9 @@ class Session(Scenario, TestCase):
 
     def test_a_large_paste_arrives_whole(self):
         """Compressed, it just overflows the third of noVNC's output buffers of 100 KiB."""
+        self.cluster.in_session("touch large.txt")  # the editor shows a missing file as changed
         page = self.editor("large.txt")
+        self.assertNotIn("*", self.cluster.windows())
         page.devtools("Emulation.setFocusEmulationEnabled", enabled=True)
         text = base64.encodebytes(random.Random(1).randbytes(290 << 10)).decode()
         page.js("return navigator.clipboard.writeText(arguments[0])", text)
