@@ -164,6 +164,33 @@ class ChangeOver(Booted):
         self.assertEqual(self.sh("cat /seen /bin/systemctl /var/lib/dpkg/diversions"),
                          f"1 eidolon\nreal\n{others}")
 
+    def boot_slow_systemd(self):
+        """Returns a request for a screen, when shells have stopped waiting for systemd."""
+        self.begin(member("usr/lib/systemd/system/eidolon-screen@.service", b""))
+        self.install_systemd("rm -f /bin/systemctl; mv /fake /bin/systemctl; sleep 100000")
+        self.sh("printf '#!/bin/sh\\necho $* >>/calls' >/fake; chmod +x /fake; touch /calls")
+        self.reboot("2 booting systemd")
+        screen = self.world.connect(first=b"screen start root\n")
+        screen.expect("p 1\n")
+        self.world.rest()
+        self.world.command("forward 61000")
+        self.wait_state("2 up systemd")
+        return screen
+
+    def test_a_screen_and_a_reboot_wait_for_a_slow_systemd(self):
+        screen = self.boot_slow_systemd()
+        self.sh("/usr/lib/eidolon/init await >/dev/null 2>&1 &")
+        self.world.rest()
+        self.assertEqual(self.sh("cat /calls; touch /run/systemd/private"), "")
+        screen.wait_end()
+        self.wait_output("sort /calls",
+                         "is-system-running --wait\nstart eidolon-screen@root.service")
+
+    def test_a_screen_is_refused_if_systemd_never_listens(self):
+        screen = self.boot_slow_systemd()
+        self.world.command("forward 540000")
+        self.assertIn(b"its session failed", screen.read_to_end())
+
     def test_a_process_1_that_keeps_ending_halts_the_system_and_can_be_switched_off(self):
         self.begin()
         self.install_systemd("exit 1")

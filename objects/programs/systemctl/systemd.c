@@ -104,6 +104,8 @@ int systemd_call(const char *const *words, int output)
 
 int systemd_await(void)
 {
+    while (access(SYSTEMD_SOCKET, F_OK) != 0 && errno == ENOENT)
+        (void)sleep(1);
     return become((const char *[]){"systemctl", "is-system-running", "--wait", NULL});
 }
 

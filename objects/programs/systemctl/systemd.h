@@ -17,7 +17,7 @@ bool systemd_runs(void);
 /* Run one of its programs to the end. `words` end with NULL; `output` is a descriptor. */
 int systemd_call(const char *const *words, int output);
 
-/* Executes `systemctl is-system-running --wait`. */
+/* Executes `systemctl is-system-running --wait`, once systemd listens. It has no timeout. */
 int systemd_await(void);
 /* Print a unit's messages from the journal. */
 int systemd_print_log(const char *name, const char *lines, bool follows);

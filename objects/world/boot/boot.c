@@ -145,6 +145,14 @@ static bool is_prepared(void)
            (STATE(boot).mode != BOOT_SYSTEMD || own_inode(SYSTEMD_SOCKET, false) != NULL);
 }
 
+bool boot_awaits_manager(uint64_t now_ns)
+{
+    if (STATE(boot).stage != BOOT_UP)
+        return STATE(boot).stage == BOOT_DUE || STATE(boot).stage == BOOT_PREPARING;
+    return STATE(boot).mode == BOOT_SYSTEMD &&
+           now_ns < STATE(boot).booted_ns + BOOT_MANAGER_S * NS_PER_S && !is_prepared();
+}
+
 /* --- Shutting down ---------------------------------------------------------------------------- */
 
 /* Returns how many there are. `number` may be 0. */

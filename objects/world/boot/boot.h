@@ -37,6 +37,9 @@ bool boot_poll_is_due(void);
 /* Whether clients' programs must wait, as they would be killed or find no service manager. */
 bool boot_holds_programs(void);
 
+/* Whether the service manager is still starting, also after clients' programs have been let in. */
+bool boot_awaits_manager(uint64_t now_ns);
+
 /* prctl(SERVICES_CONTROL, request), of places.h. */
 int64_t boot_answer(uint64_t request);
 

@@ -11,11 +11,13 @@
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
 #include "objects/linux/sockets/own_socket.h"
+#include "objects/world/boot/boot.h"
 #include "objects/world/run/run.h"
 #include "objects/world/run/users.h"
 #include "objects/world/screen/installation.h"
 #include "objects/world/services/own_text.h"
 
+#define BOOT_POLL_NS 1000000000ull
 #define PIECE_BYTES 8192u
 #define TEXT_BYTES 160u /* of a path, a command or a sentence with a user's name */
 
@@ -217,6 +219,7 @@ void screens_note_due(void)
 
 uint64_t screens_poll(uint64_t now_ns)
 {
+    uint64_t next_ns = ABI_NEVER;
     if (STATE(screens_are_starved))
         STATE(screens_are_starved) = false;
     if (STATE(screens_are_due))
@@ -226,7 +229,10 @@ uint64_t screens_poll(uint64_t now_ns)
             carry_input(relay);
             carry_output(relay);
         } else if (relay->viewer != NULL && !is_starting(relay->user)) {
-            connect_relay(relay);
+            if (boot_awaits_manager(now_ns))
+                next_ns = now_ns + BOOT_POLL_NS;
+            else
+                connect_relay(relay);
         }
     }
     for (struct screen_relay **link = &STATE(screen_relays); *link != NULL;) {
@@ -239,7 +245,7 @@ uint64_t screens_poll(uint64_t now_ns)
         own_socket_close(relay->socket, false);
         free(relay);
     }
-    return STATE(screens_are_starved) ? now_ns + NETWORK_MEMORY_RETRY_MS * 1000000ull : ABI_NEVER;
+    return STATE(screens_are_starved) ? now_ns + NETWORK_MEMORY_RETRY_MS * 1000000ull : next_ns;
 }
 
 bool screens_poll_is_due(void)
