@@ -231,7 +231,7 @@ static enum outcome take_next(struct answer *answer, int descriptor, int wait_ms
     }
     if (clock_ms() >= *look_ms + LOOK_IDLE_MS) {
         status_collect(cluster, &status);
-        if (strcmp(status.world_state, "stopped") == 0) {
+        if (status_stays_stopped(&status)) {
             return status_require_world(cluster, &status, answer->request->what);
         }
         *look_ms = clock_ms();

@@ -70,7 +70,7 @@ static enum outcome await(struct remote *remote, bool sending)
         }
         if (ready == 0) {
             status_collect(remote->cluster, &status);
-            if (strcmp(status.world_state, "stopped") == 0) {
+            if (status_stays_stopped(&status)) {
                 remote->over = true;
                 return status_require_world(remote->cluster, &status, remote->what);
             }

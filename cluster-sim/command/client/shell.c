@@ -282,7 +282,7 @@ static void look_after_cluster(struct run *run)
     }
     run->look_ms = now_ms;
     status_collect(run->program->cluster, &status);
-    bool gone = strcmp(status.world_state, "stopped") == 0;
+    bool gone = status_stays_stopped(&status);
     if (gone) {
         run->over = true;
         run->result =

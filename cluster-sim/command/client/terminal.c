@@ -216,7 +216,7 @@ static enum attach_end look_after_cluster(struct attachment *attachment)
     }
     attachment->look_ms = now_ms;
     status_collect(attachment->cluster, &status);
-    if (strcmp(status.world_state, "stopped") == 0) {
+    if (status_stays_stopped(&status)) {
         return ATTACH_STOPPED;
     }
     bool no_quorum = status.state == CLUSTER_NO_QUORUM || status.state == CLUSTER_STOPPED;

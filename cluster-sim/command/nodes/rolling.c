@@ -259,8 +259,7 @@ static enum outcome await_healthy(struct rolling *rolling)
         }
         if (!rolling->status->background_alive ||
             (unwell == 0 && status_lacks_features(cluster, rolling->status)) ||
-            (strcmp(rolling->status->world_state, "stopped") == 0 &&
-             !awaits_cold_reboot(rolling))) {
+            (status_stays_stopped(rolling->status) && !awaits_cold_reboot(rolling))) {
             return status_require_world(cluster, rolling->status, rolling->verb);
         }
         enum outcome outcome = start_missing(rolling);

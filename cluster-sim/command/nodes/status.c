@@ -537,7 +537,8 @@ enum outcome status_await_world(const struct cluster *cluster, struct cluster_st
         FOR_EACH_NODE (node, cluster->members) {
             running |= status->nodes[node].pid != 0 || status->nodes[node].host_silent ? node_set_of(node) : 0;
         }
-        bool may_come = status->background_alive && node_set_is_majority(running, status_voters(cluster, status)) && strcmp(status->world_state, "stopped") != 0;
+        bool may_come = status->background_alive &&
+                        node_set_is_majority(running, status_voters(cluster, status));
         if (status->host != 0 || status->world_answers || !may_come || clock_ms() >= wait_end_ms) {
             return status_require_world(cluster, status, what);
         }

@@ -219,6 +219,10 @@ MUST_CHECK enum outcome status_require_world(const struct cluster *cluster, cons
 /* Is there a quorum, but no node in it whose processor can run the world? */
 bool status_lacks_features(const struct cluster *cluster, const struct cluster_status *status);
 
+/* Is the world stopped, so that waiting for it is useless? A new leader that is still applying its
+ * log reports a past state, which a reset or a rewind may have ended. */
+bool status_stays_stopped(const struct cluster_status *status);
+
 /* Does the world wait, because another machine has its address? */
 bool status_lacks_address(const struct cluster_status *status);
 

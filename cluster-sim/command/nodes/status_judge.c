@@ -274,6 +274,11 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
     status->state = judge_cluster(cluster, status);
 }
 
+bool status_stays_stopped(const struct cluster_status *status)
+{
+    return status->host != 0 && strcmp(status->world_state, "stopped") == 0;
+}
+
 bool status_lacks_address(const struct cluster_status *status)
 {
     return status->nodes[status->leader].conditions[CONDITION_ADDRESS_TAKEN].text[0] != 0;

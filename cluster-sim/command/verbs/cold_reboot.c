@@ -280,7 +280,7 @@ static enum outcome reset(const struct cluster *cluster, bool may_reset)
         status_collect(cluster, &status);
         const uint64_t term = status.nodes[status.leader].term;
         if (status.state == CLUSTER_STOPPED || !status.background_alive ||
-            (is_stopped() && !may_reset)) {
+            (status_stays_stopped(&status) && !may_reset)) {
             return status_require_world(cluster, &status, WHAT);
         }
         if (status.host != 0 && strcmp(status.world_state, "running") == 0) {

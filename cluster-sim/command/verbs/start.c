@@ -90,7 +90,7 @@ static enum outcome explain_no_world(const struct cluster *cluster, unsigned tim
 static enum outcome check_world_may_come(const struct cluster *cluster,
                                          const struct cluster_status *status)
 {
-    if (strcmp(status->world_state, "stopped") == 0 || status_lacks_features(cluster, status) ||
+    if (status_stays_stopped(status) || status_lacks_features(cluster, status) ||
         status_lacks_address(status)) {
         return status_require_world(cluster, status, "start");
     }

@@ -104,6 +104,20 @@ static void test_status_nodes_that_do_not_tell_are_well_and_not_known(void **sta
     assert_false(status.nodes[2].behind_known);
 }
 
+static void test_status_stop_counts_only_when_the_leader_has_applied_its_log(void **state)
+{
+    (void)state;
+    struct node_status *leader = &status.nodes[1];
+    (void)snprintf(leader->world_state, sizeof leader->world_state, "stopped");
+    leader->world_host = false;
+    status_judge(&cluster, &status);
+    assert_false(status_stays_stopped(&status));
+
+    leader->world_host = true;
+    status_judge(&cluster, &status);
+    assert_true(status_stays_stopped(&status));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -114,6 +128,8 @@ int main(void)
                                set_up),
         cmocka_unit_test_setup(test_status_node_that_has_started_tells_its_progress, set_up),
         cmocka_unit_test_setup(test_status_nodes_that_do_not_tell_are_well_and_not_known, set_up),
+        cmocka_unit_test_setup(test_status_stop_counts_only_when_the_leader_has_applied_its_log,
+                               set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
