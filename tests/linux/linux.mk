@@ -72,6 +72,7 @@ endif
 
 .PHONY: test-linux-programs
 linux_test_needs := $(build)/small.tar $(build)/python.tar $(linux_image) $(linux_moved) $(linux_next) $(linux_planted) $(world_run) $(linux_programs)
+linux_test_needs += $(build)/relay
 test-long: $(linux_test_needs)
 test-qemu: $(linux_programs)
 

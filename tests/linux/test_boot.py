@@ -164,9 +164,9 @@ class ChangeOver(Booted):
         self.assertEqual(self.sh("cat /seen /bin/systemctl /var/lib/dpkg/diversions"),
                          f"1 eidolon\nreal\n{others}")
 
-    def boot_slow_systemd(self):
+    def boot_slow_systemd(self, *members):
         """Returns a request for a screen, when shells have stopped waiting for systemd."""
-        self.begin(member("usr/lib/systemd/system/eidolon-screen@.service", b""))
+        self.begin(member("usr/lib/systemd/system/eidolon-screen@.service", b""), *members)
         self.install_systemd("rm -f /bin/systemctl; mv /fake /bin/systemctl; sleep 100000")
         self.sh("printf '#!/bin/sh\\necho $* >>/calls' >/fake; chmod +x /fake; touch /calls")
         self.reboot("2 booting systemd")
@@ -185,6 +185,18 @@ class ChangeOver(Booted):
         screen.wait_end()
         self.wait_output("sort /calls",
                          "is-system-running --wait\nstart eidolon-screen@root.service")
+
+    def test_a_unit_waits_for_a_slow_systemd_instead_of_the_built_in_manager(self):
+        with open(f"{world.BUILD}/relay", "rb") as relay:
+            self.boot_slow_systemd(member("relay", relay.read()),
+                                   member("request", b'{"id": 1, "method": "links"}\n'))
+        self.sh("mkdir -p /var/lib/eidolon/links; chmod +x /relay; "
+                "/relay control </request >/dev/null 2>&1 &")
+        self.wait_output("ls /etc/systemd/system | grep links", "eidolon-links.service")
+        self.world.rest()
+        self.assertEqual(self.sh("cat /calls; touch /run/systemd/private"), "")
+        self.wait_output("grep links /calls",
+                         "enable eidolon-links.service\nstart eidolon-links.service")
 
     def test_a_screen_is_refused_if_systemd_never_listens(self):
         screen = self.boot_slow_systemd()

@@ -6,7 +6,7 @@ container_shared += $(wildcard objects/programs/file_stream/*.[ch])
 
 $(build)/eidolon: | $(build)/container
 $(build)/container: $(container_sources) $(container_shared) $(wildcard include/container_*.h \
-		objects/programs/systemctl/*.h objects/world/services/*.h)
+		objects/programs/systemctl/*.h objects/world/services/*.h objects/world/boot/limits.h)
 	$(call say,CC,'objects/programs/container')
 	@mkdir -p $(@D)
 	$(quiet)musl-gcc -std=c17 $(own_warnings) -I. -D_GNU_SOURCE -Os -static -s -Wl,--gc-sections \

@@ -10,6 +10,7 @@
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/limits.h"
+#include "objects/programs/systemctl/manager.h"
 #include "objects/world/services/places.h"
 
 #define WANTS SERVICES_UNITS "/multi-user.target.wants"
@@ -26,7 +27,7 @@ static const char *path_of(const char *service)
 
 bool unit_manager_is_systemd(void)
 {
-    return file_exists(SYSTEMD_SOCKET);
+    return manager_await_systemd();
 }
 
 static void drop_pending_signals(void)
@@ -40,6 +41,7 @@ static void drop_pending_signals(void)
 /* In a session of its own, so that the user's interrupt does not leave its work half done. */
 static pid_t call(const char *const *words, bool is_quiet)
 {
+    const char *program = unit_manager_is_systemd() ? words[0] : SERVICES_PROGRAM;
     const pid_t child = must(fork(), "start %s", words[0]);
     if (child != 0)
         return child;
@@ -49,7 +51,7 @@ static pid_t call(const char *const *words, bool is_quiet)
     if (is_quiet)
         (void)dup2(must(open("/dev/null", O_WRONLY), "open /dev/null"), STDERR_FILENO);
     (void)dup2(STDERR_FILENO, STDOUT_FILENO);
-    execvp(unit_manager_is_systemd() ? words[0] : SERVICES_PROGRAM, (char *const *)words);
+    execvp(program, (char *const *)words);
     die("cannot execute %s: %s", words[0], strerror(errno));
 }
 

@@ -5,6 +5,7 @@
 
 #include "objects/programs/container/spec.h"
 
+/* Waits while systemd is starting. */
 bool unit_manager_is_systemd(void);
 
 /* Writing and removing take effect with units_reload. */

@@ -13,6 +13,7 @@
 #include "include/object_links.h"
 #include "objects/programs/relay/limits.h"
 #include "objects/programs/relay/sockets.h"
+#include "objects/programs/systemctl/manager.h"
 #include "objects/world/services/places.h"
 
 static const char unit[] = "# Written by `eidolon object grant` and `eidolon object link`.\n"
@@ -25,11 +26,11 @@ static const char unit[] = "# Written by `eidolon object grant` and `eidolon obj
 static bool systemctl(const char *verb)
 {
     int status;
+    const char *program = manager_await_systemd() ? "systemctl" : SERVICES_PROGRAM;
     const pid_t child = fork();
     if (child == 0) {
         (void)dup2(STDERR_FILENO, STDOUT_FILENO);
-        execlp(access(SYSTEMD_SOCKET, F_OK) == 0 ? "systemctl" : SERVICES_PROGRAM, "systemctl",
-               verb, SERVICE, NULL);
+        execlp(program, "systemctl", verb, SERVICE, NULL);
         _exit(127);
     }
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;

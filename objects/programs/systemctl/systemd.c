@@ -16,8 +16,6 @@
 #include "objects/programs/systemctl/systemd_generator.h"
 #include "objects/world/services/places.h"
 
-#define UNIT_GENERATOR "/run/systemd/system-generators/" GENERATOR_OF_UNITS
-
 static int remove_cgroup(const char *path, const struct stat *facts, int kind, struct FTW *place)
 {
     (void)facts;
@@ -64,7 +62,7 @@ void systemd_prepare(void)
     /* Clients log in before systemd-tmpfiles runs, which would empty it. */
     boot_files_write(SERVICES_UTMP, "");
     boot_files_write("/run/tmpfiles.d/00-eidolon.conf", "f " SERVICES_UTMP " 0664 root utmp -\n");
-    boot_files_link(UNIT_GENERATOR, SERVICES_PROGRAM);
+    boot_files_link(GENERATOR_OF_UNITS_PATH, SERVICES_PROGRAM);
     boot_files_link("/run/systemd/system-environment-generators/" GENERATOR_OF_VARIABLES,
                     SERVICES_PROGRAM);
     path_make_directories(SERVICES_STATE);
@@ -81,7 +79,7 @@ int systemd_execute(void)
 
 bool systemd_runs(void)
 {
-    return access(UNIT_GENERATOR, F_OK) == 0;
+    return access(GENERATOR_OF_UNITS_PATH, F_OK) == 0;
 }
 
 static int become(const char *const *words)

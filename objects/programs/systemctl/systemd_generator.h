@@ -4,6 +4,7 @@
 #define OBJECTS_PROGRAMS_SYSTEMCTL_SYSTEMD_GENERATOR_H
 
 #define GENERATOR_OF_UNITS "eidolon-generator"
+#define GENERATOR_OF_UNITS_PATH "/run/systemd/system-generators/" GENERATOR_OF_UNITS
 #define GENERATOR_OF_VARIABLES "90-eidolon"
 
 /* Masks, drop-ins and the unit of systemd_watch.h, into these directories (systemd.generator(7)). */
