@@ -1,8 +1,8 @@
 /* A world whose code can be replaced while its state stays (objects/world/update/live_update.h).
  * Constants and code have 1 MiB each, whatever they need; state begins behind them. The build puts
  * the fixed places of KEPT constants and of gates (objects/core/gates.h) where KEPT_PLACES and
- * GATE_PLACES stand. All other PLACES are of forms/: the digests of all forms, and the addresses of
- * recorded variables. */
+ * GATE_PLACES stand. HOT_PLACES is the list hot_functions. All other PLACES are of forms/: the
+ * digests of all forms, and the addresses of recorded variables. */
 ENTRY(world_start)
 
 PHDRS
@@ -45,7 +45,9 @@ SECTIONS
         world_gates_first = .;
         GATE_PLACES
         world_gates_end = .;
-        *(.text.first) KEEP(*(.text.padding)) *(.text.world_start) *(.text .text.*)
+        *(.text.first) KEEP(*(.text.padding)) *(.text.world_start)
+        HOT_PLACES
+        *(.text .text.*)
     } :code
     code_left = 0x10400000 - .;
     .code_end (NOLOAD) : { . += code_left; } :code

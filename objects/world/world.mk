@@ -62,14 +62,16 @@ state_form := objects/world/update/state_form
 state_forms := $(state_form) $(wildcard objects/world/update/forms/*)
 renamed := $(if $(filter state-form,$(MAKECMDGOALS)),$(RENAMED))
 $(build)/linux/world.ld: objects/world/world.ld objects/world/world.mk $(state_forms) \
-		$(if $(renamed),FORCE)
+		objects/world/hot_functions $(if $(renamed),FORCE)
 	@mkdir -p $(@D)
 	@{ $(call places_of,.rodata.kept,256); } >$(@D)/kept_places
 	@{ $(call places_of,.gates,16); } >$(@D)/gate_places
 	@for kind in data bss slots; do \
 		$(state_form) places .$$kind '$(renamed)' >$(@D)/$${kind}_places || exit; done
 	@$(state_form) digests >$(@D)/form_places
-	@sed $(foreach kind,kept gate data bss slots form, \
+	@{ echo '*('; sed '/^#/d; s/[^ ]\+/.text.&/g' objects/world/hot_functions; echo ')'; } \
+		>$(@D)/hot_places
+	@sed $(foreach kind,kept gate data bss slots form hot, \
 		-e '/^ *$(kind)_places$$/I{r $(@D)/$(kind)_places' -e 'd}') $< >$@
 
 # link_linux TARGET,OBJECTS,SYMBOLS: twice, as the form of its state is known only then (state_form).
