@@ -215,10 +215,12 @@ class ControlKills(Scenario):
             commander.end()
             self.assertIsNone(commander.error)
         sent = [commander.answered for commander in commanders]
-        count = "sum(len(values) for values in taken)"
-        wait_until(lambda: self.cluster.evaluate(count) >= sum(sent), "all are taken")
+        runs = self.look()[0]["runs"]
+        wait_until(lambda: self.look()[0]["runs"] > runs + 1, "a whole scan follows the commands")
+        report = self.cluster.evaluate("control.status()")
+        self.assertNotIn("! DROPPED", report)
         in_order = [list(range(1, number + 1)) for number in sent]
-        self.assertEqual(self.cluster.evaluate("taken"), in_order)
+        self.assertEqual(self.cluster.evaluate("taken"), in_order, report)
         status, cycles_then, before_then, after_then = self.look()
         repeated = [commander.repeated for commander in commanders]
         print(f"{FAULTS} faults; commands {sent}, sent again {repeated}; {status}")
