@@ -113,7 +113,7 @@ void status_print_control(const struct cluster *cluster, const struct node_statu
         char session[WORD_BYTES];
         const char *command = read_dropped(&host->notices[i], session);
         if (command != NULL) {
-            printf("dropped command, as scans raised: %s %s\n", session, command);
+            printf("dropped command, after failed scans or an outage: %s %s\n", session, command);
         }
     }
 }

@@ -71,7 +71,8 @@ class Told(FakeTestCase):
         self.assertRegex(table, r"session show \S+ main\n")
         self.assertRegex(table, r"\nnight pump +runs; its next scan is overdue\n")
         self.assertIn("\nforced: 3 values\nalarms: 1 ", table)
-        self.assertIn('\ndropped command, as scans raised: main recipes: {"a": 4\n', table)
+        self.assertIn(
+            '\ndropped command, after failed scans or an outage: main recipes: {"a": 4\n', table)
         self.assertEqual(told["dropped"], [{"session": "main", "command": 'recipes: {"a": 4'}])
         pump = {"session": "night", "name": "pump", "state": "runs", "overdue": True}
         self.assertEqual((told["tasks"][2], told["forced"], told["all"]), (pump, 3, False))
