@@ -289,7 +289,7 @@ static enum outcome reset(const struct cluster *cluster, bool may_reset)
             }
             return OUTCOME_OK;
         }
-        if (is_stopped() && status.leader != 0 && term != accepted_term &&
+        if (may_reset && is_stopped() && status.leader != 0 && term != accepted_term &&
             nodes_ask(status.leader, "reset", &call) == STATUS_OK) {
             accepted_term = term;
         } else if (!is_stopped() && !is_told && status.world_reason[0] != 0) {
