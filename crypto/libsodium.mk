@@ -29,6 +29,8 @@ third_party_flags_guest_libsodium := $(addprefix -U,HAVE_MMINTRIN_H HAVE_EMMINTR
 
 # Nor does the world, which must not look at which processor it is on: it may go on another one.
 third_party_flags_world_libsodium := $(third_party_flags_guest_libsodium) -UHAVE_CPUID -UHAVE_AVX_ASM
+# It has no room for padding, so its linker script aligns only the cipher's loops.
+third_party_flags_world_libsodium += -falign-functions=16
 
 # Its field arithmetic shifts negative numbers, on purpose.
 third_party_flags_asan_libsodium := -fno-sanitize=undefined

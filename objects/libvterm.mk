@@ -5,7 +5,7 @@ libvterm_files := $(addprefix libvterm/src/,encoding.c keyboard.c mouse.c parser
 	unicode.c vterm.c)
 
 third_party_flags_libvterm = -std=gnu99 -w -I$(sources_dir)/libvterm/include -I$(sources_dir)/libvterm/src
-third_party_flags_world_libvterm := -include objects/session/libvterm.h
+third_party_flags_world_libvterm := -Os -include objects/session/libvterm.h
 
 $(foreach variant,world asan,$(eval $(call third_party_library,$(variant),libvterm,libvterm.a,$(libvterm_files))))
 

@@ -3,7 +3,7 @@
 kem_files := dropbear/src/mlkem768.c dropbear/src/sntrup761.c
 
 third_party_flags_kem = -std=gnu11 -w -I. -include objects/ssh/kem_library.h
-third_party_flags_world_kem := -isystem $(sodium_world_include)
+third_party_flags_world_kem := -Os -isystem $(sodium_world_include)
 third_party_flags_host_kem := -isystem $(generated_include)
 third_party_flags_asan_kem := -isystem $(generated_include)
 
@@ -18,6 +18,7 @@ bearssl_files := $(patsubst $(sources_dir)/%,%,$(sort $(wildcard $(addprefix $(s
 	ec/ecdsa_i31_bits.c ec/ecdsa_i31_vrfy_raw.c rsa/rsa_i62_pkcs1_vrfy.c rsa/rsa_i62_pub.c rsa/rsa_pkcs1_sig_unpad.c \
 	symcipher/aes_ct64.c symcipher/aes_ct64_enc.c symcipher/aes_ct64_ctr.c))))
 third_party_flags_bearssl = -std=gnu99 -w -I$(sources_dir)/bearssl/inc -I$(sources_dir)/bearssl/src
+third_party_flags_world_bearssl := -Os
 bearssl_include := $(sources_dir)/bearssl/inc
 flags_objects/ssh/signature.c.o := -isystem $(bearssl_include)
 flags_objects/ssh/cipher.c.o := -isystem $(bearssl_include)

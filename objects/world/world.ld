@@ -47,6 +47,8 @@ SECTIONS
         world_gates_end = .;
         *(.text.first) KEEP(*(.text.padding)) *(.text.world_start)
         HOT_PLACES
+        . = ALIGN(4096); /* the emulator is slow in a loop that crosses a page boundary */
+        *:*ssse3*(.text.chacha20_encrypt_bytes*) *(.text.poly1305_blocks)
         *(.text .text.*)
     } :code
     code_left = 0x10400000 - .;

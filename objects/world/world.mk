@@ -21,8 +21,9 @@ $(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(l
 
 # Running worlds have 1 MiB for code. Code that is seldom hot is compiled for size.
 linux_cold_objects := $(call objects_of,linux,$(filter-out %/seccomp.c %/memory.c %/mount.c,$(wildcard \
-	$(patsubst %,objects/linux/%/*.c,cgroups mounts procfs tracing) \
-	$(patsubst %,objects/world/%/*.c,login python run services) objects/session/*.c)))
+	$(patsubst %,objects/linux/%/*.c,cgroups ipc mounts namespaces procfs terminals tracing) \
+	$(patsubst %,objects/world/%/*.c,boot login port python run screen services tar) \
+	objects/session/*.c objects/ssh/*.c objects/web/*.c)))
 $(linux_cold_objects): private own_flags_linux += -Os
 $(linux_cold_objects): objects/world/world.mk
 

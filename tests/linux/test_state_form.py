@@ -19,6 +19,13 @@ QUEUE = "struct queue 16; first 0 pointer struct thread; last 8 pointer struct t
 SWAPPED = "struct queue 16; last 0 pointer struct thread; first 8 pointer struct thread"
 
 
+class CodeSegment(unittest.TestCase):
+    def test_64_kib_stay_free_for_urgent_fixes(self):
+        """Running worlds cannot enlarge it: see objects/world/update/README.md."""
+        sections = subprocess.check_output(["size", "-A", SAME], text=True)
+        self.assertGreaterEqual(int(re.search(r"^\.code_end +(\d+)", sections, re.M)[1]), 64 << 10)
+
+
 class Forms(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
