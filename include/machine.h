@@ -182,10 +182,10 @@ struct machine {
     void (*world_console_write)(void *context, const char *text, size_t bytes);
     /* This node starts or stops answering for the world's address. On `true`: announce it (gratuitous ARP, repeated). */
     void (*world_address_hold)(void *context, bool hold);
-    /* Announce it again, if this node answers for it. */
+    /* Announce it again, if this node answers for it. May be NULL. */
     void (*world_address_announce)(void *context);
     /* Ask who has `address`, by an ARP probe to `mac`, or to all for NULL (event:
-     * node_arp_received). NULL: this machine can do neither of the two. */
+     * node_arp_received). NULL: this machine cannot. */
     void (*arp_probe)(void *context, const uint8_t address[4], const uint8_t *mac);
     /* The ELF image that a fresh world of this cluster begins with. No bytes: this build does not carry the one that the boot configuration names. */
     const void *world_elf;

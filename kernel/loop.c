@@ -2,7 +2,6 @@
 
 #include "drivers/disk/disk.h"
 #include "drivers/net/net.h"
-#include "drivers/net/world_port.h"
 #include "drivers/pci.h"
 #include "drivers/power.h"
 #include "drivers/serial.h"
@@ -214,9 +213,6 @@ static uint64_t earliest(uint64_t a_ns, uint64_t b_ns)
 static void tell_link_up(void *context, unsigned peer, unsigned lane)
 {
     node_link_up(context, peer, lane);
-    if (node_majority(context)) {
-        world_port_announce_again();
-    }
 }
 
 static void tell_link_data(void *context, unsigned peer, unsigned lane, const void *data, size_t bytes)

@@ -10,19 +10,6 @@
 
 enum { RETRY_MS = 200, HASTY_RETRY_MS = 10, HASTY_PAUSE_MS = 50, BURST_MAX = 30, SHORT_BURST_MAX = 6, LONG_PERCENT = 15, LOST_PERCENT = 2 };
 
-/* The switch: the node that announced the address last. */
-static struct sim_node *address_holder(struct sim *sim)
-{
-    struct sim_node *holder = NULL;
-    for (unsigned i = 1; i <= sim->node_count; i++) {
-        struct sim_node *node = &sim->nodes[i];
-        if (sim_alive(node) && node->holds_address && (holder == NULL || node->held_at_ns > holder->held_at_ns)) {
-            holder = node;
-        }
-    }
-    return holder;
-}
-
 static void send_frame(struct sim *sim, const struct sim_frame *frame, sim_event_fn *arrives)
 {
     struct sim_frame *copy = malloc(sizeof *copy);
@@ -33,7 +20,7 @@ static void send_frame(struct sim *sim, const struct sim_frame *frame, sim_event
 
 static void request_arrives(struct sim *sim, void *context, uint64_t rewinds)
 {
-    struct sim_node *holder = rewinds == sim->past.rewinds ? address_holder(sim) : NULL;
+    struct sim_node *holder = rewinds == sim->past.rewinds ? sim_lan_receiver(sim) : NULL;
     if (holder != NULL && !sim->cut[0][holder->number] && holder->frozen_until_ns <= sim->now_ns) {
         node_world_frame_received(holder->node, context, sizeof(struct sim_frame));
         sim_wake(holder, 3000);
@@ -133,6 +120,7 @@ void sim_world_frame_out(struct sim_node *node, const void *frame, size_t bytes)
     struct sim_frame answer;
     CHECK(bytes == sizeof answer);
     memcpy(&answer, frame, sizeof answer);
+    sim_lan_learn(node);
     if (answer.client >= SIM_CLIENTS || answer.sum != sim_frame_sum(&answer)) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR, "NO-TEAR node %u: a frame left that is none of the program's", node->number);
         return;

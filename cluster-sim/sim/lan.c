@@ -1,4 +1,4 @@
-/* A gateway, and a rival for the world's address, which answer ARP probes. */
+/* The clients' switch; a gateway, and a rival for the world's address, which answer ARP probes. */
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
@@ -34,10 +34,25 @@ static void probe(void *context, const uint8_t address[4], const uint8_t *mac)
     }
 }
 
+void sim_lan_learn(struct sim_node *node)
+{
+    if (!node->sim->cut[node->number][0]) {
+        node->sim->lan.world_port = node;
+    }
+}
+
+struct sim_node *sim_lan_receiver(const struct sim *sim)
+{
+    struct sim_node *node = sim->lan.world_port;
+    return node != NULL && sim_alive(node) && node->holds_address ? node : NULL;
+}
+
 static void announce(void *context)
 {
     struct sim_node *node = context;
-    node->held_at_ns = node->sim->now_ns;
+    if (node->holds_address) {
+        sim_lan_learn(node);
+    }
 }
 
 void sim_lan_prepare(struct sim *sim)
@@ -47,9 +62,9 @@ void sim_lan_prepare(struct sim *sim)
 
 void sim_lan_attach(struct sim_node *node)
 {
+    node->machine.world_address_announce = announce;
     if (node->sim->lan.exists) {
         node->machine.arp_probe = probe;
-        node->machine.world_address_announce = announce;
         node_set_network(node->node, &network);
     }
 }

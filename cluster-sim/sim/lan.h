@@ -1,4 +1,4 @@
-/* Permanent conditions: slow disks and links, and ARP responders on the world's network. */
+/* The world's network, with its switch and ARP responders; permanently slow disks and links. */
 #ifndef EIDOLON_CLUSTER_SIM_LAN_H
 #define EIDOLON_CLUSTER_SIM_LAN_H
 
@@ -19,10 +19,16 @@ struct sim_lan {
     bool exists;
     enum { SIM_RIVAL_NONE, SIM_RIVAL_MACHINE, SIM_RIVAL_GATEWAY } rival; /* for the address */
     uint64_t gateway_probes;
+    struct sim_node *world_port; /* the switch's entry for the world; it never expires */
 };
 
 void sim_lan_prepare(struct sim *sim);
 /* Between node_create and node_start. */
 void sim_lan_attach(struct sim_node *node);
+
+/* `node` has sent a frame from the world's MAC address. */
+void sim_lan_learn(struct sim_node *node);
+/* The node that takes a frame for the world now. NULL: the frame is lost. */
+struct sim_node *sim_lan_receiver(const struct sim *sim);
 
 #endif

@@ -198,7 +198,6 @@ struct sim_node {
     struct sim_job jobs[MACHINE_JOBS_MAX];
     unsigned job_count;
     bool holds_address;
-    uint64_t held_at_ns;
     uint64_t wake_ns;                /* of the scheduled wake; UINT64_MAX: none */
     uint64_t wake_generation;
     uint64_t entropy;

@@ -553,7 +553,9 @@ static void address_hold(void *context, bool hold)
 {
     struct sim_node *node = context;
     node->holds_address = hold;
-    node->held_at_ns = node->sim->now_ns;
+    if (hold) {
+        sim_lan_learn(node);
+    }
 }
 
 void sim_world_attach(struct sim_node *node)

@@ -389,9 +389,6 @@ static void handle_link_up(void)
 {
     follow_nic_mac();
     owner_address_link_came_up();
-    if (node_events != NULL && node_events->majority(node_events->context)) {
-        world_port_announce();
-    }
 }
 
 bool net_poll(void)

@@ -29,7 +29,7 @@ static const struct boot_network *network;
 static const struct net_events *events;
 static struct vlan vlan;
 static bool held;
-static uint64_t held_since_ns; /* or since world_port_announce_again */
+static uint64_t held_since_ns;
 static bool sent_in_round;
 static unsigned announced = WORLD_ANNOUNCEMENTS;
 static uint64_t logged_at_ns;
@@ -165,14 +165,6 @@ void world_port_hold(bool hold)
     if (boot != NULL) { /* held before the network starts: announced when it does */
         world_port_tick(held_since_ns);
         card_flush();
-    }
-}
-
-void world_port_announce_again(void)
-{
-    if (held) {
-        announced = 1; /* not at once: this node may be about to learn that it is deposed */
-        held_since_ns = timer_now_ns();
     }
 }
 

@@ -24,10 +24,6 @@ void world_port_start(const struct boot_config *boot, const struct boot_network 
 /* Hold or release the world's address. On true it is announced, WORLD_ANNOUNCEMENTS times. Announcing again is harmless. */
 void world_port_hold(bool hold);
 
-/* Repeat the announcements, if the address is held. For when a peer returns: if it was paused as
- * the leader, it has just taught the switch the wrong port, which an idle world never corrects. */
-void world_port_announce_again(void);
-
 /* For struct machine's world_address_announce and arp_probe. */
 void world_port_announce(void);
 void world_port_probe(const uint8_t address[4], const uint8_t *mac);

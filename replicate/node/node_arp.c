@@ -16,6 +16,8 @@ enum {
     CLAIMED_MS = 10000, /* finds a rival that does not announce itself */
 };
 
+enum { ANNOUNCE_MS = 1000 };
+
 enum { MAC_BYTES = 6, ADDRESS_BYTES = 4 };
 
 void node_arp_set_network(struct node *node, const struct boot_network *network)
@@ -51,14 +53,6 @@ static bool is_own_mac(const struct node *node, const uint8_t *mac)
     return is_own;
 }
 
-static void set_conflict(struct node *node, bool has_conflict)
-{
-    if (has_conflict != node->arp.has_conflict) {
-        node->arp.has_conflict = has_conflict;
-        node->machine->world_address_announce(node->machine->context);
-    }
-}
-
 void node_arp_received(struct node *node, const struct machine_arp *packet)
 {
     const uint8_t *address = packet->address, *mac = packet->mac;
@@ -76,7 +70,7 @@ void node_arp_received(struct node *node, const struct machine_arp *packet)
         arp->gateway_was_heard = true;
     } else if (node->leading && memcmp(address, node->boot->world_address, ADDRESS_BYTES) == 0) {
         note_answer(&arp->rival, mac);
-        set_conflict(node, true);
+        arp->has_conflict = true;
     }
 }
 
@@ -166,7 +160,7 @@ static void watch_address(struct node *node)
         node->machine->arp_probe(node->machine->context, node->boot->world_address, NULL);
     }
     if (arp->rival.misses == ARP_MISSES) {
-        set_conflict(node, false);
+        arp->has_conflict = false;
         arp->is_claimed = true;
     }
     arp->is_claimed |= arp->has_conflict && arp->gateway_state == GATEWAY_OK &&
@@ -202,10 +196,29 @@ void node_arp_command(struct node *node, const struct node_answer *answer, const
     node_say(answer, "ok");
 }
 
+/* The machine sends the first announcements itself, when it takes the address. */
+static void refresh_address(struct node *node)
+{
+    struct node_arp *arp = &node->arp;
+    if (!node->leading || node->machine->world_address_announce == NULL) {
+        arp->announce_ns = 0;
+        return;
+    }
+    const uint64_t now_ns = node_now_ns(node);
+    if (now_ns >= arp->announce_ns) {
+        if (arp->announce_ns != 0 && node_majority(node)) {
+            node->machine->world_address_announce(node->machine->context);
+        }
+        arp->announce_ns = now_ns + ANNOUNCE_MS * MS_NS;
+    }
+    arp->due_ns = arp->announce_ns;
+}
+
 void node_arp_tick(struct node *node)
 {
     struct node_arp *arp = &node->arp;
     arp->due_ns = UINT64_MAX;
+    refresh_address(node);
     if (arp->network == NULL) {
         return;
     }

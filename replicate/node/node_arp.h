@@ -5,10 +5,11 @@
  *      (RFC 5227). The address is then *claimed*. Peers pass that on, so a failover never waits.
  *   2. While another machine answers for an unclaimed address, the world waits. An answer from the
  *      gateway is only reported: it may be proxy ARP, which would stop the world for good.
- *   3. A claimed address is kept. The leader reports a conflict, and announces the address when the
- *      conflict begins and ends.
+ *   3. A claimed address is kept. The leader reports a conflict.
  *   4. Each node probes the gateway once a second. While no node gets an answer, probes are rare: a
  *      router that boots could take one for a rival's claim to its own address.
+ *   5. A leader that hears a majority announces the address once a second. An idle world sends
+ *      nothing else that would correct a wrong entry in a switch or an ARP cache.
  *
  * Nothing is probed in a local cluster, whose network is private. */
 #ifndef EIDOLON_REPLICATE_NODE_ARP_H
@@ -45,6 +46,7 @@ struct node_arp {
     enum gateway_state gateway_state;
     bool has_gateway, gateway_was_heard, peer_hears_gateway;
     bool is_claimed, has_conflict;
+    uint64_t announce_ns; /* of the next announcement; 0: it does not lead */
     uint64_t due_ns;
 };
 

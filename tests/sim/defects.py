@@ -33,6 +33,8 @@ DEFECTS = [
     own("ring_state_outside_the_image", "replicate/world/world.c", "gate_resume(world->gate, info.transmit_released, info.console_released);",
         "gate_resume(world->gate, gate_transmit_released(world->gate), gate_console_released(world->gate));", "moves", "one-way"),
     own("old_host_keeps_address", "replicate/world/world.c", "    world->machine->world_address_hold(world->machine->context, false);\n", "", "one-way", "moves"),
+    own("address_is_not_refreshed", "replicate/node/node_arp.c",
+        "node->machine->world_address_announce(node->machine->context);", "", "placement"),
     # -- undo and resume --
     own("undo_forgotten", "replicate/world/world_cores.c",
         "    image_undo_closed(world->image);\n", "", "one-way"),

@@ -25,8 +25,6 @@ enum {
      * the leader drops frames for which the world's ring has no room. */
     QUEUE_BYTES_SURE = 44 * TCP_MSS,
     QUEUE_BUFFERS_SURE = 96,
-    /* A new leader announces the world several times within this time. */
-    ANNOUNCING_MS = 500,
     /* lwIP doubles its pause with each retransmission and gives up after some; while the client
      * waits we do neither for ever. */
     RETRANSMISSIONS_COUNTED_MOST = 2,
@@ -182,7 +180,7 @@ void connection_knock(struct connection *connection)
     /* The world would ask for a lost wide window segment by segment, with a commit for each. */
     struct tcp_pcb *far = connection->state == CONNECTION_OPEN ? connection->far : NULL;
     if (far != NULL && far->snd_nxt - far->lastack > QUEUE_BYTES_SURE &&
-        clock_ms() >= connection->resent_ms + ANNOUNCING_MS) {
+        clock_ms() >= connection->resent_ms + CONNECTION_BURST_MS) {
         connection->resent_ms = clock_ms();
         tcp_rexmit_rto(far);
     }

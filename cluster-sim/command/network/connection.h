@@ -58,6 +58,9 @@ bool connection_open(struct connection *connection, unsigned forward, int client
 bool connection_request(struct connection *connection, const char *request,
                         const char *answer_start);
 
+/* A new leader announces the world several times within this time. */
+enum { CONNECTION_BURST_MS = 500 };
+
 /* The far side may be back: retransmit a pending SYN, or a wide window of data, at once. */
 void connection_knock(struct connection *connection);
 

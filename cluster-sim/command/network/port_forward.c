@@ -31,14 +31,25 @@ bool way_in_init(struct way_in *way_in,
 
 /* --- Frames --- */
 
-/* Whoever becomes the world's host says so to everybody, by ARP. */
 static bool is_announcement(const uint8_t *frame)
 {
     return (frame[0] & 1) != 0 && frame[12] == 0x08 && frame[13] == 0x06 &&
            memcmp(frame + 6, private_world_mac, sizeof private_world_mac) == 0;
 }
 
-bool way_in_input(struct way_in *way_in, const uint8_t *frame, size_t bytes)
+/* A node that resumes the world sends a burst of announcements. Later it sends one each second,
+ * which must cause no traffic: that would wake an idle world. */
+static bool shows_resume(struct way_in *way_in, unsigned sender)
+{
+    const uint64_t now_ms = clock_ms();
+    const bool has_resumed =
+        sender != way_in->announcer || now_ms < way_in->announced_ms + CONNECTION_BURST_MS;
+    way_in->announcer = sender;
+    way_in->announced_ms = now_ms;
+    return has_resumed;
+}
+
+bool way_in_input(struct way_in *way_in, unsigned sender, const uint8_t *frame, size_t bytes)
 {
     for (unsigned at = 0; at < way_in->forward_count; at++) {
         struct udp_forward *udp = way_in->forwards[at].udp;
@@ -48,6 +59,9 @@ bool way_in_input(struct way_in *way_in, const uint8_t *frame, size_t bytes)
     }
     if (!is_announcement(frame)) {
         return stack_input(frame, bytes);
+    }
+    if (!shows_resume(way_in, sender)) {
+        return false;
     }
     for (unsigned at = 0; at < COMMAND_CONNECTIONS_MAX; at++) {
         connection_knock(&way_in->connections[at]);

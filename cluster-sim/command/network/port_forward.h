@@ -36,6 +36,8 @@ struct way_in {
     uid_t owner;           /* of the cluster */
     uint64_t accept_ms;    /* accepting is paused until then */
     uint64_t refusal_reported_ms;
+    unsigned announcer; /* the port of the world's last ARP broadcast */
+    uint64_t announced_ms;
 };
 
 /* Works in the cluster's directory, whose owner is admitted. `output` borrows each outgoing frame.
@@ -44,9 +46,9 @@ MUST_CHECK bool way_in_init(struct way_in *way_in,
                             void (*output)(void *context, const uint8_t *frame, size_t bytes),
                             void *context);
 
-/* Handle a frame (at least COMMAND_FRAME_BYTES_MIN) that is addressed to the gateway. False: it is
- * not exclusively for a forward. */
-bool way_in_input(struct way_in *way_in, const uint8_t *frame, size_t bytes);
+/* Handle a frame (at least COMMAND_FRAME_BYTES_MIN) that the switch's port `sender` has addressed
+ * to the gateway. False: it is not exclusively for a forward. */
+bool way_in_input(struct way_in *way_in, unsigned sender, const uint8_t *frame, size_t bytes);
 
 /* Call after a rewind: the world has forgotten its connections, so their clients get a reset. */
 void way_in_rewound(struct way_in *way_in);

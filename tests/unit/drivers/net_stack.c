@@ -49,10 +49,6 @@ void world_port_hold(bool hold)
     (void)hold;
 }
 
-void world_port_announce(void)
-{
-}
-
 void world_port_tick(uint64_t now_ns)
 {
     (void)now_ns;

@@ -99,10 +99,6 @@ void processor_reset(void)
     abort();
 }
 
-void world_port_announce_again(void)
-{
-}
-
 void net_flush(void)
 {
 }
