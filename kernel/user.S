@@ -1,6 +1,7 @@
 /* Ring 3 entry and exit on core 0. The return state is in globals. */
 #include "kernel/fpu_image.h"
 #include "kernel/layout.h"
+#include "kernel/ymm.inc"
 
 #define REGISTERS_RAX 0
 #define REGISTERS_RBX 8
@@ -22,9 +23,7 @@
 #define REGISTERS_RFLAGS 136
 #define REGISTERS_FS_BASE 144
 #define REGISTERS_GS_BASE 152
-#define REGISTERS_YMM0_HIGH 304
 #define REGISTERS_FPU 512
-#define REGISTERS_YMM13_HIGH 976
 
 #define TASK_STATE_RSP0 4
 #define RFLAGS_QUIET 2
@@ -75,23 +74,6 @@
 2:  addq $ENVIRONMENT_BYTES, %rsp
     .endm
 
-    .macro load_ymm_high n, offset
-    vinsertf128 $1, \offset(%rdi), %ymm\n, %ymm\n
-    .endm
-
-    .macro save_ymm_high n, offset
-    vextractf128 $1, %ymm\n, \offset(%rdi)
-    .endm
-
-    .macro for_each_ymm move
-    .irp n, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12
-    \move \n, (REGISTERS_YMM0_HIGH+16*\n)
-    .endr
-    .irp n, 13, 14, 15
-    \move \n, (REGISTERS_YMM13_HIGH+16*(\n-13))
-    .endr
-    .endm
-
     .text
     /* void user_enter(struct user_registers *registers): returns after the trap that ends the stay in ring 3. */
     .globl user_enter
@@ -111,7 +93,7 @@ user_enter:
     load_fpu
     cmpb $0, user_has_avx(%rip)
     je 4f
-    for_each_ymm load_ymm_high
+    load_ymm
 4:
     xorl %eax, %eax                 /* the same selectors at each entry: what ring 3 loaded itself is not kept */
     movl %eax, %ds

@@ -35,7 +35,7 @@ struct user_registers {
 };
 
 static_assert(offsetof(struct user_registers, fs_base) == 144, "kernel/user.S");
-static_assert(offsetof(struct user_registers, ymm_high) == 304, "kernel/user.S");
+static_assert(offsetof(struct user_registers, ymm_high) == 304, "kernel/ymm.inc");
 static_assert(offsetof(struct user_registers, space) == 232, "as docs/formats.md has it");
 static_assert(offsetof(struct user_registers, keys) == 240, "as docs/formats.md has it");
 static_assert(offsetof(struct user_registers, watch_used_ns) == 280, "as world_record.h has it");

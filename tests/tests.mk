@@ -93,6 +93,7 @@ $(build)/asan/tests/unit/test_selfcheck_judging: $(call objects_of,asan, \
 $(build)/asan/tests/unit/test_page_view: $(call objects_of,asan, \
 	cluster-sim/command/disks/page_view.c)
 
+$(build)/asan/tests/unit/test_ymm: $(call objects_of,asan,tests/unit/kernel/ymm_round_trip.S)
 $(build)/asan/tests/unit/test_card_link: $(build)/asan/tests/unit/support/fake_board.c.o
 
 # Two boards stand in for the same functions: each test names its own.
