@@ -2,9 +2,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <linux/fs.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -365,8 +368,27 @@ const char *disk_check_boot_configuration(const struct cluster *cluster, unsigne
     return wrong;
 }
 
+/* On btrfs, copy on write fragments an image and slows each flush. Files inherit the flag when they
+ * are created. Other file systems refuse it, and do not need it. */
+static void set_nocow_on_parent(const char *path)
+{
+    char parent[PATH_MAX];
+    int flags;
+    text_copy(parent, sizeof parent, path);
+    const int directory = open(dirname(parent), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (directory < 0) {
+        return;
+    }
+    if (ioctl(directory, FS_IOC_GETFLAGS, &flags) == 0) {
+        flags |= FS_NOCOW_FL;
+        (void)ioctl(directory, FS_IOC_SETFLAGS, &flags);
+    }
+    close(directory);
+}
+
 int disk_write_image(const struct cluster *cluster, const char *path, const void *head, size_t bytes)
 {
+    set_nocow_on_parent(path);
     return file_write_sparse(path, head, bytes, (uint64_t)cluster->disk_mib << 20);
 }
 
