@@ -86,7 +86,6 @@ static int write_files(const struct bundle *bundle)
                            bundle->parts[BUNDLE_KERNEL].data, bundle->parts[BUNDLE_KERNEL].bytes);
     }
     if (error == 0) {
-        accel_settle(&cluster);
         accel_explain(cluster.accel);
         cores_warn_host(&cluster, bundle->node, cores_of_this_machine());
         error = cluster_write(&cluster, "cluster");

@@ -1,6 +1,6 @@
 /* A node's state directory on its host: laid out like a cluster's (cluster.h), with one node.
  *
- *   cluster, nodeN/...      as in a cluster's directory; `accel kvm` is dropped if it is unsafe
+ *   cluster, nodeN/...      as in a cluster's directory
  *   node                    the node's number, and the checksum of its bundle's `cluster`
  *   agent.lock              held by the agent (agent.h)
  *   monitor.pub             the public key for read-only access (monitor.h), or `none`

@@ -13,7 +13,6 @@
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_ops.h"
-#include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/disk.h"
@@ -145,9 +144,6 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
         if (error == 0) {
             error = node_ops(cluster)->write_first_disk(cluster, secrets, node);
         }
-    }
-    if (error == 0 && !placement_of(cluster)->has_agents) {
-        accel_settle(cluster);
     }
     if (error == 0 && heritage != NULL) {
         error = heritage->disks(heritage->context, cluster, secrets);

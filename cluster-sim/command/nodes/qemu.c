@@ -22,6 +22,7 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/log_rotation.h"
 #include "cluster-sim/command/state/placement.h"
+#include "include/check.h"
 
 #define DISTRIBUTION_QEMU "qemu-system-x86_64"
 
@@ -115,18 +116,61 @@ static enum outcome check_files(const struct cluster *cluster, unsigned node)
     return OUTCOME_OK;
 }
 
+enum { COMMAND_LINE_WORDS_MAX = 64 };
+
+struct command_line {
+    const char *words[COMMAND_LINE_WORDS_MAX]; /* ends with NULL */
+    unsigned count;
+    char memory[16], topology[CORES_TOPOLOGY_BYTES];
+};
+
+static void append_words(struct command_line *line, const char *const words[])
+{
+    for (; *words != NULL; words++) {
+        CHECK(line->count + 1 < COMMAND_LINE_WORDS_MAX);
+        line->words[line->count++] = *words;
+    }
+}
+
+/* The machine of `node`, and of the probe for KVM, which must differ only in `devices`. */
+static void build_command_line(const struct cluster *cluster, unsigned node, const char *qemu,
+                               bool kvm, const char *kernel, const char *const devices[],
+                               struct command_line *line)
+{
+    *line = (struct command_line){.count = 0};
+    snprintf(line->memory, sizeof line->memory, "%u", cluster_node_memory_mib(cluster, node));
+    const char *const machine[] = {
+        qemu,
+        "-smp", cores_topology(cluster_node_cores(cluster, node), line->topology),
+        "-no-user-config", "-nodefaults",
+        "-M", "q35", "-cpu", accel_processor(cluster), "-accel", kvm ? "kvm" : "tcg",
+        "-m", line->memory, "-display", "none", "-kernel", kernel,
+        has_quick_firmware() ? "-bios" : NULL, QUICK_FIRMWARE,
+        NULL,
+    };
+    append_words(line, machine);
+    append_words(line, devices);
+}
+
+static bool choose_kvm(const struct cluster *cluster, unsigned node, const char *qemu,
+                       const char *kernel)
+{
+    static const char *const devices[] = {"-no-reboot", "-serial", "stdio", NULL};
+    struct command_line probe;
+    build_command_line(cluster, node, qemu, true, kernel, devices, &probe);
+    return accel_choose_kvm(cluster, probe.words);
+}
+
 /* `netdev` has the id `network`. */
 static int launch(const struct cluster *cluster, unsigned node, const char *qemu, bool kvm,
                   const char *kernel, const char *netdev, unsigned mtu)
 {
     char id[2 * CLUSTER_ID_BYTES + 1];
     format_hex(cluster->id, CLUSTER_ID_BYTES, id);
-    char name[64], memory[16], boot[NODE_PATH_BYTES], log[128], management[128], card[128];
+    char name[64], boot[NODE_PATH_BYTES], log[128], management[128], card[128];
     char drive[192];
     char pid_path[NODE_PATH_BYTES], log_path[NODE_PATH_BYTES];
-    char topology[CORES_TOPOLOGY_BYTES];
     snprintf(name, sizeof name, "eidolon-%.8s-node%u", id, node);
-    snprintf(memory, sizeof memory, "%u", cluster_node_memory_mib(cluster, node));
     snprintf(log, sizeof log, "file,id=log,path=node%u/node.log,append=on", node);
     snprintf(management, sizeof management, "socket,id=management,path=node%u/mgmt.sock,server=on,wait=off", node);
     char disk[NODE_PATH_BYTES];
@@ -141,20 +185,18 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
              mtu, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
     /* The devices keep their event descriptors (ioeventfd): without them an answer takes a tenth
      * less, but the emulated processor does the devices' work itself, and programs wait for it. */
-    const char *const arguments[] = {
-        qemu,
-        "-smp", cores_topology(cluster_node_cores(cluster, node), topology),
-        "-name", name, "-no-user-config", "-nodefaults",
-        "-M", "q35", "-cpu", accel_processor(cluster), "-accel", kvm ? "kvm" : "tcg", "-m", memory, "-display", "none",
-        "-kernel", kernel, "-initrd", node_path(boot, node, "boot.conf"),
+    const char *const devices[] = {
+        "-initrd", node_path(boot, node, "boot.conf"), "-name", name,
         "-chardev", log, "-serial", "chardev:log",
         "-chardev", management, "-serial", "chardev:management",
         "-drive", drive, "-device", "virtio-blk-pci,drive=disk,disable-legacy=on",
         "-netdev", netdev, "-device", card,
-        has_quick_firmware() ? "-bios" : NULL, QUICK_FIRMWARE,
         NULL,
     };
-    return process_start(arguments, node_path(pid_path, node, "qemu.pid"), node_path(log_path, node, "qemu.log"));
+    struct command_line line;
+    build_command_line(cluster, node, qemu, kvm, kernel, devices, &line);
+    return process_start(line.words, node_path(pid_path, node, "qemu.pid"),
+                         node_path(log_path, node, "qemu.log"));
 }
 
 /* QEMU runs on either way. An agent looks after it from now on, and knows no cluster's folder that
@@ -246,7 +288,7 @@ enum outcome qemu_start(const struct cluster *cluster, unsigned node, bool *for_
     char card[NODE_PATH_BYTES], network[128];
     node_path(card, node, guard_is_needed(NULL) ? GUARD_CARD_FILE : "net.sock");
     snprintf(network, sizeof network, "stream,id=network,server=on,addr.type=unix,addr.path=%s", card);
-    bool kvm = accel_choose_kvm(cluster, qemu, kernel);
+    bool kvm = choose_kvm(cluster, node, qemu, kernel);
     outcome = explain_launch(node, qemu,
                              launch(cluster, node, qemu, kvm, kernel, network, COMMAND_MTU));
     *for_all = outcome != OUTCOME_OK;
@@ -269,7 +311,7 @@ enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node, co
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    bool kvm = accel_choose_kvm(cluster, qemu, node_path(kernel, node, "kernel.elf"));
+    bool kvm = choose_kvm(cluster, node, qemu, node_path(kernel, node, "kernel.elf"));
     outcome = explain_launch(node, qemu,
                              launch(cluster, node, qemu, kvm, kernel, netdev, mtu));
     outcome = outcome == OUTCOME_OK ? wait_for_sockets(cluster, node, NULL) : outcome;

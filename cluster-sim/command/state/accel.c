@@ -140,12 +140,20 @@ static const char *why_no_device(void)
 
 static const char *why_not_offered(void)
 {
+    static char text[REASON_BYTES];
     if (!has_virtualization()) {
         return "the processor reports neither VMX nor SVM; for KVM enable virtualization in the "
                "firmware, or nested virtualization if this is a virtual machine";
     }
     const char *unsafe = why_unsafe();
-    return unsafe != NULL ? unsafe : why_no_device();
+    if (unsafe == NULL) {
+        return why_no_device();
+    }
+    (void)snprintf(text, sizeof text,
+                   "%s; to accept that, create it with --accel kvm, or put `accel kvm` into "
+                   "DIR/cluster",
+                   unsafe);
+    return text;
 }
 
 /* --- The probe --- */
@@ -204,14 +212,10 @@ static const char *await_clock(int output)
 
 /* Boot the kernel without a boot configuration: it says how fast its clock is, and that it lacks
  * one. Where KVM starts and fails later, neither comes. */
-static const char *why_probe_fails(const char *qemu, const char *kernel)
+static const char *why_probe_fails(const char *const arguments[])
 {
+    const char *qemu = arguments[0];
     int output[2];
-    const char *const arguments[] = {
-        qemu,   "-M",         "q35",     "-cpu", ACCEL_PROCESSOR, "-accel",          "kvm",
-        "-m",   "256",        "-smp",    "1",    "-nodefaults",   "-no-user-config", "-display",
-        "none", "-no-reboot", "-kernel", kernel, "-serial",       "stdio",           NULL,
-    };
     if (pipe2(output, O_CLOEXEC) != 0) {
         return quote_qemu(strerror(errno));
     }
@@ -249,21 +253,29 @@ static void say_emulated(const char *reason)
     }
 }
 
-void accel_settle(struct cluster *cluster)
+static void warn_if_unsafe(void)
 {
-    if (cluster->accel != ACCEL_KVM) {
-        return;
-    }
+    static bool has_warned;
     const char *reason = why_unsafe();
-    reason = reason != NULL ? reason : why_insufficient(cluster);
-    cluster->accel = reason != NULL ? ACCEL_TCG : ACCEL_KVM;
-    say_emulated(reason);
+    if (reason != NULL && !has_warned) {
+        has_warned = true;
+        progress("warning: KVM is used as requested, but %s; run only programs that you trust",
+                 reason);
+    }
+}
+
+const char *accel_objection(const struct cluster *cluster)
+{
+    const char *reason = why_unsafe();
+    return reason != NULL ? reason : why_insufficient(cluster);
 }
 
 void accel_explain(unsigned accel)
 {
     if (accel == ACCEL_AUTO) {
         say_emulated(why_not_offered());
+    } else if (accel == ACCEL_KVM) {
+        warn_if_unsafe();
     }
 }
 
@@ -274,7 +286,7 @@ bool accel_tries_kvm(const struct cluster *cluster)
     return wanted && why_insufficient(cluster) == NULL;
 }
 
-bool accel_choose_kvm(const struct cluster *cluster, const char *qemu, const char *kernel)
+bool accel_choose_kvm(const struct cluster *cluster, const char *const probe[])
 {
     static bool proved; /* a failure is never remembered */
     /* That the processor has no virtualization is said when the cluster is created. */
@@ -284,8 +296,11 @@ bool accel_choose_kvm(const struct cluster *cluster, const char *qemu, const cha
     const char *reason = cluster->accel == ACCEL_AUTO ? why_not_offered() : NULL;
     reason = reason != NULL ? reason : why_insufficient(cluster);
     if (reason == NULL && cluster->accel == ACCEL_AUTO && !proved) {
-        reason = why_probe_fails(qemu, kernel);
+        reason = why_probe_fails(probe);
         proved = reason == NULL;
+    }
+    if (reason == NULL) {
+        warn_if_unsafe();
     }
     say_emulated(reason);
     return reason == NULL;

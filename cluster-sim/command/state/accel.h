@@ -1,9 +1,9 @@
 /* Chooses QEMU's accelerator for a node: emulation (TCG), which works everywhere, or KVM.
  *
  * `auto`, the default of new clusters, decides each time a node starts and stores nothing, so it
- * follows changes of the machine. A processor on which a world could read the kernel's memory
- * (Meltdown) gets emulation: the kernel stays mapped while a world runs. So does one that lacks
- * what a world for Linux programs needs. */
+ * follows changes of the machine. It avoids KVM on a processor with Meltdown, as the kernel stays
+ * mapped while a world runs; `kvm` only warns there. A processor that lacks what the world's
+ * programs need always gets emulation. */
 #ifndef EIDOLON_COMMAND_ACCEL_H
 #define EIDOLON_COMMAND_ACCEL_H
 
@@ -31,20 +31,18 @@ const char *accel_name(unsigned accel);
 /* The CPU model of the nodes of `cluster`. */
 const char *accel_processor(const struct cluster *cluster);
 
-/* For a new cluster or a newly installed node: replace ACCEL_KVM by emulation where KVM is unsafe
- * or insufficient, and say so. */
-void accel_settle(struct cluster *cluster);
+/* Why this machine's processor is unsafe or insufficient for `cluster` under KVM; or NULL. */
+const char *accel_objection(const struct cluster *cluster);
 
-/* If `accel` is ACCEL_AUTO and this machine offers no KVM, say why and how to get it. */
+/* For a new cluster or node: print why ACCEL_AUTO finds no KVM here, or why ACCEL_KVM is unsafe. */
 void accel_explain(unsigned accel);
 
 /* Would a node of `cluster` try KVM on this machine? Starts nothing and prints nothing. */
 MUST_CHECK bool accel_tries_kvm(const struct cluster *cluster);
 
-/* Shall a node that starts now use KVM? For ACCEL_AUTO this boots the file `kernel` by the program
- * `qemu`, for at most COMMAND_ACCEL_PROOF_MS. If a processor with VMX or SVM is not used, it says
- * why. */
-MUST_CHECK bool accel_choose_kvm(const struct cluster *cluster, const char *qemu,
-                                 const char *kernel);
+/* Shall a node that starts now use KVM? For ACCEL_AUTO this runs the command line `probe`, for at
+ * most COMMAND_ACCEL_PROOF_MS. It must boot the kernel without a boot configuration, with the log on
+ * standard output. If a processor with VMX or SVM is not used, the reason is printed. */
+MUST_CHECK bool accel_choose_kvm(const struct cluster *cluster, const char *const probe[]);
 
 #endif

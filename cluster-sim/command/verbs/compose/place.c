@@ -49,16 +49,6 @@ static enum outcome take(struct cluster *cluster)
     return runtime_lock(cluster);
 }
 
-/* Where it is not, `--accel kvm` creates an emulated cluster; this prints the reason again. */
-static bool has_usable_kvm(const struct cluster *cluster)
-{
-    static struct cluster trial;
-    trial = *cluster;
-    trial.accel = ACCEL_KVM;
-    accel_settle(&trial);
-    return trial.accel == ACCEL_KVM;
-}
-
 /* The options that created the cluster may be repeated; others could have no effect. */
 static enum outcome check_options(const struct cluster *cluster, const struct arguments *arguments)
 {
@@ -79,8 +69,11 @@ static enum outcome check_options(const struct cluster *cluster, const struct ar
         if (value == NULL || is_same_number[at] || strcmp(value, present[at]) == 0) {
             continue;
         }
+        /* Releases up to 0.14.1 have stored `tcg` in place of such a `kvm`. */
         if (option == &up_accel_option && strcmp(value, "kvm") == 0 &&
-            cluster->accel == ACCEL_TCG && !has_usable_kvm(cluster)) {
+            cluster->accel == ACCEL_TCG && accel_objection(cluster) != NULL) {
+            progress("%s stays emulated, unless you put `accel kvm` into its file `cluster`: %s",
+                     cluster->shown, accel_objection(cluster));
             continue;
         }
         return outcome_fail(OUTCOME_USAGE,
