@@ -50,12 +50,17 @@ static inline struct cpuid_result cpuid(uint32_t leaf, uint32_t subleaf)
     return result;
 }
 
-/* QEMU's emulation reports itself in CPUID. */
-static inline bool processor_is_emulated(void)
+static inline bool processor_has_hypervisor(const char signature[12])
 {
     const struct cpuid_result vendor = cpuid(0x40000000, 0);
     const uint32_t name[] = {vendor.ebx, vendor.ecx, vendor.edx};
-    return __builtin_memcmp(name, "TCGTCGTCGTCG", sizeof name) == 0;
+    return __builtin_memcmp(name, signature, sizeof name) == 0;
+}
+
+/* QEMU's emulation reports itself in CPUID. */
+static inline bool processor_is_emulated(void)
+{
+    return processor_has_hypervisor("TCGTCGTCGTCG");
 }
 
 /* Any hypervisor or emulator that reports itself. */

@@ -202,6 +202,8 @@
  *                 (for each one that the node has; since release 0.10) include/condition.h
  *   vlan setting ID:ADDRESS/PREFIX|none
  *                 (of a node on a host; since release 0.13) include/vlan.h
+ *   machine accelerator kvm|tcg|other|none
+ *                 (since release 0.14.2) by CPUID; other: another hypervisor; none: bare metal
  *   cores configured N online N
  *                 (only if several are configured; since release 0.14)
  *   throttled pid N name NAME

@@ -5,6 +5,7 @@
 #include "drivers/net/net.h"
 #include "drivers/net/time_server.h"
 #include "drivers/net/world_port.h"
+#include "drivers/processor.h"
 #include "drivers/timer.h"
 #include "kernel/console.h"
 #include "kernel/epitaph.h"
@@ -163,6 +164,17 @@ static void choose_world(struct machine *machine, unsigned program)
     }
 }
 
+static const char *find_accelerator(void)
+{
+    if (processor_is_emulated()) {
+        return "tcg";
+    }
+    if (processor_has_hypervisor("KVMKVMKVM\0\0")) {
+        return "kvm";
+    }
+    return processor_is_virtual() ? "other" : "none";
+}
+
 const struct machine *machine_services(void)
 {
     static const struct machine services = {
@@ -219,6 +231,7 @@ struct machine *machine_init(const struct boot_config *boot)
     machine.frames_max = world_memory_frames_max();
     machine.lacks_for_programs = user_lacks_for_programs();
     machine.lacks_cpu_v3 = !user_has_cpu_v3();
+    machine.accelerator = find_accelerator();
     choose_world(&machine, boot->world_program);
     return &machine;
 }

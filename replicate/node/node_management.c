@@ -192,8 +192,11 @@ static void report_vlan(const struct node *node, const struct node_answer *answe
     }
 }
 
-static void report_cores(const struct node *node, const struct node_answer *answer)
+static void report_machine(const struct node *node, const struct node_answer *answer)
 {
+    if (node->machine->accelerator != NULL) {
+        node_say(answer, "machine accelerator %s", node->machine->accelerator);
+    }
     if (boot_config_cores(node->boot) > 1) {
         node_say(answer, "cores configured %u online %u", boot_config_cores(node->boot),
                  node->machine->cores != NULL ? node->machine->cores->online : 1);
@@ -344,7 +347,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
     node_say(answer, "memory used %llu of %llu", (ull)world.present_pages * ABI_PAGE_BYTES, (ull)world.memory_bytes);
     node_say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
     report_vlan(node, answer);
-    report_cores(node, answer);
+    report_machine(node, answer);
     say_paging(node, answer);
     repair_say_status(node, answer);
     keeper_say_status(node, answer);

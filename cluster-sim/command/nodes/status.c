@@ -178,6 +178,8 @@ static void parse_line(struct node_status *node, const char *line)
         get_word(line, "source", node->time_source);
         get_word(line, "asks", node->time_server);
         get_word(line, "refusal", node->time_refusal);
+    } else if (strncmp(line, "machine ", 8) == 0) {
+        get_word(line, "accelerator", node->accelerator);
     } else if (strncmp(line, "cores ", 6) == 0) {
         node->cores_configured = get_number(line, "configured");
         node->cores_online = get_number(line, "online");

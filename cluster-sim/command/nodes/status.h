@@ -120,6 +120,7 @@ struct node_status {
     char disk_state[STATUS_WORD_BYTES];
     char time_source[STATUS_WORD_BYTES]; /* include/management.h; empty: as above */
     uint64_t cores_configured, cores_online; /* 0: not reported, so one */
+    char accelerator[STATUS_WORD_BYTES];     /* include/management.h; empty: not reported */
     char vlan[STATUS_WORD_BYTES]; /* as hosts_vlan_text; empty: the node can have none */
     char time_server[STATUS_WORD_BYTES]; /* `-`: it has none */
     char time_refusal[STATUS_WORD_BYTES];

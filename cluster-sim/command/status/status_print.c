@@ -113,6 +113,21 @@ static void print_releases(const struct cluster *cluster, const struct cluster_s
     printf("  or let all run %s, that of this command: %s upgrade %s\n", RELEASE_TEXT, name, shown);
 }
 
+static void print_accelerators(const struct cluster *cluster, const struct cluster_status *status)
+{
+    unsigned count = 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        const char *name = status->nodes[node].accelerator;
+        if (name[0] != 0) {
+            printf("%s node %u %s%s", count++ == 0 ? "accelerator:" : ",", node, name,
+                   strcmp(name, "tcg") == 0 ? " (emulated)" : "");
+        }
+    }
+    if (count > 0) {
+        printf("\n");
+    }
+}
+
 /* The world's address in text. Static. */
 static const char *world_address(const struct cluster *cluster)
 {
@@ -173,6 +188,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     printf("\n");
     status_print_members(cluster, status);
     print_releases(cluster, status);
+    print_accelerators(cluster, status);
     status_print_watchdogs(cluster, status);
     print_time(cluster, status);
     status_print_vlan(cluster, status);
@@ -213,6 +229,7 @@ static void print_node_json(const struct cluster *cluster, unsigned number, cons
     printf(",\"voter\":%s,\"majority\":%s", node->voter ? "true" : "false", node->majority ? "true" : "false");
     json_string_field("last_words", node->last_words, node->answered);
     json_string_field("release", node->release, node->answered);
+    json_string_field("accelerator", node->accelerator, node->accelerator[0] != 0);
     status_print_member_json(cluster, number, node);
     status_print_kernel_json(&node->kernel);
     status_print_node_vlan_json(node);
