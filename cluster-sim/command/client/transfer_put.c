@@ -1,4 +1,5 @@
 /* `put`: reads a directory's entries in turn, and pipelines the requests. */
+#include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/client/transfer.h"
 
 #include <dirent.h>
@@ -396,19 +397,49 @@ static enum outcome put_all(const struct cluster *cluster, int count, char **pat
     return worst;
 }
 
-/* The commands. */
+/* Was the last of several paths probably meant as the destination, as for cp(1)? A list of files
+ * with absolute paths, as from a pattern, is not. */
+static bool looks_like_destination(const char *previous, const char *last)
+{
+    struct stat facts;
+    if (last[0] != '/') {
+        return strcmp(last, ".") == 0 || strcmp(last, "./") == 0;
+    }
+    return previous[0] != '/' || stat(last, &facts) != 0 || S_ISDIR(facts.st_mode);
+}
+
+static enum outcome warn_of_last_path(const char *last)
+{
+    char word[PATH_MAX];
+    text_shell_word(word, sizeof word, last);
+    progress(
+        "warning: %s is a source, not the destination: it is copied from this machine into the "
+        "world's /, where it replaces files of the same name; for a destination, write --to %s",
+        word, last[0] == '/' ? word : "PATH");
+    return confirm_has_terminal() ? confirm_ask("Copy it from this machine?", "nothing was copied")
+                                  : OUTCOME_OK;
+}
+
 static enum outcome transfer_put(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *to = arguments_option(arguments, &to_option);
-    return to != NULL && *to == 0
-               ? outcome_fail(OUTCOME_USAGE, "--to needs the name of an object")
-               : put_all(cluster, arguments->word_count - 1, arguments->words + 1, to);
+    const int count = arguments->word_count - 1;
+    char **paths = arguments->words + 1;
+    if (to != NULL && *to == 0) {
+        return outcome_fail(OUTCOME_USAGE, "--to needs the name of an object");
+    }
+    if (to == NULL && count > 1 && looks_like_destination(paths[count - 2], paths[count - 1])) {
+        TRY(warn_of_last_path(paths[count - 1]));
+    }
+    return put_all(cluster, count, paths, to);
 }
 
 const struct command cmd_put = {
     .name = "put",
     .form = "DIR PATH... [OPTIONS]",
     .summary = "copy files and directories into the world",
+    .details = "Every PATH is a source. If the last one looks like a destination and --to is "
+               "absent, it warns, and at a terminal asks first.",
     .options = {&to_option},
     .example = "put demo index.html --to /srv/www/",
     .with = transfer_put,

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
@@ -193,13 +194,8 @@ static enum outcome ask_user(const struct cluster *cluster, const struct wish *w
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    char answer[16] = "";
-    fputs("Renew the world? It is paused meanwhile. [y/N] ", stderr);
-    if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
-        return outcome_fail(OUTCOME_FAILED, "not renewed: the world is unchanged%s",
-                            answer[0] == 0 ? "; without a terminal, pass --yes" : "");
-    }
-    return OUTCOME_OK;
+    return confirm_ask("Renew the world? It is paused meanwhile.",
+                       "not renewed: the world is unchanged");
 }
 
 /* --- The whole way --- */

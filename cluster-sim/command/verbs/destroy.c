@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
@@ -89,6 +90,21 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
                         command_name(), cluster->shown);
 }
 
+static enum outcome ask_user(const struct cluster *cluster)
+{
+    char original[PATH_MAX];
+    const bool has_hosts = placement_of(cluster)->has_agents;
+    if (has_hosts && origin_find(cluster, original)) {
+        return OUTCOME_OK; /* spare_hosts */
+    }
+    progress("this deletes %s with its world, restore points and keys, and cannot be undone",
+             cluster->shown);
+    FOR_EACH_NODE (node, has_hosts ? cluster->members : 0) {
+        progress("node %u is erased on %s", node, placement_host(cluster, node));
+    }
+    return confirm_ask("Destroy?", "not destroyed: the cluster is unchanged");
+}
+
 /* DEGRADED: some hosts still have their nodes. Each is listed with advice, and DIR is kept. */
 static enum outcome destroy_command(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -103,6 +119,9 @@ static enum outcome destroy_command(struct cluster *cluster, const struct argume
     if (here != 0) {
         return node_identity_refuse(cluster, here);
     }
+    if (confirm_has_terminal() && !arguments_has(arguments, &yes_option)) {
+        TRY(ask_user(cluster));
+    }
     if (placement_of(cluster)->has_agents) {
         TRY(clear_hosts(cluster, leave));
     }
@@ -116,8 +135,9 @@ const struct command cmd_destroy = {
     .summary = "stop a cluster and delete it, with all its data",
     .details = "Nodes on hosts are uninstalled over ssh first, and bare-metal nodes erase their "
                "disks. If that fails for one, DIR is kept. Your own files in DIR stay. A copy of "
-               "DIR that is out of date, or whose original is on this machine, removes no nodes.",
-    .options = {&leave_hosts_option},
+               "DIR that is out of date, or whose original is on this machine, removes no nodes. "
+               "It asks first, but only at a terminal.",
+    .options = {&leave_hosts_option, &yes_option},
     .example = "destroy demo",
     .refresh = REFRESH_HOSTS,
     .with = destroy_command,

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/timestamp.h"
@@ -312,14 +313,11 @@ static void report(const struct cluster *cluster)
 
 static enum outcome ask(const struct cluster *cluster, const char *how)
 {
-    char answer[16] = "";
-    fprintf(stderr, "Recover from node %u%s? [y/N] ", recovery.survivors.node, how);
-    if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
-        return outcome_fail(OUTCOME_FAILED, "not recovered: %s is as it was%s", cluster->shown,
-                            answer[0] == 0 && !interrupted ? "; without a terminal, pass --yes"
-                                                           : "");
-    }
-    return OUTCOME_OK;
+    char question[REASON_BYTES_MAX], refusal[PATH_MAX + 32];
+    (void)snprintf(question, sizeof question, "Recover from node %u%s?", recovery.survivors.node,
+                   how);
+    (void)snprintf(refusal, sizeof refusal, "not recovered: %s is as it was", cluster->shown);
+    return confirm_ask(question, refusal);
 }
 
 /* Reading and answering take their time: a lost node may be there again, or all of them. */

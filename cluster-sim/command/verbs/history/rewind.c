@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -45,16 +46,11 @@ static bool is_of_first_release(const struct cluster *cluster)
 
 static enum outcome ask_user(const struct cluster *cluster, const struct restore_point *point)
 {
-    char which[PAST_TEXT_BYTES], answer[16] = "";
+    char which[PAST_TEXT_BYTES];
     progress("the world of %s goes back to %s", cluster->shown, restore_point_text(point, which));
     progress("files, objects and programs are as they were then, and connections end; the present "
              "is kept as a restore point first");
-    (void)fputs("Rewind? [y/N] ", stderr);
-    if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
-        return outcome_fail(OUTCOME_FAILED, "not rewound: the world is unchanged%s",
-                            answer[0] == 0 ? "; without a terminal, pass --yes" : "");
-    }
-    return OUTCOME_OK;
+    return confirm_ask("Rewind?", "not rewound: the world is unchanged");
 }
 
 /* A world that has grown since is as small as it was. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/move.h"
@@ -119,18 +120,13 @@ static enum outcome ask_user(const struct member_plan *plan)
                                            "the failure of two voters"};
     const node_set voters = member_plan_final(plan, ROSTER_VOTER),
                    spares = member_plan_final(plan, ROSTER_SPARE);
-    char lists[3][NODE_LIST_BYTES], answer[16] = "";
+    char lists[3][NODE_LIST_BYTES];
     progress("to be removed and erased: %s; voters afterwards: %s; spares: %s",
              numbers_of(lists[0], plan->departing), numbers_of(lists[1], voters),
              numbers_of(lists[2], spares));
     progress("the cluster loses redundancy: it then survives %s",
              survives[node_set_count(voters) / 2]);
-    (void)fputs("Remove? [y/N] ", stderr);
-    if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
-        return outcome_fail(OUTCOME_FAILED, "not removed: the cluster is unchanged%s",
-                            answer[0] == '\0' ? "; without a terminal, pass --yes" : "");
-    }
-    return OUTCOME_OK;
+    return confirm_ask("Remove?", "not removed: the cluster is unchanged");
 }
 
 static enum outcome make_plan(struct change *change)

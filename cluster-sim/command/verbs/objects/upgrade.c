@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/sessions.h"
@@ -185,13 +186,7 @@ static enum outcome survey(struct upgrade *upgrade)
 
 static enum outcome ask_user(void)
 {
-    char answer[16] = "";
-    (void)fputs("Upgrade the world's Python? [y/N] ", stderr);
-    if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
-        return outcome_fail(OUTCOME_FAILED, "not upgraded: the world is unchanged%s",
-                            answer[0] == 0 ? "; without a terminal, pass --yes" : "");
-    }
-    return OUTCOME_OK;
+    return confirm_ask("Upgrade the world's Python?", "not upgraded: the world is unchanged");
 }
 
 /* --- The change --- */
