@@ -11,6 +11,7 @@
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/disks/store_file.h"
+#include "cluster-sim/command/state/cluster_text.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 
@@ -79,14 +80,16 @@ static int write_parts(const struct cluster *cluster, unsigned node, const char 
     char name[COMMAND_HOST_NAME_BYTES_MAX + 8];
     size_t sizes[BUNDLE_PARTS] = {0};
     const char *const paths[BUNDLE_PARTS] = {
-        [BUNDLE_CLUSTER] = "cluster",
         [BUNDLE_BOOT_CONFIGURATION] = node_path(boot, node, "boot.conf"),
         [BUNDLE_FIRST_DISK] = node_path(first, node, "first-disk"),
         [BUNDLE_FIRST_WORLD] = FIRST_WORLD_FILE,
         [BUNDLE_KERNEL] = kernel,
     };
-    int error = 0;
-    for (unsigned at = 0; at < BUNDLE_PARTS && error == 0; at++) {
+    static_assert(BUNDLE_CLUSTER == 0, "all later parts are mapped");
+    char text[COMMAND_SMALL_FILE_BYTES_MAX];
+    contents[BUNDLE_CLUSTER] = text;
+    int error = cluster_text_read("cluster", text, sizeof text, &sizes[BUNDLE_CLUSTER]);
+    for (unsigned at = 1; at < BUNDLE_PARTS && error == 0; at++) {
         if ((at == BUNDLE_FIRST_DISK && !first_disk) ||
             (at == BUNDLE_FIRST_WORLD && !begins_with_world(contents[BUNDLE_FIRST_DISK]))) {
             continue;
@@ -99,7 +102,7 @@ static int write_parts(const struct cluster *cluster, unsigned node, const char 
     if (error == 0) {
         error = join(node, contents, sizes, bundle_name(cluster, node, name));
     }
-    for (unsigned at = 0; at < BUNDLE_PARTS; at++) {
+    for (unsigned at = 1; at < BUNDLE_PARTS; at++) {
         file_unmap(contents[at], sizes[at]);
     }
     return error;

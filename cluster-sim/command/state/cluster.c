@@ -9,7 +9,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/state/accel.h"
+#include "cluster-sim/command/state/cluster_text.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/member_lines.h"
 #include "cluster-sim/command/state/node_identity.h"
@@ -133,33 +135,51 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
     return (strcmp(key, "accel") == 0 && accel_parse(value, &cluster->accel)) || hosts_take_line(&cluster->hosts, key, value);
 }
 
-/* Line by line; an unknown or missing field means that the file is not one of ours. */
-bool cluster_parse(struct cluster *cluster, char *text)
+static bool parse_line(struct cluster *cluster, char *line, bool is_first, unsigned *seen)
 {
+    uint64_t version;
+    char *value = strchr(line, ' ');
+    if (value == NULL) {
+        return false;
+    }
+    *value++ = 0;
+    if (!is_first) {
+        return parse_field(cluster, line, value, seen);
+    }
+    return strcmp(line, CLUSTER_HEADING) == 0 &&
+           parse_number(value, CLUSTER_VERSION, CLUSTER_VERSION, &version);
+}
+
+/* `text` is normalized. False: `reason` says what is wrong. */
+static bool parse_text(struct cluster *cluster, char *text, char reason[REASON_BYTES_MAX])
+{
+    enum { SHOWN_CHARACTERS_MAX = 32 };
+    char shown[4 * SHOWN_CHARACTERS_MAX + 1];
     unsigned seen = 0;
-    bool first = true;
-    char *rest = text;
-    for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
+    bool is_first = true;
+    for (unsigned number = 1; text != NULL; number++) {
+        char *line = strsep(&text, "\n");
         if (line[0] == 0) {
             continue;
         }
-        char *value = strchr(line, ' ');
-        if (value == NULL) {
+        plain_line(shown, SHOWN_CHARACTERS_MAX, line, strlen(line));
+        if (!parse_line(cluster, line, is_first, &seen)) {
+            (void)snprintf(reason, REASON_BYTES_MAX, "line %u, `%s`, is not %s", number, shown,
+                           is_first ? "`" CLUSTER_HEADING " 1`" : "a valid setting");
             return false;
         }
-        *value++ = 0;
-        if (first) {
-            uint64_t version;
-            if (strcmp(line, CLUSTER_HEADING) != 0 || !parse_number(value, CLUSTER_VERSION, CLUSTER_VERSION, &version)) {
-                return false;
-            }
-            first = false;
-        } else if (!parse_field(cluster, line, value, &seen)) {
-            return false;
-        }
+        is_first = false;
     }
+    text_copy(reason, REASON_BYTES_MAX, "a line is missing, or the number of nodes is wrong");
     return (seen & ~(63u << 4)) == (1u << 31 | 0xfu) && node_set_count(cluster_voters(cluster)) % 2 == 1 &&
            hosts_complete(&cluster->hosts, cluster->members);
+}
+
+bool cluster_parse(struct cluster *cluster, char *text)
+{
+    char reason[REASON_BYTES_MAX];
+    cluster_text_normalize(text);
+    return parse_text(cluster, text, reason);
 }
 
 bool cluster_read(struct cluster *cluster, const char *directory)
@@ -167,7 +187,7 @@ bool cluster_read(struct cluster *cluster, const char *directory)
     char path[PATH_MAX], text[COMMAND_SMALL_FILE_BYTES_MAX];
     *cluster = (struct cluster){.lock = -1};
     return snprintf(path, sizeof path, "%s/cluster", directory) < (int)sizeof path &&
-           file_read(path, text, sizeof text, NULL) == 0 && cluster_parse(cluster, text);
+           cluster_text_read(path, text, sizeof text, NULL) == 0 && cluster_parse(cluster, text);
 }
 
 bool cluster_reload(struct cluster *cluster)
@@ -233,7 +253,7 @@ enum outcome cluster_enter(struct cluster *cluster, const char *directory)
                             "delete none of its files; fix the cause, then try again",
                             directory, strerror(error));
     }
-    error = error != 0 ? error : file_read("cluster", text, sizeof text, NULL);
+    error = error != 0 ? error : cluster_text_read("cluster", text, sizeof text, NULL);
     if (error == ENOENT && access(BARRED_FILE, F_OK) == 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "the world of %s was migrated to hosts, and must not run twice; to go "
@@ -249,12 +269,14 @@ enum outcome cluster_enter(struct cluster *cluster, const char *directory)
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot read %s/cluster: %s", directory, strerror(error));
     }
-    if (!cluster_parse(cluster, text)) {
+    char reason[REASON_BYTES_MAX];
+    if (!parse_text(cluster, text, reason)) {
         return outcome_fail(
             OUTCOME_FAILED,
-            "%s/cluster is damaged: it is not what `create` writes; restore that file from a copy, "
-            "and keep the rest of the directory: disks and keys may be intact",
-            directory);
+            "%s/cluster is damaged: %s; correct it (only `accel auto|kvm|tcg` is meant to be "
+            "edited), or restore that file from a copy; keep the rest of the directory: disks and "
+            "keys may be intact",
+            directory, reason);
     }
     origin_record(cluster, cluster->directory);
     return origin_refuse_links(cluster);

@@ -8,6 +8,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/backup_content.h"
+#include "cluster-sim/command/state/cluster_text.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/roster_file.h"
@@ -104,8 +105,9 @@ static int add_directory(const struct cluster *cluster, const struct world_sourc
     }
     memcpy(files->owner + at, &directory, sizeof directory);
     at += sizeof directory;
-    error = error != 0 ? error
-                       : file_read("cluster", files->owner + at, sizeof files->owner - at, &lines);
+    error = error != 0
+                ? error
+                : cluster_text_read("cluster", files->owner + at, sizeof files->owner - at, &lines);
     if (error == 0 && cluster->generation != 0) {
         error = add_roster_head(cluster, files->owner + at, BACKUP_KEY_BYTES_MAX - at, &lines);
     }

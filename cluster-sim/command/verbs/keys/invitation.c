@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/roster_adopt.h"
+#include "cluster-sim/command/state/cluster_text.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/roster_file.h"
@@ -48,8 +49,9 @@ enum outcome invitation_write(const struct cluster *cluster, const char *path)
     explicit_bzero(module->parts.config.identity_seed, sizeof module->parts.config.identity_seed);
     explicit_bzero(module->parts.ssh.host_seed, sizeof module->parts.ssh.host_seed);
     module->parts.config.checksum = module->parts.ssh.checksum = 0;
-    int error = is_read ? file_read("cluster", invitation.cluster, sizeof invitation.cluster, NULL)
-                        : EINVAL;
+    int error =
+        is_read ? cluster_text_read("cluster", invitation.cluster, sizeof invitation.cluster, NULL)
+                : EINVAL;
     error = error != 0 ? error : ssh_keys_read_owner(&signer);
     if (error == 0) {
         memcpy(invitation.signer, signer.public_key, sizeof invitation.signer);
