@@ -88,11 +88,20 @@ class MirrorTest(unittest.TestCase):
         (self.top / "apt.conf").write_text(
             f'Dir::Etc "{self.top}/apt"; Dir::State "{self.top}/apt"; Dir::Cache "{self.top}/apt";'
             'Acquire::Retries "0";')
+        # This hides the real debootstrap, whose mirror no test may contact.
+        self.program("debootstrap", "")
         self.environment = {
-            "PATH": os.environ["PATH"], "HOME": str(self.top),
+            "PATH": f"{self.top}/bin:{os.environ['PATH']}", "HOME": str(self.top),
             "APT_CONFIG": str(self.top / "apt.conf"),
             "EIDOLON_DEBIAN_MIRROR": f"file:{self.mirror}",
             "EIDOLON_DEBIAN_KEYRING": str(self.key.keyring)}
+
+    def program(self, name, script):
+        path = self.top / "bin" / name
+        path.parent.mkdir(exist_ok=True)
+        path.unlink(missing_ok=True)
+        path.write_text(f"#!/bin/sh\n{script}\n")
+        path.chmod(0o755)
 
     def pin(self, name, file, content):
         with open(self.tree / "third-party/lock", "a") as lock:

@@ -38,7 +38,6 @@ class LibraryTest(MirrorTest):
 
     def use_curl(self):
         """A machine without apt and dpkg."""
-        (self.top / "bin").mkdir()
         (self.top / "bin/python3").symlink_to(sys.executable)
         for name in ("curl", "dirname", "gpgv", "patch", "tar", "xz"):
             (self.top / "bin" / name).symlink_to(shutil.which(name))
@@ -187,11 +186,6 @@ class Addresses(LibraryTest):
         self.fetch()
         self.assert_unpacked("pinned")
 
-    def test_machine_of_another_distribution_is_told_the_variable(self):
-        (self.top / "apt/sources.list").write_text(f"deb file:{self.mirror} noble main")
-        del self.environment["EIDOLON_DEBIAN_MIRROR"]
-        self.assert_refused("names no mirror of Debian. Set EIDOLON_DEBIAN_MIRROR")
-
     def test_mirror_that_refuses_connections_is_named_without_its_password(self):
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
@@ -200,6 +194,56 @@ class Addresses(LibraryTest):
             said = self.fetch(status=1)
         self.assertRegex(said, f"http://{place}: .*Connection refused")
         self.assertNotRegex(said, "secret|successor")
+
+
+class DefaultMirror(LibraryTest):
+    def setUp(self):
+        super().setUp()
+        self.offer(PINNED, source("pinned"))
+        self.address = self.serve()
+        self.program("debootstrap", f'DEF_MIRROR="{self.address}"\nMIRRORS="$DEF_MIRROR"')
+        del self.environment["EIDOLON_DEBIAN_MIRROR"]
+
+    def configure_apt(self, *suites):
+        (self.top / "apt/sources.list").write_text(
+            "".join(f"deb {self.address}/{suite} {suite} main\n" for suite in suites))
+
+    def test_ubuntu_needs_no_variable(self):
+        self.configure_apt("noble")
+        self.assertIn(f"default mirror, {self.address}", self.fetch())
+        self.assert_unpacked("pinned")
+
+    def test_vendors_suite_named_stable_does_not_hide_it(self):
+        self.configure_apt("noble", "stable")
+        self.fetch()
+        self.assert_unpacked("pinned")
+
+    def test_machine_without_apt_gets_a_successor_from_it(self):
+        (self.mirror / "pool/main" / PINNED).unlink()
+        self.offer(NEWER, source("newer"))
+        self.publish()
+        self.use_curl()
+        self.fetch()
+        self.assert_unpacked("newer")
+
+    def test_installed_debootstrap_is_read_without_sbin_in_path(self):
+        self.use_curl()
+        self.program("curl", "echo stand-in >&2; exit 1")
+        (self.top / "bin/debootstrap").unlink()
+        self.assert_refused(r"https?://[\w.]+/debian: stand-in")
+
+    def test_it_is_not_used_beside_a_mirror_of_apt(self):
+        self.program("apt-get", f"echo {self.address}/empty trixie")
+        self.assert_refused("/empty: 404")
+
+    def test_it_is_not_used_beside_the_variable(self):
+        self.environment["EIDOLON_DEBIAN_MIRROR"] = f"{self.address}/empty"
+        self.assert_refused("/empty: 404")
+
+    def test_machine_without_any_mirror_is_told_the_variable(self):
+        self.configure_apt("noble")
+        self.program("debootstrap", "")
+        self.assert_refused("names no mirror of Debian.*debootstrap.*Set EIDOLON_DEBIAN_MIRROR")
 
 
 class Dist(LibraryTest):
