@@ -7,8 +7,8 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-TOOLS = ("awk", "chmod", "cat", "dirname", "env", "grep", "mktemp", "paste", "rm", "sed", "tail",
-         "tr")
+TOOLS = ("awk", "chmod", "cat", "dirname", "env", "grep", "mktemp", "paste", "realpath", "rm",
+         "sed", "tail", "tr")
 
 
 class MachineTest(unittest.TestCase):
@@ -70,11 +70,18 @@ class Setup(MachineTest):
 
 
 class SourcesOfDebian(MachineTest):
+    def setUp(self):
+        super().setUp()
+        self.program("mmdebstrap", "cat")
+        self.program("debootstrap", 'DEF_MIRROR="http://default.test/debian"')
+        self.program("apt-config", "echo trusted=.")
+        self.trusted_key = self.top / "debian-archive-bookworm-stable.asc"
+        self.trusted_key.touch()
+
     def sources(self, *known, status=0, **variables):
-        """The sources.list of a world, if apt knows these codenames and addresses."""
+        """What is printed and given to mmdebstrap, if apt knows these codenames and addresses."""
         (self.top / "known").write_text("".join(f"{line}\n" for line in known))
         self.program("apt-get", "cat known")
-        self.program("mmdebstrap", "cat")
         script = ROOT / "cluster-sim/command/rootfs/debian.sh"
         return self.command("/bin/sh", script, status=status, **variables).splitlines()
 
@@ -92,7 +99,34 @@ class SourcesOfDebian(MachineTest):
                                                 "deb http://s.test/ bookworm-security main"])
 
     def test_sources_that_only_this_machine_has_are_refused(self):
+        self.program("debootstrap", "")
         self.sources("bookworm file:/srv/mirror/", status=91)
+
+    def test_ubuntu_gets_debootstraps_mirror_with_security_updates_and_debians_keys(self):
+        self.trusted_key.unlink()
+        notice, *entries = self.sources()
+        self.assertIn("debootstrap's default, http://default.test/debian", notice)
+        start = "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://default.test"
+        self.assertEqual(entries, [f"{start}/debian bookworm main",
+                                   f"{start}/debian bookworm-updates main",
+                                   f"{start}/debian-security bookworm-security main"])
+
+    def test_installed_debootstrap_is_read_without_sbin_in_path(self):
+        (self.top / "debootstrap").unlink()
+        self.assertRegex(self.sources()[1], r"^deb https?://[\w.]+/debian bookworm main$")
+
+    def test_missing_keyring_is_an_error(self):
+        self.sources(EIDOLON_DEBIAN_KEYRING="none.gpg", status=93)
+
+    def test_world_does_not_refer_to_this_machines_keyring(self):
+        (self.top / "etc/apt").mkdir(parents=True)
+        (self.top / "own.gpg").touch()
+        self.program("mmdebstrap", """cat >etc/apt/sources.list; cat etc/apt/sources.list
+            for word; do case $word in --customize*) /bin/sh -c "${word#*=}" sh .;; esac; done
+            cat etc/apt/sources.list""")
+        given, kept = self.sources("bookworm http://a.test", EIDOLON_DEBIAN_KEYRING="own.gpg")
+        self.assertIn(f"[signed-by={self.top.resolve()}/own.gpg]", given)
+        self.assertEqual(kept, "deb http://a.test bookworm main")
 
     def test_variable_names_the_mirror(self):
         self.assertEqual(self.sources(EIDOLON_DEBIAN_MIRROR="http://a.test http://b.test"),

@@ -12,7 +12,7 @@
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/state/placement.h"
 
-enum { NO_TOOL = 90, NO_SOURCE = 91, NO_PACKAGE = 92 };
+enum { NO_TOOL = 90, NO_SOURCE = 91, NO_PACKAGE = 92, NO_KEYRING = 93 };
 enum { SHELL_WORDS = 4, PACKAGE_BYTES_MAX = 128 };
 
 /* The script is data of this command, so that it needs no further file. */
@@ -84,9 +84,11 @@ const char *debian_write(const struct arguments *arguments, const char *desktop,
     case NO_TOOL:
         return fault("it is made by apt and mmdebstrap: sudo apt-get install mmdebstrap uidmap");
     case NO_SOURCE:
-        return fault(
-            "this machine's apt knows no packages of Debian on a network mirror: sudo apt-get "
-            "update; or set EIDOLON_DEBIAN_MIRROR; or bring Debian's image");
+        return fault("this machine's apt knows no packages of Debian on a network mirror: sudo "
+                     "apt-get install debootstrap, which names one; or set EIDOLON_DEBIAN_MIRROR");
+    case NO_KEYRING:
+        return fault("Debian's keyring is missing: sudo apt-get install debian-archive-keyring; or "
+                     "set EIDOLON_DEBIAN_KEYRING to its file");
     case NO_PACKAGE:
         return fault(
             "apt cannot install a --package from Debian 12 main, as it says above; to find "

@@ -1,8 +1,8 @@
-# Writes a Debian 12 as a tar to standard output, from the sources that this machine's apt has, or
-# from EIDOLON_DEBIAN_MIRROR. The arguments are further packages. DESKTOP, unless it is empty, is
-# the file of the desktop package.
-# Exit status 90: mmdebstrap is missing; 91: apt knows no source of Debian; 92: it cannot install
-# such a package.
+# Writes a Debian 12 as a tar to standard output, from EIDOLON_DEBIAN_MIRROR, the sources that this
+# machine's apt has, or debootstrap's default mirror. The arguments are further packages. DESKTOP,
+# unless it is empty, is the file of the desktop package.
+# Exit status 90: mmdebstrap is missing; 91: no mirror of Debian is known; 92: apt cannot install
+# such a package; 93: Debian's keyring is missing.
 set -eu
 suite=bookworm
 command -v mmdebstrap >/dev/null && command -v apt-get >/dev/null || exit 90
@@ -32,10 +32,28 @@ if [ -n "${EIDOLON_DEBIAN_MIRROR:-}" ]; then
     known="$suite ${EIDOLON_DEBIAN_MIRROR%% *}
 $(printf '%s\n' "$known" | sed -n "/^$suite-security /p")"
 fi
-printf '%s\n' "$known" | grep -q "^$suite " || exit 91
+if ! printf '%s\n' "$known" | grep -q "^$suite "; then # as in third-party/fetch/mirror.py
+    script=$(PATH=$PATH:/usr/sbin:/sbin && command -v debootstrap) || exit 91
+    mirror=$(sed -nE '/^DEF_MIRROR=/ { s/^[^=]*="?([^" ]*).*/\1/p; q; }' "$script")
+    [ -n "$mirror" ] || exit 91
+    echo "apt's package lists name no mirror of Debian; using debootstrap's default, $mirror" >&2
+    known="$suite $mirror
+$suite-updates $mirror
+$suite-security ${mirror%/}-security"
+fi
+
+# Another distribution's apt does not trust Debian's keys. The world's does, and gets no signed-by.
+keyring=${EIDOLON_DEBIAN_KEYRING:-}
+trusted=/etc/apt/trusted.gpg.d
+eval "$(apt-config shell trusted Dir::Etc::TrustedParts/d 2>/dev/null)"
+for key in "$trusted"/debian-archive-*; do
+    [ -e "$key" ] || keyring=${keyring:-/usr/share/keyrings/debian-archive-keyring.gpg}
+done
+[ -z "$keyring" ] || [ -f "$keyring" ] || exit 93
+type="deb${keyring:+ [signed-by=$(realpath -s "$keyring")]}"
 entries=$(for codename in $suite $suite-updates $suite-security; do
-    printf '%s\n' "$known" |
-        awk -v codename="$codename" '$1 == codename && !seen[$2]++ { print "deb", $2, $1, "main" }'
+    printf '%s\n' "$known" | awk -v type="$type" -v codename="$codename" \
+        '$1 == codename && !seen[$2]++ { print type, $2, $1, "main" }'
 done)
 
 packages=ca-certificates,curl,less,nano,netbase,procps,vim-tiny
@@ -79,6 +97,7 @@ errors=$(printf '%s\n' "$entries" | mmdebstrap --quiet --variant=minbase --forma
     --aptopt='Binary::apt::APT::Keep-Downloaded-Packages "false"' \
     --customize-hook="$install_desktop" --customize-hook="$cache_fonts" \
     --customize-hook='sed -i -E "s,//(127\.0\.0\.1|localhost)([:/]),//$GATEWAY\2," "$1"/etc/apt/sources.list' \
+    --customize-hook='sed -i "s/ \[signed-by=[^]]*]//" "$1"/etc/apt/sources.list' \
     "$suite" - - 2>&1 >&3 3>&-) || status=$?
 case $errors in
 *"$UNAVAILABLE"*)
