@@ -57,6 +57,13 @@ class Setup(MachineTest):
                 self.assertRegex(calls, rf"{manager} install .*=\w+ {name}\n$")
                 (self.top / "a-tool").unlink()
 
+    def test_fedora_gets_musls_static_library_if_the_compiler_lacks_it(self):
+        lines = (ROOT / "third-party/packages").read_text().splitlines(keepends=True)
+        (self.top / "packages").write_text("".join(line for line in lines if "musl" in line))
+        self.program("musl-gcc", '[ "$1" != -static ] || [ -e libc.a ]')
+        self.program("dnf", ": >libc.a")
+        self.assertIn("missing on this machine: musl-libc-static\n", self.setup())
+
     def test_unknown_distribution_is_told_the_tools(self):
         self.assertIn("lacks a-tool, and has neither", self.setup(status=1))
 
