@@ -30,7 +30,7 @@ def tar_xz(files):
             entry = tarfile.TarInfo(name)
             if isinstance(content, Path):
                 entry.type, entry.linkname, content = tarfile.SYMTYPE, str(content), ""
-            entry.size = len(content)
+            entry.size, entry.mode = len(content), 0o755
             tar.addfile(entry, io.BytesIO(content.encode()))
     return made.getvalue()
 

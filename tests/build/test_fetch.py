@@ -129,7 +129,7 @@ class Successors(LibraryTest):
 
     def test_patch_that_does_not_apply_is_named(self):
         self.replace(code="rewritten\n")
-        self.assert_refused(f"with {NEWER}, to which lib-1.9.patch does not apply")
+        self.assert_refused(f"(?s)with {NEWER}, to which lib-1.9.patch does not apply.*make dist")
 
     def test_signature_of_another_key_is_refused(self):
         self.key = Key()
