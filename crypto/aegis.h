@@ -26,6 +26,8 @@ struct aegis_parameters {
 void aegis_select(bool has_aes_ni);
 /* Is AES-NI in use? Otherwise AEGIS is far slower than ChaCha20. */
 bool aegis_is_fast(void);
+/* Called by the library, in place of its own detection, which would demand AVX (aegis.mk). */
+int aegis_may_use_aes_ni(void);
 
 /* `cipher` may be `plain`. */
 void aegis_encrypt(const struct aegis_parameters *parameters, const void *plain, size_t bytes,

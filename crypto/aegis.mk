@@ -1,23 +1,23 @@
 # AEGIS-128L, from a later libsodium than Debian's stable suite has. That pin is in the testing
-# suite and will be replaced, so only three files come from it, and none goes into the world, whose
-# variables must keep their addresses. They become members of libsodium.a.
+# suite and will be replaced, so only AEGIS comes from it, and none of it goes into the world,
+# whose variables must keep their addresses. Its files become members of libsodium.a.
 
 aegis_source := aegis/src/libsodium
 aegis_include := $(sources_dir)/$(aegis_source)/include/sodium
-aegis_files := $(addprefix $(aegis_source)/,crypto_core/softaes/softaes.c \
-	crypto_aead/aegis128l/aegis128l_aesni.c crypto_aead/aegis128l/aegis128l_soft.c)
+aegis_files := $(patsubst $(sources_dir)/%,%,$(sort $(wildcard $(addprefix \
+	$(sources_dir)/$(aegis_source)/,crypto_core/softaes/*.c crypto_aead/aegis128l/*.c))))
 
 # The assembler rejects instructions beyond SSE2 and AES-NI. libsodium.mk explains the alignment.
 # Without FAVOR_PERFORMANCE, AES in software makes 16 times the lookups, and stalls a node.
 third_party_flags_aegis = -std=gnu99 -w -I$(aegis_include) -Wa,-march=generic64+aes \
 	$(if $(findstring aesni,$(1)),-falign-functions=4096 -finline-limit=10000) \
 	$(addprefix -D,CONFIGURED NATIVE_LITTLE_ENDIAN HAVE_TI_MODE HAVE_INLINE_ASM HAVE_AVXINTRIN_H \
-	HAVE_WMMINTRIN_H HAVE_EMMINTRIN_H FAVOR_PERFORMANCE DEV_MODE SODIUM_STATIC)
+	HAVE_WMMINTRIN_H HAVE_EMMINTRIN_H FAVOR_PERFORMANCE DEV_MODE SODIUM_STATIC) \
+	$(patsubst %,-Dsodium_runtime_has_%=aegis_may_use_aes_ni,aesni avx)
 
 $(aegis_headers): $(sources_dir)/aegis.stamp
 	@mkdir -p $(@D)
-	@cp $(addprefix $(aegis_include)/,crypto_aead_aegis128l.h export.h private/quirks.h) \
-		$(sources_dir)/$(aegis_source)/crypto_aead/aegis128l/*.h $(@D)/
+	@cp $(addprefix $(aegis_include)/,crypto_aead_aegis128l.h export.h) $(@D)/
 
 $(foreach variant,guest host asan, \
 	$(eval $(call third_party_library,$(variant),aegis,libaegis.a,$(aegis_files))))
