@@ -110,6 +110,23 @@ static void try_flapping_link(struct sim *sim)
     script_expect_no_status(&sim->nodes[1], "flapping");
 }
 
+static bool switch_knows_leader(struct sim *sim)
+{
+    return sim_lan_receiver(sim) != NULL;
+}
+
+/* Clients are cut off, so no reply can correct the switch. */
+static void try_wrong_switch_entry(struct sim *sim)
+{
+    struct sim_node *leader = script_leader(sim);
+    sim_cut(sim, 0, leader->number, 6 * SIM_SECOND);
+    script_pass_ms(sim, 1000);
+    for (unsigned turn = 0; turn < 4; turn++) {
+        sim_lan_learn(script_next_to(leader));
+        script_await(sim, switch_knows_leader, 1100, "a wrong switch entry lasts a second at most");
+    }
+}
+
 void sim_placement_run(struct sim *sim)
 {
     script_await_health(sim);
@@ -119,5 +136,6 @@ void sim_placement_run(struct sim *sim)
         try_far_leader(sim);
         try_lost_gateway(sim);
         try_flapping_link(sim);
+        try_wrong_switch_entry(sim);
     }
 }
