@@ -51,11 +51,13 @@ static int read_root(struct repository *repository, struct catalog_entry *entry,
         return error;
     }
     repository->read_bytes += bytes;
-    const bool is_good = bytes >= BYTES_MIN &&
-                         repository_unbox(repository->key.roots, address_of(entry), (uint8_t *)box,
-                                          bytes - REPOSITORY_BOX_BYTES, &file) &&
-                         file.root.top.blob < PACK_BLOBS_MAX &&
-                         memchr(file.root.name, 0, sizeof file.root.name) != NULL;
+    bool is_good = false;
+    for (unsigned key = 0; key < repository->key_count && bytes >= BYTES_MIN && !is_good; key++) {
+        is_good = repository_unbox(repository->keys[key].roots, address_of(entry), (uint8_t *)box,
+                                   bytes - REPOSITORY_BOX_BYTES, &file);
+    }
+    is_good = is_good && file.root.top.blob < PACK_BLOBS_MAX &&
+              memchr(file.root.name, 0, sizeof file.root.name) != NULL;
     if (is_good) {
         entry->root = file.root;
     }
@@ -133,7 +135,7 @@ enum outcome catalog_write(struct repository *repository, const struct catalog_e
         memcpy(file.head, head->data, head->bytes);
         bytes += head->bytes;
     }
-    repository_box(repository->key.roots, address_of(entry), &file, bytes, box);
+    repository_box(repository->keys[0].roots, address_of(entry), &file, bytes, box);
     explicit_bzero(&file, sizeof file);
     return repository_write(repository, name_of(entry, entry->is_unfinished, name), box,
                             REPOSITORY_BOX_BYTES + bytes);

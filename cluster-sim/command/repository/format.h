@@ -1,6 +1,8 @@
 /* The files of a backup repository. docs/formats.md gives the overview.
  *
- *   key                       struct repository_key, as in disks/encrypted_file.h
+ *   key-ID                    struct repository_key, as in disks/encrypted_file.h. ID is random, so
+ *                             a copy of another repository cannot overwrite it. Up to release
+ *                             0.14.1 its name was `key`. A root or a pack may be under any key
  *   backups/RUN               a box with struct repository_root, then parts 1 to 4 of
  *                             disks/backup_content.h
  *   backups/RUN.unfinished    a box with struct repository_root alone, written when a run begins

@@ -56,7 +56,7 @@ struct blob_address pack_writer_add(struct pack_writer *writer, const void *cont
     repository_need(ZSTD_isError(frame_bytes) ? NULL : stored); /* nothing else can fail */
     memcpy(nonce, &address, sizeof address);
     crypto_aead_xchacha20poly1305_ietf_encrypt(stored, NULL, stored, frame_bytes, NULL, 0, NULL,
-                                               nonce, writer->repository->key.blobs);
+                                               nonce, writer->repository->keys[0].blobs);
     writer->blobs[address.blob].bytes = (uint32_t)frame_bytes + REPOSITORY_TAG_BYTES;
     writer->blobs[address.blob].is_page = bytes == REPOSITORY_PAGE_BYTES;
     writer->next.blob++;
@@ -88,10 +88,10 @@ static enum outcome write_file(struct pack_writer *writer, struct pack *pack,
             rank += is_present;
         }
     }
-    repository_box(repository->key.headers, pack_address(pack, 0), header, sizeof *header,
-                   writer->file);
+    repository_box(repository->keys[pack->key].headers, pack_address(pack, 0), header,
+                   sizeof *header, writer->file);
     crypto_stream_xchacha20_xor(writer->file + PACK_EXTENTS_OFFSET, (uint8_t *)writer->extents,
-                                extent_bytes, writer->file, repository->key.extents);
+                                extent_bytes, writer->file, repository->keys[pack->key].extents);
     packs_name(pack_address(pack, 0), end, name);
     TRY(end == pack->bytes ? OUTCOME_OK : repository_write(repository, name, writer->file, end));
     packs_set_file(repository, pack, end);

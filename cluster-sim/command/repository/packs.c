@@ -230,14 +230,17 @@ void packs_load_header(struct repository *repository, struct pack *pack)
     if (pack->is_truncated) {
         note_fault(pack, "ends too early", 0);
     }
-    if (read_at(repository, pack, 0, box, sizeof box) &&
-        repository_unbox(repository->key.headers, pack_address(pack, 0), box, sizeof pack->header,
-                         &pack->header)) {
-        memcpy(pack->nonce, box, sizeof pack->nonce);
-    } else {
-        memset(&pack->header, 0, sizeof pack->header);
-        note_fault(pack, "is damaged", 0);
+    const bool is_read = read_at(repository, pack, 0, box, sizeof box);
+    for (unsigned key = 0; is_read && key < repository->key_count; key++) {
+        if (repository_unbox(repository->keys[key].headers, pack_address(pack, 0), box,
+                             sizeof pack->header, &pack->header)) {
+            pack->key = key;
+            memcpy(pack->nonce, box, sizeof pack->nonce);
+            return;
+        }
     }
+    memset(&pack->header, 0, sizeof pack->header);
+    note_fault(pack, "is damaged", 0);
 }
 
 static bool has_blob(struct repository *repository, struct pack *pack, uint32_t blob)
@@ -260,7 +263,7 @@ bool packs_read_extents(struct repository *repository, struct pack *pack,
     const size_t bytes = blob_set_count(pack->header.present, PACK_BLOBS_MAX) * sizeof *extents;
     return read_at(repository, pack, PACK_EXTENTS_OFFSET, extents, bytes) &&
            crypto_stream_xchacha20_xor((uint8_t *)extents, (uint8_t *)extents, bytes, pack->nonce,
-                                       repository->key.extents) == 0;
+                                       repository->keys[pack->key].extents) == 0;
 }
 
 static bool read_extent(struct repository *repository, struct pack *pack, uint32_t blob,
@@ -273,7 +276,7 @@ static bool read_extent(struct repository *repository, struct pack *pack, uint32
         return false;
     }
     crypto_stream_xchacha20_xor_ic(block, block, sizeof block, pack->nonce, offset / sizeof block,
-                                   repository->key.extents);
+                                   repository->keys[pack->key].extents);
     memcpy(extent, place, sizeof *extent);
     return extent->bytes <= BLOB_BYTES_MAX;
 }
@@ -290,7 +293,7 @@ static uint32_t read_blob(struct repository *repository, struct blob_address add
         read_extent(repository, pack, address.blob, &extent) &&
         read_at(repository, pack, extent.offset, stored, extent.bytes) &&
         crypto_aead_xchacha20poly1305_ietf_decrypt(frame, NULL, NULL, stored, extent.bytes, NULL, 0,
-                                                   nonce, repository->key.blobs) == 0) {
+                                                   nonce, repository->keys[pack->key].blobs) == 0) {
         return extent.bytes;
     }
     packs_reject(repository, address);

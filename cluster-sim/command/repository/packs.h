@@ -23,6 +23,7 @@ struct pack {
     int error;         /* the errno value of that fault, or 0 */
     bool is_flagged;   /* it has a file in damaged/ */
     bool is_truncated, has_other_files, is_loaded;
+    unsigned key; /* in the repository's `keys`; known once it is loaded */
     uint8_t nonce[REPOSITORY_NONCE_BYTES];
     struct pack_header header;
     /* For check.h: blobs that are needed, and nodes whose whole subtree is. */

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,9 +41,31 @@ static bool has_entry(const char *directory, const char *name)
            access(path, F_OK) == 0;
 }
 
+static int is_key_file(const struct dirent *entry)
+{
+    const char *name = entry->d_name;
+    return strcmp(name, "key") == 0 ||
+           (strncmp(name, "key-", 4) == 0 && strspn(name + 4, "0123456789abcdef") == 16 &&
+            name[20] == 0);
+}
+
+static bool has_key(const char *path)
+{
+    bool is_found = false;
+    DIR *entries = opendir(path);
+    if (entries == NULL) {
+        return false;
+    }
+    for (const struct dirent *entry; !is_found && (entry = readdir(entries)) != NULL;) {
+        is_found = is_key_file(entry);
+    }
+    closedir(entries);
+    return is_found;
+}
+
 bool repository_is_at(const char *path)
 {
-    return has_entry(path, "key") || has_entry(path, "packs") ||
+    return has_key(path) || has_entry(path, "packs") ||
            (has_entry(path, "backups") && !has_entry(path, "cluster"));
 }
 
@@ -82,13 +105,13 @@ enum outcome repository_locate(struct repository *repository, const char *path, 
     if (entries != NULL) {
         closedir(entries);
     }
-    if (repository->is_new || has_entry(path, "key")) {
+    if (repository->is_new || has_key(path)) {
         return OUTCOME_OK;
     }
     if (repository_is_at(path)) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s/key is missing, and no backup opens without it; if this is a copy "
-                            "of a repository, copy it again",
+                            "%s: its key is missing (the file `key-ID` or `key`), and no backup "
+                            "opens without it; if this is a copy of a repository, copy it again",
                             repository->shown);
     }
     return outcome_fail(OUTCOME_FAILED,
@@ -128,7 +151,7 @@ static int write_key(int descriptor, const struct repository_key *key, const cha
 
 static enum outcome create(struct repository *repository, const char *passphrase)
 {
-    char temporary[PATH_MAX], path[PATH_MAX];
+    char temporary[PATH_MAX], path[PATH_MAX], name[REPOSITORY_NAME_BYTES];
     if (mkdir(repository->path, 0700) != 0 && errno != EEXIST) {
         return outcome_fail(OUTCOME_FAILED, "cannot create the repository %s: %s",
                             repository->shown, strerror(errno));
@@ -137,22 +160,27 @@ static enum outcome create(struct repository *repository, const char *passphrase
             ? repository_sync(repository, "../")
             : OUTCOME_OK);
     TRY(take_lock(repository, LOCK_EX));
-    if (access(repository_path(repository, "key", path), F_OK) == 0 || errno != ENOENT) {
+    if (has_key(repository->path)) {
         repository->is_new = false; /* another command was faster */
         return OUTCOME_OK;
     }
-    repository_random(&repository->key, sizeof repository->key);
-    repository->key.magic = REPOSITORY_MAGIC;
-    repository->key.version = REPOSITORY_VERSION;
+    uint64_t id;
+    repository_random(&id, sizeof id);
+    (void)snprintf(name, sizeof name, "key-%016" PRIx64, id);
+    repository_path(repository, name, path);
+    struct repository_key *key = &repository->keys[repository->key_count++];
+    repository_random(key, sizeof *key);
+    key->magic = REPOSITORY_MAGIC;
+    key->version = REPOSITORY_VERSION;
     const int descriptor = open(repository_path(repository, "key.new", temporary),
                                 O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (descriptor < 0) {
-        return check_error(repository, "write", "key", errno);
+        return check_error(repository, "write", name, errno);
     }
-    int error = write_key(descriptor, &repository->key, passphrase);
+    int error = write_key(descriptor, key, passphrase);
     close(descriptor);
     error = error == 0 && rename(temporary, path) != 0 ? errno : error;
-    return check_error(repository, "write", "key", error != 0 ? error : file_keep_name(path));
+    return check_error(repository, "write", name, error != 0 ? error : file_keep_name(path));
 }
 
 static enum status decrypt_key(int descriptor, const char *passphrase, struct repository_key *key)
@@ -173,33 +201,66 @@ static enum status decrypt_key(int descriptor, const char *passphrase, struct re
                                                 : STATUS_OK;
 }
 
-static enum outcome read_key(struct repository *repository, const char *passphrase)
+static enum outcome read_key(struct repository *repository, const char *name,
+                             const char *passphrase)
 {
     char path[PATH_MAX];
     const char *shown = repository->shown;
     const int descriptor =
-        open(repository_path(repository, "key", path), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+        open(repository_path(repository, name, path), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (descriptor < 0) {
-        return check_error(repository, "read", "key", errno);
+        return check_error(repository, "read", name, errno);
     }
-    const enum status status = decrypt_key(descriptor, passphrase, &repository->key);
+    const enum status status =
+        decrypt_key(descriptor, passphrase, &repository->keys[repository->key_count]);
     close(descriptor);
     switch (status) {
     case STATUS_OK:
+        repository->key_count++;
         return OUTCOME_OK;
     case STATUS_REFUSED:
-        return outcome_fail(OUTCOME_FAILED, "this passphrase does not open %s; try again", shown);
+        return outcome_fail(OUTCOME_FAILED, "this passphrase does not open %s/%s; try another",
+                            shown, name);
     case STATUS_UNKNOWN_VERSION:
         return outcome_fail(OUTCOME_FAILED,
                             "%s was written by a newer release of eidolon; use that one", shown);
     case STATUS_NO_MEMORY:
-        return check_error(repository, "read", "key", ENOMEM);
+        return check_error(repository, "read", name, ENOMEM);
     default:
         return outcome_fail(OUTCOME_FAILED,
-                            "%s/key is damaged, or is not the key of a backup repository; take "
+                            "%s/%s is damaged, or is not the key of a backup repository; take "
                             "that file from any copy of the repository",
-                            shown);
+                            shown, name);
     }
+}
+
+/* There are several if one repository was copied over another. */
+static enum outcome read_keys(struct repository *repository, const char *passphrase)
+{
+    struct dirent **files = NULL;
+    const int count = scandir(repository->path, &files, is_key_file, alphasort);
+    if (count <= 0) {
+        return check_error(repository, "read", "key", count < 0 ? errno : ENOENT);
+    }
+    for (int at = 0; at < count; at++) {
+        repository->lacks_key |= at >= REPOSITORY_KEYS_MAX ||
+                                 read_key(repository, files[at]->d_name, passphrase) != OUTCOME_OK;
+        free(files[at]);
+    }
+    free(files);
+    if (repository->key_count == 0) {
+        return OUTCOME_FAILED;
+    }
+    if (!repository->lacks_key) {
+        return OUTCOME_OK;
+    }
+    progress("%s holds %d repositories, of which %u can be opened; the others' backups are shown "
+             "as damaged, but may be intact",
+             repository->shown, count, repository->key_count);
+    return repository->use == REPOSITORY_READ
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "so nothing in it is changed; use another directory for new backups");
 }
 
 /* Files are written and deleted in these directories, which must not lead elsewhere. */
@@ -220,7 +281,7 @@ static enum outcome refuse_link(const struct repository *repository, const char 
 enum outcome repository_open(struct repository *repository, const char *passphrase)
 {
     TRY(repository->is_new ? create(repository, passphrase) : OUTCOME_OK);
-    TRY(repository->is_new ? OUTCOME_OK : read_key(repository, passphrase));
+    TRY(repository->is_new ? OUTCOME_OK : read_keys(repository, passphrase));
     TRY(take_lock(repository, repository->use == REPOSITORY_PRUNE ? LOCK_EX : LOCK_SH));
     TRY(catalog_load(repository));
     TRY(refuse_link(repository, "packs"));

@@ -17,6 +17,7 @@
 #include "cluster-sim/command/repository/format.h"
 
 enum { REPOSITORY_NAME_BYTES = 64 }; /* of a path below the directory */
+enum { REPOSITORY_KEYS_MAX = 256 }; /* one for each repository that was copied into the directory */
 
 enum repository_use {
     REPOSITORY_READ,  /* shared lock, or none on a read-only medium */
@@ -30,7 +31,9 @@ struct repository {
     enum repository_use use;
     bool is_new;
     int lock;
-    struct repository_key key;
+    struct repository_key keys[REPOSITORY_KEYS_MAX]; /* new files get the first */
+    unsigned key_count;
+    bool lacks_key; /* a key file does not open, so what fails to verify may be intact */
     uint64_t read_bytes, written_bytes, deleted_bytes;
     struct catalog_entry *backups; /* catalog.h; oldest first */
     size_t backup_count;

@@ -174,7 +174,7 @@ static enum outcome verify_repository(struct repository *repository,
             incomplete += (entry->root.flags & ROOT_INCOMPLETE) != 0;
         }
     }
-    if (id == NULL) {
+    if (id == NULL && !repository->lacks_key) {
         check_rest(repository);
     }
     print_backups(arguments, entries, count, (struct states){"intact", ""}, json_object());
