@@ -76,6 +76,8 @@ static_assert(offsetof(struct backup_facts, ssh) == 216, "layout of the file");
 static_assert(sizeof(struct backup_directory) == 200, "layout of the file");
 static_assert(sizeof(struct backup_page) == 16, "layout of the file");
 
+enum { BACKUP_EPOCH_OFFSET = sizeof(struct backup_facts) + offsetof(struct world_record, epoch) };
+
 /* All that precedes the pages' content. */
 struct backup_content {
     struct backup_facts facts;

@@ -9,7 +9,9 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/repository/packs.h"
+#include "cluster-sim/command/state/origin.h"
 
 struct root_file {
     struct repository_root root;
@@ -43,7 +45,7 @@ static int read_root(struct repository *repository, struct catalog_entry *entry,
 {
     enum { BYTES_MIN = REPOSITORY_BOX_BYTES + sizeof(struct repository_root) };
     char name[REPOSITORY_NAME_BYTES], path[PATH_MAX], *box;
-    struct root_file file;
+    struct root_file file = {0};
     size_t bytes;
     repository_path(repository, name_of(entry, entry->is_unfinished, name), path);
     const int error = file_load(path, REPOSITORY_BOX_BYTES + sizeof file, &box, &bytes);
@@ -60,6 +62,7 @@ static int read_root(struct repository *repository, struct catalog_entry *entry,
               memchr(file.root.name, 0, sizeof file.root.name) != NULL;
     if (is_good) {
         entry->root = file.root;
+        memcpy(&entry->epoch, file.head + BACKUP_EPOCH_OFFSET, sizeof entry->epoch);
     }
     if (is_good && head != NULL) {
         head->bytes = bytes - BYTES_MIN;
@@ -99,12 +102,61 @@ static int compare_entries(const void *left, const void *right)
     return strcmp(one->id, two->id);
 }
 
+static bool have_same_id(const struct repository_root *one, const struct repository_root *other)
+{
+    return memcmp(one->cluster_id, other->cluster_id, sizeof one->cluster_id) == 0;
+}
+
+/* A root without an instance belongs to the original with its ID and name, if there is only one. */
+static uint64_t infer_instance(const struct repository *repository,
+                               const struct repository_root *old)
+{
+    uint64_t instance = 0;
+    for (size_t at = 0; at < repository->backup_count; at++) {
+        const struct repository_root *root = &repository->backups[at].root;
+        if (root->instance == 0 || (root->instance & ORIGIN_INSTANCE_IS_COPY) != 0 ||
+            !have_same_id(root, old) || strcmp(root->name, old->name) != 0) {
+            continue;
+        }
+        if (instance != 0 && instance != root->instance) {
+            return 0;
+        }
+        instance = root->instance;
+    }
+    return instance;
+}
+
+/* Then a date is wrong. The sequence alone proves nothing: `--at` saves an older state later. */
+static bool precedes_despite_date(const struct catalog_entry *one,
+                                  const struct catalog_entry *other)
+{
+    return one->root.sequence < other->root.sequence && one->epoch != 0 &&
+           one->epoch <= other->epoch && catalog_same_cluster(one, other);
+}
+
+static void sort_entries(struct catalog_entry *entries, size_t count)
+{
+    qsort(entries, count, sizeof *entries, compare_entries);
+    for (size_t first = 0; first < count; first++) {
+        for (size_t at = first + 1; at < count; at++) {
+            if (precedes_despite_date(&entries[at], &entries[first])) {
+                const struct catalog_entry earlier = entries[at];
+                memmove(&entries[first + 1], &entries[first], (at - first) * sizeof *entries);
+                entries[first] = earlier;
+            }
+        }
+    }
+}
+
 enum outcome catalog_load(struct repository *repository)
 {
     TRY(repository_list(repository, "backups", add_entry));
+    for (size_t at = 0; at < repository->backup_count; at++) {
+        struct repository_root *root = &repository->backups[at].root;
+        root->instance = root->instance != 0 ? root->instance : infer_instance(repository, root);
+    }
     if (repository->backup_count > 0) {
-        qsort(repository->backups, repository->backup_count, sizeof *repository->backups,
-              compare_entries);
+        sort_entries(repository->backups, repository->backup_count);
     }
     return OUTCOME_OK;
 }
@@ -211,5 +263,6 @@ struct blob_address catalog_top(struct repository *repository, const struct cata
 
 bool catalog_same_cluster(const struct catalog_entry *one, const struct catalog_entry *other)
 {
-    return memcmp(one->root.cluster_id, other->root.cluster_id, sizeof one->root.cluster_id) == 0;
+    return have_same_id(&one->root, &other->root) && one->root.instance == other->root.instance &&
+           (one->root.instance != 0 || strcmp(one->root.name, other->root.name) == 0);
 }

@@ -13,10 +13,11 @@ struct catalog_entry {
     bool is_unreadable; /* then `root` is zeros */
     bool is_damaged;    /* set by check.h */
     bool is_unwanted;   /* for prune.h */
+    uint64_t epoch;     /* of its world; 0: unknown */
     struct repository_root root;
 };
 
-/* The settings, keys and registers of a backup. Opaque here, and secret. */
+/* The settings, keys and registers of a backup. Secret; only its epoch is read here. */
 struct catalog_head {
     size_t bytes;
     uint8_t data[REPOSITORY_HEAD_BYTES_MAX];
@@ -46,6 +47,7 @@ MUST_CHECK enum outcome catalog_read_head(struct repository *repository,
 
 /* The top of its tree; for an unfinished one, as far as it got. Run 0: there is none. */
 struct blob_address catalog_top(struct repository *repository, const struct catalog_entry *entry);
+/* A copy of a local cluster is another one. */
 bool catalog_same_cluster(const struct catalog_entry *one, const struct catalog_entry *other);
 
 #endif

@@ -85,7 +85,8 @@ struct repository_root {
     uint64_t hashes;      /* the sum of the pages' hashes */
     uint64_t added_bytes; /* by its run */
     uint32_t pages, flags;
-    uint8_t reserved[32]; /* zero */
+    uint64_t instance; /* differs between a local cluster and its copies; 0 up to release 0.14.1 */
+    uint8_t reserved[24]; /* zero */
 };
 
 static_assert(sizeof(struct repository_key) == 144, "layout of the file");

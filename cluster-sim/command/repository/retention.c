@@ -26,7 +26,7 @@ static void apply_to_cluster(struct catalog_entry *entries, size_t count,
 {
     char periods[RETENTION_RULES][PERIOD_BYTES] = {""}, period[PERIOD_BYTES] = "";
     unsigned kept[RETENTION_RULES] = {0};
-    uint64_t last_sequence = 0;
+    uint64_t last_sequence = 0, next_s = UINT64_MAX;
     for (size_t at = count; at-- > 0;) {
         struct catalog_entry *entry = &entries[at];
         if (entry->is_unreadable || entry->is_unfinished || !catalog_same_cluster(entry, entries)) {
@@ -36,11 +36,13 @@ static void apply_to_cluster(struct catalog_entry *entries, size_t count,
         if ((entry->root.flags & ignored_flags) != 0) {
             continue;
         }
+        const bool is_misdated = entry->root.made_s > next_s;
+        next_s = entry->root.made_s;
         for (unsigned rule = 0; rule < RETENTION_RULES; rule++) {
             period_of(entry, rule, period);
             if (kept[rule] < keep[rule] && strcmp(period, periods[rule]) != 0) {
                 memcpy(periods[rule], period, sizeof period);
-                kept[rule]++;
+                kept[rule] += rule == KEEP_LAST || !is_misdated;
                 entry->is_unwanted = false;
             }
         }

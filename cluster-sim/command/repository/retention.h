@@ -9,7 +9,8 @@ enum retention_rule { KEEP_LAST, KEEP_DAILY, KEEP_WEEKLY, KEEP_MONTHLY, RETENTIO
 /* Set `is_unwanted` in `entries`, which are oldest first. For each cluster, a rule keeps the newest
  * backup in each of the last `keep[rule]` periods that have one, in local time. These stay too: the
  * one written last, as a clock may be wrong; those that the rules keep if incomplete ones do not
- * count; unreadable ones; and unfinished ones that no finished one follows. */
+ * count; unreadable ones; and unfinished ones that no finished one follows. A backup that is dated
+ * after its successor uses up no period. */
 void retention_apply(struct catalog_entry *entries, size_t count,
                      const unsigned keep[RETENTION_RULES]);
 

@@ -77,6 +77,7 @@ enum outcome save_begin(struct save *save, struct repository *repository,
                           .entry = catalog_new_entry(repository)};
     struct repository_root *root = &save->entry.root;
     root->made_s = about->made_s;
+    root->instance = about->instance;
     memcpy(root->cluster_id, about->cluster_id, sizeof root->cluster_id);
     memcpy(root->name, about->name, sizeof root->name);
     save->writer = pack_writer_create(repository, save->entry.run);

@@ -37,8 +37,8 @@ struct save {
     uint64_t stored_pages; /* by this run */
 };
 
-/* Choose the parent, and record the run as unfinished. `about` has the cluster's ID and name, the
- * time, and ROOT_READS_ALL if that is asked for. Call save_free, also after a failure. */
+/* Choose the parent, and record the run as unfinished. `about` has the cluster's ID, name and
+ * instance, the time, and ROOT_READS_ALL if that is asked for. Call save_free, also after a failure. */
 MUST_CHECK enum outcome save_begin(struct save *save, struct repository *repository,
                                    const struct repository_root *about);
 /* Store the pages, and set `top`, `hashes` and `pages` of the root. Returns the source's status; it

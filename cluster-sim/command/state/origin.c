@@ -3,9 +3,11 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "include/hash64.h"
 
 static bool is_shared(const char *directory, const char *name)
 {
@@ -32,6 +34,26 @@ bool origin_find(const struct cluster *cluster, char original[PATH_MAX])
     const bool found = is_copy(cluster, recorded);
     text_shell_word(original, PATH_MAX, recorded);
     return found;
+}
+
+/* No tool copies a directory's birth time. A snapshot does, so a known copy's path counts too. */
+uint64_t origin_instance(const struct cluster *cluster)
+{
+    char recorded[PATH_MAX];
+    struct statx about = {0};
+    if (cluster->hosts.count != 0) {
+        return 2;
+    }
+    (void)statx(AT_FDCWD, ".", 0, STATX_BTIME | STATX_INO, &about);
+    const uint64_t birth =
+        (about.stx_mask & STATX_BTIME) != 0
+            ? (uint64_t)about.stx_btime.tv_sec * 1000000000 + about.stx_btime.tv_nsec
+            : about.stx_ino;
+    if (is_copy(cluster, recorded)) {
+        return hash64(birth, cluster->directory, strlen(cluster->directory)) |
+               ORIGIN_INSTANCE_IS_COPY;
+    }
+    return (birth + 2) << 1;
 }
 
 /* In place, because the lock belongs to the inode. */

@@ -12,6 +12,12 @@
 /* Is DIR a copy? `original` then is the other directory, quoted for a shell if it must be. */
 MUST_CHECK bool origin_find(const struct cluster *cluster, char original[PATH_MAX]);
 
+enum { ORIGIN_INSTANCE_IS_COPY = 1 }; /* a bit */
+
+/* Never 0. It identifies a local cluster among its copies, which have the same ID but other worlds.
+ * A rename keeps it. All directories of a cluster on hosts have the same. */
+uint64_t origin_instance(const struct cluster *cluster);
+
 /* Record `directory` in DIR/lock, unless DIR is a copy or has no such file. A failure, as on a full
  * disk, only leaves later copies unrecognised. */
 void origin_record(const struct cluster *cluster, const char *directory);

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/repository/packs.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/verbs/backup/backup_input.h"
 #include "cluster-sim/command/verbs/backup/backup_write.h"
 
@@ -32,6 +33,7 @@ enum outcome incremental_open(struct incremental *backup, const struct cluster *
                  backup->repository.shown);
     }
     struct repository_root about = {.made_s = (uint64_t)time(NULL),
+                                    .instance = origin_instance(cluster),
                                     .flags = reads_all ? ROOT_READS_ALL : 0};
     static_assert(sizeof about.cluster_id == sizeof cluster->id, "a root has the whole ID");
     memcpy(about.cluster_id, cluster->id, sizeof about.cluster_id);
