@@ -124,6 +124,7 @@ static const char *const cluster_files[] = {
     (COMPOSE_FORWARDS_FILE ".new"),
     REVOKED_GRANTS_FILE,
     (REVOKED_GRANTS_FILE ".new"),
+    REPOSITORIES_FILE,
     ROSTER_FILE,
     (ROSTER_FILE ".new"),
     ROSTER_PENDING_FILE,

@@ -14,6 +14,7 @@
 #define COMPOSE_LISTEN_FILE "compose.listen"
 #define COMPOSE_FORWARDS_FILE "compose.forwards"
 #define REVOKED_GRANTS_FILE "revoked-grants"
+#define REPOSITORIES_FILE "repositories"   /* verbs/backup/known_repositories.h */
 #define BARRED_FILE "cluster.barred"       /* swap.h */
 #define FIXED_PORT_FILE "fixed-agent-port" /* exists: --agent-port was given */
 #define DRAINED_FILE "drained"             /* in nodeN: `host drain` has stopped the node */

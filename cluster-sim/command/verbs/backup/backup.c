@@ -21,13 +21,17 @@
 #include "cluster-sim/command/verbs/backup/backup_input.h"
 #include "cluster-sim/command/verbs/backup/backup_write.h"
 #include "cluster-sim/command/verbs/backup/incremental.h"
+#include "cluster-sim/command/verbs/backup/known_repositories.h"
 #include "cluster-sim/command/verbs/history/history.h"
 
 static const struct command_option at_option = {
     "--at", "MOMENT", .help = "back up this restore point", .fallback = "the present"};
 static const struct command_option incremental_option = {
-    "--incremental", .help = "FILE is a repository: a directory, created if need be, to which only "
-                             "the changes are added"};
+    "--incremental", .help = "FILE is a repository: a directory, which the first backup creates, "
+                             "and to which only the changes are added"};
+static const struct command_option new_repository_option = {
+    NEW_REPOSITORY_OPTION, .help = "with --incremental: create the repository even if an earlier "
+                                   "one may be missing; not for scheduled jobs"};
 static const struct command_option read_all_option = {
     "--read-all",
     .help = "with --incremental: find the changes by reading every page, not by checksums"};
@@ -254,7 +258,7 @@ struct request {
     const char *file;
     const char *passphrase_file; /* NULL: ask */
     struct restore_point point;  /* number 0: all that was committed when the command began */
-    bool reads_all, as_json;
+    bool reads_all, may_create, as_json;
 };
 
 static void report_file(const struct cluster *cluster, json_t *json)
@@ -351,8 +355,9 @@ static enum outcome back_up_to_repository(struct cluster *cluster, const struct 
                                       .read = write_changes,
                                       .context = &target};
     target.incremental = &backup;
-    enum outcome outcome = incremental_open(&backup, cluster, request->file,
-                                            request->passphrase_file, request->reads_all);
+    enum outcome outcome =
+        incremental_open(&backup, cluster, request->file, request->passphrase_file,
+                         request->reads_all, request->may_create);
     outcome = outcome == OUTCOME_OK ? world_take(cluster, &taker) : outcome;
     outcome = outcome == OUTCOME_OK ? incremental_finish(&backup, request->point.time_ms) : outcome;
     if (outcome == OUTCOME_OK) {
@@ -365,6 +370,7 @@ static enum outcome back_up_to_repository(struct cluster *cluster, const struct 
 
 static enum outcome run_backup(struct cluster *cluster, const struct arguments *arguments)
 {
+    static struct cluster_status status;
     char resolved[PATH_MAX];
     const char *at = arguments_option(arguments, &at_option);
     const bool is_incremental = arguments_has(arguments, &incremental_option);
@@ -372,11 +378,15 @@ static enum outcome run_backup(struct cluster *cluster, const struct arguments *
         .file = arguments_word(arguments, 1),
         .passphrase_file = arguments_option(arguments, &passphrase_file_option),
         .reads_all = arguments_has(arguments, &read_all_option),
+        .may_create = arguments_has(arguments, &new_repository_option),
         .as_json = arguments_want_json(arguments),
     };
     if (request.reads_all && !is_incremental) {
         return outcome_fail(OUTCOME_USAGE, "--read-all needs --incremental; a backup to a single "
                                            "file always reads every page");
+    }
+    if (request.may_create && !is_incremental) {
+        return outcome_fail(OUTCOME_USAGE, NEW_REPOSITORY_OPTION " needs --incremental");
     }
     if (strcmp(request.file, "-") == 0 && (is_incremental || request.as_json)) {
         return outcome_fail(
@@ -388,6 +398,8 @@ static enum outcome run_backup(struct cluster *cluster, const struct arguments *
         request.passphrase_file = resolved; /* as the caller meant it */
     }
     TRY(at != NULL ? history_find(cluster, "backup", at, &request.point) : OUTCOME_OK);
+    node_ops(cluster)->survey(cluster, &status);
+    known_repositories_survey(cluster, &status);
     return is_incremental ? back_up_to_repository(cluster, &request)
                           : back_up_to_file(cluster, &request);
 }
@@ -400,8 +412,8 @@ const struct command cmd_backup = {
                "FILE of - is standard output. Exits with 3 if the backup lacks something that no "
                "disk has, or if the repository has damaged files. An interrupted incremental "
                "backup resumes when it is run again. " HELP_RESTORE_POINT,
-    .options = {&at_option, &incremental_option, &read_all_option, &passphrase_file_option,
-                &output_option},
+    .options = {&at_option, &incremental_option, &new_repository_option, &read_all_option,
+                &passphrase_file_option, &output_option},
     .example = "backup demo monday.save",
     .refresh = REFRESH_ALWAYS,
     .with = run_backup,

@@ -13,11 +13,13 @@
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/verbs/backup/backup_input.h"
 #include "cluster-sim/command/verbs/backup/backup_write.h"
+#include "cluster-sim/command/verbs/backup/known_repositories.h"
 
 static_assert((int)BACKUP_HEAD_BYTES_MAX <= REPOSITORY_HEAD_BYTES_MAX, "a root has room for it");
 
 enum outcome incremental_open(struct incremental *backup, const struct cluster *cluster,
-                              const char *directory, const char *passphrase_file, bool reads_all)
+                              const char *directory, const char *passphrase_file, bool reads_all,
+                              bool may_create)
 {
     char path[PATH_MAX];
     *backup = (struct incremental){.cluster = cluster, .repository.lock = -1};
@@ -26,7 +28,11 @@ enum outcome incremental_open(struct incremental *backup, const struct cluster *
     }
     TRY(files_refuse_reserved(path));
     TRY(repository_locate(&backup->repository, path, directory, REPOSITORY_ADD));
+    if (backup->repository.is_new && !may_create) {
+        TRY(known_repositories_check_new(cluster, &backup->repository));
+    }
     TRY(backup_unlock_repository(&backup->repository, passphrase_file));
+    known_repositories_add(cluster, &backup->repository);
     if (backup->repository.is_new) {
         progress("created the repository %s; without its passphrase nobody can open it, you "
                  "included",

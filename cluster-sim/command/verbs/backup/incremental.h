@@ -15,10 +15,11 @@ struct incremental {
     struct catalog_head head;
 };
 
-/* `directory` is as the user wrote it. Call incremental_close, also after a failure. */
+/* `directory` is as the user wrote it. `may_create`: even where known_repositories.h objects.
+ * Call incremental_close, also after a failure. */
 MUST_CHECK enum outcome incremental_open(struct incremental *backup, const struct cluster *cluster,
                                          const char *directory, const char *passphrase_file,
-                                         bool reads_all);
+                                         bool reads_all, bool may_create);
 /* Store the pages, as `read` of struct world_taker. Updates the source's `lost_count`. */
 MUST_CHECK enum status incremental_write(struct incremental *backup, struct world_source *source,
                                          bool *failed);

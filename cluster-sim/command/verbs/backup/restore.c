@@ -15,6 +15,7 @@
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/verbs/backup/backup.h"
 #include "cluster-sim/command/verbs/backup/backup_input.h"
+#include "cluster-sim/command/verbs/backup/known_repositories.h"
 #include "cluster-sim/command/verbs/backup/restore_directory.h"
 
 struct heir {
@@ -30,6 +31,9 @@ static int take_keys(void *context, struct cluster *cluster, struct cluster_secr
     int error = secrets_draw_history(&secrets->network);
     if (error == 0 && heir->options->clone && cluster->world_program == BOOT_WORLD_LINUX) {
         error = settings_write_rename(heir->options->directory);
+    }
+    if (error == 0 && heir->input.entry != NULL) {
+        error = known_repositories_mark_restored();
     }
     if (error != 0) {
         return error;
@@ -157,7 +161,8 @@ enum outcome restore_cluster(const struct restore_options *options)
                                    .consequence = "; nothing was restored"}};
     enum outcome outcome = backup_input_open(&heir.input);
     if (outcome == OUTCOME_OK && options->directory_only) {
-        outcome = restore_directory(options->file, options->directory, &heir.input.content);
+        outcome = restore_directory(options->file, options->directory, &heir.input.content,
+                                    heir.input.entry != NULL);
     } else if (outcome == OUTCOME_OK) {
         outcome = create_heir(&heir);
         if (outcome == OUTCOME_OK) {

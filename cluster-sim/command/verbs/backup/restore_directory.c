@@ -13,11 +13,13 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
+#include "cluster-sim/command/verbs/backup/known_repositories.h"
 #include "crypto/identity.h"
 #include "crypto/roster.h"
 
 struct former {
     const struct backup_content *content;
+    bool is_from_repository;
     struct cluster cluster;
     struct roster roster; /* the cluster's present one, if the backup has a head */
 };
@@ -97,6 +99,10 @@ static int take_identity(void *context, struct cluster *cluster, struct cluster_
     }
     secrets->network.history = directory->history;
     secrets->ssh = former->content->facts.ssh;
+    const int error = former->is_from_repository ? known_repositories_mark_restored() : 0;
+    if (error != 0) {
+        return error;
+    }
     return ssh_keys_take(cluster, &secrets->ssh, former->content->owner, former->content->public);
 }
 
@@ -118,7 +124,7 @@ static int remove_first_disks(void *context, const struct cluster *cluster,
 }
 
 enum outcome restore_directory(const char *file, const char *directory,
-                               const struct backup_content *content)
+                               const struct backup_content *content, bool is_from_repository)
 {
     static struct former former;
     char text[BACKUP_KEY_BYTES_MAX + 1], shown[PATH_MAX];
@@ -132,6 +138,7 @@ enum outcome restore_directory(const char *file, const char *directory,
                             shown);
     }
     former.content = content;
+    former.is_from_repository = is_from_repository;
     text_copy(text, sizeof text, content->lines);
     if (!cluster_parse(&former.cluster, text) || !placement_of(&former.cluster)->has_agents) {
         return outcome_fail(OUTCOME_FAILED,

@@ -11,6 +11,7 @@
 /* Create `directory` atomically. `file` is the backup's name, for messages. FAILED, reported: the
  * backup includes no directory, or it cannot be created. */
 MUST_CHECK enum outcome restore_directory(const char *file, const char *directory,
-                                          const struct backup_content *content);
+                                          const struct backup_content *content,
+                                          bool is_from_repository);
 
 #endif

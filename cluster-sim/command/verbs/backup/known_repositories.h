@@ -1,0 +1,27 @@
+/* Keeps `backup` from taking a missing repository, as on a disk that is not mounted, for a new one.
+ * A job that mirrors it would then delete all earlier backups. Works in the cluster's directory.
+ *
+ * DIR/repositories only grows. It has lines with the paths of the repositories that were written
+ * to. While it has none, a line `none` or `unknown` says whether there may be others. */
+#ifndef EIDOLON_COMMAND_VERBS_BACKUP_KNOWN_REPOSITORIES_H
+#define EIDOLON_COMMAND_VERBS_BACKUP_KNOWN_REPOSITORIES_H
+
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/repository/repository.h"
+
+#define NEW_REPOSITORY_OPTION "--new-repository"
+
+/* For a directory that is being restored from a repository. Returns 0 or an errno value. */
+MUST_CHECK int known_repositories_mark_restored(void);
+
+/* Before any backup, and before the functions below: learn whether it is the cluster's first. */
+void known_repositories_survey(const struct cluster *cluster, const struct cluster_status *status);
+
+/* May the located repository be created without the option? FAILED: reported. */
+MUST_CHECK enum outcome known_repositories_check_new(const struct cluster *cluster,
+                                                     const struct repository *repository);
+
+/* Remember an open repository. A failure only warns: a full disk must not prevent a backup. */
+void known_repositories_add(const struct cluster *cluster, const struct repository *repository);
+
+#endif
