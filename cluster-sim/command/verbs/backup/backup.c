@@ -50,6 +50,7 @@ struct target {
     char partial[PATH_MAX];          /* until it is whole */
     int descriptor;
     bool is_stream; /* standard output, which cannot be written twice */
+    uint64_t file_bytes;
     uint32_t lost_pages;
     bool may_be_behind;
     bool was_passed_over[COMMAND_NODES_MAX + 1];
@@ -232,15 +233,29 @@ static enum outcome begin_file(const struct cluster *cluster, const char *file)
     return OUTCOME_OK;
 }
 
-/* It gets its name when it is whole and durable, and takes nobody else's. */
+/* It takes no other file's name. File systems without links refuse them with various errors. */
+static int give_name(void)
+{
+    struct stat about;
+    if (link(target.partial, target.path) == 0) {
+        return 0;
+    }
+    if (errno == EEXIST || lstat(target.path, &about) == 0) {
+        return EEXIST;
+    }
+    return errno == ENOENT && rename(target.partial, target.path) == 0 ? 0 : errno;
+}
+
+/* A network file system may store the file, or report an error, only when it is closed. */
 static enum outcome end_file(void)
 {
+    target.file_bytes = (uint64_t)lseek(target.descriptor, 0, SEEK_CUR);
     int error = fsync(target.descriptor) == 0 ? 0 : errno;
-    if (error == 0 && link(target.partial, target.path) != 0) {
+    if (close(target.descriptor) != 0 && error == 0) {
         error = errno;
-        if (error == EPERM || error == EOPNOTSUPP || error == ENOSYS) { /* no links there */
-            error = rename(target.partial, target.path) == 0 ? 0 : errno;
-        }
+    }
+    if (error == 0) {
+        error = give_name();
     }
     if (error == 0) {
         error = file_keep_name(target.path);
@@ -263,16 +278,14 @@ struct request {
 
 static void report_file(const struct cluster *cluster, json_t *json)
 {
-    struct stat about = {.st_size = 0};
-    (void)fstat(target.descriptor, &about);
     if (json != NULL) {
         json_put(json, "read_bytes", json_unsigned(world_source_read_bytes(), true));
-        json_put(json, "written_bytes", json_unsigned((uint64_t)about.st_size, true));
+        json_put(json, "written_bytes", json_unsigned(target.file_bytes, true));
         return;
     }
     printf("the world of %s is in %s, %.1f MiB; keep file and passphrase apart: without the "
            "passphrase nobody can open it, you included\n",
-           cluster->shown, target.shown, (double)about.st_size / (1 << 20));
+           cluster->shown, target.shown, (double)target.file_bytes / (1 << 20));
     printf("to restore it, here or on another machine: %s restore %s DIR\n", command_name(),
            target.shown);
 }
@@ -335,15 +348,14 @@ static enum outcome back_up_to_file(struct cluster *cluster, const struct reques
     }
     if (outcome == OUTCOME_OK) {
         outcome = target.is_stream ? end_stream() : end_file();
+    } else if (!target.is_stream) {
+        close(target.descriptor);
     }
     if (!target.is_stream) {
         unlink(target.partial);
     }
     outcome = outcome == OUTCOME_OK ? conclude(cluster, request) : outcome;
     explicit_bzero(target.passphrase, sizeof target.passphrase);
-    if (!target.is_stream) {
-        close(target.descriptor);
-    }
     return outcome;
 }
 
