@@ -28,10 +28,10 @@ static enum status check_facts(const struct backup_facts *facts)
         is_text(facts->name, sizeof facts->name) &&
         is_text(facts->release, sizeof facts->release) && facts->world_memory_mib >= 1 &&
         facts->world_memory_mib <= COMMAND_SIZE_MIB_MAX && facts->page_count >= 1 &&
-        facts->page_count <= pages_max(facts) && facts->timers_fixed <= 1 &&
-        facts->time_server_port <= UINT16_MAX && facts->world_program <= UINT8_MAX &&
-        facts->protection_keys <= 1 && facts->profile <= 1 && facts->cpu_level <= 1 &&
-        facts->program_mib <= facts->world_memory_mib && facts->extra_cores < ABI_CORES_MAX &&
+        facts->timers_fixed <= 1 && facts->time_server_port <= UINT16_MAX &&
+        facts->world_program <= UINT8_MAX && facts->protection_keys <= 1 && facts->profile <= 1 &&
+        facts->cpu_level <= 1 && facts->program_mib <= facts->world_memory_mib &&
+        facts->extra_cores < ABI_CORES_MAX &&
         retention_is_valid(retention_or(facts->retention, RETENTION_DEFAULT)) &&
         facts->owner_bytes <= BACKUP_KEY_BYTES_MAX && facts->public_bytes <= BACKUP_KEY_BYTES_MAX &&
         (facts->directory_bytes == 0 || (facts->directory_bytes > sizeof(struct backup_directory) &&
@@ -83,9 +83,20 @@ static enum status take_directory(struct backup_content *content)
     return STATUS_OK;
 }
 
+/* A backup that was taken beside a resize may state the size before it. The record is right. */
+static enum status take_size(struct backup_facts *facts, const struct world_record *record)
+{
+    const uint64_t mib = record->memory_bytes >> 20;
+    if (mib > facts->world_memory_mib && mib <= COMMAND_SIZE_MIB_MAX) {
+        facts->world_memory_mib = (uint32_t)mib;
+    }
+    const enum status status = world_record_check(record, (uint64_t)facts->world_memory_mib << 20);
+    return status == STATUS_INVALID || facts->page_count > pages_max(facts) ? STATUS_CORRUPT
+                                                                            : status;
+}
+
 /* In the order of the file; each part is checked before another one is read by it. */
-enum status backup_content_read_head(struct backup_content *content, backup_read_fn *read,
-                                     void *context)
+static enum status read_head(struct backup_content *content, backup_read_fn *read, void *context)
 {
     struct backup_facts *facts = &content->facts;
     *content = (struct backup_content){.pages = NULL};
@@ -97,8 +108,8 @@ enum status backup_content_read_head(struct backup_content *content, backup_read
         status = read(context, &content->record, sizeof content->record);
     }
     if (status == STATUS_OK) {
-        status = world_record_check(&content->record, (uint64_t)facts->world_memory_mib << 20);
-        status = status == STATUS_INVALID ? STATUS_CORRUPT : status;
+        content->stated_mib = facts->world_memory_mib;
+        status = take_size(facts, &content->record);
     }
     if (status == STATUS_OK) {
         status = read(context, content->owner, facts->owner_bytes);
@@ -109,9 +120,32 @@ enum status backup_content_read_head(struct backup_content *content, backup_read
     return status == STATUS_OK ? read(context, content->public, facts->public_bytes) : status;
 }
 
+struct memory_reader {
+    const uint8_t *next;
+    size_t left;
+};
+
+static enum status read_memory(void *context, void *data, size_t bytes)
+{
+    struct memory_reader *reader = context;
+    if (bytes > reader->left) {
+        return STATUS_CORRUPT;
+    }
+    memcpy(data, reader->next, bytes);
+    reader->next += bytes;
+    reader->left -= bytes;
+    return STATUS_OK;
+}
+
+enum status backup_content_parse_head(struct backup_content *content, const uint8_t *head,
+                                      size_t bytes)
+{
+    return read_head(content, read_memory, &(struct memory_reader){head, bytes});
+}
+
 enum status backup_content_read(struct backup_content *content, backup_read_fn *read, void *context)
 {
-    const enum status status = backup_content_read_head(content, read, context);
+    const enum status status = read_head(content, read, context);
     if (status != STATUS_OK) {
         return status;
     }

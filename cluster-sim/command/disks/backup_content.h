@@ -88,6 +88,8 @@ struct backup_content {
     struct roster_head roster; /* unchecked; zeros: not included */
     uint64_t *pages;           /* a bit for each page that follows; 32 KiB for a GiB, if touched */
     uint32_t next_page, end_page;
+    uint32_t
+        stated_mib; /* the size that the other sizes fit; in `facts` it is raised to the record's */
 };
 
 /* Read exactly `bytes` more bytes of a backup. */
@@ -97,9 +99,9 @@ typedef enum status backup_read_fn(void *context, void *data, size_t bytes);
  * after a failure. UNKNOWN_VERSION, CORRUPT, NO_MEMORY, or the status of `read`. */
 MUST_CHECK enum status backup_content_read(struct backup_content *content, backup_read_fn *read,
                                            void *context);
-/* The same for parts 1 to 4 alone. */
-MUST_CHECK enum status backup_content_read_head(struct backup_content *content,
-                                                backup_read_fn *read, void *context);
+/* The same for parts 1 to 4 alone, in memory. */
+MUST_CHECK enum status backup_content_parse_head(struct backup_content *content,
+                                                 const uint8_t *head, size_t bytes);
 /* The page whose content comes next in the file. False: there are no more. */
 MUST_CHECK bool backup_content_next_page(struct backup_content *content, uint32_t *page);
 void backup_content_free(struct backup_content *content);

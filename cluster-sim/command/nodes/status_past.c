@@ -1,5 +1,6 @@
 #include "cluster-sim/command/nodes/status_past.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -117,4 +118,13 @@ void status_past_note_backup(unsigned node)
         close(file);
     }
     event_note(node, EVENT_INFO, EVENT_BACKUP, "a backup of the world was made");
+}
+
+void status_past_move_backup(unsigned from, unsigned to)
+{
+    char old[NODE_PATH_BYTES], new[NODE_PATH_BYTES];
+    if (status_past_backup_ms(from) > status_past_backup_ms(to) &&
+        rename(node_path(old, from, "backup"), node_path(new, to, "backup")) != 0) {
+        progress("warning: the time of the last backup is lost: %s: %s", new, strerror(errno));
+    }
 }

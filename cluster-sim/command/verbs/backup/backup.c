@@ -69,16 +69,23 @@ static enum status write_once(const struct target *target, struct world_source *
                               bool *failed)
 {
     struct encrypted_writer *writer = NULL;
+    struct catalog_head head;
+    *failed = backup_head_build(target->cluster, source, &head) != OUTCOME_OK;
+    if (*failed) {
+        explicit_bzero(&head, sizeof head);
+        return STATUS_IO_ERROR;
+    }
     int error = target->is_stream ? 0 : start_again(target);
     if (error == 0) {
         error = encrypted_writer_open(&writer, target->descriptor, target->passphrase);
     }
-    enum status status = error == 0 ? backup_content_write(target->cluster, source, writer, &error)
-                                    : STATUS_IO_ERROR;
+    enum status status =
+        error == 0 ? backup_content_write(&head, source, writer, &error) : STATUS_IO_ERROR;
     if (status == STATUS_OK) {
         error = encrypted_writer_end(writer);
     }
     encrypted_writer_free(writer);
+    explicit_bzero(&head, sizeof head);
     *failed = error != 0;
     if (*failed) {
         (void)outcome_fail(OUTCOME_FAILED, "cannot write %s: %s; %s%s", target->shown,
@@ -309,7 +316,7 @@ static void report(const struct cluster *cluster, const struct request *request)
 }
 
 /* DEGRADED: it is written, but lacks data that no disk has. */
-static enum outcome conclude(const struct cluster *cluster, const struct request *request)
+static enum outcome conclude(struct cluster *cluster, const struct request *request)
 {
     enum outcome outcome = OUTCOME_OK;
     if (!target.is_stream) {
@@ -326,8 +333,8 @@ static enum outcome conclude(const struct cluster *cluster, const struct request
                                "of 4 KiB; keep your older backups",
                                target.lost_pages, target.lost_pages == 1 ? "" : "s");
     }
-    /* The age of the last backup is that of the last complete state. */
-    if (request->point.number == 0 && outcome == OUTCOME_OK) {
+    /* The age of the last backup is that of the last complete state. Members may have changed. */
+    if (request->point.number == 0 && outcome == OUTCOME_OK && cluster_reload(cluster)) {
         node_ops(cluster)->note_backup(cluster);
     }
     return outcome;

@@ -106,29 +106,13 @@ enum outcome backup_unlock_repository(struct repository *repository, const char 
     return outcome;
 }
 
-struct head_reader {
-    struct catalog_head head;
-    size_t offset;
-};
-
-static enum status read_head(void *context, void *data, size_t bytes)
-{
-    struct head_reader *reader = context;
-    if (bytes > reader->head.bytes - reader->offset) {
-        return STATUS_CORRUPT;
-    }
-    memcpy(data, reader->head.data + reader->offset, bytes);
-    reader->offset += bytes;
-    return STATUS_OK;
-}
-
 enum outcome backup_read_head(struct repository *repository, const struct catalog_entry *entry,
                               struct backup_content *content)
 {
-    struct head_reader reader = {.offset = 0};
-    TRY(catalog_read_head(repository, entry, &reader.head));
-    enum status status = backup_content_read_head(content, read_head, &reader);
-    explicit_bzero(&reader, sizeof reader);
+    struct catalog_head head;
+    TRY(catalog_read_head(repository, entry, &head));
+    enum status status = backup_content_parse_head(content, head.data, head.bytes);
+    explicit_bzero(&head, sizeof head);
     if (status == STATUS_OK &&
         (content->facts.digest != entry->root.hashes + world_record_hash(&content->record) ||
          content->facts.page_count != entry->root.pages)) {

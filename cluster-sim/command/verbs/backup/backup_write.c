@@ -12,6 +12,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/roster_file.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "include/release.h"
 
 static void describe(const struct cluster *cluster, const struct world_source *source,
@@ -53,18 +54,44 @@ struct owner_files {
     char owner[BACKUP_KEY_BYTES_MAX + 1], public[BACKUP_KEY_BYTES_MAX + 1];
 };
 
-static void read_owner(const struct cluster *cluster, struct backup_facts *facts,
-                       struct owner_files *files)
+/* From any member, so that one damaged file prevents no backup. Release 0.1 made no such keys. */
+static int read_world_keys(const struct cluster *cluster, struct boot_ssh *ssh)
 {
     char path[NODE_PATH_BYTES];
-    size_t owner = 0, public = 0;
-    if (disk_read_ssh(node_path(path, cluster_first_node(cluster), "boot.conf"), &facts->ssh) ==
-            STATUS_OK &&
-        file_read("ssh/owner", files->owner, sizeof files->owner, &owner) == 0 &&
-        file_read("ssh/owner.pub", files->public, sizeof files->public, &public) == 0) {
-        facts->owner_bytes = (uint32_t)owner;
-        facts->public_bytes = (uint32_t) public;
+    int error = 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        const enum status status = disk_read_ssh(node_path(path, node, "boot.conf"), ssh);
+        if (status == STATUS_OK) {
+            return 0;
+        }
+        error = status == STATUS_NOT_FOUND ? error : EIO;
     }
+    *ssh = (struct boot_ssh){.magic = 0};
+    return error;
+}
+
+static int read_keys(const struct cluster *cluster, struct backup_facts *facts,
+                     struct owner_files *files)
+{
+    size_t owner = 0, public = 0;
+    int error = read_world_keys(cluster, &facts->ssh);
+    if (error != 0 || facts->ssh.magic == 0) {
+        return error;
+    }
+    error = file_read("ssh/owner", files->owner, sizeof files->owner, &owner);
+    if (error == 0) {
+        error = file_read("ssh/owner.pub", files->public, sizeof files->public, &public);
+    }
+    if (error == ENOENT) {
+        progress("warning: %s/ssh lacks `owner` or `owner.pub`, so a restored cluster gets a new "
+                 "owner's key",
+                 cluster->shown);
+        explicit_bzero(files, sizeof *files);
+        return 0;
+    }
+    facts->owner_bytes = (uint32_t)owner;
+    facts->public_bytes = (uint32_t) public;
+    return error;
 }
 
 /* There is no room for all of the roster, but its head authenticates the one that an agent has. */
@@ -144,14 +171,16 @@ static enum status write_pages(struct world_source *source, bool as_list,
     return *error != 0 ? STATUS_IO_ERROR : status;
 }
 
-int backup_head_build(const struct cluster *cluster, const struct world_source *source,
+static int build_head(const struct cluster *cluster, const struct world_source *source,
                       uint8_t head[BACKUP_HEAD_BYTES_MAX], size_t *bytes)
 {
     static struct owner_files owner;
     struct backup_facts facts;
     describe(cluster, source, &facts);
-    read_owner(cluster, &facts, &owner);
-    const int error = add_directory(cluster, source, &facts, &owner);
+    int error = read_keys(cluster, &facts, &owner);
+    if (error == 0) {
+        error = add_directory(cluster, source, &facts, &owner);
+    }
     const struct {
         const void *data;
         size_t bytes;
@@ -171,14 +200,42 @@ int backup_head_build(const struct cluster *cluster, const struct world_source *
     return error;
 }
 
-enum status backup_content_write(const struct cluster *cluster, struct world_source *source,
+enum outcome backup_head_build(const struct cluster *cluster, const struct world_source *source,
+                               struct catalog_head *head)
+{
+    static struct cluster now;
+    static struct backup_content content;
+    now = *cluster;
+    if (!cluster_reload(&now) || memcmp(now.id, source->boot.cluster_id, sizeof now.id) != 0 ||
+        sizes_check(&now) != OUTCOME_OK) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "backup failed: %s/cluster does not fit the world that was read; undo "
+                            "any edit of it, and run the backup again",
+                            cluster->shown);
+    }
+    const int error = build_head(&now, source, head->data, &head->bytes);
+    if (error != 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "backup failed: cannot read the settings and keys in %s: %s; check its "
+                            "files ssh/owner* and node*/boot.conf, and run the backup again",
+                            cluster->shown, strerror(error));
+    }
+    const enum status status = backup_content_parse_head(&content, head->data, head->bytes);
+    backup_content_free(&content);
+    if (status != STATUS_OK) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "backup failed: it could not be restored with the settings of %s (%s); "
+                            "look at: %s status %s",
+                            cluster->shown, status_sentence(status), command_name(),
+                            cluster->shown);
+    }
+    return OUTCOME_OK;
+}
+
+enum status backup_content_write(const struct catalog_head *head, struct world_source *source,
                                  struct encrypted_writer *writer, int *error)
 {
-    uint8_t head[BACKUP_HEAD_BYTES_MAX];
-    size_t bytes;
-    *error = backup_head_build(cluster, source, head, &bytes);
-    *error = *error != 0 ? *error : encrypted_write(writer, head, bytes);
-    explicit_bzero(head, sizeof head);
+    *error = encrypted_write(writer, head->data, head->bytes);
     const enum status status = write_pages(source, true, writer, error);
     return status == STATUS_OK ? write_pages(source, false, writer, error) : status;
 }

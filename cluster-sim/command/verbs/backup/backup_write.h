@@ -4,6 +4,7 @@
 
 #include "cluster-sim/command/disks/encrypted_file.h"
 #include "cluster-sim/command/nodes/world_source.h"
+#include "cluster-sim/command/repository/catalog.h"
 #include "cluster-sim/command/state/cluster.h"
 
 enum {
@@ -11,13 +12,15 @@ enum {
                             2 * (size_t)BACKUP_KEY_BYTES_MAX,
 };
 
-/* All that precedes the list of pages; the caller wipes it. Returns 0 or an errno value. */
-MUST_CHECK int backup_head_build(const struct cluster *cluster, const struct world_source *source,
-                                 uint8_t head[BACKUP_HEAD_BYTES_MAX], size_t *bytes);
+/* All that precedes the list of pages; the caller wipes it. Settings and keys are read from the
+ * directory as it is now, and the result is checked as `restore` does. FAILED: reported. */
+MUST_CHECK enum outcome backup_head_build(const struct cluster *cluster,
+                                          const struct world_source *source,
+                                          struct catalog_head *head);
 
 /* If *error is 0, returns the status of world_source_next. Otherwise IO_ERROR: a write failed with
  * that errno value. */
-MUST_CHECK enum status backup_content_write(const struct cluster *cluster,
+MUST_CHECK enum status backup_content_write(const struct catalog_head *head,
                                             struct world_source *source,
                                             struct encrypted_writer *writer, int *error);
 

@@ -94,14 +94,8 @@ enum status incremental_write(struct incremental *backup, struct world_source *s
         return status;
     }
     root->flags = source->lost_count > 0 || source->may_be_behind ? ROOT_INCOMPLETE : 0;
-    const int error =
-        backup_head_build(backup->cluster, source, backup->head.data, &backup->head.bytes);
-    if (error != 0) {
-        *failed = true;
-        (void)outcome_fail(OUTCOME_FAILED, "backup failed: cannot read the settings in %s: %s",
-                           backup->cluster->shown, strerror(error));
-    }
-    return error == 0 ? STATUS_OK : STATUS_IO_ERROR;
+    *failed = backup_head_build(backup->cluster, source, &backup->head) != OUTCOME_OK;
+    return *failed ? STATUS_IO_ERROR : STATUS_OK;
 }
 
 enum outcome incremental_finish(struct incremental *backup, uint64_t point_ms)

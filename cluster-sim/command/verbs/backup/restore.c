@@ -7,11 +7,13 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/timestamp.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/verbs/backup/backup.h"
 #include "cluster-sim/command/verbs/backup/backup_input.h"
@@ -106,10 +108,16 @@ static void report(const struct heir *heir)
     }
     progress("its programs resume from that point when it starts; their connections to others have "
              "ended, and what happened since is not in it");
-    progress(heir->options->clone
-                 ? "it has keys of its own for ssh, so the first cluster may run beside it"
-                 : "it has the first cluster's keys for ssh; if that one still runs, restore with "
-                   "--clone instead");
+    if (heir->options->clone) {
+        progress("it has keys of its own for ssh, so the first cluster may run beside it");
+    } else if (heir->input.content.facts.ssh.magic == 0) {
+        progress("warning: the backup has no keys for ssh, so it has new ones");
+    } else {
+        progress("it has the first cluster's keys for ssh%s; if that one still runs, restore with "
+                 "--clone instead",
+                 heir->input.content.owner[0] == 0 ? ", except the owner's, which the backup lacks"
+                                                   : "");
+    }
     progress(hosts == 0 ? "start it with: %s start %s"
                         : "deploy it to its hosts, where it starts: %s deploy %s",
              command_name(), shown);
@@ -124,13 +132,21 @@ static enum outcome create_heir(struct heir *heir)
     const struct hosts *hosts = &heir->options->hosts;
     const struct create_heritage heritage = {
         .keys = take_keys, .disks = take_world, .context = heir};
+    struct cluster sizes = {.memory_mib = facts->memory_mib,
+                            .world_memory_mib = heir->input.content.stated_mib,
+                            .program_mib = facts->program_mib,
+                            .disk_mib = facts->disk_mib};
+    if (sizes.world_memory_mib < facts->world_memory_mib) {
+        TRY(sizes_fit_size(&sizes, facts->world_memory_mib));
+        progress("the backup was taken during a resize; the nodes get sizes that fit its world");
+    }
     struct create_options options = {
         .directory = heir->options->directory,
         .nodes = hosts->count != 0 ? hosts->count : facts->nodes,
-        .memory_mib = facts->memory_mib,
-        .world_memory_mib = facts->world_memory_mib,
-        .program_mib = facts->program_mib,
-        .disk_mib = facts->disk_mib,
+        .memory_mib = sizes.memory_mib,
+        .world_memory_mib = sizes.world_memory_mib,
+        .program_mib = sizes.program_mib,
+        .disk_mib = sizes.disk_mib,
         .heartbeat_ms = facts->heartbeat_ms,
         .election_timeout_ms = facts->election_timeout_ms,
         .timers_fixed = facts->timers_fixed != 0,

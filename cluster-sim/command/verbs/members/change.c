@@ -345,6 +345,7 @@ static enum outcome run_plan(struct change *change)
     }
     TRY(dispose(change, plan->departing));
     FOR_EACH_NODE (node, plan->departing & ~plan->joining) {
+        status_past_move_backup(node, cluster_first_node(change->cluster));
         files_remove_node(node);
     }
     return OUTCOME_OK;
