@@ -8,6 +8,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/node_identity.h"
 
 /* --- One node --- */
 
@@ -164,15 +165,33 @@ static bool world_is_paused(const struct cluster *cluster, bool absent[COMMAND_N
     }
 }
 
-/* Nobody starts it meanwhile, and its world does not run. */
+static bool world_has_resumed(const struct cluster *cluster)
+{
+    static struct cluster_status status;
+    if (node_ops(cluster)->none_runs(cluster)) {
+        return false;
+    }
+    status_collect(cluster, &status);
+    return (status.leader != 0 || status.world_answers) &&
+           strcmp(status.world_state, "stopped") != 0;
+}
+
+/* It holds no lock, as a slow reader must not keep the cluster from starting. A block that is then
+ * overwritten does not verify, but a log could seem shorter. Sets *starts_over, and reports nothing,
+ * if the world has resumed before the logs were read, or before a failure. */
 static enum outcome take_from_disks(const struct cluster *cluster, const struct world_taker *taker,
-                                    const bool absent[COMMAND_NODES_MAX + 1])
+                                    const bool absent[COMMAND_NODES_MAX + 1], bool *starts_over)
 {
     struct world_survivors survivors;
     struct world_source source;
     char reason[REASON_BYTES_MAX] = "";
     bool failed = false;
     enum status status = world_source_of_survivor(&source, cluster, absent, &survivors, reason);
+    *starts_over = world_has_resumed(cluster);
+    if (*starts_over) {
+        world_source_close(&source);
+        return OUTCOME_FAILED;
+    }
     FOR_EACH_NODE (node, cluster->members) {
         if (!source.may_be_behind) {
             break;
@@ -186,7 +205,8 @@ static enum outcome take_from_disks(const struct cluster *cluster, const struct 
         status = taker->read(taker->context, &source, &failed);
         world_source_close(&source);
     }
-    if (failed) {
+    *starts_over = !failed && status != STATUS_OK && world_has_resumed(cluster);
+    if (failed || *starts_over) {
         return OUTCOME_FAILED;
     }
     if (status == STATUS_EMPTY && !source.may_be_behind) {
@@ -279,19 +299,16 @@ enum outcome world_take(struct cluster *cluster, const struct world_taker *taker
         return outcome;
     }
     bool absent[COMMAND_NODES_MAX + 1] = {false};
-    const bool is_paused =
-        !node_ops(cluster)->none_runs(cluster) && world_is_paused(cluster, absent);
-    enum outcome outcome = cluster_lock(cluster);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    if (node_identity_here() != 0) {
+        return node_identity_refuse(cluster, node_identity_here());
     }
-    bool stopped = is_paused || node_ops(cluster)->none_runs(cluster);
-    if (stopped) {
-        outcome = take_from_disks(cluster, taker, absent);
-    }
-    cluster_unlock(cluster);
-    if (stopped) {
-        return outcome;
+    if (node_ops(cluster)->none_runs(cluster) || world_is_paused(cluster, absent)) {
+        bool starts_over;
+        const enum outcome outcome = take_from_disks(cluster, taker, absent, &starts_over);
+        if (!starts_over) {
+            return outcome;
+        }
+        progress("the cluster has started meanwhile; starting over");
     }
     const enum turn result = take_present(cluster, taker);
     if (result == TURN_FAILED) {
