@@ -43,6 +43,7 @@ enum condition_kind {
     CONDITION_KERNEL_TRIAL,
     CONDITION_KERNEL_FAILED,
     CONDITION_KEYS_EXPOSED,
+    CONDITION_COLD_REBOOT,
     CONDITION_KINDS,
 };
 
@@ -128,6 +129,11 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_KEYS_EXPOSED] =
         {"keys-exposed", EVENT_NODE, true,
          "unless that command still runs, finish it: eidolon keys rotate DIR"},
+    [CONDITION_COLD_REBOOT] =
+        {"cold-reboot", EVENT_WORLD, true,
+         "unless that command still runs, finish it: eidolon world reboot DIR --cold\n"
+         "or return to the old world: eidolon rewind DIR NUMBER\n"
+         "only if you have done that already: eidolon history drop DIR NUMBER"},
 };
 
 #endif

@@ -185,6 +185,8 @@
  *   history disk N free N lost N oldest N
  *                 (since release 0.9) bytes of the disk that this node uses, and that are free in its page store; how
  *                 many named and undo points are on no disk, and the number of the oldest of them
+ *   cold_reboot point N
+ *                 (while one is unfinished; since release 0.14.2) the old world's restore point
  *   restorable since_ms N
  *                 (since release 0.14) the time of the oldest restore point that is not lost
  *   paging cache N resident N unsaved N misses N misses_per_s N waited_ms N waiting_percent N

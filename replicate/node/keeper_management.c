@@ -85,6 +85,10 @@ void keeper_say_status(const struct node *node, const struct node_answer *answer
     if (reach_ms != 0) {
         node_say(answer, "restorable since_ms %llu", (ull)reach_ms);
     }
+    const unsigned cold_point = restore_point_of_cold_reboot(list);
+    if (cold_point != 0) {
+        node_say(answer, "cold_reboot point %u", cold_point);
+    }
 }
 
 /* Decimal digits alone, and no more than `most`. */

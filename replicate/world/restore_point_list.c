@@ -142,6 +142,20 @@ const struct moment *moment_list_find_name(const struct moment_list *list, const
     return NULL;
 }
 
+uint32_t restore_point_of_cold_reboot(const struct moment_list *list)
+{
+    for (uint32_t row = list->count; row-- > 0;) {
+        const struct moment *point = &list->moments[row];
+        if (point->kind == MOMENT_NAMED &&
+            strncmp(point->name, COLD_MARKER_PREFIX, strlen(COLD_MARKER_PREFIX)) == 0) {
+            const bool is_undone =
+                list->rewind.epoch > point->epoch && list->rewind.number <= point->number;
+            return is_undone ? 0 : point->number;
+        }
+    }
+    return 0;
+}
+
 uint32_t moment_list_named(const struct moment_list *list)
 {
     uint32_t named = 0;

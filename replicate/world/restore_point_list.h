@@ -21,6 +21,8 @@
 #include "replicate/world/world_record.h"
 
 #define MOMENT_LIST_WORLD UINT32_MAX
+/* Begins the name of the restore point that holds the old world during a cold reboot. */
+#define COLD_MARKER_PREFIX "cold-reboot.pending."
 
 enum {
     DEFAULT_LIST_VERSION = 2,
@@ -115,6 +117,9 @@ const char *moment_kind_word(enum moment_kind kind);
 const struct moment *moment_list_find(const struct moment_list *list, uint32_t number);
 const struct moment *moment_list_find_name(const struct moment_list *list, const char *name);
 uint32_t moment_list_named(const struct moment_list *list);
+/* The restore point of an unfinished cold reboot. 0: there is none, or the last rewind has
+ * returned to the old world. */
+uint32_t restore_point_of_cold_reboot(const struct moment_list *list);
 
 /* Here and below, `uses` may be NULL. */
 enum moment_rank moment_rank(const struct moment *moment, const struct restore_point_uses *uses);

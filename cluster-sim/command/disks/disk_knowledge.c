@@ -72,6 +72,7 @@ struct replay {
     struct store_file *file;
     struct page_view *pages;
     uint64_t digest;
+    uint32_t cold_point;
 };
 
 /* Begin again with the pinned image; with zeros if there is none. */
@@ -171,8 +172,11 @@ static enum status take_list(struct replay *replay, const struct log_view *view)
     enum status status = seal_open_body(store_file_keys(replay->file), &context, entry->nonce,
                                         view->body, sizeof list, entry->tag, &list);
     status = status == STATUS_OK ? moment_list_check(&list) : status;
-    return status == STATUS_OK && list.rewind.epoch > entry->epoch ? go_back(replay, &list.rewind)
-                                                                   : status;
+    if (status != STATUS_OK) {
+        return status;
+    }
+    replay->cold_point = restore_point_of_cold_reboot(&list);
+    return list.rewind.epoch > entry->epoch ? go_back(replay, &list.rewind) : STATUS_OK;
 }
 
 static enum status apply_log(struct replay *replay, struct log *log)
@@ -199,11 +203,12 @@ static enum status apply_log(struct replay *replay, struct log *log)
     return status;
 }
 
-enum status disk_knowledge_apply(const struct disk_knowledge *knowledge, struct store_file *file,
+enum status disk_knowledge_apply(struct disk_knowledge *knowledge, struct store_file *file,
                                  struct page_view *pages, struct world_record *record,
                                  uint64_t *digest)
 {
     struct replay replay = {.file = file, .pages = pages};
+    replay.cold_point = restore_point_of_cold_reboot(store_moments(store_file_store(file)));
     rebase(&replay);
     enum status status = apply_log(&replay, knowledge->log);
     if (status != STATUS_OK || replay.record.life == WORLD_LIFE_NONE) {
@@ -212,5 +217,6 @@ enum status disk_knowledge_apply(const struct disk_knowledge *knowledge, struct 
     page_view_sort(pages);
     *record = replay.record;
     *digest = replay.digest;
+    knowledge->cold_point = replay.cold_point;
     return STATUS_OK;
 }

@@ -16,6 +16,7 @@ struct disk_knowledge {
     uint64_t term, index;
     uint64_t raft_id;      /* whose disk it is */
     bool may_lack_entries; /* bad sectors may hide the end of its log */
+    uint32_t cold_point;   /* after disk_knowledge_apply: see restore_point_of_cold_reboot */
 };
 
 /* CORRUPT, IO_ERROR, NO_MEMORY; `reason` says what was found. */
@@ -31,7 +32,7 @@ MUST_CHECK enum status disk_knowledge_members(const struct disk_knowledge *knowl
 
 /* Add the log's changes to `pages`, a view of the file's pinned image. No page is read, so the
  * caller verifies *digest. EMPTY: there is no world. Other errors: an entry cannot be applied. */
-MUST_CHECK enum status disk_knowledge_apply(const struct disk_knowledge *knowledge,
+MUST_CHECK enum status disk_knowledge_apply(struct disk_knowledge *knowledge,
                                             struct store_file *file, struct page_view *pages,
                                             struct world_record *record, uint64_t *digest);
 

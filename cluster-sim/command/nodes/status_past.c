@@ -22,7 +22,7 @@ static uint64_t ms_of(const struct timespec *time)
 void status_past_take(struct node_past *past, const char *line)
 {
     unsigned long long started_ms, count, time_ms, waited_ms, used, all;
-    unsigned from, lost, oldest;
+    unsigned from, lost, oldest, point;
     if (sscanf(line, "past started_ms %llu takeovers %llu last_ms %llu waited_ms %llu from %u",
                &started_ms, &count, &time_ms, &waited_ms, &from) == 5) {
         past->reported = true;
@@ -36,6 +36,8 @@ void status_past_take(struct node_past *past, const char *line)
         past->memory_bytes = all;
     } else if (sscanf(line, "memory room %llu", &all) == 1) {
         past->memory_room = all;
+    } else if (sscanf(line, "cold_reboot point %u", &point) == 1) {
+        past->cold_point = point;
     } else if (sscanf(line, "restorable since_ms %llu", &time_ms) == 1) {
         past->oldest_point_ms = time_ms;
     } else if (sscanf(line, "history disk %llu free %llu lost %u oldest %u", &all, &count, &lost,

@@ -25,6 +25,7 @@ struct node_past {
      * and undo points, which are taken before a rewind, upgrade or the like (docs/history.md). */
     unsigned lost_points, oldest_lost;
     uint64_t oldest_point_ms; /* of the restore points that are not lost */
+    unsigned cold_point;      /* the old world of an unfinished cold reboot; 0: none */
 };
 
 /* Parse a line of a node's `status` (include/management.h). Unrelated lines are ignored. */

@@ -50,6 +50,8 @@ static enum status open_disk(struct world_source *source, const struct cluster *
         source->record = checkpoint->record;
         source->digest = checkpoint->digest;
         source->retention = store_moments(store_file_store(source->file))->retention;
+        source->cold_point =
+            restore_point_of_cold_reboot(store_moments(store_file_store(source->file)));
         source->pages = (struct page_view){.pages_max = store_file_machine(source->file)->pages_max,
                                            .sums = store_file_pinned_sums(source->file)};
     }
@@ -341,7 +343,7 @@ static enum status count_voters(const struct candidate all[], unsigned best,
 }
 
 /* EMPTY: there is no world. */
-static enum status apply(struct world_source *source, const struct disk_knowledge *knowledge)
+static enum status apply(struct world_source *source, struct disk_knowledge *knowledge)
 {
     struct page_view *pages = &source->pages;
     const struct world_record *record = &source->record;
@@ -349,6 +351,7 @@ static enum status apply(struct world_source *source, const struct disk_knowledg
     if (knowledge->log != NULL) {
         status =
             disk_knowledge_apply(knowledge, source->file, pages, &source->record, &source->digest);
+        source->cold_point = knowledge->cold_point;
         page_rescue_note_log(source->rescue, knowledge, source->digest);
     }
     status = status == STATUS_OK ? page_view_settle(pages) : status;

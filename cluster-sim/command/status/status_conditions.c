@@ -73,6 +73,13 @@ static void derive(struct cluster_status *status, unsigned number)
                 node->past.lost_points, node->past.oldest_lost);
         lost->number = node->past.oldest_lost;
     }
+    if (number == status->leader && node->past.cold_point != 0) {
+        struct condition *cold =
+            add(node, CONDITION_COLD_REBOOT,
+                "a cold reboot is unfinished: only restore point %u has all files and objects",
+                node->past.cold_point);
+        cold->number = node->past.cold_point;
+    }
     if (host_space_level(&node->space) != HOST_HAS_SPACE) {
         char text[CONDITION_TEXT_BYTES];
         const enum condition_kind kind = host_space_describe(&node->space, number, text);

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/json.h"
-#include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
@@ -158,12 +157,9 @@ static void print_linux(const struct cluster *cluster, const struct cluster_stat
     status_print_services(cluster, &status->system);
     (void)fflush(stdout);
     system_look_warn(cluster, &status->system);
-    struct cold_marker marker;
-    if (status->system.state == SYSTEM_MISSING && cold_marker_find(status->leader, &marker) &&
-        marker.number != 0) {
-        printf("system: none yet, as a cold reboot is unfinished; if it was interrupted: %s world "
-               "reboot %s --cold\n",
-               command_name(), cluster->shown);
+    if (status->system.state == SYSTEM_MISSING &&
+        status->nodes[status->leader].past.cold_point != 0) {
+        printf("system: none yet, as a cold reboot is unfinished\n");
     } else if (status->system.state == SYSTEM_MISSING) {
         printf("system: none yet, so no program can run; to bring it: %s start %s\n", command_name(), cluster->shown);
     } else if (status->attach_port != 0 && status->background_alive) {

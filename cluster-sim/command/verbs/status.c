@@ -4,6 +4,7 @@
 #include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/client/status_ask.h"
+#include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/nodes/roster_client.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -35,6 +36,7 @@ static enum outcome command_status(struct cluster *cluster, const struct argumen
     const enum outcome refreshed = roster_client_refresh(cluster, &status);
     node_settings_refresh(cluster, &status);
     status_keys_derive(cluster, &status);
+    cold_marker_complete_status(&status);
     status_conditions_judge(&status);
     if (status.world_answers && !monitor_is_here() && defaults_of(cluster)->has_prompt) {
         status_world_ask(cluster, &status);

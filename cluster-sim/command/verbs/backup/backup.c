@@ -15,6 +15,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/encrypted_file.h"
 #include "cluster-sim/command/disks/page_rescue.h"
+#include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/files.h"
@@ -48,6 +49,7 @@ struct target {
     const char *shown;               /* as the user wrote it */
     char path[PATH_MAX];             /* absolute */
     char partial[PATH_MAX];          /* until it is whole */
+    uint64_t point;                  /* 0: the present */
     int descriptor;
     bool is_stream; /* standard output, which cannot be written twice */
     uint64_t file_bytes;
@@ -109,10 +111,9 @@ static bool passes_over(struct target *target, const struct world_source *source
     return true;
 }
 
-/* For struct world_taker. The list of pages precedes them, so a loss means another pass. */
-static enum status write_world(void *context, struct world_source *source, bool *failed)
+/* The list of pages precedes them, so a loss means another pass. */
+static enum status write_world(struct target *target, struct world_source *source, bool *failed)
 {
-    struct target *target = context;
     enum status status = target->is_stream ? world_source_verify(source) : STATUS_OK;
     if (status != STATUS_OK) {
         return status;
@@ -141,10 +142,8 @@ static enum status write_world(void *context, struct world_source *source, bool 
     return status;
 }
 
-/* For struct world_taker. */
-static enum status write_changes(void *context, struct world_source *source, bool *failed)
+static enum status write_changes(struct target *target, struct world_source *source, bool *failed)
 {
-    struct target *target = context;
     const enum status status = incremental_write(target->incremental, source, failed);
     if (status != STATUS_OK || passes_over(target, source)) {
         return status != STATUS_OK ? status : STATUS_CORRUPT;
@@ -153,6 +152,58 @@ static enum status write_changes(void *context, struct world_source *source, boo
     target->may_be_behind = source->may_be_behind;
     world_source_print_loss(source);
     return STATUS_OK;
+}
+
+/* A backup of such a world would seem complete, and displace a good one at the next prune. */
+static enum outcome refuse_unfinished(const struct cluster *cluster, const char *what,
+                                      uint64_t point)
+{
+    return outcome_fail(OUTCOME_FAILED,
+                        "backup refused: %s is unfinished, so the world lacks data; to back up the "
+                        "world before it, add --at %llu; how to finish it: %s status %s",
+                        what, (unsigned long long)point, command_name(), cluster->shown);
+}
+
+/* For struct world_taker. The disk also knows of a cold reboot if the cluster is stopped, or if it
+ * has begun just now. */
+static enum status read_source(void *context, struct world_source *source, bool *failed)
+{
+    struct target *target = context;
+    if (source->cold_point != 0 && (target->point == 0 || target->point > source->cold_point)) {
+        *failed = true;
+        (void)refuse_unfinished(target->cluster, "a cold reboot", source->cold_point);
+        return STATUS_REFUSED;
+    }
+    return target->incremental != NULL ? write_changes(target, source, failed)
+                                       : write_world(target, source, failed);
+}
+
+/* The command may have waited long, for a passphrase or for the repository. */
+static enum outcome take_world(struct cluster *cluster, uint64_t point, struct target *target)
+{
+    static struct cluster_status status;
+    const struct world_taker taker = {
+        .what = "backup", .point = point, .read = read_source, .context = target};
+    target->cluster = cluster;
+    target->point = point;
+    if (!cluster_reload(cluster)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "backup failed: %s/cluster is gone or damaged; look at: %s status %s",
+                            cluster->shown, command_name(), cluster->shown);
+    }
+    if (point != 0) {
+        return world_take(cluster, &taker);
+    }
+    status_collect(cluster, &status);
+    cold_marker_complete_status(&status);
+    const struct node_status *leader = &status.nodes[status.leader];
+    if (leader->past.cold_point != 0) {
+        return refuse_unfinished(cluster, "a cold reboot", leader->past.cold_point);
+    }
+    if (leader->health.objects_upgrading) {
+        return refuse_unfinished(cluster, "`object upgrade`", leader->health.objects_point);
+    }
+    return world_take(cluster, &taker);
 }
 
 /* --- The file --- */
@@ -188,16 +239,14 @@ static void remove_leftovers(void)
     }
 }
 
-static enum outcome begin_stream(const struct cluster *cluster)
+static enum outcome begin_stream(void)
 {
     if (isatty(STDOUT_FILENO)) {
         return outcome_fail(OUTCOME_USAGE, "`-` means standard output, which is a terminal; "
                                            "redirect it, or name a file");
     }
-    target = (struct target){.cluster = cluster,
-                             .shown = "standard output",
-                             .descriptor = STDOUT_FILENO,
-                             .is_stream = true};
+    target =
+        (struct target){.shown = "standard output", .descriptor = STDOUT_FILENO, .is_stream = true};
     return OUTCOME_OK;
 }
 
@@ -213,7 +262,6 @@ static enum outcome end_stream(void)
 static enum outcome begin_file(const struct cluster *cluster, const char *file)
 {
     struct stat about;
-    target.cluster = cluster;
     target.shown = file;
     if (!cluster_resolve(cluster, file, target.path) ||
         snprintf(target.partial, sizeof target.partial, "%s.partial-%ld", target.path,
@@ -344,14 +392,10 @@ static enum outcome conclude(struct cluster *cluster, const struct request *requ
 static enum outcome back_up_to_file(struct cluster *cluster, const struct request *request)
 {
     const char *file = request->file;
-    TRY(strcmp(file, "-") == 0 ? begin_stream(cluster) : begin_file(cluster, file));
+    TRY(strcmp(file, "-") == 0 ? begin_stream() : begin_file(cluster, file));
     enum outcome outcome = backup_get_passphrase(request->passphrase_file, true, target.passphrase);
     if (outcome == OUTCOME_OK) {
-        const struct world_taker taker = {.what = "backup",
-                                          .point = request->point.number,
-                                          .read = write_world,
-                                          .context = &target};
-        outcome = world_take(cluster, &taker);
+        outcome = take_world(cluster, request->point.number, &target);
     }
     if (outcome == OUTCOME_OK) {
         outcome = target.is_stream ? end_stream() : end_file();
@@ -369,15 +413,11 @@ static enum outcome back_up_to_file(struct cluster *cluster, const struct reques
 static enum outcome back_up_to_repository(struct cluster *cluster, const struct request *request)
 {
     static struct incremental backup;
-    const struct world_taker taker = {.what = "backup",
-                                      .point = request->point.number,
-                                      .read = write_changes,
-                                      .context = &target};
     target.incremental = &backup;
     enum outcome outcome =
         incremental_open(&backup, cluster, request->file, request->passphrase_file,
                          request->reads_all, request->may_create);
-    outcome = outcome == OUTCOME_OK ? world_take(cluster, &taker) : outcome;
+    outcome = outcome == OUTCOME_OK ? take_world(cluster, request->point.number, &target) : outcome;
     outcome = outcome == OUTCOME_OK ? incremental_finish(&backup, request->point.time_ms) : outcome;
     if (outcome == OUTCOME_OK) {
         outcome = conclude(cluster, request);
