@@ -29,6 +29,7 @@
  *                     hosts only, since release 0.14: reserve the right to drain NODE for
  *                     AGENT_LEASE_S, in RAM, or end that. `error BUSY`: another node has it
  *   agent backup      record the current time as that of the last backup
+ *   agent backup file the same, for one that is a single file (since release 0.14.2)
  *   agent disk FROM   AGENT_DISK_PIECE_BYTES of the node's disk image at offset FROM, less at its
  *                     end: `disk bytes N of N` and, unless it is empty, `data BASE64`
  *   agent uncache FROM
@@ -105,7 +106,8 @@
  *                     that it still has, so N may jump
  *   space size N free N sparse N
  *                     bytes of the disk image's file system, and by which the image can still grow
- *   backup last_ms N  the time of the last backup (ms since 1970), if known
+ *   backup last_ms N  the time of the last backup (ms since 1970), if known. The word `files_only`
+ *                     follows if the agent has only ever got `agent backup file`
  *   kernel hash HEX|unknown state good|trial next HEX|- failed HEX|-
  *                     if booted from a slot: the running kernel, one that the next boot tries, and
  *                     one from which the node fell back

@@ -70,11 +70,23 @@ void builtin_serve_uncache(struct builtin_agent *agent, struct builtin_request *
     }
 }
 
-void builtin_serve_backup(struct builtin_agent *agent, struct builtin_request *request)
+static void note_backup(struct builtin_agent *agent, struct builtin_request *request,
+                        bool has_only_files)
 {
     builtin_event(agent, LOG_INFO, EVENT_BACKUP, "a backup of the world was made");
     /* The status shows it until the next boot even if it cannot be stored. */
     agent->settings.backup_ms = builtin_wall_clock_ms(agent);
+    agent->settings.files_only_ms = has_only_files ? agent->settings.backup_ms : 0;
     (void)builtin_settings_edit(agent);
     builtin_settings_save(agent, request, builtin_reply_ok);
+}
+
+void builtin_serve_backup(struct builtin_agent *agent, struct builtin_request *request)
+{
+    note_backup(agent, request, false);
+}
+
+void builtin_serve_backup_file(struct builtin_agent *agent, struct builtin_request *request)
+{
+    note_backup(agent, request, agent->settings.files_only_ms == agent->settings.backup_ms);
 }

@@ -17,7 +17,8 @@ bool builtin_node_answers(struct builtin_agent *agent, const char *line, const c
 builtin_step builtin_serve_log, builtin_serve_events, builtin_serve_monitor;
 
 /* backup.c */
-builtin_step builtin_serve_disk, builtin_serve_uncache, builtin_serve_backup;
+builtin_step builtin_serve_disk, builtin_serve_uncache, builtin_serve_backup,
+    builtin_serve_backup_file;
 
 /* configuration.c */
 builtin_step builtin_serve_set_vlan, builtin_serve_check_vlan, builtin_serve_has_keys,

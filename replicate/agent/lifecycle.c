@@ -83,8 +83,9 @@ void builtin_serve_status(struct builtin_agent *agent, struct builtin_request *r
     builtin_slots_add_status(agent);
     builtin_watchdog_add_status(agent);
     if (agent->settings.backup_ms != 0) {
-        builtin_add_line(agent, "backup last_ms %llu",
-                         (unsigned long long)agent->settings.backup_ms);
+        builtin_add_line(
+            agent, "backup last_ms %llu%s", (unsigned long long)agent->settings.backup_ms,
+            agent->settings.files_only_ms == agent->settings.backup_ms ? " files_only" : "");
     }
     builtin_bundle_describe(agent);
     /* The command takes a pid of 0 for a node that is down. */

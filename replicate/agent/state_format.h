@@ -82,7 +82,8 @@ struct builtin_settings {
     struct builtin_staged_bundle bundle;
     uint64_t rosters_hash; /* odd; 0: no struct builtin_rosters follows this record */
     struct agent_seeds seeds;
-    uint8_t reserved[3504];
+    uint64_t files_only_ms; /* equals backup_ms while all backups were single files */
+    uint8_t reserved[3496];
 };
 
 /* The trailers of `module` and of the staged bundle, or zeros. They need no encryption. */

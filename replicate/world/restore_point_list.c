@@ -146,8 +146,7 @@ uint32_t restore_point_of_cold_reboot(const struct moment_list *list)
 {
     for (uint32_t row = list->count; row-- > 0;) {
         const struct moment *point = &list->moments[row];
-        if (point->kind == MOMENT_NAMED &&
-            strncmp(point->name, COLD_MARKER_PREFIX, strlen(COLD_MARKER_PREFIX)) == 0) {
+        if (strncmp(point->name, COLD_MARKER_PREFIX, strlen(COLD_MARKER_PREFIX)) == 0) {
             const bool is_undone =
                 list->rewind.epoch > point->epoch && list->rewind.number <= point->number;
             return is_undone ? 0 : point->number;

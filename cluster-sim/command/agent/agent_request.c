@@ -122,7 +122,7 @@ static const char *uncache(const struct agent *agent, const char *from)
 
 static void answer_status(struct agent *agent, uint64_t ticket)
 {
-    char text[REASON_BYTES + 288], reason[REASON_BYTES] = "-", backup[48] = "";
+    char text[REASON_BYTES + 288], reason[REASON_BYTES] = "-", backup[64] = "";
     const struct host_space space = host_space_measure(agent->node);
     uint64_t backup_ms = status_past_backup_ms(agent->node);
     pid_t pid = 0;
@@ -133,8 +133,9 @@ static void answer_status(struct agent *agent, uint64_t ticket)
         qemu_explain_absence(agent->node, reason, sizeof reason);
     }
     if (backup_ms != 0) {
-        (void)snprintf(backup, sizeof backup, "backup last_ms %llu\n",
-                       (unsigned long long)backup_ms);
+        (void)snprintf(backup, sizeof backup, "backup last_ms %llu%s\n",
+                       (unsigned long long)backup_ms,
+                       status_past_has_only_files(agent->node) ? " files_only" : "");
     }
     (void)snprintf(text, sizeof text,
                    "agent release " RELEASE_TEXT "\nspace size %llu free %llu sparse %llu\n"
@@ -379,8 +380,8 @@ static bool asked(void *context, const struct owner_request *request)
         answer(agent, ticket, take_monitor(agent, what + 8));
     } else if (strncmp(what, "lease ", 6) == 0 || strncmp(what, "release ", 8) == 0) {
         answer(agent, ticket, answer_lease(strchr(what, ' ') + 1, what[0] == 'l'));
-    } else if (strcmp(what, "backup") == 0) {
-        status_past_note_backup(agent->node);
+    } else if (strcmp(what, "backup") == 0 || strcmp(what, "backup file") == 0) {
+        status_past_note_backup(agent->node, strcmp(what, "backup") != 0);
         answer(agent, ticket, "ok\n");
     } else if (strncmp(what, "log older ", 10) == 0) {
         answer_piece(agent, ticket, "node.log.1", what + 10);

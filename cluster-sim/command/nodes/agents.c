@@ -55,6 +55,7 @@ static void take_backup(struct cluster_status *status, const char *text)
         last_ms > status->backup_ms) {
         status->backup_ms = last_ms;
     }
+    status->may_have_repository |= line != NULL && strstr(line, " files_only\n") == NULL;
 }
 
 static void take_space(struct node_status *node, const char *text)
@@ -158,9 +159,16 @@ enum outcome agents_send_monitor(const struct cluster *cluster,
     return outcome;
 }
 
-void agents_note_backup(const struct cluster *cluster)
+void agents_note_backup(const struct cluster *cluster, bool is_file)
 {
-    ask_all(cluster, "agent backup", COMMAND_STATUS_DEADLINE_MS);
+    struct cluster older = *cluster;
+    ask_all(cluster, is_file ? "agent backup file" : "agent backup", COMMAND_STATUS_DEADLINE_MS);
+    FOR_EACH_NODE (node, cluster->members) {
+        if (calls[node - 1].status != STATUS_INVALID) {
+            older.members &= ~node_set_of(node);
+        }
+    }
+    ask_all(&older, "agent backup", COMMAND_STATUS_DEADLINE_MS);
 }
 
 void agents_unasked(const struct cluster *cluster, struct cluster_status *status)

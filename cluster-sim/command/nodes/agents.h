@@ -84,7 +84,7 @@ MUST_CHECK enum outcome agents_send_monitor(const struct cluster *cluster,
                                             const uint8_t public_key[IDENTITY_PUBLIC_BYTES]);
 
 /* Record the time of a backup on all reachable hosts. */
-void agents_note_backup(const struct cluster *cluster);
+void agents_note_backup(const struct cluster *cluster, bool is_file);
 
 log_read agents_read_log;
 

@@ -45,7 +45,7 @@ struct node_ops {
 
     /* Is it certain, without asking anybody, that no node runs? */
     bool (*none_runs)(const struct cluster *cluster);
-    /* Set each node's `pid` or why it is not known, and `backup_ms`. */
+    /* Set each node's `pid` or why it is not known, `backup_ms` and `may_have_repository`. */
     void (*survey)(const struct cluster *cluster, struct cluster_status *status);
     /* OK: a request to the node's management port may be sent. */
     enum outcome (*prepare_request)(const struct cluster *cluster, unsigned node);
@@ -55,8 +55,8 @@ struct node_ops {
     /* Add all nodes' events from `since_ms` on. `reasons`: for each node why they are missing. */
     enum outcome (*list_events)(const struct cluster *cluster, struct event_list *list,
                                 uint64_t since_ms, const char *reasons[COMMAND_NODES_MAX]);
-    /* Record the time of a backup for `status`. */
-    void (*note_backup)(const struct cluster *cluster);
+    /* Record the time of a backup for `status`. `is_file`: it is in no repository. */
+    void (*note_backup)(const struct cluster *cluster, bool is_file);
 
     /* --- Files --- */
 

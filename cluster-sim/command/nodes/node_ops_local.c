@@ -212,6 +212,7 @@ static void survey(const struct cluster *cluster, struct cluster_status *status)
     for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
         const uint64_t backup_ms = status_past_backup_ms(node);
         status->backup_ms = backup_ms > status->backup_ms ? backup_ms : status->backup_ms;
+        status->may_have_repository |= !status_past_has_only_files(node);
     }
 }
 
@@ -260,9 +261,9 @@ static enum outcome list_events(const struct cluster *cluster, struct event_list
     return OUTCOME_OK;
 }
 
-static void note_backup(const struct cluster *cluster)
+static void note_backup(const struct cluster *cluster, bool is_file)
 {
-    status_past_note_backup(cluster_first_node(cluster));
+    status_past_note_backup(cluster_first_node(cluster), is_file);
 }
 
 /* --- Files --- */

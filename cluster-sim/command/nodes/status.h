@@ -176,6 +176,7 @@ struct cluster_status {
     char faults[COMMAND_FAULTS_BYTES];           /* cuts in words; empty: none */
     bool undeployed;                         /* no node was ever seen, nor does the world answer */
     uint64_t backup_ms;                      /* when the last backup was made, since 1970; 0: nobody knows of one */
+    bool may_have_repository;                /* a backup was incremental, or of an unknown kind */
     bool blind;                              /* too few agents answer to see a majority */
     bool world_answers;                      /* ... and does, so there is a majority */
     unsigned leader;                         /* node that leads a majority; 0: none */

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/event_file.h"
@@ -111,12 +112,27 @@ uint64_t status_past_backup_ms(unsigned node)
     return stat(node_path(path, node, "backup"), &about) == 0 ? ms_of(&about.st_mtim) : 0;
 }
 
-void status_past_note_backup(unsigned node)
+/* The file then holds its own mtime, which an older release changes without the content. */
+bool status_past_has_only_files(unsigned node)
+{
+    char path[NODE_PATH_BYTES], text[24];
+    uint64_t time_ms = status_past_backup_ms(node);
+    file_last_line(node_path(path, node, "backup"), text, sizeof text);
+    return time_ms == 0 || parse_number(text, time_ms, time_ms, &time_ms);
+}
+
+void status_past_note_backup(unsigned node, bool is_file)
 {
     char path[NODE_PATH_BYTES];
+    struct timespec now;
+    const bool has_only_files = is_file && status_past_has_only_files(node);
     int file = open(node_path(path, node, "backup"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (file >= 0) {
-        (void)futimens(file, NULL);
+        (void)clock_gettime(CLOCK_REALTIME, &now);
+        if (has_only_files) {
+            (void)dprintf(file, "%llu\n", (unsigned long long)ms_of(&now));
+        }
+        (void)futimens(file, (struct timespec[]){now, now});
         close(file);
     }
     event_note(node, EVENT_INFO, EVENT_BACKUP, "a backup of the world was made");

@@ -210,6 +210,17 @@ static void test_disk_reads_only_the_store(void **state)
     expect("agent disk 0", "error IO_ERROR");
 }
 
+static void test_backup_of_another_kind_ends_files_only_for_good(void **state)
+{
+    (void)state;
+    expect("agent backup file", "ok\n");
+    expect("agent backup file", "ok\n");
+    expect("agent status", "backup last_ms 1800000000000 files_only\n");
+    expect("agent backup", "ok\n");
+    expect("agent backup file", "ok\n");
+    expect("agent status", "backup last_ms 1800000000000\n");
+}
+
 static void test_backup_time_is_kept(void **state)
 {
     (void)state;
@@ -315,6 +326,7 @@ int main(void)
         AGENT_TEST(test_silent_disk_does_not_block_monitoring),
         AGENT_TEST(test_monitor_replaced_keys_stay_revoked),
         AGENT_TEST(test_disk_reads_only_the_store),
+        AGENT_TEST(test_backup_of_another_kind_ends_files_only_for_good),
         AGENT_TEST(test_backup_time_is_kept),
         AGENT_TEST(test_has_keys_compares_the_digest),
         AGENT_TEST(test_time_server_is_applied_and_kept),

@@ -383,7 +383,7 @@ static enum outcome conclude(struct cluster *cluster, const struct request *requ
     }
     /* The age of the last backup is that of the last complete state. Members may have changed. */
     if (request->point.number == 0 && outcome == OUTCOME_OK && cluster_reload(cluster)) {
-        node_ops(cluster)->note_backup(cluster);
+        node_ops(cluster)->note_backup(cluster, target.incremental == NULL);
     }
     return outcome;
 }
@@ -429,7 +429,6 @@ static enum outcome back_up_to_repository(struct cluster *cluster, const struct 
 
 static enum outcome run_backup(struct cluster *cluster, const struct arguments *arguments)
 {
-    static struct cluster_status status;
     char resolved[PATH_MAX];
     const char *at = arguments_option(arguments, &at_option);
     const bool is_incremental = arguments_has(arguments, &incremental_option);
@@ -457,8 +456,6 @@ static enum outcome run_backup(struct cluster *cluster, const struct arguments *
         request.passphrase_file = resolved; /* as the caller meant it */
     }
     TRY(at != NULL ? history_find(cluster, "backup", at, &request.point) : OUTCOME_OK);
-    node_ops(cluster)->survey(cluster, &status);
-    known_repositories_survey(cluster, &status);
     return is_incremental ? back_up_to_repository(cluster, &request)
                           : back_up_to_file(cluster, &request);
 }

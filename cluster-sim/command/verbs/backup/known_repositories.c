@@ -2,23 +2,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/files.h"
-#include "cluster-sim/command/state/swap.h"
 
 /* An entry begins and ends with a newline, so a torn write spoils no later one. */
-#define ENTRY_NONE "\nnone\n"
 #define ENTRY_UNKNOWN "\nunknown\n"
 
 enum { FILE_BYTES_MAX = 64 << 20, ENTRY_BYTES = 4 * PATH_MAX, SPELLINGS = 3 };
-
-static bool is_first_backup; /* for a directory in which that cannot be recorded */
 
 static int append(const char *entry)
 {
@@ -58,25 +55,9 @@ static void record(const struct cluster *cluster, const char *entry)
     }
 }
 
-int known_repositories_mark_restored(void)
+int known_repositories_mark_unknown(void)
 {
     return append(ENTRY_UNKNOWN);
-}
-
-void known_repositories_survey(const struct cluster *cluster, const struct cluster_status *status)
-{
-    glob_t found = {.gl_pathc = 0};
-    bool has_answer = false;
-    FOR_EACH_NODE (node, cluster->members) {
-        has_answer |= !status->nodes[node].host_silent;
-    }
-    if (!has_answer || find("\n") != ENOENT) {
-        return;
-    }
-    is_first_backup = status->backup_ms == 0 &&
-                      glob(MIGRATION_LOCAL "/node*/backup", 0, NULL, &found) == GLOB_NOMATCH;
-    globfree(&found);
-    record(cluster, is_first_backup ? ENTRY_NONE : ENTRY_UNKNOWN);
 }
 
 /* Both paths are absolute and canonical. */
@@ -113,6 +94,7 @@ static void spell(const struct cluster *cluster, const char *path,
 /* NULL: nothing speaks against a new repository. */
 static const char *find_objection(const struct cluster *cluster, const char *path)
 {
+    static struct cluster_status status;
     char entries[SPELLINGS][ENTRY_BYTES];
     spell(cluster, path, entries);
     for (unsigned at = 0; at < SPELLINGS; at++) {
@@ -122,12 +104,19 @@ static const char *find_objection(const struct cluster *cluster, const char *pat
                               : "has an unreadable file `" REPOSITORIES_FILE "`";
         }
     }
-    if (is_first_backup || find("\n/") == 0 || find(ENTRY_NONE) == 0) {
+    if (find("\n/") == 0) {
         return NULL;
     }
-    return find(ENTRY_UNKNOWN) == 0
-               ? "was restored from one, or backed up by an older release or from another directory"
-               : "cannot find out now whether it has had one";
+    node_ops(cluster)->survey(cluster, &status);
+    if (status.may_have_repository || find(ENTRY_UNKNOWN) != ENOENT) {
+        return "was restored from one, or backed up by an older release or from another directory";
+    }
+    FOR_EACH_NODE (node, cluster->members) {
+        if (!status.nodes[node].host_silent) {
+            return NULL;
+        }
+    }
+    return "may have had one, and no host answers";
 }
 
 enum outcome known_repositories_check_new(const struct cluster *cluster,

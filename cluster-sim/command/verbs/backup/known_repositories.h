@@ -2,20 +2,18 @@
  * A job that mirrors it would then delete all earlier backups. Works in the cluster's directory.
  *
  * DIR/repositories only grows. It has lines with the paths of the repositories that were written
- * to. While it has none, a line `none` or `unknown` says whether there may be others. */
+ * to, and a line `unknown` if there may be one at a path that is not known. */
 #ifndef EIDOLON_COMMAND_VERBS_BACKUP_KNOWN_REPOSITORIES_H
 #define EIDOLON_COMMAND_VERBS_BACKUP_KNOWN_REPOSITORIES_H
 
-#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/repository/repository.h"
+#include "cluster-sim/command/state/cluster.h"
 
 #define NEW_REPOSITORY_OPTION "--new-repository"
 
-/* For a directory that is being restored from a repository. Returns 0 or an errno value. */
-MUST_CHECK int known_repositories_mark_restored(void);
-
-/* Before any backup, and before the functions below: learn whether it is the cluster's first. */
-void known_repositories_survey(const struct cluster *cluster, const struct cluster_status *status);
+/* For a directory that is restored from a repository, or loses its nodes' record of backups.
+ * Returns 0 or an errno value. */
+MUST_CHECK int known_repositories_mark_unknown(void);
 
 /* May the located repository be created without the option? FAILED: reported. */
 MUST_CHECK enum outcome known_repositories_check_new(const struct cluster *cluster,

@@ -35,7 +35,7 @@ static int take_keys(void *context, struct cluster *cluster, struct cluster_secr
         error = settings_write_rename(heir->options->directory);
     }
     if (error == 0 && heir->input.entry != NULL) {
-        error = known_repositories_mark_restored();
+        error = known_repositories_mark_unknown();
     }
     if (error != 0) {
         return error;

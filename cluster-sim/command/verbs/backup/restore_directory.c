@@ -99,7 +99,7 @@ static int take_identity(void *context, struct cluster *cluster, struct cluster_
     }
     secrets->network.history = directory->history;
     secrets->ssh = former->content->facts.ssh;
-    const int error = former->is_from_repository ? known_repositories_mark_restored() : 0;
+    const int error = former->is_from_repository ? known_repositories_mark_unknown() : 0;
     if (error != 0) {
         return error;
     }

@@ -4,10 +4,13 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/nodes/status_past.h"
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/swap.h"
+#include "cluster-sim/command/verbs/backup/known_repositories.h"
 #include "cluster-sim/command/verbs/history/copy.h"
 
 struct original {
@@ -49,6 +52,18 @@ static enum outcome read_keys(const struct cluster *cluster, struct original *or
     return OUTCOME_OK;
 }
 
+/* The hosts begin without the local nodes' record. */
+static enum outcome remember_backups(const struct cluster *cluster)
+{
+    FOR_EACH_NODE (node, cluster->members) {
+        const int error = status_past_has_only_files(node) ? 0 : known_repositories_mark_unknown();
+        if (error != 0) {
+            return files_fail_write(cluster, REPOSITORIES_FILE, error);
+        }
+    }
+    return OUTCOME_OK;
+}
+
 static enum outcome create(const struct cluster *cluster, const struct create_options *place,
                            struct original *original)
 {
@@ -60,6 +75,7 @@ static enum outcome create(const struct cluster *cluster, const struct create_op
                                      .heritage = &heritage};
     copy_inherit_options(&options, cluster, &original->source.boot);
     TRY(read_keys(cluster, original));
+    TRY(remember_backups(cluster));
     const enum outcome outcome = create_cluster(&options);
     TRY(copy_turn_to(cluster));
     return outcome;
