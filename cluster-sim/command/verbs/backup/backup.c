@@ -15,7 +15,6 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/encrypted_file.h"
 #include "cluster-sim/command/disks/page_rescue.h"
-#include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/files.h"
@@ -23,6 +22,7 @@
 #include "cluster-sim/command/verbs/backup/backup_write.h"
 #include "cluster-sim/command/verbs/backup/incremental.h"
 #include "cluster-sim/command/verbs/backup/known_repositories.h"
+#include "cluster-sim/command/verbs/backup/unfinished.h"
 #include "cluster-sim/command/verbs/history/history.h"
 
 static const struct command_option at_option = {
@@ -154,25 +154,14 @@ static enum status write_changes(struct target *target, struct world_source *sou
     return STATUS_OK;
 }
 
-/* A backup of such a world would seem complete, and displace a good one at the next prune. */
-static enum outcome refuse_unfinished(const struct cluster *cluster, const char *what,
-                                      uint64_t point)
-{
-    return outcome_fail(OUTCOME_FAILED,
-                        "backup refused: %s is unfinished, so the world lacks data; to back up the "
-                        "world before it, add --at %llu; how to finish it: %s status %s",
-                        what, (unsigned long long)point, command_name(), cluster->shown);
-}
-
-/* For struct world_taker. The disk also knows of a cold reboot if the cluster is stopped, or if it
- * has begun just now. */
+/* For struct world_taker. */
 static enum status read_source(void *context, struct world_source *source, bool *failed)
 {
     struct target *target = context;
-    if (source->cold_point != 0 && (target->point == 0 || target->point > source->cold_point)) {
-        *failed = true;
-        (void)refuse_unfinished(target->cluster, "a cold reboot", source->cold_point);
-        return STATUS_REFUSED;
+    const enum status status = unfinished_check_source(target->cluster, source, target->point);
+    if (status != STATUS_OK) {
+        *failed = status == STATUS_REFUSED;
+        return status;
     }
     return target->incremental != NULL ? write_changes(target, source, failed)
                                        : write_world(target, source, failed);
@@ -181,7 +170,6 @@ static enum status read_source(void *context, struct world_source *source, bool 
 /* The command may have waited long, for a passphrase or for the repository. */
 static enum outcome take_world(struct cluster *cluster, uint64_t point, struct target *target)
 {
-    static struct cluster_status status;
     const struct world_taker taker = {
         .what = "backup", .point = point, .read = read_source, .context = target};
     target->cluster = cluster;
@@ -191,18 +179,7 @@ static enum outcome take_world(struct cluster *cluster, uint64_t point, struct t
                             "backup failed: %s/cluster is gone or damaged; look at: %s status %s",
                             cluster->shown, command_name(), cluster->shown);
     }
-    if (point != 0) {
-        return world_take(cluster, &taker);
-    }
-    status_collect(cluster, &status);
-    cold_marker_complete_status(&status);
-    const struct node_status *leader = &status.nodes[status.leader];
-    if (leader->past.cold_point != 0) {
-        return refuse_unfinished(cluster, "a cold reboot", leader->past.cold_point);
-    }
-    if (leader->health.objects_upgrading) {
-        return refuse_unfinished(cluster, "`object upgrade`", leader->health.objects_point);
-    }
+    TRY(point == 0 ? unfinished_check_cluster(cluster) : OUTCOME_OK);
     return world_take(cluster, &taker);
 }
 
