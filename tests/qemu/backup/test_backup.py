@@ -3,13 +3,13 @@
 import glob
 import json
 import os
-import pty
 import signal
 import subprocess
 
 import compat
 import programs
 from clients import CounterClient
+from at_terminal import type_at_terminal
 from lab import EIDOLON, FAILED, OK, Cluster, TestCase, eidolon, wait_until
 from processes import wait_for
 from scenario import WatchedCluster
@@ -43,29 +43,6 @@ def passphrase_file(folder, text=PASSPHRASE):
     with open(path, "w") as file:
         file.write(text + "\n")
     return path
-
-
-def type_at_terminal(arguments, lines):
-    """Run the command at a terminal and type a line at each question. What the terminal showed, and
-    the exit status."""
-    pid, terminal = pty.fork()
-    if pid == 0:
-        os.execv(EIDOLON, [EIDOLON, *arguments])
-    shown = b""
-    for question, line in lines:
-        while question not in shown.rsplit(b"\n", 1)[-1]:
-            try:
-                shown += os.read(terminal, 4096)
-            except OSError:
-                raise AssertionError(f"it exited before asking {question}: {shown}") from None
-        os.write(terminal, line.encode() + b"\n")
-    try:
-        while data := os.read(terminal, 4096):
-            shown += data
-    except OSError:
-        pass  # the other end is closed
-    os.close(terminal)
-    return shown.decode(), os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
 
 
 class Backup(TestCase):

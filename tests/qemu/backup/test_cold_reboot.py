@@ -11,6 +11,7 @@ import compat
 import tree_census
 from lab import DEGRADED, EIDOLON, FAILED, OK, ROOT, TestCase, wait_until
 from programs import CORRUPT
+from vault import VaultCase
 
 PLANTED_KERNEL = os.path.join(ROOT, "build", "tests", "linux_planted_kernel.elf")
 SERVICE = """mkdir -p /etc/systemd/system; cat >/etc/systemd/system/diary.service <<END
@@ -184,7 +185,7 @@ class OneNode(TestCase):
         wait_until(lambda: not metric("eidolon_condition", "world-full"), "the condition ends")
 
 
-class ThreeNodes(TestCase):
+class Interrupted(VaultCase):
     def kill_at(self, cluster, words):
         command = [EIDOLON, "world", "reboot", cluster.directory, "--cold", "--force"]
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
@@ -193,6 +194,38 @@ class ThreeNodes(TestCase):
                 said += line
             process.kill()
         self.assertIn(words, said)
+
+    def assert_backup_is_refused(self, cluster):
+        """Returns the restore point that it names."""
+        result = self.backup(cluster.directory, "vault", "--incremental")
+        self.assertExit(result, FAILED, "cold reboot is unfinished")
+        return re.search(r"--at (\d+)", result.stderr)[1]
+
+    def assert_unfinished(self, cluster):
+        status = cluster.status()
+        self.assertEqual(status["state"], "degraded")
+        self.assertIn("cold-reboot", [each["kind"] for each in status["conditions"]])
+        return self.assert_backup_is_refused(cluster)
+
+    def test_status_and_backup_wait_until_files_and_objects_are_back(self):
+        cluster = self.cluster(nodes=1, system="small")
+        cluster.execute("root.things = [1, 2]")
+        self.kill_at(cluster, "into a fresh Linux layer")
+        point = self.assert_unfinished(cluster)
+        self.add(cluster, "--at", point)
+        self.assertEqual(self.restored("vault").execute("print(root.things)"), "[1, 2]\n")
+        cluster.command("rewind", point, "--yes")
+        cluster.wait_ok()
+        self.add(cluster)
+
+        self.kill_at(cluster, "reading restore point")
+        self.assert_unfinished(cluster)
+        cluster.kill_all()
+        self.assert_backup_is_refused(cluster)
+        cluster.start()
+        self.assertExit(reboot(cluster), OK)
+        self.add(cluster)
+        cluster.wait_ok()
 
     def test_no_acknowledged_write_is_lost_through_interruptions(self):
         cluster, acknowledged = self.cluster(nodes=3, system="small"), []
@@ -220,7 +253,8 @@ class ThreeNodes(TestCase):
         self.kill_at(cluster, "into a fresh Linux layer")
         cluster.stop()
         self.assertExit(cluster.try_command("start"), FAILED, "cold reboot is unfinished")
-        cluster.wait_ok()
+        wait_until(lambda: all(node["state"] == "up" for node in cluster.status()["nodes"]),
+                   "all nodes are up")
         self.kill_at(cluster, "reading restore point")
         shell(cluster, "echo new >/root/later")
         result = reboot(cluster)

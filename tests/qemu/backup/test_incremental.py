@@ -1,16 +1,13 @@
 """Incremental backups. tests/unit/command/test_repository.c has the faults at each write."""
 
 import fcntl
-import json
-import pathlib
 import shutil
 import subprocess
-import tempfile
 
-from lab import DEGRADED, EIDOLON, FAILED, NOT_FOUND, OK, USAGE, Cluster, TestCase
+from lab import DEGRADED, EIDOLON, FAILED, NOT_FOUND, OK, USAGE
 from processes import Process, wait_for
+from vault import SMALL, VaultCase, files_of
 
-SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
 FILL = """
 import os, random
 data = os.open("/data", os.O_RDWR | os.O_CREAT)
@@ -23,45 +20,7 @@ def scatter(count):
 """
 
 
-def files_of(directory):
-    return {path: path.read_bytes() for path in directory.rglob("*") if path.is_file()}
-
-
-class Incremental(TestCase):
-    def setUp(self):
-        self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.vault = self.place / "vault"
-        (self.place / "passphrase").write_text("four words of mine\n")
-        self.secret = "--passphrase-file", str(self.place / "passphrase")
-
-    def eidolon(self, *words):
-        return subprocess.run([EIDOLON, *map(str, words), *self.secret], cwd=self.place, input="",
-                              capture_output=True, text=True, timeout=180)
-
-    def backup(self, *words):
-        return self.eidolon("backup", *words)
-
-    def report(self, *words, code=OK):
-        result = self.backup(*words, "-o", "json")
-        self.assertExit(result, code)
-        return json.loads(result.stdout)
-
-    def add(self, cluster, *options, code=OK):
-        return self.report(cluster.directory, "vault", "--incremental", *options, code=code)
-
-    def states(self, *words, code=OK):
-        return [each["state"] for each in self.report(*words, code=code)["backups"]]
-
-    def restore(self, source, *options):
-        return self.eidolon("restore", source, "new", *options)
-
-    def restored(self, source, *options):
-        self.assertExit(self.restore(source, "--clone", *options), OK, "restored")
-        cluster = Cluster(str(self.place / "new"))
-        self.addCleanup(self.remove_cluster, cluster)
-        cluster.start()
-        return cluster
-
+class Incremental(VaultCase):
     def test_scattered_change_of_one_percent_costs_three_percent(self):
         cluster = self.cluster(1, world_memory=256)
         cluster.execute(FILL.replace("MIB", "128"), timeout_s=600)
@@ -149,6 +108,6 @@ class Incremental(TestCase):
 
         (self.place / "passphrase").write_text("another\n")
         self.assertExit(self.backup("--list", "vault"), FAILED, "does not open")
-        (self.vault / "key").unlink()
+        next(self.vault.glob("key-*")).unlink()
         self.assertExit(self.backup(cluster.directory, "vault", "--incremental"), FAILED,
                         "key is missing")

@@ -210,6 +210,7 @@ ARGUMENTS = {
               **dict.fromkeys(("--flush", "--power-cut", "--watchdog"), "metal_check consent")},
     "backup": {"FILE": "DIR DIR/kernel.next => own files", "--at": "past clone_and_backup",
                "--incremental": "DIR - --incremental => name a directory",
+               "--new-repository": "DIR NEW --new-repository => needs --incremental",
                "--read-all": "DIR NEW --read-all => needs --incremental",
                "-o": "DIR - -o json => name a file",
                "--passphrase-file": "DIR NEW --passphrase-file missing => missing"},
@@ -240,7 +241,8 @@ ARGUMENTS = {
                 "--stop": "every_command capture_records"},
     "port": {},
     "stop": {},
-    "destroy": {"--leave-hosts": "DIR --leave-hosts => for a cluster on hosts"},
+    "destroy": {"--leave-hosts": "DIR --leave-hosts => for a cluster on hosts",
+                "--yes": "slips unless_yes"},
     "demo": {},
     "--version": {},
 }

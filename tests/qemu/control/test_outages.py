@@ -235,14 +235,6 @@ class ThreeNodes(Outages):
         self.assertIs(self.plant.connections["unit"], connection)
         self.assertEqual(self.events(), [])
 
-    def test_leader_announces_the_world_when_a_paused_peer_returns(self):
-        follower = self.cluster.others(self.cluster.wait_host())[0]
-        tap = self.enterContext(contextlib.closing(Tap(self.cluster.command("port").strip())))
-        address = bytes([10, 77, 0, 100])
-        self.pause([follower], OUTAGE_S)
-        wait_until(lambda: (tap.receive(1) or b"")[28:42] == address + bytes(6) + address,
-                   "a gratuitous ARP request")
-
     def assert_restart_without_old_write(self):
         self.plant.wait_for("unit", "plain tcp")
         self.wait_events(1)

@@ -28,7 +28,7 @@ exec setpriv --bounding-set=-dac_override --inh-caps=-dac_override "$@"
 # The probe is the only start of QEMU that has no name.
 QEMU = """#!/bin/sh
 case "$*" in *-name*) echo "$*" >{place}/node; exec {fake} "$@";; esac
-echo >>{place}/probes
+echo "$*" >>{place}/probes
 . {place}/probe
 """
 
@@ -36,6 +36,7 @@ echo >>{place}/probes
 @needs_root
 class Accel(lab.TestCase):
     BESIDE_OTHERS = True
+    prefix = []
 
     def setUp(self):
         self.place = self.folder()
@@ -64,7 +65,8 @@ class Accel(lab.TestCase):
     def command(self, *words):
         """It must succeed and print nothing for scripts; returns its standard error."""
         result = subprocess.run(
-            ["unshare", "-m", "sh", "-c", ON_MACHINE, "sh", self.place, lab.EIDOLON, *words],
+            ["unshare", "-m", "sh", "-c", ON_MACHINE, "sh", self.place, *self.prefix, lab.EIDOLON,
+             *words],
             env={**os.environ, **lab.UNBORN, "EIDOLON_QEMU": os.path.join(self.place, "qemu")},
             capture_output=True,
             text=True,
@@ -141,9 +143,28 @@ class Accel(lab.TestCase):
         self.create()
         self.assertIn("processor lacks fsgsbase, smap\n", self.start("tcg"))
 
-    def test_processor_with_meltdown_gets_no_kvm_even_if_asked(self):
+    def test_processor_with_meltdown_gets_kvm_only_if_asked_and_with_a_warning(self):
         self.write("meltdown", "Mitigation: PTI\n")
-        for options in ((), ("--accel", "kvm")):
-            self.assertIn("Meltdown", self.create(*options))
-            self.start("tcg")
-            self.directory += "2"
+        self.assertRegex(self.create(), f"{EMULATED}.*Meltdown.*--accel kvm")
+        self.start("tcg")
+        self.directory += "2"
+        self.assertRegex(self.create("--accel", "kvm"), "warning: .*Meltdown")
+        self.assertRegex(self.start("kvm"), "warning: .*Meltdown")
+
+    def test_probe_has_the_machine_of_the_node(self):
+        self.set_flags(f"{FLAGS} vmx avx2 fma f16c bmi1 bmi2 movbe abm")
+        self.create("--cpu", "x86-64-v3", "--cores", "2")
+        self.start("kvm")
+        machine = self.read("probes").partition("-no-reboot")[0]
+        self.assertIn("+avx2", machine)
+        self.assertEqual(machine, self.read("node").partition("-initrd")[0])
+
+    def test_real_probe_needs_only_the_firmware_of_the_build(self):
+        """Our QEMU runs in its own place, but emulates; SeaBIOS is hidden."""
+        self.write("real", "")
+        self.write("qemu", f'#!/bin/bash\necho "$*" >{self.place}/node\n'
+                           f'exec {self.place}/real "${{@/#kvm/tcg}}"\n', 0o755)
+        self.prefix = ["sh", "-ec", 'mount --bind "$0" real; mount --bind qemu "$0"; '
+                       'mount -t tmpfs none /usr/share/seabios; EIDOLON_QEMU= exec "$@"', lab.QEMU]
+        self.create()
+        self.assertEqual(self.start("kvm"), "")

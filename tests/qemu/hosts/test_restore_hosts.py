@@ -59,6 +59,8 @@ class FolderLost(OnHosts):
             file.write("words\n")
         options = ("--passphrase-file", secret)
         self.wait_state("ok")
+        with open(os.path.join(self.directory, "cluster"), "a") as file:
+            file.write("# more than a backup has room for\r\n" * 200)
         self.done("backup", self.directory, saved, *options)
         self.done("exec", self.directory, "root.newer = 1")
         self.end_background()
@@ -77,6 +79,9 @@ class FolderLost(OnHosts):
         full, second = (json.loads(self.eidolon(*again).stdout) for _ in range(2))
         self.assertLess(second["read_bytes"], full["read_bytes"] / 2)
         self.done("backup", "--verify", f"{saved}.again", *options)
+        shutil.rmtree(f"{saved}.again")
+        os.unlink(os.path.join(self.directory, "repositories"))  # as in any other directory
+        self.assertExit(self.eidolon(*again), lab.FAILED, "--new-repository")
         self.done("node", "stop", self.directory, 1)
         shutil.rmtree(self.files(self.hosts[0]), ignore_errors=True)
         self.hosts[0].die()

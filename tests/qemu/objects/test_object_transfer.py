@@ -166,6 +166,8 @@ class Upgrade(Case):
             self.assertIn("being upgraded", refused.stdout + refused.stderr)
         self.assertExit(cluster.try_command("world", "acknowledge"), FAILED, "object upgrade")
         cluster.stop()
+        self.assertExit(cluster.try_command("backup", "-", "--passphrase-file", __file__), FAILED,
+                        "`object upgrade` is unfinished")
         cluster.start()
         undo = cluster.command("object", "upgrade").split()[-1]
         last = int(counter.output().rpartition("count ")[2].split()[0])

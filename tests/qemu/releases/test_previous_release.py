@@ -16,7 +16,7 @@ from compose_project import Project, addresses
 from lab import OK, wait_until
 from processes import Process, read_line
 
-PAGING, COMPOSE = (0, 7, 0), (0, 8, 0)  # the first releases that have them
+PAGING, COMPOSE, REPOSITORY = (0, 7, 0), (0, 8, 0), (0, 14, 0)  # the first releases that have them
 KERNEL = os.path.join(lab.ROOT, "build", "kernel.elf")
 UPGRADE_S = 600
 
@@ -159,6 +159,7 @@ class Upgrade:
         self.update_linux_layer(heir)
         self.note(heir, "restored")
         self.assert_holds(heir, [*notes, "restored"], step=16)
+        heir.command("destroy")
 
     def test_data_connections_restore_points_and_the_backup_survive(self):
         sizes = ("--size", "512M", "--memory", 176) if self.has_paging else ()
@@ -168,6 +169,9 @@ class Upgrade:
         notes = ["first", "second", "third"]
         backup = os.path.join(self.place, "backup")
         cluster.old.command("backup", backup, *self.secret)
+        vaults = [os.path.join(self.place, "vault")] * (self.RELEASE.version >= REPOSITORY)
+        for vault in vaults:
+            cluster.old.command("backup", vault, "--incremental", *self.secret)
         points = {(point["number"], point["name"]) for point in cluster.old.moments()
                   if point["kind"] != "scheduled"}
         ask = self.open_connections(cluster.old)
@@ -189,7 +193,8 @@ class Upgrade:
 
         self.assert_restore_points_work(cluster, [*notes, "upgraded"])
         cluster.command("destroy")
-        self.assert_backup_is_restored(backup, notes)
+        for source in backup, *vaults:
+            self.assert_backup_is_restored(source, notes)
 
 
 PREVIOUS = earlier_releases.table()[-1]

@@ -14,6 +14,7 @@ RELEASE_0_1 = "5ee5d5a"
 RELEASE_0_2 = "737a081"
 RELEASE_81BB865 = "81bb865"  # it calls itself 0.2.0, too
 RELEASE_0_8_5 = "f4ef73b"
+RELEASE_0_14_1 = "2065f94"
 
 needs_compat = earlier_releases.needs(RELEASE_0_1)
 

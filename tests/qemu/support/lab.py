@@ -249,6 +249,8 @@ class TestCase(unittest.TestCase):
     def cluster(self, nodes=3, start=True, environment=None, **options):
         """Create (and start) a cluster; options are `create`'s, with _ for -, True for no value."""
         directory = os.path.join(self.folder(), "c")
+        if "EIDOLON_QEMU" in (environment or {}):  # stand-ins know neither KVM nor its probe
+            options.setdefault("accel", "tcg")
         arguments = [text for name, value in options.items()
                      for text in (f"--{name.replace('_', '-')}", value) if text is not True]
         # The world is born on whole hardware, whatever its nodes have.

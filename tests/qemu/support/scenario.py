@@ -27,6 +27,8 @@ class WatchedCluster(Cluster):
         super().__init__(os.path.join(self.parent, "c"), environment)
         self.nodes = range(1, nodes + 1)
         self.digests = {}
+        if "EIDOLON_QEMU" in self.environment:  # as in lab.TestCase.cluster
+            options.setdefault("accel", "tcg")
         arguments = [text for name, value in options.items() for text in (f"--{name.replace('_', '-')}", value)]
         try:
             self.command("create", "--nodes", nodes, *arguments)

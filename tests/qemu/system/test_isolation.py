@@ -36,9 +36,10 @@ def is_resident(cluster):
 
 class OneNode(Strays):
     def test_strays_end_alone_with_each_method(self):
-        cluster = self.cluster(nodes=1, system="small")
+        cluster = self.cluster(nodes=1, system="small", accel="tcg")
         cluster.command("put", STRAYS, "--to", "/tmp/strays")
         self.assert_isolated(cluster, "flush")
+        self.assertIn("\naccelerator: node 1 tcg (emulated)\n", cluster.command("status"))
         cluster.command("put", STRAYS.replace("strays", "shares"), "--to", "/tmp/shares")
         wait_until(lambda: is_resident(cluster), "no other thread waits for pages any more")
         self.assertEqual(cluster.command("shell", "--", "/tmp/shares", "alone"), "done\n")
@@ -48,12 +49,13 @@ class OneNode(Strays):
         cluster.environment = AS_UNDER_KVM
         cluster.start()
         self.assert_isolated(cluster, "roots")
+        self.assertEqual(cluster.node(1)["accelerator"], "other")
         self.end_large_array(cluster)
 
 
 class Failover(Strays):
     def test_strays_end_alone_while_the_world_moves_between_methods(self):
-        cluster = self.cluster(system="small")
+        cluster = self.cluster(system="small", accel="tcg")
         cluster.command("put", STRAYS, "--to", "/tmp/strays")
         cluster.execute(programs.ECHO)
         echo = self.connect(cluster.forward(programs.ECHO_PORT))

@@ -18,6 +18,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/repository/check.h"
 #include "cluster-sim/command/repository/packs.h"
 #include "cluster-sim/command/repository/prune.h"
@@ -25,6 +26,7 @@
 #include "cluster-sim/command/repository/save.h"
 #include "cluster-sim/command/repository/tree.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/origin.h"
 #include "include/hash64.h"
 #include "replicate/world/page_check.h"
 
@@ -614,15 +616,97 @@ static void test_repository_only_prune_excludes_other_commands(void **state)
 
 static void test_repository_links_are_not_followed(void **state)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], pack[PATH_MAX];
     (void)state;
     begin();
     assert_true(back_up());
-    assert_int_equal(symlink("key", repository_path(&repository, "file.new", path)), 0);
+    find_pack(0, pack);
+    assert_int_equal(symlink(pack, repository_path(&repository, "file.new", path)), 0);
     assert_int_equal(repository_write(&repository, "file", "", 0), OUTCOME_OK);
     assert_string_equal(verify(), "i");
     assert_int_equal(symlink("00", repository_path(&repository, "packs/07", path)), 0);
     assert_false(reopen(REPOSITORY_PRUNE));
+}
+
+static void test_repository_two_in_one_directory_are_read_continued_and_pruned(void **state)
+{
+    char pattern[PATH_MAX], aside[PATH_MAX];
+    glob_t key;
+    (void)state;
+    for (unsigned is_first = 0; is_first < 2; is_first++) {
+        begin();
+        assert_true(back_up());
+        assert_int_equal(glob(repository_path(&repository, "key-*", pattern), 0, NULL, &key), 0);
+        assert_int_equal(__real_rename(key.gl_pathv[0], repository_path(&repository, "x", aside)),
+                         0);
+        globfree(&key);
+        assert_false(reopen(REPOSITORY_ADD));
+        repository.is_new = true;
+        assert_int_equal(repository_open(&repository, "words"), OUTCOME_OK);
+        assert_true(back_up());
+        repository_path(&repository, is_first ? "key" : "key-ffffffffffffffff", pattern);
+        assert_int_equal(__real_rename(aside, pattern), 0);
+        change(3968, 4224, 16);
+        assert_true(back_up());
+        assert_string_equal(verify(), "iii");
+        assert_int_equal(prune(1), OUTCOME_OK);
+        assert_string_equal(verify(), "i");
+    }
+}
+
+static void add_root(char name, uint64_t instance, uint64_t day, uint64_t epoch)
+{
+    static struct catalog_head head = {.bytes = BACKUP_EPOCH_OFFSET + sizeof epoch};
+    assert_true(reopen(REPOSITORY_ADD));
+    struct catalog_entry entry = catalog_new_entry(&repository);
+    entry.is_unfinished = false;
+    entry.root.name[0] = name;
+    entry.root.instance = instance;
+    entry.root.made_s = day * 86400;
+    memcpy(head.data + BACKUP_EPOCH_OFFSET, &epoch, sizeof epoch);
+    assert_int_equal(catalog_write(&repository, &entry, &head), OUTCOME_OK);
+}
+
+/* The epochs of the backups that stay, oldest first. */
+static void assert_kept_epochs(unsigned last, unsigned daily, const char *expected)
+{
+    char kept[BACKUPS_MAX] = "";
+    assert_true(reopen(REPOSITORY_READ));
+    retention_apply(repository.backups, repository.backup_count,
+                    (unsigned[RETENTION_RULES]){last, daily});
+    for (size_t at = 0; at < repository.backup_count; at++) {
+        if (!repository.backups[at].is_unwanted) {
+            kept[strlen(kept)] = (char)('0' + repository.backups[at].epoch);
+        }
+    }
+    assert_string_equal(kept, expected);
+}
+
+static void test_repository_wrong_dates_displace_no_newer_backup(void **state)
+{
+    static const uint64_t days[] = {100, 101, 467, 103, 104, 1};
+    (void)state;
+    begin();
+    for (unsigned at = 0; at < sizeof days / sizeof days[0]; at++) {
+        add_root('c', 2, days[at], at + 1);
+    }
+    assert_kept_epochs(9, 0, "123456");
+    assert_kept_epochs(2, 0, "56");
+    assert_kept_epochs(0, 3, "23456");
+}
+
+static void test_repository_roots_without_an_instance_belong_to_the_original(void **state)
+{
+    (void)state;
+    begin();
+    add_root('c', 0, 1, 1);
+    add_root('d', 0, 2, 2);
+    add_root('c', 4 | ORIGIN_INSTANCE_IS_COPY, 3, 3);
+    assert_kept_epochs(1, 0, "123");
+    add_root('c', 2, 4, 4);
+    assert_kept_epochs(1, 0, "234");
+    add_root('c', 6, 5, 5);
+    assert_kept_epochs(1, 0, "12345");
 }
 
 enum { DATES = 7 };
@@ -677,6 +761,9 @@ int main(void)
         cmocka_unit_test(test_repository_equal_sums_fool_neither_read_all_nor_another_cluster),
         cmocka_unit_test(test_repository_only_prune_excludes_other_commands),
         cmocka_unit_test(test_repository_links_are_not_followed),
+        cmocka_unit_test(test_repository_two_in_one_directory_are_read_continued_and_pruned),
+        cmocka_unit_test(test_repository_wrong_dates_displace_no_newer_backup),
+        cmocka_unit_test(test_repository_roots_without_an_instance_belong_to_the_original),
         cmocka_unit_test(test_repository_retention_keeps_the_newest_of_each_period),
     };
     return cmocka_run_group_tests(tests, NULL, clean_up);
