@@ -199,6 +199,7 @@ class Interrupted(VaultCase):
         """Returns the restore point that it names."""
         result = self.backup(cluster.directory, "vault", "--incremental")
         self.assertExit(result, FAILED, "cold reboot is unfinished")
+        self.assertEqual(list(self.vault.glob("backups/*.unfinished")), [])
         return re.search(r"--at (\d+)", result.stderr)[1]
 
     def assert_unfinished(self, cluster):

@@ -22,7 +22,8 @@ enum outcome incremental_open(struct incremental *backup, const struct cluster *
                               bool may_create)
 {
     char path[PATH_MAX];
-    *backup = (struct incremental){.cluster = cluster, .repository.lock = -1};
+    *backup =
+        (struct incremental){.cluster = cluster, .repository.lock = -1, .reads_all = reads_all};
     if (!cluster_resolve(cluster, directory, path)) {
         return outcome_fail(OUTCOME_USAGE, "the name of the repository is too long");
     }
@@ -38,9 +39,16 @@ enum outcome incremental_open(struct incremental *backup, const struct cluster *
                  "included",
                  backup->repository.shown);
     }
+    return OUTCOME_OK;
+}
+
+/* Only once there is a world to read, so that a refused backup leaves no unfinished one. */
+static enum outcome begin_run(struct incremental *backup)
+{
+    const struct cluster *cluster = backup->cluster;
     struct repository_root about = {.made_s = (uint64_t)time(NULL),
                                     .instance = origin_instance(cluster),
-                                    .flags = reads_all ? ROOT_READS_ALL : 0};
+                                    .flags = backup->reads_all ? ROOT_READS_ALL : 0};
     static_assert(sizeof about.cluster_id == sizeof cluster->id, "a root has the whole ID");
     memcpy(about.cluster_id, cluster->id, sizeof about.cluster_id);
     text_copy(about.name, sizeof about.name, strrchr(cluster->directory, '/') + 1);
@@ -85,6 +93,10 @@ enum status incremental_write(struct incremental *backup, struct world_source *s
     const struct save_source pages = {
         source, source->pages.sums.pages, read_outline, read_page, has_loss, keep};
     struct repository_root *root = &backup->save.entry.root;
+    *failed = backup->save.writer == NULL && begin_run(backup) != OUTCOME_OK;
+    if (*failed) {
+        return STATUS_IO_ERROR;
+    }
     if (source->host_disk != NULL && backup->save.parent != NULL && !backup->save.reads_all) {
         host_disk_expect_scattered(source->host_disk);
     }

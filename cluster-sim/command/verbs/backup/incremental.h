@@ -11,6 +11,7 @@
 struct incremental {
     const struct cluster *cluster;
     struct repository repository;
+    bool reads_all;
     struct save save;
     struct catalog_head head;
 };
