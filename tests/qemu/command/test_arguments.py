@@ -95,7 +95,7 @@ ARGUMENTS = {
            "--size": "DIR --size 9G => exists with --size",
            "--memory": "DIR --memory 999 => exists with --memory",
            "--cpu": "DIR --cpu x86-64-v3 => exists with --cpu",
-           "--accel": "DIR --accel tcg => exists with --accel"},
+           "--accel": "DIR --accel auto => exists with --accel"},
     "compose": {"SUBCOMMAND": "NEW fly => fly", "ARGUMENT": "NEW config fly => fly",
                 **{option: f"NEW {option} Missing config => Missing" for option in (
                     "--file", "--project-name", "--profile", "--env-file", "--project-directory")},
