@@ -11,7 +11,6 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/repository/packs.h"
-#include "cluster-sim/command/state/origin.h"
 
 struct root_file {
     struct repository_root root;
@@ -107,14 +106,15 @@ static bool have_same_id(const struct repository_root *one, const struct reposit
     return memcmp(one->cluster_id, other->cluster_id, sizeof one->cluster_id) == 0;
 }
 
-/* A root without an instance belongs to the original with its ID and name, if there is only one. */
+/* A root without an instance belongs to the directory with its ID and name that existed at its
+ * time, if there is only one. state/origin.h explains instances. */
 static uint64_t infer_instance(const struct repository *repository,
                                const struct repository_root *old)
 {
     uint64_t instance = 0;
     for (size_t at = 0; at < repository->backup_count; at++) {
         const struct repository_root *root = &repository->backups[at].root;
-        if (root->instance == 0 || (root->instance & ORIGIN_INSTANCE_IS_COPY) != 0 ||
+        if (root->instance == 0 || root->instance / 1000000000 > old->made_s ||
             !have_same_id(root, old) || strcmp(root->name, old->name) != 0) {
             continue;
         }
@@ -130,8 +130,11 @@ static uint64_t infer_instance(const struct repository *repository,
 static bool precedes_despite_date(const struct catalog_entry *one,
                                   const struct catalog_entry *other)
 {
-    return one->root.sequence < other->root.sequence && one->epoch != 0 &&
-           one->epoch <= other->epoch && catalog_same_cluster(one, other);
+    if (one->epoch == 0 || one->epoch > other->epoch || !catalog_same_cluster(one, other)) {
+        return false;
+    }
+    return one->root.sequence < other->root.sequence ||
+           ((one->root.flags & ROOT_OF_POINT) != 0 && one->epoch < other->epoch);
 }
 
 static void sort_entries(struct catalog_entry *entries, size_t count)

@@ -36,24 +36,27 @@ bool origin_find(const struct cluster *cluster, char original[PATH_MAX])
     return found;
 }
 
-/* No tool copies a directory's birth time. A snapshot does, so a known copy's path counts too. */
+static uint64_t birth_of(const char *directory)
+{
+    struct statx about = {0};
+    (void)statx(AT_FDCWD, directory, 0, STATX_BTIME | STATX_INO, &about);
+    if ((about.stx_mask & STATX_BTIME) == 0 || about.stx_btime.tv_sec <= 0) {
+        return about.stx_ino + 1;
+    }
+    return (uint64_t)about.stx_btime.tv_sec * 1000000000 + about.stx_btime.tv_nsec;
+}
+
 uint64_t origin_instance(const struct cluster *cluster)
 {
     char recorded[PATH_MAX];
-    struct statx about = {0};
     if (cluster->hosts.count != 0) {
-        return 2;
+        return 1;
     }
-    (void)statx(AT_FDCWD, ".", 0, STATX_BTIME | STATX_INO, &about);
-    const uint64_t birth =
-        (about.stx_mask & STATX_BTIME) != 0
-            ? (uint64_t)about.stx_btime.tv_sec * 1000000000 + about.stx_btime.tv_nsec
-            : about.stx_ino;
-    if (is_copy(cluster, recorded)) {
-        return hash64(birth, cluster->directory, strlen(cluster->directory)) |
-               ORIGIN_INSTANCE_IS_COPY;
+    const uint64_t birth = birth_of(".");
+    if (is_copy(cluster, recorded) && birth_of(recorded) == birth) {
+        return hash64(birth, cluster->directory, strlen(cluster->directory)) | 1ull << 63;
     }
-    return (birth + 2) << 1;
+    return birth;
 }
 
 /* In place, because the lock belongs to the inode. */

@@ -12,10 +12,9 @@
 /* Is DIR a copy? `original` then is the other directory, quoted for a shell if it must be. */
 MUST_CHECK bool origin_find(const struct cluster *cluster, char original[PATH_MAX]);
 
-enum { ORIGIN_INSTANCE_IS_COPY = 1 }; /* a bit */
-
 /* Never 0. It identifies a local cluster among its copies, which have the same ID but other worlds.
- * A rename keeps it. All directories of a cluster on hosts have the same. */
+ * It is the birth time of DIR in ns, which a rename keeps and no tool copies, or else its inode
+ * number. A snapshot gets a time in the far future, and a cluster on hosts always 1. */
 uint64_t origin_instance(const struct cluster *cluster);
 
 /* Record `directory` in DIR/lock, unless DIR is a copy or has no such file. A failure, as on a full

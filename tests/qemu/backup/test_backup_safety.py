@@ -128,7 +128,8 @@ class Repositories(Safety):
         with self.preloading(NEXT_YEAR):
             self.add(cluster)
         cluster.execute("root.day = 2")
-        self.add(cluster)
+        with self.preloading(NEXT_YEAR.replace("+", "-")):
+            self.add(cluster)
         self.add(cluster, "--at", "early")
         self.assertEqual(self.restored("vault").execute("print(root.day)"), "2\n")
 

@@ -26,7 +26,6 @@
 #include "cluster-sim/command/repository/save.h"
 #include "cluster-sim/command/repository/tree.h"
 #include "cluster-sim/command/state/disk.h"
-#include "cluster-sim/command/state/origin.h"
 #include "include/hash64.h"
 #include "replicate/world/page_check.h"
 
@@ -701,7 +700,7 @@ static void test_repository_roots_without_an_instance_belong_to_the_original(voi
     begin();
     add_root('c', 0, 1, 1);
     add_root('d', 0, 2, 2);
-    add_root('c', 4 | ORIGIN_INSTANCE_IS_COPY, 3, 3);
+    add_root('c', 2 * 86400000000000, 3, 3); /* a copy of day 2 */
     assert_kept_epochs(1, 0, "123");
     add_root('c', 2, 4, 4);
     assert_kept_epochs(1, 0, "234");

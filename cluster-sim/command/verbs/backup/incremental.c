@@ -114,6 +114,7 @@ enum outcome incremental_finish(struct incremental *backup, uint64_t point_ms)
 {
     if (point_ms != 0) {
         backup->save.entry.root.made_s = point_ms / 1000;
+        backup->save.entry.root.flags |= ROOT_OF_POINT;
     }
     return save_finish(&backup->save, &backup->head);
 }
