@@ -257,6 +257,11 @@ int ssh_keys_take(const struct cluster *cluster, struct boot_ssh *ssh, const cha
     if (error == 0 && public[0] != 0) {
         error = file_write(PUBLIC_FILE, public, strlen(public));
     }
+    struct identity key;
+    if (error == 0 && public[0] == 0 && ssh_keys_read_owner(&key) == 0) {
+        error = ssh_keys_write_owner(cluster, &key);
+        identity_wipe(&key);
+    }
     if (error == 0) {
         error = complete_directory(cluster, ssh);
     }

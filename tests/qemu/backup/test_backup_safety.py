@@ -140,6 +140,14 @@ class Repositories(Safety):
         self.assertEqual(self.states("--verify", "single"), ["intact"])
         self.assertEqual(len(list(self.place.glob("single*"))), 1)
 
+    def test_owners_key_is_restored_without_its_public_file(self):
+        directory = Path(self.stopped().directory)
+        key = (directory / "ssh/owner.pub").read_text().split()[1]
+        (directory / "ssh/owner.pub").unlink()
+        self.report(directory, "single")
+        self.assertExit(self.restore("single"), OK)
+        self.assertIn(key, (self.place / "new/ssh/owner.pub").read_text())
+
     def test_backup_fails_without_readable_keys_or_with_impossible_sizes(self):
         directory = Path(self.stopped().directory)
         for name, added, word in (("ssh/owner", "x" * 5000, "keys"),

@@ -81,12 +81,11 @@ static int read_keys(const struct cluster *cluster, struct backup_facts *facts,
     error = file_read("ssh/owner", files->owner, sizeof files->owner, &owner);
     if (error == 0) {
         error = file_read("ssh/owner.pub", files->public, sizeof files->public, &public);
+        error = error == ENOENT ? 0 : error; /* `restore` derives it */
     }
     if (error == ENOENT) {
-        progress("warning: %s/ssh lacks `owner` or `owner.pub`, so a restored cluster gets a new "
-                 "owner's key",
+        progress("warning: %s/ssh/owner is missing, so a restored cluster gets a new one",
                  cluster->shown);
-        explicit_bzero(files, sizeof *files);
         return 0;
     }
     facts->owner_bytes = (uint32_t)owner;
