@@ -218,6 +218,9 @@ class Interrupted(VaultCase):
         cluster.command("rewind", point, "--yes")
         cluster.wait_ok()
         self.add(cluster)
+        cluster.command("history", "keep", "later")
+        cluster.command("rewind", "later", "--yes")
+        cluster.wait_ok()
 
         self.kill_at(cluster, "reading restore point")
         self.assert_unfinished(cluster)

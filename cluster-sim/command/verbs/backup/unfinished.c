@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "cluster-sim/command/nodes/cold_marker.h"
+#include "cluster-sim/command/nodes/status.h"
 
 static enum outcome refuse(const struct cluster *cluster, const char *what, unsigned point)
 {
@@ -16,7 +16,6 @@ enum outcome unfinished_check_cluster(const struct cluster *cluster)
 {
     static struct cluster_status status;
     status_collect(cluster, &status);
-    cold_marker_complete_status(&status);
     const unsigned point = status.nodes[status.leader].past.cold_point;
     return point != 0 ? refuse(cluster, "a cold reboot", point) : OUTCOME_OK;
 }

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
@@ -97,6 +98,29 @@ static enum outcome go_back(const struct cluster *cluster, const struct restore_
     return outcome;
 }
 
+/* Only the last rewind shows that a cold reboot was given up. After this one, its marker would make
+ * it seem unfinished again. */
+static enum outcome drop_stale_marker(const struct cluster *cluster,
+                                      const struct restore_point *point)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX];
+    struct cold_marker marker;
+    if (!cold_marker_find(status.leader, &marker) || marker.number == 0 ||
+        point->number <= marker.number) {
+        return OUTCOME_OK;
+    }
+    status_collect(cluster, &status);
+    const struct node_status *leader = &status.nodes[status.leader];
+    if (strverscmp(leader->release, "0.14.2") < 0 || leader->past.cold_point != 0) {
+        return OUTCOME_OK;
+    }
+    progress("dropping restore point %u, the marker of a cold reboot that was given up",
+             marker.number);
+    (void)snprintf(line, sizeof line, "moments drop %u", marker.number);
+    const enum status result = nodes_change(cluster, line, &call);
+    return result == STATUS_OK ? OUTCOME_OK : nodes_fail(cluster, "rewind", result, &call);
+}
+
 static enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments)
 {
     struct restore_point point = {.number = 0};
@@ -115,6 +139,7 @@ static enum outcome rewind_command(struct cluster *cluster, const struct argumen
     if (!arguments_has(arguments, &yes_option)) {
         TRY(ask_user(cluster, &point));
     }
+    TRY(drop_stale_marker(cluster, &point));
     return go_back(cluster, &point);
 }
 
