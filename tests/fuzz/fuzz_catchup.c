@@ -41,6 +41,7 @@ static struct peers_hello hello;
 static struct catchup_want asked;      /* the last request that named pages */
 static struct catchup_want_outline asked_outlines[CATCHUP_OUTLINES_MAX];
 static uint32_t asked_outline_count, peer_pages;
+static bool sent_lost_page; /* it is installed unverified, and reading it fails */
 static struct moment last_moment;
 static struct catchup_manifest offered; /* by this node */
 
@@ -260,6 +261,7 @@ static void prepare(bool leads)
     offered = start->offered;
     asked_outline_count = peer_pages = 0;
     memset(&asked, 0, sizeof asked);
+    sent_lost_page = false;
     memset(&last_moment, 0, sizeof last_moment);
 }
 
@@ -390,6 +392,12 @@ static void receive_pages(struct fuzz_input *input)
         memcpy((uint8_t *)&pages + at, &word, sizeof word);
     }
     size_t count = pages.count < CATCHUP_PAGES_MAX ? pages.count : CATCHUP_PAGES_MAX;
+    for (size_t i = 0; i < count; i++) {
+        if (pages.pages[i].is_lost == 1) { /* as on a real giver, it does not verify */
+            sent_lost_page = true;
+            pages.pages[i].tag[0] ^= 1;
+        }
+    }
     body[fuzz_short(input)] ^= (uint8_t)(flags >> 2 & 1);
     receive(CATCHUP_PAGES, &pages, sizeof pages, body, count * STORE_BLOCK_BYTES);
 }
@@ -470,9 +478,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
         CHECK(disk == STORE_DISK_OK);
         CHECK(store_checkpoint(store)->digest == digest);
         uint32_t page = 0;
-        CHECK(fill_all(&machine->fake, store, image, &page) == STATUS_OK);
+        const enum status status = fill_all(&machine->fake, store, image, &page);
+        CHECK(status == STATUS_OK || (status == STATUS_CORRUPT && sent_lost_page));
         uint64_t record = store_checkpoint(store)->epoch > 0 ? world_record_hash(&store_checkpoint(store)->record) : 0;
-        CHECK(image_digest(image) + record == digest);
+        CHECK(status != STATUS_OK || image_digest(image) + record == digest);
     }
     return 0;
 }
