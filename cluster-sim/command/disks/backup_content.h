@@ -88,8 +88,8 @@ struct backup_content {
     struct roster_head roster; /* unchecked; zeros: not included */
     uint64_t *pages;           /* a bit for each page that follows; 32 KiB for a GiB, if touched */
     uint32_t next_page, end_page;
-    uint32_t
-        stated_mib; /* the size that the other sizes fit; in `facts` it is raised to the record's */
+    /* The size that the other sizes fit; in `facts` it is raised to the record's. */
+    uint32_t stated_mib;
 };
 
 /* Read exactly `bytes` more bytes of a backup. */

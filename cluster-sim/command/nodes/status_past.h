@@ -41,11 +41,11 @@ uint64_t status_past_age_s(uint64_t time_ms);
 void status_past_print_node(const struct node_past *past, bool answered);
 void status_past_print(const struct cluster_status *status);
 
-/* Get the time of the last backup recorded for `node`; set it to now. Local clusters use their first
- * node. */
+/* Get the time of the last backup recorded for `node`; set it to now. Local clusters use their
+ * first node. */
 uint64_t status_past_backup_ms(unsigned node);
 void status_past_note_backup(unsigned node, bool is_file);
-/* Were all its recorded backups, if any, single files? Releases up to 0.14.1 did not record that. */
+/* Were all its recorded backups, if any, single files? Releases up to 0.14.1 did not say. */
 bool status_past_has_only_files(unsigned node);
 /* Keep that time when the directory of node `from` is removed. */
 void status_past_move_backup(unsigned from, unsigned to);

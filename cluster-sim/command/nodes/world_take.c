@@ -177,8 +177,8 @@ static bool world_has_resumed(const struct cluster *cluster)
 }
 
 /* It holds no lock, as a slow reader must not keep the cluster from starting. A block that is then
- * overwritten does not verify, but a log could seem shorter. Sets *starts_over, and reports nothing,
- * if the world has resumed before the logs were read, or before a failure. */
+ * overwritten does not verify, but a log could seem shorter. Sets *starts_over, and reports
+ * nothing, if the world has resumed before the logs were read, or before a failure. */
 static enum outcome take_from_disks(const struct cluster *cluster, const struct world_taker *taker,
                                     const bool absent[COMMAND_NODES_MAX + 1], bool *starts_over)
 {

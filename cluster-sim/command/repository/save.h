@@ -38,7 +38,8 @@ struct save {
 };
 
 /* Choose the parent, and record the run as unfinished. `about` has the cluster's ID, name and
- * instance, the time, and ROOT_READS_ALL if that is asked for. Call save_free, also after a failure. */
+ * instance, the time, and ROOT_READS_ALL if that is asked for. Call save_free, also after a
+ * failure. */
 MUST_CHECK enum outcome save_begin(struct save *save, struct repository *repository,
                                    const struct repository_root *about);
 /* Store the pages, and set `top`, `hashes` and `pages` of the root. Returns the source's status; it

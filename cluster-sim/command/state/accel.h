@@ -41,8 +41,8 @@ void accel_explain(unsigned accel);
 MUST_CHECK bool accel_tries_kvm(const struct cluster *cluster);
 
 /* Shall a node that starts now use KVM? For ACCEL_AUTO this runs the command line `probe`, for at
- * most COMMAND_ACCEL_PROOF_MS. It must boot the kernel without a boot configuration, with the log on
- * standard output. If a processor with VMX or SVM is not used, the reason is printed. */
+ * most COMMAND_ACCEL_PROOF_MS. It must boot the kernel without a boot configuration, with the log
+ * on standard output. If a processor with VMX or SVM is not used, the reason is printed. */
 MUST_CHECK bool accel_choose_kvm(const struct cluster *cluster, const char *const probe[]);
 
 #endif
