@@ -15,7 +15,7 @@ class FarWindow(TestCase):
         with open(system, "wb") as file:
             file.write(system_files.archive({"/bin/none": b""}))
         cluster = self.cluster(1, False, {"EIDOLON_KERNEL": KERNEL, **environment}, system=system,
-                               size="700G", memory=256)
+                               size="700G", memory=256, accel="tcg")
         cluster.start_node(1)
         wait_until(lambda: cluster.status()["worlds"][0]["state"] == "stopped", "the world stops")
         self.assertIn(f"all is right by method {method}", cluster.status()["worlds"][0]["reason"])
