@@ -215,12 +215,13 @@ class Interrupted(VaultCase):
         point = self.assert_unfinished(cluster)
         self.add(cluster, "--at", point)
         self.assertEqual(self.restored("vault").execute("print(root.things)"), "[1, 2]\n")
-        cluster.command("rewind", point, "--yes")
+        given_up = cluster.try_command("rewind", point, "--yes")
+        self.assertExit(given_up, OK)
         cluster.wait_ok()
         self.add(cluster)
-        cluster.command("history", "keep", "later")
-        cluster.command("rewind", "later", "--yes")
-        cluster.wait_ok()
+        cluster.command("rewind", given_up.stdout.split()[-1], "--yes")  # to the empty world
+        self.assertEqual(self.assert_unfinished(cluster), point)
+        self.assertIn(f"history drop {cluster.directory} {point}", given_up.stderr)
 
         self.kill_at(cluster, "reading restore point")
         self.assert_unfinished(cluster)

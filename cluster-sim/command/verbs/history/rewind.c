@@ -70,6 +70,17 @@ static void report_memory(const struct cluster *cluster)
              has_size ? "M" : "");
 }
 
+/* The marker stays: it may be the only copy of the old world, and this rewind can be undone. */
+static void report_cold_marker(const struct cluster *cluster, const struct restore_point *point)
+{
+    struct cold_marker marker;
+    if (cold_marker_find(status.leader, &marker) && point->number <= marker.number) {
+        progress("the cold reboot is given up; drop its restore point when you do not need it, or "
+                 "a later rewind makes it seem unfinished: %s history drop %s %u",
+                 command_name(), cluster->shown, marker.number);
+    }
+}
+
 static enum outcome go_back(const struct cluster *cluster, const struct restore_point *point)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX], which[PAST_TEXT_BYTES];
@@ -91,34 +102,12 @@ static enum outcome go_back(const struct cluster *cluster, const struct restore_
     const enum outcome outcome = relay_repeat_revocations(cluster);
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         report_memory(cluster);
+        report_cold_marker(cluster, point);
         /* The world's code is the restore point's, too. It has to read its pages first. */
         system_look(status.attach_port, COMMAND_MANAGEMENT_DEADLINE_MS, &status.system);
         system_look_warn(cluster, &status.system);
     }
     return outcome;
-}
-
-/* Only the last rewind shows that a cold reboot was given up. After this one, its marker would make
- * it seem unfinished again. */
-static enum outcome drop_stale_marker(const struct cluster *cluster,
-                                      const struct restore_point *point)
-{
-    char line[MANAGEMENT_LINE_BYTES_MAX];
-    struct cold_marker marker;
-    if (!cold_marker_find(status.leader, &marker) || marker.number == 0 ||
-        point->number <= marker.number) {
-        return OUTCOME_OK;
-    }
-    status_collect(cluster, &status);
-    const struct node_status *leader = &status.nodes[status.leader];
-    if (strverscmp(leader->release, "0.14.2") < 0 || leader->past.cold_point != 0) {
-        return OUTCOME_OK;
-    }
-    progress("dropping restore point %u, the marker of a cold reboot that was given up",
-             marker.number);
-    (void)snprintf(line, sizeof line, "moments drop %u", marker.number);
-    const enum status result = nodes_change(cluster, line, &call);
-    return result == STATUS_OK ? OUTCOME_OK : nodes_fail(cluster, "rewind", result, &call);
 }
 
 static enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments)
@@ -139,7 +128,6 @@ static enum outcome rewind_command(struct cluster *cluster, const struct argumen
     if (!arguments_has(arguments, &yes_option)) {
         TRY(ask_user(cluster, &point));
     }
-    TRY(drop_stale_marker(cluster, &point));
     return go_back(cluster, &point);
 }
 
