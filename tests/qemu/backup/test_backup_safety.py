@@ -10,7 +10,7 @@ from unittest import mock
 
 import compat
 import earlier_releases
-from lab import EIDOLON, FAILED, OK, ROOT, USAGE, Cluster
+from lab import DEGRADED, EIDOLON, FAILED, OK, ROOT, USAGE, Cluster, eidolon
 from processes import Process, wait_for
 from vault import SMALL, VaultCase, files_of
 
@@ -207,3 +207,17 @@ class EarlierRelease(Safety):
         subprocess.run([cluster.old_command, "backup", "--verify", self.vault, *self.secret],
                        check=True, capture_output=True)
         self.report(cluster.directory, "second", "--incremental")
+
+    def test_unfinished_cold_reboot_on_nodes_of_0_14_1_is_shown_and_not_backed_up(self):
+        cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
+                                          release=compat.RELEASE_0_14_1)
+        cluster.old.execute("root.day = 1")  # objects make the reboot long
+        with Process([cluster.old_command, "world", "reboot", cluster.directory, "--cold",
+                      "--force"]) as reboot:
+            wait_for(reboot, lambda: "loading" in reboot.output(), "the world is reset")
+        cluster.environment = {"EIDOLON_NO_LIST": "", "XDG_STATE_HOME": str(self.place)}
+        status = cluster.try_command("status")
+        self.assertEqual(status.returncode, DEGRADED)
+        self.assertIn("cold reboot is unfinished: only restore point", status.stdout)
+        self.assertIn(" degraded ", eidolon("list", environment=cluster.environment).stdout)
+        self.assertExit(self.backup(cluster.directory, "single"), FAILED, "cold reboot")

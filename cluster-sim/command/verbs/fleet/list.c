@@ -14,6 +14,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/nodes/roster_client.h"
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/placement.h"
@@ -73,6 +74,7 @@ static void fill_row(const struct registry *registry, struct row *row, const cha
         return;
     }
     status_keys_derive(&row->cluster, &status);
+    cold_marker_complete_status(&status);
     status_conditions_judge(&status);
     FOR_EACH_NODE (node, row->cluster.members) {
         row->nodes_up += status.nodes[node].state == NODE_UP;
