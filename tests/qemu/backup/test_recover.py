@@ -10,6 +10,7 @@ from processes import Process, wait_for
 from scenario import CATCH_UP_S
 
 SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
+BATCH_MAGIC = b"EIDNBLOG"
 
 
 class Recover(TestCase):
@@ -106,20 +107,25 @@ class Recover(TestCase):
                 disk.write(block)
 
     def damage_log(self, node):
-        """Flip a byte in each second block of the log that is in use."""
+        """Flip a bit in each batch but the newest, which shows that they are no torn tail."""
         with open(os.path.join(self.lost.directory, f"node{node}", "disk.img"), "r+b") as disk:
-            for block in range(256, 256 + 4096, 2):
-                disk.seek(block * 4096)
-                byte = disk.read(1)
-                if byte != b"\0":
-                    disk.seek(block * 4096)
-                    disk.write(bytes([byte[0] ^ 1]))
+            batches = [at for at in range(256 * 4096, (256 + 4096) * 4096, 4096)
+                       if os.pread(disk.fileno(), len(BATCH_MAGIC), at) == BATCH_MAGIC]
+            for at in batches[:-1]:
+                os.pwrite(disk.fileno(), bytes([BATCH_MAGIC[0] ^ 1]), at)
+
+    def write_through(self, node, source):
+        """Returns when the node has it, too: a majority may commit it without that one."""
+        self.lost.execute(source)
+        epoch = self.lost.node(self.lost.wait_host())["worlds"][0]["epoch"]
+        wait_until(lambda: self.lost.node(node)["worlds"][0]["epoch"] >= epoch, "it has caught up")
 
     def test_log_is_damaged_and_the_last_checkpoint_counts(self):
         epoch = self.lost.node(2)["worlds"][0]["epoch"]
         keep = ("node", "manage", 2, f"keep-checkpoint {epoch}")
         wait_until(lambda: "kept 1" in self.lost.command(*keep), "node 2 has a checkpoint")
-        self.lost.execute("root.later = 1")
+        for value in range(2):
+            self.write_through(2, f"root.later = {value}")
         self.lose(1)
         self.give_newer_disk(3)
         self.recover(FAILED, "node 3", "is not lost", "another release")
