@@ -10,6 +10,7 @@ fuzz_sources := $(sort $(wildcard tests/fuzz/fuzz_*.c))
 fuzz_support_sources := $(sort $(wildcard tests/fuzz/support/*.c)) $(addprefix tests/unit/support/,fake_machine.c fake_source.c store_fill.c fake_acpi.c check_failed.c small_world.c)
 
 include tests/linux/linux.mk
+-include tests/native/native.mk
 
 # A kernel with a small world of tests in the place of the one for Linux programs: it runs programs beside its own code, too.
 programs_elf := $(build)/tests/two_programs.elf

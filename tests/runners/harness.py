@@ -3,9 +3,13 @@
 A runner finds its tests (`discover`, `load`), divides them into groups and calls `run`. The tests
 of a group run one after another in one process, so they can share a fixture. Before each test
 `random` is seeded from the run's seed and the test's name.
+
+A test's times include those of the daemons that it starts. The first test of a group also bears
+the making of the fixture, and the last one its removal.
 """
 
 import contextlib
+import functools
 import io
 import os
 import random
@@ -14,9 +18,10 @@ import time
 import traceback
 import unittest
 
-import areas
 import results
 import seeds
+import sets
+from reaper import processor_seconds
 from results import FAILED, PASSED, SKIPPED
 from workers import on_ending_signals, run_in_workers
 
@@ -37,15 +42,18 @@ def is_broken_module(test):
     return type(test).__module__ == "unittest.loader"
 
 
+def directory_of(test):
+    return os.path.basename(os.path.dirname(sys.modules[type(test).__module__].__file__))
+
+
 def discover(kind, *folders):
-    """The tests of `folders` that are in the selected areas, in the order of their modules."""
+    """The selected tests of `folders` (see sets.py), in the order of their modules. A module that
+    does not load hides the marks of its tests, so it fails in every set."""
     suites = [unittest.TestLoader().discover(folder, top_level_dir=folder) for folder in folders]
     tests = sorted(flatten(suites), key=lambda test: type(test).__module__)
-    broken = [test for test in tests if is_broken_module(test)]
-    unused = areas.unused_patterns(kind, [f"{kind}:{test.id()}" for test in tests])
-    if unused and not broken and "EIDOLON_TEST_AREAS" in os.environ:
-        sys.exit(f"tests/areas names tests that do not exist: {' '.join(unused)}")
-    return [test for test in tests if areas.is_selected(f"{kind}:{test.id()}")]
+    selected = functools.cache(sets.selected)
+    return [test for test in tests if is_broken_module(test)
+            or sets.set_of(test) in selected(kind, directory_of(test))]
 
 
 def load(kind, folder, names):
@@ -56,12 +64,39 @@ def load(kind, folder, names):
     return list(flatten(unittest.TestLoader().loadTestsFromNames(names)))
 
 
-def grouped(tests, key):
+def fixture_of(test):
+    """The tests of a module with a setUpModule, or of a class with a setUpClass, share what that
+    makes. Any other test stands alone."""
+    case = type(test)
+    if hasattr(sys.modules[case.__module__], "setUpModule"):
+        return case.__module__
+    shares = case.setUpClass.__func__ is not unittest.TestCase.setUpClass.__func__
+    return case if shares else test.id()
+
+
+def grouped(tests, key=fixture_of):
     """Tests with equal keys in one group, the largest group first."""
     groups = {}
     for test in tests:
         groups.setdefault(key(test), []).append(test)
     return sorted(groups.values(), key=len, reverse=True)
+
+
+class Stopwatch:
+    """For a worker: its parent is the reaper of all that it starts."""
+
+    def __init__(self):
+        self.seconds, self.cpu_seconds = time.monotonic(), processor_seconds(os.getppid())
+
+    def charge(self, result):
+        """The result, with the times since the last call added to its own."""
+        before, cpu_before = self.seconds, self.cpu_seconds
+        self.seconds = time.monotonic()
+        # A process that is reaped during a reading can be missing from it.
+        self.cpu_seconds = max(cpu_before, processor_seconds(os.getppid()))
+        return result._replace(
+            seconds=round(result.seconds + self.seconds - before, 2),
+            cpu_seconds=round(result.cpu_seconds + self.cpu_seconds - cpu_before, 2))
 
 
 def summary_of(kind, error, trace):
@@ -78,24 +113,24 @@ class GroupResult(unittest.TestResult):
     def __init__(self, kind, seed):
         super().__init__()
         self.kind, self.seed = kind, seed
-        self.results = []
+        self.results, self.stopwatch = [], Stopwatch()
         self.current = None  # the outcome of the running test so far, and its reason
         self.of_fixture = FAILED, ""  # the same for the tests that did not start
 
     def startTest(self, test):
         super().startTest(test)
         random.seed(f"{self.seed} {test.id()}")
-        self.begun, self.current = time.monotonic(), (PASSED, "")
+        self.current = PASSED, ""
 
     def stopTest(self, test):
         super().stopTest(test)
         if self.current:
-            self.add(test, *self.current, time.monotonic() - self.begun)
+            self.add(test, *self.current)
         self.current = None
 
-    def add(self, test, outcome, reason, seconds=0):
-        result = results.Result(outcome, round(seconds, 2), self.kind, test.id(), reason)
-        self.results.append(result)
+    def add(self, test, outcome, reason):
+        result = results.Result(outcome, 0, 0, self.kind, test.id(), reason)
+        self.results.append(self.stopwatch.charge(result))
 
     def addSkip(self, test, reason):
         super().addSkip(test, reason)
@@ -137,7 +172,7 @@ def end_once(number, _):
     sys.exit(128 + number)
 
 
-def run_group(kind, seed, tests):
+def run_group(kind, seed, around, tests):
     """What the tests printed, and their results."""
     result = GroupResult(kind, seed)
 
@@ -147,7 +182,7 @@ def run_group(kind, seed, tests):
 
     on_ending_signals(interrupt)
     random.seed(f"{seed} {tests[0].id()} fixture")
-    with contextlib.redirect_stdout(io.StringIO()) as printed:
+    with contextlib.redirect_stdout(io.StringIO()) as printed, around(tests):
         try:
             unittest.TestSuite(tests).run(result)
         finally:  # unittest omits them when a signal interrupts setUpClass
@@ -157,38 +192,38 @@ def run_group(kind, seed, tests):
     for test in tests:
         if test.id() not in finished:
             result.add(test, *result.of_fixture)
+    result.results[-1] = result.stopwatch.charge(result.results[-1])
     return printed.getvalue(), result.results
 
 
-def run(kind, batches, verbose):
+def run(kind, batches, verbose, around=contextlib.nullcontext):
     """Runs each batch, a pair of groups and how many of them run at a time, after the one before.
-    Prints each result if `verbose`, otherwise the failures only. Returns the exit status."""
+    Prints each result if `verbose`, otherwise the failures only. Returns the exit status.
+
+    A worker runs each group, with its fixture, inside the context manager `around(group)`. It may
+    run other groups afterwards. If that raises an exception, the group's tests fail."""
     seed = seeds.seed()
     on_ending_signals(end_once)
     all_results = []
     for groups, jobs in batches:
-        running = run_in_workers(lambda tests: run_group(kind, seed, tests), groups, jobs)
+        running = run_in_workers(functools.partial(run_group, kind, seed, around), groups, jobs)
         with contextlib.closing(running):
             for tests, answer in running:
                 if isinstance(answer, ChildProcessError):
-                    answer = f"{answer}\n", [results.Result(FAILED, 0, kind, test.id())
+                    answer = f"{answer}\n", [results.Result(FAILED, 0, 0, kind, test.id())
                                              for test in tests]
                 report(*answer, verbose)
                 all_results += answer[1]
-    if is_complete(batches, all_results):
-        results.record(results.Result(results.COMPLETE, 0, kind, ""))
     if results.having(FAILED, all_results):
         print(f"EIDOLON_SEED={seed} repeats the random choices of this run")
     return results.conclude(all_results)
 
 
-def is_complete(batches, all_results):
-    """A module that does not load hides its tests. A failed setUpClass fails its tests too, but a
-    failed clean-up of a class does not."""
-    names = {test.id() for groups, _ in batches for tests in groups for test in tests
-             if not is_broken_module(test)}
-    return all(result.name in names or result.name.startswith("setUpClass")
-               for result in all_results)
+def nothing_selected(kind):
+    """Sets and directories may select no test of a kind. Returns the exit status."""
+    is_narrowed = sets.selected(kind) != list(sets.SETS)
+    print("0 passed, 0 failed")
+    return 0 if is_narrowed else 1
 
 
 def report(printed, group_results, verbose):
@@ -197,5 +232,6 @@ def report(printed, group_results, verbose):
     for result in group_results:
         results.record(result)
         if verbose or result.outcome == FAILED:
-            print(f"{result.outcome:7} {result.name} ({result.seconds:.1f} s)")
+            print(f"{result.outcome:7} {result.name} "
+                  f"({result.seconds:.1f} s, {result.cpu_seconds:.1f} CPU-s)")
     sys.stdout.flush()

@@ -1,18 +1,18 @@
 """The outcome of each test. The runners record it, and `stages` sums it up.
 
 EIDOLON_TEST_RECORD names the file to which all runners of one `make test` append. A line has these
-fields, separated by tabs: outcome, seconds, kind, name, and the reason of a skip or failure.
-Without that variable nothing is recorded. A runner's last line has the outcome `complete` if all
-its tests ran, and each failure is recorded under the name by which tests/areas knows the test.
+fields, separated by tabs: outcome, wall seconds, processor seconds, kind, name, the reason of a
+skip or failure, and how many tests the line stands for (a unit test program has several). Without
+that variable nothing is recorded.
 """
 
 import collections
 import os
 
 PASSED, FAILED, SKIPPED = "ok", "FAILED", "skipped"
-COMPLETE = "complete"
 
-Result = collections.namedtuple("Result", "outcome seconds kind name reason", defaults=[""])
+Result = collections.namedtuple("Result", "outcome seconds cpu_seconds kind name reason tests",
+                                defaults=["", 1])
 
 
 def record(result):
@@ -28,7 +28,8 @@ def read(path):
         return []
     with open(path, encoding="utf-8") as file:
         results = [Result(*line.rstrip("\n").split("\t")) for line in file]
-    return [result._replace(seconds=float(result.seconds)) for result in results]
+    return [result._replace(seconds=float(result.seconds), cpu_seconds=float(result.cpu_seconds),
+                            tests=int(result.tests)) for result in results]
 
 
 def having(outcome, results):

@@ -166,15 +166,7 @@ class QemuRunnerTest(unittest.TestCase):
     def test_a_module_that_cannot_be_imported_fails(self):
         self.clone.write("tests/qemu/test_disks.py", "import missing\n")
         self.assertEqual((1, "0 passed, 1 failed"),
-                         self.closing("test_disks", EIDOLON_TEST_AREAS="core"))
-
-    def test_the_record_is_complete_only_if_each_failure_has_the_name_of_a_test(self):
-        self.clone.write("tests/qemu/test_disks.py", "import missing\n")
-        for word, is_complete in (("Subtests", True), ("BrokenFixture", True), ("pair_dies", True),
-                                  ("BrokenCleanup", False), ("test_disks", False)):
-            with self.subTest(word):
-                self.closing(word, EIDOLON_TEST_RECORD=self.clone.path(word))
-                self.assertEqual(is_complete, self.clone.lines(word)[-1].startswith("complete"))
+                         self.closing("test_disks", EIDOLON_TEST_SETS="slow"))
 
     def test_skips_are_listed_with_their_reason_and_fail_in_ci_only(self):
         for ci, status in (("", 0), ("true", 1)):
@@ -185,13 +177,6 @@ class QemuRunnerTest(unittest.TestCase):
 
     def test_a_run_without_a_passed_test_fails(self):
         self.assertEqual((1, "0 passed, 0 failed"), self.closing("misspelled"))
-
-    def test_the_core_leaves_out_the_tests_of_areas(self):
-        self.clone.write("tests/qemu/test_disks.py", "from test_module import Random as Base\n"
-                         "class Disks(Base): pass\ndel Base\n")
-        for areas, count in (("core", 1), ("core disks", 3), ("only disks", 2)):
-            self.assertEqual((0, f"{count} passed, 0 failed"),
-                             self.closing("random", "in_area", EIDOLON_TEST_AREAS=areas))
 
     def test_modules_in_subfolders_keep_their_names_and_import_each_other(self):
         self.clone.write("tests/qemu/support/base.py", "from test_module import Random\n")
@@ -204,10 +189,6 @@ class QemuRunnerTest(unittest.TestCase):
         self.clone.write("tests/qemu/disks/test_module.py", "")
         self.assertEqual(1, self.closing("in_area")[0])
         self.assertIn("'test_module' module incorrectly imported", self.output)
-
-    def test_an_area_that_names_a_missing_test_is_refused(self):
-        self.assertEqual((1, "tests/areas names tests that do not exist: qemu:test_disks"),
-                         self.closing(EIDOLON_TEST_AREAS="core"))
 
     def test_random_choices_follow_the_commit_or_the_given_seed(self):
         def drawn(**variables):

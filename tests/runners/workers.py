@@ -1,14 +1,20 @@
-"""A pool of forked worker processes that survives the death of one and ends them in order."""
+"""A pool of forked worker processes that survives the death of one and ends them in order.
+
+Each worker's parent is a reaper of its own (reaper.py).
+"""
 
 import multiprocessing
 import multiprocessing.connection
 import signal
 import threading
 
+from reaper import ENDING_SIGNALS, continue_under_reaper
+
 CONTEXT = multiprocessing.get_context("fork")
 
 
 def serve(function, items, pipe):
+    continue_under_reaper()
     for index in iter(pipe.recv, None):
         pipe.send((function(items[index]), threading.active_count() == 1))
 
@@ -87,6 +93,6 @@ def run_in_workers(function, items, jobs):
 
 
 def on_ending_signals(handler):
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+    for number in ENDING_SIGNALS:
         if signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
             signal.signal(number, handler)
