@@ -10,6 +10,7 @@ import tempfile
 import world
 from ssh_world import SshTest
 from port_client import Run
+from waiting import wait_until
 
 SERVER = "/dev/eidolon/file-server"
 
@@ -102,13 +103,23 @@ class Clients(SshTest):
 
 
 class Requests(SshTest):
-    def ask(self, *requests):
-        client = self.world.connect(first=b"exec /files 1\n" + b"".join(requests))
+    def connect(self, *requests):
+        return self.world.connect(first=b"exec /files 1\n" + b"".join(requests))
+
+    def finish(self, client):
         client.socket.shutdown(1)
         answer = client.read_to_end()
         client.close()
         self.assertEqual(answer[:8], b"files 1\n")
         return answer[8:]
+
+    def ask(self, *requests):
+        return self.finish(self.connect(*requests))
+
+    def unnamed_file_has_data(self):
+        """The server writes an upload to an open file without links (O_TMPFILE)."""
+        files = self.as_root("stat -L -c '%h %F' /proc/[0-9]*/fd/* 2>/dev/null || :")
+        return "0 regular file" in files.splitlines()  # not "regular empty file"
 
     @staticmethod
     def put(path, data, rights=0o644):
@@ -135,7 +146,9 @@ class Requests(SshTest):
 
     def test_of_a_file_that_did_not_come_whole_nothing_stays(self):
         self.as_root("mkdir /b; echo old > /b/f")
-        self.assertEqual(self.ask(self.put(b"b/f", b"x" * 100000)[:-1]), b"")
+        client = self.connect(self.put(b"b/f", b"x" * 100000)[:-1])
+        wait_until(self.unnamed_file_has_data, "the upload begins")
+        self.assertEqual(self.finish(client), b"")
         self.assertEqual(self.as_root("cd /b; echo * .p*; cat f"), "f .p*\nold\n")
 
     def test_what_cannot_be_is_said_and_the_next_request_is_answered(self):

@@ -152,6 +152,29 @@ static void test_web_frames_are_the_same_however_they_are_cut(void **state)
     }
 }
 
+static void assert_read_whole(enum websocket_kind kind, size_t bytes)
+{
+    char text[LONGEST];
+    uint8_t frame[2 * LONGEST];
+    struct heard heard;
+    const char end[] = {(char)('0' + (int)kind), '|', '\0'};
+    memset(text, 'x', sizeof text);
+    const size_t frame_bytes = make_frame(frame, 0x80u | kind, text, bytes);
+    hear(&heard, frame, frame_bytes, frame_bytes);
+    assert_int_equal(heard.wrong, 0);
+    assert_int_equal(strspn(heard.text, "x"), bytes);
+    assert_string_equal(heard.text + bytes, end);
+}
+
+static void test_web_frames_at_the_bounds_of_a_length_are_read_whole(void **state)
+{
+    (void)state;
+    assert_read_whole(WEBSOCKET_TEXT, 125);
+    assert_read_whole(WEBSOCKET_TEXT, 126);
+    assert_read_whole(WEBSOCKET_TEXT, 127);
+    assert_read_whole(WEBSOCKET_PING, 125);
+}
+
 static unsigned wrong_of(unsigned first, unsigned second, const char *more)
 {
     uint8_t frame[32] = {(uint8_t)first, (uint8_t)second};
@@ -192,10 +215,18 @@ static void test_web_heads_have_the_shortest_length(void **state)
 {
     (void)state;
     uint8_t head[WEBSOCKET_HEAD_BYTES_MAX];
+    assert_int_equal(websocket_write_head(head, WEBSOCKET_TEXT, 0), 2);
+    assert_memory_equal(head, "\x81\0", 2);
     assert_int_equal(websocket_write_head(head, WEBSOCKET_TEXT, 125), 2);
     assert_memory_equal(head, "\x81\x7d", 2);
+    assert_int_equal(websocket_write_head(head, WEBSOCKET_TEXT, 126), 4);
+    assert_memory_equal(head, "\x81\x7e\0\x7e", 4);
+    assert_int_equal(websocket_write_head(head, WEBSOCKET_TEXT, 127), 4);
+    assert_memory_equal(head, "\x81\x7e\0\x7f", 4);
     assert_int_equal(websocket_write_head(head, WEBSOCKET_BINARY, 32768), 4);
     assert_memory_equal(head, "\x82\x7e\x80\0", 4);
+    assert_int_equal(websocket_write_head(head, WEBSOCKET_BINARY, 65535), 4);
+    assert_memory_equal(head, "\x82\x7e\xff\xff", 4);
 }
 
 int main(void)
@@ -205,6 +236,7 @@ int main(void)
         cmocka_unit_test(test_web_request_for_half_a_socket_is_for_none),
         cmocka_unit_test(test_web_request_that_says_twice_who_asks_is_refused),
         cmocka_unit_test(test_web_frames_are_the_same_however_they_are_cut),
+        cmocka_unit_test(test_web_frames_at_the_bounds_of_a_length_are_read_whole),
         cmocka_unit_test(test_web_frames_that_break_rules_end_the_socket),
         cmocka_unit_test(test_web_socket_is_accepted_as_browsers_expect),
         cmocka_unit_test(test_web_heads_have_the_shortest_length),
