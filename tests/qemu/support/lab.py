@@ -13,6 +13,7 @@ import tempfile
 import time
 import unittest
 
+import native
 from waiting import DeadlineError, wait_until
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
@@ -35,6 +36,8 @@ def eidolon(*arguments, stdin=None, timeout_s=180, environment=None, folder=None
     """Run the command; the result has returncode, stdout and stderr (text)."""
     full = dict(os.environ)
     full.update(environment or {})
+    if arguments[:1] == ("create",) and "--system" not in arguments and full.get("EIDOLON_QEMU") == native.NODE:
+        del full["EIDOLON_QEMU"]  # as for users, the small system comes booted from the cache
     return subprocess.run([program, *map(str, arguments)], input=stdin if stdin is not None else "", capture_output=True, text=True,
                           errors="replace", timeout=timeout_s, env=full, cwd=folder)
 
