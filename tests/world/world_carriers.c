@@ -6,6 +6,7 @@
  * files. One runs at a time; the next one goes on in the very function where the last one stood.
  * Only the stack of `main` is each one's own: there it waits. The process that was started carries
  * nothing, and ends as the first of them does. */
+#include <fcntl.h>
 #include <linux/futex.h>
 #include <malloc.h>
 #include <sched.h>
@@ -25,6 +26,10 @@
 #define HEAP_BYTES (64 << 20) /* all that malloc will have: some 200 connections of libslirp */
 #define JUMP_WORDS 5          /* of __builtin_setjmp */
 
+/* /proc/self/pagemap has an entry for each page. See Documentation/admin-guide/mm/pagemap.rst. */
+#define PAGEMAP_BATCH 512
+#define PAGEMAP_PRESENT_OR_SWAPPED (3ULL << 62)
+
 static struct {
     void *home[JUMP_WORDS];
     uint32_t has_turn;
@@ -32,13 +37,30 @@ static struct {
 static void *going_on[JUMP_WORDS];
 static unsigned next;
 
-static void share(uint8_t *first, size_t bytes)
+/* Without `pagemap`, every page counts as present. */
+static void read_entries(int pagemap, const uint8_t *page, uint64_t entries[PAGEMAP_BATCH])
 {
+    const size_t bytes = PAGEMAP_BATCH * sizeof *entries;
+    const off_t offset = (off_t)((uint64_t)page / ABI_PAGE_BYTES * sizeof *entries);
+    if (pagemap < 0 || pread(pagemap, entries, bytes, offset) != (ssize_t)bytes)
+        memset(entries, 0xff, bytes);
+}
+
+/* An anonymous page that is neither present nor swapped has only zeros, and reading it would cost a
+ * fault. `pagemap` is -1 for the mapping of a file. */
+static void share(uint8_t *first, size_t bytes, int pagemap)
+{
+    uint64_t entries[PAGEMAP_BATCH];
     static const uint8_t zeros[ABI_PAGE_BYTES];
     uint8_t *copy = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (copy == MAP_FAILED)
         fail("mmap");
     for (size_t at = 0; at < bytes; at += ABI_PAGE_BYTES) {
+        const size_t index = at / ABI_PAGE_BYTES % PAGEMAP_BATCH;
+        if (index == 0)
+            read_entries(pagemap, first + at, entries);
+        if ((entries[index] & PAGEMAP_PRESENT_OR_SWAPPED) == 0)
+            continue;
         if (memcmp(first + at, zeros, sizeof zeros) != 0)
             memcpy(copy + at, first + at, ABI_PAGE_BYTES);
     }
@@ -56,12 +78,15 @@ static void share_all(void)
     FILE *maps = fopen("/proc/self/maps", "r");
     if (maps == NULL)
         fail("/proc/self/maps");
+    const int pagemap = open("/proc/self/pagemap", O_RDONLY | O_CLOEXEC);
     char line[4200], *rest;
     while (fgets(line, sizeof line, maps) != NULL) {
         uint64_t first = strtoull(line, &rest, 16), end = strtoull(rest + 1, &rest, 16);
         if (strncmp(rest, " rw-p", 5) == 0 && strstr(rest, "[stack]") == NULL)
-            share((uint8_t *)first, end - first);
+            share((uint8_t *)first, end - first, strchr(rest, '/') == NULL ? pagemap : -1);
     }
+    if (pagemap >= 0)
+        close(pagemap);
     (void)fclose(maps);
     if (setrlimit(RLIMIT_DATA, &(struct rlimit){ABI_PAGE_BYTES, ABI_PAGE_BYTES}) != 0)
         fail("setrlimit");
