@@ -19,11 +19,11 @@ $(aegis_headers): $(sources_dir)/aegis.stamp
 	@mkdir -p $(@D)
 	@cp $(addprefix $(aegis_include)/,crypto_aead_aegis128l.h export.h) $(@D)/
 
-$(foreach variant,guest host asan, \
+$(foreach variant,guest host, \
 	$(eval $(call third_party_library,$(variant),aegis,libaegis.a,$(aegis_files))))
 
 define aegis_rules
 $(build)/$(1)/libsodium.a: $(patsubst %,$(build)/$(1)/third-party/%.o,$(aegis_files))
-$(build)/$(1)/crypto/aegis.c.o: $(aegis_headers)
 endef
-$(foreach variant,guest host asan,$(eval $(call aegis_rules,$(variant))))
+$(foreach variant,guest host,$(eval $(call aegis_rules,$(variant))))
+$(foreach variant,guest host asan,$(call objects_of,$(variant),crypto/aegis.c)): $(aegis_headers)

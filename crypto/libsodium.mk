@@ -32,9 +32,6 @@ third_party_flags_world_libsodium := $(third_party_flags_guest_libsodium) -UHAVE
 # It has no room for padding, so its linker script aligns only the cipher's loops.
 third_party_flags_world_libsodium += -falign-functions=16
 
-# Its field arithmetic shifts negative numbers, on purpose.
-third_party_flags_asan_libsodium := -fno-sanitize=undefined
-
 $(sodium_headers): $(sources_dir)/libsodium.stamp
 	@mkdir -p $(generated_include)
 	@cp -R $(sources_dir)/$(sodium_source)/include/sodium.h $(sources_dir)/$(sodium_source)/include/sodium $(generated_include)/
@@ -47,5 +44,5 @@ $(sodium_world_include)/sodium/version.h: $(sodium_headers)
 	@cp -R $(generated_include)/sodium.h $(generated_include)/sodium $(sodium_world_include)/
 	@touch $@
 
-$(foreach variant,guest world host asan,$(eval $(call third_party_library,$(variant),libsodium,libsodium.a, \
+$(foreach variant,guest world host,$(eval $(call third_party_library,$(variant),libsodium,libsodium.a, \
 	$(or $(sodium_files_$(variant)),$(sodium_files)))))

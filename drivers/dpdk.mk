@@ -19,9 +19,10 @@ third_party_flags_dpdk = -std=gnu11 -w -fno-strict-aliasing -I. -I$(generated_in
 	$(patsubst %,-De1000_init_function_pointers_%=e1000_null_mac_generic,$(dpdk_omitted))
 # No frame passes through this code, so size and build time count. It shifts into the sign bit.
 third_party_flags_guest_dpdk := -Os -g1
+third_party_flags_unit_dpdk := -O0
 third_party_flags_asan_dpdk := -O0 -g1 -fno-sanitize=undefined
 
-$(foreach variant,guest asan, \
+$(foreach variant,guest unit asan, \
 	$(eval $(call third_party_library,$(variant),dpdk,libdpdk.a,$(dpdk_files))))
-lint $(foreach variant,guest asan, \
+lint $(foreach variant,guest unit asan, \
 	$(call objects_of,$(variant),$(dpdk_users) $(addprefix third-party/,$(dpdk_files)))): $(dpdk_headers)

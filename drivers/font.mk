@@ -7,4 +7,4 @@ $(font_header): $(sources_dir)/spleen.stamp drivers/font.mk
 		rows { print "0x" $$1 "," } /^BITMAP/ { rows = wanted }' \
 		$(sources_dir)/spleen/spleen-8x16.bdf >$@
 
-$(build)/guest/drivers/display.c.o $(build)/asan/tests/unit/drivers/test_display.c.o: $(font_header)
+$(build)/guest/drivers/display.c.o: $(font_header)

@@ -7,13 +7,9 @@ libvterm_files := $(addprefix libvterm/src/,encoding.c keyboard.c mouse.c parser
 third_party_flags_libvterm = -std=gnu99 -w -I$(sources_dir)/libvterm/include -I$(sources_dir)/libvterm/src
 third_party_flags_world_libvterm := -Os -include objects/session/libvterm.h
 
-$(foreach variant,world asan,$(eval $(call third_party_library,$(variant),libvterm,libvterm.a,$(libvterm_files))))
+$(foreach variant,world unit asan,$(eval $(call third_party_library,$(variant),libvterm,libvterm.a,$(libvterm_files))))
 
 $(vterm_headers): $(sources_dir)/libvterm.stamp
 	@mkdir -p $(@D)
 	@cp $(sources_dir)/libvterm/include/*.h $(@D)/
 	@touch $@
-
-# What is pure of objects/session is tested without a world.
-$(build)/asan/tests/unit/test_screen: $(call objects_of,asan,$(addprefix objects/session/,screen.c picture.c)) \
-	$(build)/asan/libvterm.a

@@ -9,4 +9,4 @@ third_party_flags_hashes = -std=gnu99 -w -DPPP_SUPPORT=1 -DLWIP_INCLUDED_POLARSS
 $(sources_dir)/hashes.stamp: $(sources_dir)/lwip.stamp
 	@touch $@
 
-$(foreach variant,world host asan,$(eval $(call third_party_library,$(variant),hashes,libhashes.a,$(hashes_files))))
+$(foreach variant,world host,$(eval $(call third_party_library,$(variant),hashes,libhashes.a,$(hashes_files))))

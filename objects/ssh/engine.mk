@@ -5,7 +5,4 @@ ssh_engine_sources := objects/core/hashes.c \
 ssh_engine_libraries := libkem.a libbearssl.a libhashes.a
 flags_objects/core/hashes.c.o := -isystem $(lwip_options_world) -isystem $(sources_dir)/lwip/src/include
 
-$(addprefix $(build)/asan/tests/unit/test_ssh_,login channels): $(call objects_of,asan,$(ssh_engine_sources)) $(addprefix $(build)/asan/,$(ssh_engine_libraries))
 $(build)/fuzz/tests/fuzz/fuzz_ssh: $(call objects_of,fuzz,$(ssh_engine_sources) tests/unit/support/ssh_client.c) $(addprefix $(build)/host/,$(ssh_engine_libraries))
-
-$(build)/asan/tests/unit/test_ssh_memory: $(call objects_of,asan,objects/ssh/ssh_memory.c)

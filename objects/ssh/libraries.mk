@@ -5,12 +5,11 @@ kem_files := dropbear/src/mlkem768.c dropbear/src/sntrup761.c
 third_party_flags_kem = -std=gnu11 -w -I. -include objects/ssh/kem_library.h
 third_party_flags_world_kem := -Os -isystem $(sodium_world_include)
 third_party_flags_host_kem := -isystem $(generated_include)
-third_party_flags_asan_kem := -isystem $(generated_include)
 
 $(sources_dir)/kem.stamp: $(sources_dir)/dropbear.stamp $(sodium_world_include)/sodium/version.h objects/ssh/kem_library.h
 	@touch $@
 
-$(foreach variant,world host asan,$(eval $(call third_party_library,$(variant),kem,libkem.a,$(kem_files))))
+$(foreach variant,world host,$(eval $(call third_party_library,$(variant),kem,libkem.a,$(kem_files))))
 
 # BearSSL (libbearssl.a): checks signatures by RSA and ECDSA, and has AES.
 bearssl_files := $(patsubst $(sources_dir)/%,%,$(sort $(wildcard $(addprefix $(sources_dir)/bearssl/src/, \
@@ -23,11 +22,7 @@ bearssl_include := $(sources_dir)/bearssl/inc
 flags_objects/ssh/signature.c.o := -isystem $(bearssl_include)
 flags_objects/ssh/cipher.c.o := -isystem $(bearssl_include)
 
-$(foreach variant,world host asan,$(eval $(call third_party_library,$(variant),bearssl,libbearssl.a,$(bearssl_files))))
+$(foreach variant,world host,$(eval $(call third_party_library,$(variant),bearssl,libbearssl.a,$(bearssl_files))))
 
-# Tested without a world.
-$(build)/asan/tests/unit/test_kem: $(build)/asan/objects/ssh/kem.c.o $(build)/asan/libkem.a
-$(build)/asan/tests/unit/test_signature: $(call objects_of,asan,$(addprefix objects/ssh/,signature.c wire.c)) $(build)/asan/libbearssl.a
-$(build)/asan/tests/unit/test_authorized_line: $(call objects_of,asan,$(addprefix objects/ssh/,authorized_line.c signature.c wire.c)) $(build)/asan/libbearssl.a
-$(build)/asan/tests/unit/test_cipher: $(call objects_of,asan,$(addprefix objects/ssh/,cipher.c wire.c)) $(build)/asan/libbearssl.a
+# Fuzzed without a world.
 $(build)/fuzz/tests/fuzz/fuzz_signature: $(call objects_of,fuzz,$(addprefix objects/ssh/,authorized_line.c signature.c wire.c)) $(build)/host/libbearssl.a

@@ -9,5 +9,4 @@ $(foreach variant,world host asan,$(eval $(call third_party_library,$(variant),p
 
 # Tested and fuzzed without a world.
 web_protocol_sources := objects/core/hashes.c $(addprefix objects/web/,http.c websocket.c)
-$(build)/asan/tests/unit/test_web: $(call objects_of,asan,$(web_protocol_sources)) $(addprefix $(build)/asan/,libhttp.a libhashes.a)
 $(build)/fuzz/tests/fuzz/fuzz_web: $(call objects_of,fuzz,$(web_protocol_sources)) $(addprefix $(build)/host/,libhttp.a libhashes.a)

@@ -112,8 +112,6 @@ compatibility:
 linux_moved := $(build)/tests/linux_moved.elf
 $(eval $(call linux_rule,$(linux_moved),$(build)/linux/tests/linux/padding.S.o))
 
-$(build)/asan/tests/unit/test_state: $(call objects_of,asan,objects/core/state.c)
-
 # The same code with a large new variable and a conversion, as the next form of the state might be.
 linux_next := $(build)/tests/linux_next.elf
 linux_next_object := $(call objects_of,linux,tests/linux/next_form.c)

@@ -5,21 +5,10 @@ sftp_fuzzed := $(call objects_of,fuzz,$(addprefix objects/programs/file_server/,
 $(sftp_fuzzed): private own_flags += '-DS_ISLNK(mode)=((mode) >> 12 == 012)'
 $(build)/fuzz/tests/fuzz/fuzz_sftp: $(sftp_fuzzed) $(call objects_of,fuzz,objects/ssh/wire.c)
 
-# --- Tests of parts: the file tree without a world -------------------------------------------------
-
-tree_sources := $(addprefix objects/linux/files/,acl.c xattr.c directory.c inode.c pages.c tree.c) \
-	$(addprefix objects/world/tar/,tar_format.c tar_members.c tar_reader.c) \
-	objects/linux/mounts/mount.c objects/linux/mounts/volume.c
-# The host's C library has the modes of files in a header of its own.
-$(foreach kind,asan fuzz,$(call objects_of,$(kind),$(tree_sources) tests/unit/support/small_tree.c)): \
-	private own_flags += -include sys/stat.h
-$(addprefix $(build)/asan/tests/unit/test_,file_tree tar_reader): $(call objects_of,asan,$(tree_sources) tests/unit/support/small_tree.c)
-$(build)/asan/tests/unit/test_tar_reader: test_uses := -Wl,--wrap=malloc -Wl,--wrap=calloc
 $(build)/fuzz/tests/fuzz/fuzz_stored_tree: $(call objects_of,fuzz, \
 	cluster-sim/command/base/tar_head.c \
 	$(addprefix cluster-sim/command/disks/,pax_writer.c stored_tree.c tree_archive.c))
-$(addprefix $(build)/fuzz/tests/fuzz/fuzz_,tar stored_tree): \
-	$(call objects_of,fuzz,$(tree_sources) tests/unit/support/small_tree.c)
+$(addprefix $(build)/fuzz/tests/fuzz/fuzz_,tar stored_tree): $(call objects_of,fuzz,$(tree_sources))
 
 # --- Tests: programs that say the same on Linux itself and in a world ----------------------------
 

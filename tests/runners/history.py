@@ -1,8 +1,4 @@
-"""What the runners need from git: the commit, and what has changed since a complete run.
-
-tests/last-full-run has a line `CHECK COMMIT` for each area and for the `analyzer`: the last commit
-at which all of that check passed.
-"""
+"""What the runners and linters need from git: the commit, the files, and what has changed."""
 
 import os
 import re
@@ -10,7 +6,6 @@ import subprocess
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-LAST_FULL_RUN = "tests/last-full-run"
 NO_CODE = re.compile(r"(#include .*|#(ifndef|define) \w+_H)?")
 
 
@@ -38,15 +33,6 @@ def new_files():
     return set(git("ls-files", "-z", "--others", "--exclude-standard").split("\0")) - {""}
 
 
-def changed_since(commit):
-    """The paths that differ from `commit`, with files that are not added yet. Both paths of a file
-    that moved count. None if git does not know the commit."""
-    changed = git("diff", "--name-only", "-z", "--no-renames", commit, "--") if commit else None
-    if changed is None:
-        return None
-    return (set(changed.split("\0")) | new_files()) - {"", LAST_FULL_RUN}
-
-
 def patch_since(commit, *paths):
     """The lines of a diff without context. `<` and `>` mark changed lines, as a line of C may begin
     like a diff's header."""
@@ -68,29 +54,15 @@ def code_changed_since(commit):
 
 
 def to_analyze(sources):
-    """The .c files whose code, or whose own header's, changed since the analyzer's last complete
-    run. All of them if that run is unknown, or had other settings."""
-    commit = last_full_runs()["analyzer"]
-    changed = changed_since(commit)
-    if changed is None or ".clang-tidy" in changed:
+    """The .c files whose code, or whose own header's, differs from the last release. All of them if
+    the analyzer had other settings then, or if the clone lacks that commit."""
+    with open(os.path.join(ROOT, "tests", "releases"), encoding="utf-8") as file:
+        commit = file.read().split()[-1]
+    if git("cat-file", "-e", commit + "^{commit}") is None:
+        print(f"lint: this clone lacks the last release, {commit}, so the analyzer checks all "
+              "files. `git fetch --unshallow` avoids that.", file=sys.stderr)
+        return sources
+    if ".clang-tidy" in new_files() or git("diff", "--name-only", commit, "--", ".clang-tidy"):
         return sources
     code = code_changed_since(commit)
     return [name for name in sources if name in code or name[:-1] + "h" in code]
-
-
-def clean_head():
-    """The commit, if the sources are exactly that; otherwise None."""
-    commit = head()
-    return commit if changed_since(commit) == set() else None
-
-
-def last_full_runs():
-    with open(os.path.join(ROOT, LAST_FULL_RUN), encoding="utf-8") as file:
-        return dict(line.split() for line in file if line.strip() and not line.startswith("#"))
-
-
-def record_full_run(checks, commit):
-    commits = {**last_full_runs(), **dict.fromkeys(checks, commit)}
-    with open(os.path.join(ROOT, LAST_FULL_RUN), "w", encoding="utf-8") as file:
-        file.write("# The last commit at which each check passed whole. Test runs write it.\n")
-        file.writelines(f"{check} {commit}\n" for check, commit in commits.items())

@@ -16,6 +16,7 @@ import signal
 import sys
 
 PR_SET_CHILD_SUBREAPER = 36
+SI_KERNEL = 0x80
 ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
@@ -31,9 +32,10 @@ def continue_under_reaper() -> None:
         return
     status = None
     while status is None:
-        number = signal.sigwait([*ENDING_SIGNALS, signal.SIGCHLD])
-        if number != signal.SIGCHLD:
-            os.kill(child, number)
+        received = signal.sigwaitinfo([*ENDING_SIGNALS, signal.SIGCHLD])
+        # A terminal's signal has no sender, and has reached the child, too.
+        if received.si_signo != signal.SIGCHLD and received.si_code != SI_KERNEL:
+            os.kill(child, received.si_signo)
         with contextlib.suppress(ChildProcessError):
             while (ended := os.waitpid(-1, os.WNOHANG))[0] != 0:
                 if ended[0] == child:

@@ -1,6 +1,6 @@
 """The outcome of each test. The runners record it, and `stages` sums it up.
 
-EIDOLON_TEST_RECORD names the file to which all runners of one `make test` append. A line has these
+EIDOLON_TEST_RECORD names the file to which the runners of one stage append. A line has these
 fields, separated by tabs: outcome, wall seconds, processor seconds, kind, name, the reason of a
 skip or failure, and how many tests the line stands for (a unit test program has several). Without
 that variable nothing is recorded.
@@ -34,6 +34,10 @@ def read(path):
 
 def having(outcome, results):
     return [result for result in results if result.outcome == outcome]
+
+
+def minutes(seconds):
+    return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
 
 
 def skips_fail():

@@ -10,17 +10,6 @@ from processes import wait_for
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 DEADLINE_S = 120
 
-AREAS = """
-core
-    docs/  tests/*/test_*  drivers/version.h
-disks
-    qemu:test_disks  qemu:test_module.InArea
-    drivers/  docs/disks.md
-network
-    unit:test_network
-    network/  drivers/net  drivers/version.h
-"""
-
 
 class ScratchClone:
     def __init__(self, test):
@@ -36,8 +25,6 @@ class ScratchClone:
         for runner in ("qemu", "unit"):
             os.makedirs(self.path(f"tests/{runner}"))
             shutil.copy(os.path.join(TESTS, runner, "run"), self.path(f"tests/{runner}"))
-        self.write("tests/areas", AREAS)
-        self.write("tests/last-full-run", "analyzer unknown\n")
         self.write(".gitignore", "build/\n__pycache__/\n")
         self.git("init")
         self.commit()

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""The seed of all random tests: EIDOLON_SEED, or else a number taken from the commit.
+"""The seed of all random tests: EIDOLON_SEED if it is set. As a program, it prints the seed.
 
-So a failure can be repeated, and each commit still tries other cases. As a program, it prints it.
+The quick set alone has a fixed seed, so its result depends only on the sources. Any other run takes
+it from the commit: a failure can be repeated, and each commit still tries other cases.
 """
 
 import os
@@ -9,12 +10,19 @@ import sys
 
 import history
 
+FIXED = 1
+
 
 def seed():
     given = os.environ.get("EIDOLON_SEED")
     if given and not given.isdecimal():
         sys.exit(f"EIDOLON_SEED={given} is not a number; give the one that a failed run printed")
-    return int(given) if given else int((history.head() or "1")[:7], 16)
+    if given:
+        return int(given)
+    commit = history.head()
+    if not commit or os.environ.get("EIDOLON_TEST_SETS", "").split() == ["quick"]:
+        return FIXED
+    return int(commit[:7], 16)
 
 
 if __name__ == "__main__":

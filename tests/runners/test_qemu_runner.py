@@ -82,8 +82,8 @@ class Alone(Noted):
 '''
 
 FURTHER = '''
-class InArea(Noted):
-    def test_in_area(self):
+class Plain(Noted):
+    def test_plain(self):
         pass
 
 
@@ -154,7 +154,7 @@ class QemuRunnerTest(unittest.TestCase):
             self.assertEqual(1, self.output.count(f"test_{name} ("), self.output)
 
     def test_a_test_whose_process_dies_fails(self):
-        self.assertEqual((1, "1 passed, 1 failed"), self.closing("pair_dies", "in_area"))
+        self.assertEqual((1, "1 passed, 1 failed"), self.closing("pair_dies", "plain"))
         self.assertIn("FAILED  test_module.Pair.test_pair_dies", self.output)
 
     def test_a_failed_subtest_fails_its_test(self):
@@ -171,7 +171,7 @@ class QemuRunnerTest(unittest.TestCase):
     def test_skips_are_listed_with_their_reason_and_fail_in_ci_only(self):
         for ci, status in (("", 0), ("true", 1)):
             self.assertEqual((status, "1 passed, 0 failed, 2 skipped"),
-                             self.closing("SkippedFixture", "in_area", CI=ci))
+                             self.closing("SkippedFixture", "plain", CI=ci))
             self.assertIn("skipped, because it needs root:\n"
                           "    qemu:test_module.SkippedFixture.test_first\n", self.output)
 
@@ -187,7 +187,7 @@ class QemuRunnerTest(unittest.TestCase):
 
     def test_two_modules_of_one_name_are_refused(self):
         self.clone.write("tests/qemu/disks/test_module.py", "")
-        self.assertEqual(1, self.closing("in_area")[0])
+        self.assertEqual(1, self.closing("plain")[0])
         self.assertIn("'test_module' module incorrectly imported", self.output)
 
     def test_random_choices_follow_the_commit_or_the_given_seed(self):

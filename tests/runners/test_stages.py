@@ -7,23 +7,26 @@ import unittest
 from scratch_clone import DEADLINE_S, ScratchClone
 
 STAGES = "tests/runners/stages"
-COMPLETE = ("test-qemu", "test-unit")
 MAKE = r"""#!/bin/bash
 # A goal notes that it ran, then does what its name says.
 cd "$(dirname "$0")"
 set -- "${!#}"
+[ "$1" != first ] || exit 0
 echo "$1" >>ran
 case $1 in
-fails*) printf 'FAILED\t1\tunit\ttest_x\tx.c:7\n' >>"$EIDOLON_TEST_RECORD"; exit 1 ;;
-skips) printf 'skipped\t0\tqemu\ttest_y\tit needs root\n' >>"$EIDOLON_TEST_RECORD" ;;
-slow) for n in {1..12}; do printf 'ok\t%d.5\tweb\ttest_%d\n' $n $n; done >>"$EIDOLON_TEST_RECORD" ;;
-test-*) printf 'complete\t0\t%s\t\n' "${1#*-}" >>"$EIDOLON_TEST_RECORD" ;;
-*-a-disk) printf '%s\t0\tqemu\ttest_disks.A.test_b\n' "${1%%-*}" >>"$EIDOLON_TEST_RECORD" ;;
-lint) [ ! -e unclean ] || exit 1 ;;
-edits) echo >../source.c ;;
+fails*) printf 'FAILED\t1\t1\tunit\ttest_x\tx.c:7\n' >>"$EIDOLON_TEST_RECORD"; exit 1 ;;
+skips) printf 'skipped\t0\t0\tqemu\ttest_y\tit needs root\n' >>"$EIDOLON_TEST_RECORD" ;;
+many-*) for n in {1..12}; do
+    printf 'ok\t%d\t%d.5\tunit\t%s_%d\t\t2\n' $((20 - n)) $n "$1" $n
+    done >>"$EIDOLON_TEST_RECORD" ;;
+daemon) pid=$(setsid -f python3 -c "import os, time
+print(os.getpid())
+while time.process_time() < 1: pass")
+    while [ -e "/proc/$pid" ]; do sleep 0.01; done ;;
 dies*) kill -9 $$ ;;
 hangs*) trap 'echo "$1" >>ended; exit 1' TERM; touch "begun-$1"; while :; do sleep 0.01; done ;;
-meets-*) touch "$1"; until [ -e meets-a ] && [ -e meets-b ]; do sleep 0.01; done ;;
+meets-*) printf 'ok\t0\t0\tweb\t%s\n' "$1" >>"$EIDOLON_TEST_RECORD"
+    touch "$1"; until [ -e meets-a ] && [ -e meets-b ]; do sleep 0.01; done ;;
 esac
 echo "7 passed, 0 failed"
 """
@@ -35,11 +38,7 @@ class StagesTest(unittest.TestCase):
         self.clone.write("build/make", MAKE, 0o755)
 
     def run_stages(self, *goals, **variables):
-        return self.clone.run(STAGES, "build/make", *goals, **variables)
-
-    def last_full_runs(self):
-        lines = self.clone.lines("tests/last-full-run")
-        return dict(line.split() for line in lines if not line.startswith("#"))
+        return self.clone.run(STAGES, "build/make", "first", *goals, **variables)
 
     def test_each_stage_runs_once_and_its_closing_line_is_shown(self):
         status, output = self.run_stages("a", "b", "--", "c", "d", "e")
@@ -53,7 +52,7 @@ class StagesTest(unittest.TestCase):
             with self.subTest(goals=goals):
                 status, output = self.run_stages(*goals)
                 self.assertEqual(1, status, output)
-                self.assertRegex(output, r"\d:\d\d  (fails|dies)  FAILED\n")
+                self.assertRegex(output, r"\d:\d\d[ \d]+  (fails|dies)  FAILED\n")
                 ran = sorted(self.clone.lines("build/ran"))
                 self.assertEqual(sorted(goal for goal in goals if goal != "--"), ran)
                 os.unlink(self.clone.path("build/ran"))
@@ -63,7 +62,8 @@ class StagesTest(unittest.TestCase):
         self.assertEqual(0, status, output)
 
     def test_sigterm_ends_the_running_stages_and_starts_no_others(self):
-        with self.clone.start(STAGES, "build/make", "hangs-a", "b", "--", "hangs-c", "d") as run:
+        goals = "hangs-a", "b", "--", "hangs-c", "d"
+        with self.clone.start(STAGES, "build/make", "first", *goals) as run:
             try:
                 self.clone.wait_for(run, "build/begun-hangs-a", "build/begun-hangs-c")
             finally:
@@ -72,14 +72,31 @@ class StagesTest(unittest.TestCase):
         self.assertEqual(["hangs-a", "hangs-c"], sorted(self.clone.lines("build/ended")))
         self.assertEqual(["hangs-a", "hangs-c"], sorted(self.clone.lines("build/ran")))
 
-    def test_the_summary_has_the_ten_slowest_tests(self):
-        output = self.run_stages("slow", "--")[1]
-        self.assertIn("12.5 s  web     test_12\n", output)
-        self.assertIn("3.5 s  web     test_3\n", output)
-        self.assertNotIn("test_2\n", output)
+    def test_no_stage_runs_if_the_first_fails(self):
+        status, output = self.clone.run(STAGES, "build/make", "fails", "a", "--", "b")
+        self.assertEqual((1, ["fails"]), (status, self.clone.lines("build/ran")), output)
 
-    def test_the_summary_adds_up_the_time_of_each_area(self):
-        self.assertIn("1:24  core\n   0:00  disks\n", self.run_stages("slow", "ok-a-disk", "--")[1])
+    def test_the_summary_has_the_ten_most_expensive_tests_of_each_stage(self):
+        output = self.run_stages("many-a", "--", "many-b")[1]
+        for goal in ("many-a", "many-b"):
+            self.assertIn(f"most expensive in {goal}:\n   12.5 CPU-s  {goal}_12\n", output)
+            self.assertIn(f"3.5 CPU-s  {goal}_3\n\n", output)
+
+    def test_the_summary_counts_the_tests(self):
+        output = self.run_stages("many-a", "--", "many-b")[1]
+        self.assertIn(" 24  many-a\n", output)
+        self.assertIn(" 48  in total\n", output)
+
+    def test_the_processor_time_of_a_stage_includes_its_daemons(self):
+        output = self.run_stages("daemon", "--", "idle")[1]
+        self.assertRegex(output, r"\d:\d\d +[1-9]\d* +daemon\n")
+
+    def test_two_runs_at_once_each_count_their_own_tests(self):
+        with self.clone.start(STAGES, "build/make", "first", "meets-a", "--") as other:
+            outputs = self.run_stages("meets-b", "--")[1], other.communicate(timeout=DEADLINE_S)[0]
+        for output in outputs:
+            self.assertIn(" 1  in total\n", output)
+        self.assertEqual(1, len(self.clone.lines("build/test-results/record")))
 
     def test_the_summary_ends_with_skips_failures_and_the_seed(self):
         output = self.run_stages("skips", "fails", "a", "--", EIDOLON_SEED="17")[1]
@@ -88,50 +105,7 @@ class StagesTest(unittest.TestCase):
                           "EIDOLON_SEED=17 repeats the random choices of this run."],
                          output.splitlines()[-5:])
 
-    def test_a_complete_run_is_recorded_for_the_checks_that_ran(self):
-        first = self.clone.commit()
-        self.run_stages(*COMPLETE, "--", "lint")
-        second = self.clone.commit()
-        self.run_stages(*COMPLETE, "--", EIDOLON_TEST_AREAS="disks")
-        self.assertEqual({"disks": second, "network": first, "analyzer": first},
-                         self.last_full_runs())
-
-    def test_an_area_with_a_failure_a_skip_or_an_unfinished_runner_is_not_recorded(self):
-        self.clone.write("build/unclean", "")
-        for goals in (("FAILED-a-disk", *COMPLETE), ("skipped-a-disk", *COMPLETE),
-                      ("test-unit",)):
-            with self.subTest(goals=goals):
-                commit = self.clone.commit()
-                self.run_stages(*goals, "--", "lint")
-                self.assertEqual({"network": commit, "analyzer": "unknown"}, self.last_full_runs())
-
-    def test_a_run_of_the_core_or_of_uncommitted_sources_is_not_recorded(self):
-        for goal, areas in (("a", "core"), ("edits", "all"), ("a", "all")):  # the file stays edited
-            with self.subTest(goal=goal, areas=areas):
-                self.run_stages(goal, *COMPLETE, "--", "lint", EIDOLON_TEST_AREAS=areas)
-                self.assertEqual({"analyzer": "unknown"}, self.last_full_runs())
-
-    def test_run_areas_runs_the_stages_of_the_areas_that_are_left(self):
-        path = self.clone.path("build") + os.pathsep + os.environ["PATH"]
-        commit = self.clone.commit()
-        self.clone.write("tests/last-full-run", f"network {commit}\n")
-        for _ in range(2):
-            status, output = self.clone.run("tests/runners/run-areas", PATH=path)
-            self.assertEqual(0, status, output)
-        self.assertEqual("No area is left to run.\n", output)
-        self.assertEqual(["built-first", "test-qemu"], self.clone.lines("build/ran"))
-        self.assertEqual({"network": commit, "disks": commit}, self.last_full_runs())
-
-    def test_run_areas_names_as_left_only_areas_that_have_not_passed(self):
-        path = self.clone.path("build") + os.pathsep + os.environ["PATH"]
-        _, output = self.clone.run("tests/runners/run-areas", "disks", PATH=path)
-        self.assertEqual("Areas left to `make test-all`: network", output.splitlines()[-1])
-        self.clone.write("tests/last-full-run", f"network {self.clone.commit()}\n")
-        status, output = self.clone.run("tests/runners/run-areas", "disks", PATH=path)
-        self.assertEqual(0, status, output)
-        self.assertNotIn("Areas left", output)
-
-    def test_an_unknown_area_is_refused_before_any_stage(self):
-        self.assertEqual(
-            (1, "tests/areas has no area 'disk'; choose from: all core disks network\n"),
-            self.run_stages("a", "--", EIDOLON_TEST_AREAS="core disk"))
+    def test_an_unknown_directory_is_refused_before_any_stage(self):
+        status, output = self.run_stages("a", "--", EIDOLON_TEST_AREAS="world disk")
+        self.assertEqual(1, status)
+        self.assertRegex(output, "^There is no directory of tests 'disk'; choose from: .*world\n$")

@@ -1,5 +1,7 @@
 """Which C files clang's analyzer checks."""
 
+import contextlib
+import io
 import os
 import unittest
 from unittest import mock
@@ -25,7 +27,7 @@ class ToAnalyzeTest(unittest.TestCase):
         self.clone.write("a.c", '#include "a.h"\n' + code("a"))
         self.clone.write("a.h", header("A_H"))
         self.clone.write("b.c", code("b"))
-        self.clone.write("tests/last-full-run", f"analyzer {self.clone.commit()}\n")
+        self.clone.write("tests/releases", f"0.1.0 {'2' * 7}\n0.2.0 {self.clone.commit()[:7]}\n")
 
     def analyzed(self):
         return history.to_analyze([name for name in history.all_files() if name.endswith(".c")])
@@ -58,5 +60,7 @@ class ToAnalyzeTest(unittest.TestCase):
         self.assertEqual(["a.c", "b.c"], self.analyzed())
 
     def test_a_commit_that_the_clone_lacks_selects_all(self):
-        self.clone.write("tests/last-full-run", f"analyzer {'1' * 40}\n")
-        self.assertEqual(["a.c", "b.c"], self.analyzed())
+        self.clone.write("tests/releases", f"0.2.0 {'1' * 7}\n")
+        with contextlib.redirect_stderr(io.StringIO()) as said:
+            self.assertEqual(["a.c", "b.c"], self.analyzed())
+        self.assertIn("git fetch --unshallow", said.getvalue())

@@ -1,5 +1,5 @@
 """`needs_root` marks a test or a class that an ordinary user skips, or a function whose call skips
-the test. tests/areas must keep such tests out of the core."""
+the test. Such a test is never in the quick set: mark it `slow` or `release` (sets.py)."""
 
 import os
 import unittest

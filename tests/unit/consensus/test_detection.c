@@ -1,4 +1,5 @@
 /* How long a dead leader is waited for, in virtual time: real groups with the default timers. */
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,6 @@
 /* Groups of several nodes in virtual time: how logs are cut and held, checkpoints made and installed, and entries applied. */
 
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

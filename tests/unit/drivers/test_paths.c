@@ -3,6 +3,7 @@
 #undef _GNU_SOURCE /* its group_member() conflicts with ours */
 #define _POSIX_C_SOURCE 200809L
 
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -5,6 +5,7 @@
  * older one while the log still reaches that far back: then nothing is missing.
  *
  * The log's last batch is only looked at once a marker covers it: before, damage cannot be told from a write that the power stopped (consensus/README.md). */
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>

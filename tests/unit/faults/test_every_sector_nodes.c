@@ -7,6 +7,7 @@
  *   With moments on the disks: a world that goes on also goes back to the oldest one, page for page; only one node alone may say that it cannot.
  *
  * EIDOLON_TEST_SECTORS: of how many sectors that were ever written one is tried (1: all, `make test-long`); by default a sample. */
+/* Set: release. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>

@@ -2,6 +2,7 @@
  * who gives (the host) and who takes, fails once, for every n until a join passes without reaching it. The cluster heals: by itself, or after a node
  * whose disk failed, or whose machine had not the memory, has said so and was started again. Nothing committed is lost, no node ever shows an image of its own
  * (tests/unit/support/node_cluster.h). */
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>

@@ -1,6 +1,7 @@
 /* A group of three nodes with real peers and channels, in which one call of one node fails once, for every n until the scenario passes without
  * reaching it. Nothing that was applied anywhere is lost or replaced (tests/unit/support/group_cluster.h compares), and the cluster heals: by itself when a
  * message was lost, after a restart of the node when its disk failed. */
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>

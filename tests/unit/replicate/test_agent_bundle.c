@@ -1,4 +1,5 @@
 /* `agent bundle`, `agent lose-disk` and `agent erase` of the built-in agent. */
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

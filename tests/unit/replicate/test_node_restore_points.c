@@ -1,5 +1,6 @@
 /* Moments in clusters of whole nodes, asked for by the management port
  * (replicate/node/keeper.h). */
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,3 +1,4 @@
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>

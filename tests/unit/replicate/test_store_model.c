@@ -4,6 +4,7 @@
  * or a failed write. Reads, pins, upkeep and scrubbing go on meanwhile. A survey follows each one.
  *
  * EIDOLON_TEST_LIVES: how many seeds are tried. EIDOLON_TEST_LOG shows the operations. */
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
