@@ -9,6 +9,7 @@ from pathlib import Path
 
 import world
 from linux_world import LinuxWorld
+from sets import slow
 
 SOURCES = Path(__file__).resolve().parent / "abuse"
 PROGRAMS = Path(world.BUILD) / "tests" / "linux-abuse"
@@ -36,6 +37,7 @@ class Shares(unittest.TestCase):
         self.addCleanup(machine.stop)
         self.assertEqual(machine.run("/tests/shares users"), "done\n")
 
+    @slow
     def test_a_nice_process_gets_fewer_turns(self):
         machine = LinuxWorld({"/tests/shares": str(PROGRAMS.parent / "linux-alone" / "shares")})
         self.addCleanup(machine.stop)

@@ -16,6 +16,7 @@ import ssh_clients
 import world
 from linux_world import LinuxWorld
 from python_world import PythonWorld
+from sets import release
 from system_files import archive, programs
 from test_capacity import CAPACITY, measure
 from test_segments import Neighbour, Tap
@@ -77,6 +78,7 @@ def set_counter(machine, variable, value):
         memory.write(struct.pack("I", value))
 
 
+@release
 class TenYears(unittest.TestCase):
     def setUp(self):
         self.folder = self.enterContext(tempfile.TemporaryDirectory())

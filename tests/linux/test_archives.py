@@ -7,6 +7,7 @@ import unittest
 
 from linux_world import PROGRAMS, LinuxWorld
 from privileges import needs_root
+from sets import slow
 
 WALK = os.path.join(PROGRAMS, "walk")
 
@@ -36,6 +37,7 @@ def make_files(folder):
     os.utime(at("long"), (1, 1000000001))
 
 
+@slow
 @needs_root
 class Archives(unittest.TestCase):
     maxDiff = None

@@ -5,6 +5,7 @@ import unittest
 
 import world
 from linux_world import LinuxWorld
+from sets import release, slow
 from system_files import programs
 
 CAPACITY = {"/tests/capacity": os.path.join(world.BUILD, "tests", "linux-alone", "capacity")}
@@ -34,6 +35,7 @@ class Fragmentation(unittest.TestCase):
     def test_sockets(self):
         self.compare("sockets", 20000)
 
+    @slow
     def test_threads_after_files_have_outgrown_the_heaps_arena(self):
         self.compare("threads", 100)
 
@@ -44,6 +46,7 @@ class Fragmentation(unittest.TestCase):
         before, after = measure(self.new_world(), "pipes scatter=56 pipes")
         self.assertGreater(after, before - 28 * 16)
 
+    @slow
     def test_compaction_continues_when_a_stalled_disk_does(self):
         machine = self.new_world()
         client = machine.start("/tests/capacity fill=12000 wait pipes thin" + " wait pipes" * 2 +
@@ -61,6 +64,7 @@ class Fragmentation(unittest.TestCase):
         self.assertGreater(int(client.read_to_end()), stalled + 50)
 
 
+@release
 class ManyProcesses(unittest.TestCase):
     def test_an_ordinary_user_has_2000_across_a_live_update(self):
         machine = LinuxWorld({**CAPACITY, **programs("/usr/bin/ps")}, memory_mib=512)

@@ -6,6 +6,7 @@ import unittest
 
 from compared import raise_file_limit
 from linux_world import PROGRAMS, LinuxWorld
+from sets import slow
 from world import DEADLINE_S
 
 PORT = 7777
@@ -95,6 +96,7 @@ class Sockets(unittest.TestCase):
                 self.assertEqual(client.recv(len(line), socket.MSG_WAITALL), line)
         self.assertEqual(server.nothing_comes(0), b"")  # it has told no errors
 
+    @slow
     def test_a_program_that_does_not_read_leaves_room_for_others(self):
         self.start("echo_server", ports=(PORT, PORT + 1))
         self.start_server()

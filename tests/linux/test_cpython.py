@@ -9,6 +9,7 @@ import unittest
 
 from missing import Missing
 from places import InWorld
+from sets import slow
 from suite_cpython import Suite
 from system_files import PYTHON, archive, programs
 from world import BUILD, DEADLINE_S
@@ -54,6 +55,7 @@ def system():
 class CPython(unittest.TestCase):
     maxDiff = None
 
+    @slow
     def test_modules_of_the_system_pass(self):
         suite, missing = Suite(), Missing(os.path.join(SUITES, "cpython_missing"))
         with tempfile.NamedTemporaryFile() as tar:

@@ -5,6 +5,7 @@ import unittest
 
 import world
 from linux_world import LinuxWorld
+from sets import slow
 
 PROGRAM = os.path.join(world.BUILD, "tests", "linux-alone", "lending")
 
@@ -75,6 +76,7 @@ class Lending(unittest.TestCase):
     def test_a_lent_thread_continues_after_a_live_update(self):
         self.check_progress_after(lambda: (self.world.renew(), self.world.command("stall 0")))
 
+    @slow
     def test_waiting_for_a_core_is_reported_until_there_is_another(self):
         def is_reported():
             return "\nW 1\n" in self.world.look()
@@ -95,11 +97,14 @@ class Lending(unittest.TestCase):
     def test_three_threads_share_two_cores(self):
         self.check_shares("0:0:3 0:0:3 0:0:3", [67, 67, 67])
 
+    @slow
     def test_nice_counts_on_all_cores(self):
         self.check_shares("0:0:3 0:0:3 0:10:3", [95, 95, 10])
 
+    @slow
     def test_users_share_all_cores(self):
         self.check_shares("1:0:3 2:0:3 2:0:3 2:0:3", [100, 33, 33, 33])
 
+    @slow
     def test_pinned_threads_share_their_cpu(self):
         self.check_shares("0:0:1 0:0:2 0:0:2", [100, 50, 50])

@@ -4,6 +4,7 @@ import time
 
 import system_files
 from network_world import NetworkTest, Tap
+from sets import slow
 from world import wait_until
 
 SEGMENT_BYTES = 1460
@@ -84,6 +85,7 @@ class Buffers(NetworkTest):
         self.assertEqual(self.do(bind), "EADDRINUSE")
         self.assertEqual(self.do("os.seteuid(0)\nexchange(*pair())"), b"!")
 
+    @slow
     def test_remote_clients_of_a_stuck_server_block_nobody(self):
         self.do("server.listen(1000)")
         sequences = {port: self.connect(port).sequence + 1 for port in range(40000, 40400)}
@@ -136,6 +138,7 @@ class Many(NetworkTest):
             costs.append(self.cpu_ns() - before)
         return sorted(costs)[4]
 
+    @slow
     def test_ten_thousand_idle_connections_do_not_slow_another(self):
         self.do("a, b = pair(); watch = select.epoll(); watch.register(b, select.EPOLLIN)")
         alone = self.cost()

@@ -1,5 +1,6 @@
 """Who may call an object of Python, what a caller can reach, and what it can use up."""
 
+from sets import slow
 from with_objects import ANN, BOB, ObjectsTest
 
 
@@ -153,6 +154,7 @@ class Limits(ObjectsTest):
             print(root.acct.deposit(1), sum(b"result" in head for head in heads), silent[0].reply())
             """, "2 2 -32005", ANN)
 
+    @slow
     def test_a_reference_that_never_answers_holds_few_threads(self):
         self.value("Account.size = lambda self: len(self.balance); root.acct.full = False")
         silent = self.start("""

@@ -2,6 +2,7 @@
 
 import json
 
+from sets import slow
 from with_objects import ANN, ObjectsTest
 
 COUNTER = """
@@ -185,6 +186,7 @@ class Served(ObjectsTest):
             calls = [Raw("/acct").send("count") for _ in range(5)]
             print(sum(call.reply() for call in calls))""", "0")
 
+    @slow
     def test_a_new_version_takes_over_without_losing_a_call(self):
         self.value("os.chmod('/counter', 0o666)")
         caller = self.start("""
@@ -204,6 +206,7 @@ class Served(ObjectsTest):
 class LittleMemory(ObjectsTest):
     MEMORY_MIB = 128
 
+    @slow
     def test_root_calls_objects_for_whose_sockets_there_is_no_memory(self):
         self.value("""
             ballast = bytearray(max(eidolon.memory()[0] - eidolon.memory()[1] - (30 << 20), 0))

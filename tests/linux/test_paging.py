@@ -9,6 +9,7 @@ import unittest
 import compared
 import world
 from linux_world import LinuxWorld
+from sets import slow
 
 PROGRAM = os.path.join(world.BUILD, "tests", "linux-alone", "pages")
 MIB, GIB = 256, 256 * 1024  # in pages
@@ -101,6 +102,7 @@ class Sizes(PagingTest):
             touched.append(self.touched_pages())
         self.assertLess(abs(touched[0] - touched[1]), 20, touched)
 
+    @slow
     def test_a_world_that_has_grown_uses_the_far_window_and_fills_up(self):
         self.begin(128)
         self.worker.do("write", "/first", 64)

@@ -3,6 +3,7 @@ the others. Sessions as such are tested in tests/world."""
 
 from python_world import PythonTest, PythonWorld, ending_of
 from session_client import begin_session
+from sets import slow
 from test_live_update import Renewing
 from world import wait_until
 
@@ -173,6 +174,7 @@ class Memory(PythonTest):
         before = used()
         self.assertLess(used() - before, 200)
 
+    @slow
     def test_a_larger_world_has_more_for_objects(self):
         free = []
         for mib in (128, 192, 256):

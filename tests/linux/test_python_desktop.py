@@ -8,6 +8,7 @@ import tarfile
 
 import world
 from browser_clients import BINARY, TEXT, Browser
+from sets import slow
 from test_live_update import Renewing
 from port_client import Run
 from with_python import DESKTOP_PORT, Client, PythonTest, new_world
@@ -191,6 +192,7 @@ class Port(PythonTest):
                       self.as_ann("import socket; socket.create_connection(('127.0.0.1', 7080))"))
         self.assertIn("Address already in use", self.as_ann(LISTEN))
 
+    @slow
     def test_a_program_that_had_the_port_keeps_it_and_gets_no_link(self):
         own = new_world()
         self.addCleanup(own.stop)

@@ -7,8 +7,10 @@ import unittest
 
 import compared
 from privileges import needs_root
+from sets import slow
 
 
+@slow
 @needs_root
 class Recorded(unittest.TestCase):
     maxDiff = None

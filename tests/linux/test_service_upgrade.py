@@ -6,6 +6,7 @@ import subprocess
 
 import earlier_releases
 import world
+from sets import release
 from test_live_update import SAME, Renewing
 from test_services import System, unit
 from port_client import Run
@@ -75,6 +76,7 @@ class Upgrade(Renewing, System):
         self.begin_with(present_program() + b"differs")
         self.assert_services_continue_and_pass_to_the_new_program()
 
+    @release
     @earlier_releases.needs(RELEASE_0_2)
     def test_keepers_of_release_0_2_start_nothing_as_root_again(self):
         self.begin_with(released_program())

@@ -10,6 +10,7 @@ import unittest
 
 import system_files
 from linux_world import LinuxWorld
+from sets import slow
 
 TOOLS = "mount umount findmnt mountpoint df cp ls tar stat install mkdir ipcmk ipcs grep".split()
 TOOLS += ["unshare", "nsenter", "lsns", "ps", "mkfifo"]
@@ -68,6 +69,7 @@ class Tools(unittest.TestCase):
         self.assertEqual(said.pop(), "/tmp is not a mountpoint")
         self.assertCountEqual(said, ["net", "pid", "user"] + 2 * ["mnt", "uts", "ipc", "cgroup"])
 
+    @slow
     def test_holes_attributes_and_lists_of_rights_outlive_copies(self):
         with tempfile.TemporaryDirectory() as folder:
             path = os.path.join(folder, "file")

@@ -8,6 +8,7 @@ import unittest
 import zlib
 
 from chromium import Browser, find_browser
+from sets import slow
 from stand_in import TOP
 
 SOURCES = os.path.join(os.environ.get("BUILD", os.path.join(TOP, "build")), "third-party")
@@ -17,6 +18,7 @@ return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 """
 
 
+@slow
 @unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")
 class PasteTest(unittest.TestCase):
     def test_a_text_that_just_overflows_an_output_buffer_is_compressed_whole(self):

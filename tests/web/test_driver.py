@@ -8,11 +8,13 @@ import unittest
 from unittest import mock
 
 import chromium
+from sets import slow
 
 BOUND_PORTS = 4000
 STARTS = 20  # with --port=0, one start in four fails beside so many ports
 
 
+@slow
 class Start(unittest.TestCase):
     @unittest.skipUnless(all(chromium.find_browser()), "no chromium and chromedriver here")
     def test_it_starts_beside_many_ports_that_are_bound_for_ipv4_only(self):

@@ -5,11 +5,13 @@ import random
 import unittest
 
 from chromium import Browser, find_browser
+from sets import slow
 from stand_in import TOP
 
 PAGE = os.path.join(TOP, "objects", "desktop", "page")
 
 
+@slow
 @unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")
 class MergeTest(unittest.TestCase):
     def test_all_have_the_same_whatever_two_write_at_once(self):

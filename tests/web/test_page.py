@@ -6,6 +6,7 @@ import unittest
 
 from chromium import Browser, Page, find_browser, wait
 from server import Server
+from sets import slow
 from stand_in import Directory
 
 TEXT = "document.querySelector('.CodeMirror')?.CodeMirror.getValue()"
@@ -24,6 +25,7 @@ def tearDownModule():
     browser.stop()
 
 
+@slow
 class PageTest(unittest.TestCase):
     def setUp(self):
         self.server = Server()

@@ -4,9 +4,11 @@ import unittest
 
 import with_python
 from chromium import Browser, Page, find_browser, wait
+from sets import slow
 from test_page import SAYS, TEXT
 
 
+@slow
 @unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")
 class SystemPageTest(with_python.PythonTest):
     @classmethod

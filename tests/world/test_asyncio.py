@@ -4,6 +4,7 @@ import socket
 import subprocess
 import sys
 
+from sets import slow
 from world import DEADLINE_S, WorldTest, parse_exec, wait_until
 
 PROGRAMS = {
@@ -269,6 +270,7 @@ _thread.start_new_thread(lambda: asyncio.run(main()), ())
 
 
 class AsyncioTest(WorldTest):
+    @slow
     def test_programs_print_what_they_print_under_cpython(self):
         for name, program in PROGRAMS.items():
             with self.subTest(name):

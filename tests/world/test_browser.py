@@ -4,6 +4,7 @@ import gzip
 import json
 
 from browser_clients import BINARY, PING, PONG, TEXT, Browser
+from sets import slow
 from world import World, WorldTest
 
 PORT = 7080
@@ -81,6 +82,7 @@ class Terminal(BrowserTest):
         socket.expect(b"(61, 17)\r\n")
         self.assertIn("'lab'", self.world.value("__import__('eidolon').sessions()"))
 
+    @slow
     def test_much_that_is_pasted_arrives_whole(self):
         socket = self.open("/terminal?session=main")
         socket.expect(b">>> ")

@@ -2,6 +2,7 @@
 
 import json
 
+from sets import slow
 from world import WorldTest
 
 GREEDY = """
@@ -18,6 +19,7 @@ begin.release()
 
 
 class ControlFirstTest(WorldTest):
+    @slow
     def test_others_get_less_than_a_scan_while_it_runs(self):
         self.run_source(GREEDY)
         self.run_source(

@@ -1,5 +1,6 @@
 """Scans that do not return: what ends them, and that nobody has to do more for it."""
 
+from sets import slow
 from test_control import COPIES, TANK, ControlTest
 
 SAFE = "def hold(t): tank.outputs[0] = 7\n"
@@ -23,6 +24,7 @@ class HangTest(ControlTest):
         )
         self.wait_value("len(begun) > 0")
 
+    @slow
     def test_scan_that_does_not_return_is_ended_by_its_limit_and_safe_runs(self):
         for name, how in HANGS.items():
             with self.subTest(name):
@@ -48,6 +50,7 @@ class HangTest(ControlTest):
                 self.assertEqual(self.status()["state"], "runs")
                 self.setUp()
 
+    @slow
     def test_good_program_under_another_name_ends_it_too(self):
         # It hangs in its first scan or in a later one, just now or for longer than it may.
         for scans, hung_ms in ((1, 0), (4, 0), (4, 4000)):

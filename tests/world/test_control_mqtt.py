@@ -1,6 +1,7 @@
 """The module `control` and an MQTT broker: mosquitto, with its own clients."""
 
 from mqtt_broker import Broker
+from sets import slow
 from world import World, WorldTest, wait_until
 
 SITE = """
@@ -192,6 +193,7 @@ class ReadingTest(MqttTest):
 class LoginTest(MqttTest):
     PASSWORD = "secret"
 
+    @slow
     def test_wrong_password_is_told_and_another_one_tried_at_once(self):
         self.run_source("site = connect(user='tank', password='secrets')")
         self.wait_value("site.error", "'OSError: the broker refuses: not authorized'")

@@ -4,6 +4,7 @@ from pymodbus.framer.rtu_framer import ModbusRtuFramer
 
 from coupler import INPUT_BITS, INPUTS, Coupler
 from serial_line import SerialLine, frame
+from sets import slow
 from world import World, WorldTest, wait_until
 
 UNITS = """
@@ -48,6 +49,7 @@ def scan(t): rack.outputs[0], rack.output_bits[1] = rack.inputs[0] + 1, rack.inp
         wait_until(lambda: coupler.outputs()[0] == 42 and coupler.output_bits()[:2] == [0, 1]
                    and coupler.beats > 2, "outputs follow inputs")
 
+    @slow
     def test_32_units_take_turns_on_one_connection(self):
         line = self.line()
         self.run_source("units += [connect(unit) for unit in range(1, 33)]")

@@ -1,6 +1,7 @@
 """Programs that would hold all others up: whatever one does, others are served, and it can be interrupted."""
 import unittest
 
+from sets import slow
 from world import WorldTest, parse_exec
 
 
@@ -84,6 +85,7 @@ class FairnessTest(WorldTest):
             self.assertIn("ValueError: sleep length must be non-negative", output)
         self.assertEqual(self.world.exec("import time\ntime.sleep(0); time.sleep_ms(-1); time.sleep_us(-1); print('over')"), ("over\n", False))
 
+    @slow
     def test_deep_structures_stop_nothing(self):
         self.run_source("mark = 1")  # it would end with the interpreter
         for source in ("x = []\nfor i in range(100000): x = [x]\nrepr(x)", "eval('[' * 3000 + ']' * 3000)", "eval('-' * 5000 + '1')",

@@ -1,5 +1,6 @@
 """`multiprocessing` is each session's own, though they share one process."""
 
+from sets import slow
 from world import WorldTest, parse_exec
 
 PROGRAM = """
@@ -43,6 +44,7 @@ class MultiprocessingTest(WorldTest):
                                    "print(sys.stdout.getvalue(), file=out)")
             self.assertIn(f"{factor} Process-1 [{factor}, {2 * factor}] {3 * factor} 0\n", said)
 
+    @slow
     def test_sessions_at_once_each_run_their_own_functions(self):
         for factor in 2, 5:
             self.run_source(PROGRAM % factor + "kept = m.Pool(1)", f"by{factor}")
@@ -72,6 +74,7 @@ class MultiprocessingTest(WorldTest):
         source = "near.close(); print(far.recv(9, socket.MSG_DONTWAIT))"
         self.assertEqual(self.world.value(source, "other"), "b''")
 
+    @slow
     def test_each_session_chooses_how_its_processes_start(self):
         self.run_source("import multiprocessing as m; m.set_start_method('spawn')", "other")
         self.assertEqual(self.world.value("__import__('multiprocessing').get_start_method()"),

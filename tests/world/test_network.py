@@ -7,6 +7,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from sets import slow
 from world import DEADLINE_S, WorldTest, wait_until
 RING_SLOTS = 256  # ABI_FRAME_SLOTS
 
@@ -431,6 +432,7 @@ while True:
 
     # --- bounds and bad use
 
+    @slow
     def test_viewer_that_does_not_read_is_dropped_and_the_program_goes_on(self):
         stuck = self.world.session("flood")
         stuck.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
@@ -476,9 +478,11 @@ while True:
             client.send("y")
             client.expect("y")
 
+    @slow
     def test_program_that_does_not_read_from_itself_makes_nobody_mute(self):
         self.assert_program_that_does_not_read_from_itself_makes_nobody_mute("127.0.0.1")
 
+    @slow
     def test_program_that_does_not_read_from_its_own_address_makes_nobody_mute(self):
         self.assert_program_that_does_not_read_from_itself_makes_nobody_mute("10.0.2.15")
 

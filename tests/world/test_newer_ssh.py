@@ -6,12 +6,14 @@ import subprocess
 import tempfile
 
 import ssh_clients
+from sets import slow
 from world import BUILD, DEADLINE_S, TOP, World, WorldTest
 
 PACKAGE = "openssh-client"
 LINES = 20000  # more than the client reads at once
 
 
+@slow
 class NewerSshTest(WorldTest):
     @classmethod
     def setUpClass(cls):

@@ -3,6 +3,7 @@
 import unittest
 
 import test_ssh
+from sets import slow
 from test_standard_input import Feeding
 from world import WorldTest, parse_exec, wait_until
 
@@ -80,12 +81,14 @@ class SshPlacesTest(unittest.TestCase):
     ssh = test_ssh.SshTest.ssh
     start = test_ssh.SshTest.start
 
+    @slow
     def test_commands_that_wait_for_input_keep_nobody_out(self):
         for _ in range(30):
             self.assertEqual(self.start(WAITS).stdout.readline(), b"up\n")
         self.assertEqual(self.ssh("6 * 7"), (0, "42\n", ""))
         check_ways_in(self, self.world)
 
+    @slow
     def test_silent_clients_of_sftp_keep_nobody_out(self):
         for number in range(6):
             client = self.start(program="sftp")

@@ -1,6 +1,7 @@
 """Programs: exec, threads, the object tree, the module eidolon, memory, asyncio, select, locks."""
 import unittest
 
+from sets import slow
 from world import WorldTest, parse_exec, wait_until
 
 PROGRAMS_MAX = 18  # beside sessions
@@ -255,6 +256,7 @@ asyncio.run(main())
         self.assertIn("is down", self.world.exec("eidolon.move(3)")[0])
         self.assertIn("no such node", self.world.exec("eidolon.move(9)")[0])
 
+    @slow
     def test_eidolon_interrupt_ends_threads_and_execs_whose_clients_left(self):
         for source in ("while True: pass", "import time; time.sleep(1000)") * (PROGRAMS_MAX // 2):
             client = self.world.start_exec(f"print('go')\n{source}", "left")
@@ -428,9 +430,11 @@ asyncio.run(main())
         hog.send("'freed'\n")
         hog.expect("'freed'\n>>> ")
 
+    @slow
     def test_lines_that_fill_root_leave_room_for_lines_of_others(self):
         self.assert_lines_leave_room_for_lines_of_others("root.line%d")
 
+    @slow
     def test_lines_that_fill_their_session_leave_room_for_lines_of_others(self):
         self.assert_lines_leave_room_for_lines_of_others("mine[%d]")
 

@@ -6,6 +6,7 @@ import unittest
 
 import ssh_clients
 import test_ssh
+from sets import slow
 from world import DEADLINE_S
 
 LARGE = os.urandom(1000) * 3000
@@ -93,6 +94,7 @@ class SftpTest(unittest.TestCase):
         )
         self.assertEqual(self.world.value("list(root), list(root.new)"), "(['new'], [])")
 
+    @slow
     def test_refusals_name_what_is_wrong(self):
         self.world.exec("root.a = 'one'; root.f = Directory(); root.f.x = 1; root.n = 3")
         for command, text in (

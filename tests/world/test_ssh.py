@@ -9,6 +9,7 @@ import threading
 
 import ssh_clients
 from processes import read_line, wait_for
+from sets import slow
 from world import DEADLINE_S, World, WorldTest, wait_until
 
 CONNECTIONS_MAX = 48
@@ -172,6 +173,7 @@ class SshTest(WorldTest):
 
     # --- Bytes
 
+    @slow
     def test_output_amid_new_keys_comes_whole(self):
         source = "for i in range(50000): print(i, 'abcdefghij')"
         right = "".join(f"{i} abcdefghij\n" for i in range(50000))
@@ -263,6 +265,7 @@ class SshTest(WorldTest):
             self.assertIn(b"SSH-2.0-", stranger.recv(100))
         self.assertEqual(self.ssh("1"), (0, "1\n", ""))
 
+    @slow
     def test_client_that_was_idle_longest_gives_way_when_memory_is_short(self):
         keys = ssh_clients.seed_bytes(self.host), ssh_clients.public_bytes(self.owner)
         self.world.stop()

@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+from sets import slow
 from world import WorldTest
 
 CASES = Path(__file__).with_name("update") / "cases.py"
@@ -49,6 +50,7 @@ class UpdateTest(WorldTest):
         self.assertEqual(self.world.value("sorted(seen), '__getattribute__' in vars(Account)"),
                          "([-1, 100], False)")
 
+    @slow
     def test_100000_instances(self):
         self.new_world(memory_mib=160)
         self.run_source(OLD + "a = [Account() for _ in range(100_000)]\n" + NEW)
