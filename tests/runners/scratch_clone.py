@@ -9,6 +9,14 @@ from processes import wait_for
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 DEADLINE_S = 120
+# In the place of tests/qemu/support/native.py, which needs a build.
+NATIVE = """
+from contextlib import nullcontext as nodes_for
+
+
+def why_unused():
+    return None
+"""
 
 
 class ScratchClone:
@@ -25,6 +33,7 @@ class ScratchClone:
         for runner in ("qemu", "unit"):
             os.makedirs(self.path(f"tests/{runner}"))
             shutil.copy(os.path.join(TESTS, runner, "run"), self.path(f"tests/{runner}"))
+        self.write("tests/qemu/support/native.py", NATIVE)
         self.write(".gitignore", "build/\n__pycache__/\n")
         self.git("init")
         self.commit()
