@@ -192,7 +192,13 @@ class WholeWorld(Moments):
             self.assertEqual(self.value("list(set(root.data))"), [turn % 200 + 1])
             cluster.wait_equal_digests()
             asked = [moment for moment in cluster.moments()[1:] if moment["kind"] != "scheduled"]
-            self.assertEqual([moment["kind"] for moment in asked], ["named", "rewind"])
+            # A leader that dies between the undo point and the rewind leaves that point behind.
+            self.assertIn([moment["kind"] for moment in asked],
+                          [["named", "rewind"]] + [["named", "rewind", "rewind"]] * of_host)
+            for undo in asked[1:]:  # a second rewind would have kept the state after the first
+                here = self.folder()
+                cluster.command("get", "data", here, "--at", undo["number"])
+                self.assertEqual(set(read(here, "data")), {0xff})
             for moment in asked:
                 cluster.command("history", "drop", moment["number"])
         cluster.execute("del root.data")

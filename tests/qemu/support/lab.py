@@ -32,11 +32,16 @@ DEADLINE_S = 60
 START_S = 120
 
 
+def creates_small_system(arguments):
+    systems = [value for option, value in zip(arguments, arguments[1:]) if option == "--system"]
+    return arguments[:1] == ("create",) and systems in ([], ["small"])
+
+
 def eidolon(*arguments, stdin=None, timeout_s=180, environment=None, folder=None, program=EIDOLON):
     """Run the command; the result has returncode, stdout and stderr (text)."""
     full = dict(os.environ)
     full.update(environment or {})
-    if arguments[:1] == ("create",) and "--system" not in arguments and full.get("EIDOLON_QEMU") == native.NODE:
+    if creates_small_system(arguments) and full.get("EIDOLON_QEMU") == native.NODE:
         del full["EIDOLON_QEMU"]  # as for users, the small system comes booted from the cache
     return subprocess.run([program, *map(str, arguments)], input=stdin if stdin is not None else "", capture_output=True, text=True,
                           errors="replace", timeout=timeout_s, env=full, cwd=folder)
@@ -221,12 +226,13 @@ class Cluster:
     def wait_equal_digests(self, deadline_s=DEADLINE_S):
         """Wait until all nodes hold the same epoch of the world; their digests must be equal then. Returns (epoch, digest)."""
         def same_epoch():
-            worlds = [node["worlds"][0] for node in self.status()["nodes"] if node["worlds"]]
-            full = len(worlds) == len(self.status()["nodes"])
+            nodes = self.status()["nodes"]
+            worlds = [node["worlds"][0] for node in nodes if node["worlds"]]
+            full = len(worlds) == len(nodes)
             epochs = {(world["epoch"], world["committed"]) for world in worlds}
             return worlds if full and len(epochs) == 1 and worlds[0]["epoch"] == worlds[0]["committed"] else None
-        # `status` causes epochs, and followers learn of the last commit by a heartbeat.
-        worlds = wait_until(same_epoch, "all nodes hold the same epoch", deadline_s)
+        # `status` causes epochs, and followers learn of the last commit by a heartbeat, which must fit in the pause.
+        worlds = wait_until(same_epoch, "all nodes hold the same epoch", deadline_s, pause_s=0.3)
         digests = {world["digest"] for world in worlds}
         if len(digests) != 1:
             raise AssertionError(f"ONE-STORY: nodes at epoch {worlds[0]['epoch']} have digests {digests}")
