@@ -7,7 +7,7 @@
 
 #define RELEASE_MAJOR 0
 #define RELEASE_MINOR 14
-#define RELEASE_PATCH 2
+#define RELEASE_PATCH 3
 
 #define RELEASE_WORDS_OF(major, minor, patch) #major "." #minor "." #patch
 #define RELEASE_WORDS(major, minor, patch) RELEASE_WORDS_OF(major, minor, patch)
