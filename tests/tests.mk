@@ -13,7 +13,7 @@ fuzz_support_sources := $(sort $(wildcard tests/fuzz/support/*.c)) $(addprefix t
 
 include tests/unit/unit.mk
 include tests/linux/linux.mk
--include tests/native/native.mk
+include tests/native/native.mk
 
 # A kernel with a small world of tests in the place of the one for Linux programs: it runs programs beside its own code, too.
 programs_elf := $(build)/tests/two_programs.elf

@@ -16,6 +16,10 @@ from contextlib import nullcontext as nodes_for
 
 def why_unused():
     return None
+
+
+def is_used_by(tests):
+    return False
 """
 
 

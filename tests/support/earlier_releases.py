@@ -17,6 +17,8 @@ import sys
 import tempfile
 import unittest
 
+from sets import on_qemu
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 STORED = ROOT.parent / "shared" / "compat"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache",
@@ -46,9 +48,11 @@ def is_in_history(commit):
 
 
 def needs(commit):
-    """Decorates a test. A source archive or a shallow clone cannot build the release."""
-    return unittest.skipUnless((STORED / commit).is_dir() or is_in_history(commit),
+    """Decorates a test. A source archive or a shallow clone cannot build the release, and only QEMU
+    runs its kernel."""
+    skip = unittest.skipUnless((STORED / commit).is_dir() or is_in_history(commit),
                                "earlier releases need the whole git history, or ../shared/compat")
+    return lambda test: on_qemu(skip(test))
 
 
 def cached(commit, name, create):

@@ -36,6 +36,12 @@ def mark(name: str) -> Callable[[Marked], Marked]:
 quick, slow, release = mark("quick"), mark("slow"), mark("release")
 
 
+def on_qemu(test: Marked) -> Marked:
+    """A cluster test that native nodes cannot run, or must not (tests/qemu/support/native.py)."""
+    setattr(test, "needs_qemu", True)
+    return test
+
+
 def set_of(test: Any) -> str:
     """`test` is an instance of unittest.TestCase."""
     method = getattr(test, test._testMethodName)

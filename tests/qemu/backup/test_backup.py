@@ -13,6 +13,7 @@ from at_terminal import type_at_terminal
 from lab import EIDOLON, FAILED, OK, Cluster, TestCase, eidolon, wait_until
 from processes import wait_for
 from scenario import WatchedCluster
+from sets import slow
 
 PASSPHRASE = "grüne Äpfel, 17 of them"
 SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
@@ -45,6 +46,7 @@ def passphrase_file(folder, text=PASSPHRASE):
     return path
 
 
+@slow
 class Backup(TestCase):
     def setUp(self):
         self.place = self.folder()

@@ -12,6 +12,7 @@ import compat
 import earlier_releases
 from lab import DEGRADED, EIDOLON, FAILED, OK, ROOT, USAGE, Cluster, eidolon
 from processes import Process, wait_for
+from sets import slow
 from vault import SMALL, VaultCase, files_of
 
 NEW = "--new-repository"
@@ -53,6 +54,7 @@ class Safety(VaultCase):
         self.assertEqual(heir.status()["worlds"][0]["memory"], 1 << 30)
 
 
+@slow
 class Nightly(Safety):
     def night(self):
         """Runs the manual's unit."""
@@ -81,6 +83,7 @@ class Nightly(Safety):
         self.assertEqual(self.states("--verify", "offsite"), ["intact"] * 2)
 
 
+@slow
 class Repositories(Safety):
     def test_only_a_missing_repository_needs_the_option_under_any_name(self):
         directory = self.place / "c"
@@ -159,6 +162,7 @@ class Repositories(Safety):
         self.assertEqual(list(self.place.glob("single*")), [])
 
 
+@slow
 class BesideOtherCommands(Safety):
     def test_resize(self):
         self.back_up_beside(self.cluster(1, system="small"), "resize", "--size", "1G")
@@ -191,6 +195,7 @@ class BesideOtherCommands(Safety):
         self.assertExit(self.backup("--verify", "single"), backup.returncode)
 
 
+@slow
 @earlier_releases.needs(compat.RELEASE_0_14_1)
 class EarlierRelease(Safety):
     def test_repository_of_0_14_1_is_guarded_rescued_and_continued(self):

@@ -11,6 +11,7 @@ import compat
 import tree_census
 from lab import DEGRADED, EIDOLON, FAILED, OK, ROOT, TestCase, wait_until
 from programs import CORRUPT
+from sets import on_qemu, slow
 from vault import VaultCase
 
 PLANTED_KERNEL = os.path.join(ROOT, "build", "tests", "linux_planted_kernel.elf")
@@ -77,6 +78,7 @@ def undo_point(result):
     return re.search(r"to take that back: .* (\d+)\n", result.stdout)[1]
 
 
+@slow
 class OneNode(TestCase):
     def census(self, cluster, verb):
         source = inspect.getsource(tree_census)
@@ -136,6 +138,7 @@ class OneNode(TestCase):
         cluster.command("rewind", undo_point(result), "--yes")
         self.assertEqual(state_of(cluster), "stopped")
 
+    @on_qemu
     def test_hanging_world_gives_its_files(self):
         cluster = self.cluster(nodes=1, environment={"EIDOLON_KERNEL": PLANTED_KERNEL})
         shell(cluster, "echo paid >/order; touch /f")
@@ -185,6 +188,7 @@ class OneNode(TestCase):
         wait_until(lambda: not metric("eidolon_condition", "world-full"), "the condition ends")
 
 
+@slow
 class Interrupted(VaultCase):
     def kill_at(self, cluster, words):
         command = [EIDOLON, "world", "reboot", cluster.directory, "--cold", "--force"]
@@ -275,6 +279,7 @@ class Interrupted(VaultCase):
         cluster.wait_equal_digests()
 
 
+@slow
 @compat.needs_compat
 class EarlierRelease(TestCase):
     def test_crashed_world_of_0_8_5_is_read_upgraded_and_rebooted(self):

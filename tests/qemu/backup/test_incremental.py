@@ -6,6 +6,7 @@ import subprocess
 
 from lab import DEGRADED, EIDOLON, FAILED, NOT_FOUND, OK, USAGE
 from processes import Process, wait_for
+from sets import slow
 from vault import SMALL, VaultCase, files_of
 
 FILL = """
@@ -20,6 +21,7 @@ def scatter(count):
 """
 
 
+@slow
 class Incremental(VaultCase):
     def test_scattered_change_of_one_percent_costs_three_percent(self):
         cluster = self.cluster(1, world_memory=256)

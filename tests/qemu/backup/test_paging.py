@@ -7,6 +7,7 @@ import compat
 import faults
 import large_files
 from lab import DEGRADED, FAILED, OK, Cluster, TestCase, eidolon, wait_until
+from sets import slow
 
 SIZES = {"size": "320M", "memory": 163}
 STORE_OFFSET = 129 << 20  # on disks of 512 MiB or more (docs/formats.md)
@@ -26,6 +27,7 @@ class PagingCase(TestCase):
         return cluster
 
 
+@slow
 class LargerThanMemory(PagingCase):
     def test_files_survive_faults_a_rewind_and_a_restore(self):
         cluster, mib = self.cluster(**SIZES), 120
@@ -86,6 +88,7 @@ class LargerThanMemory(PagingCase):
         self.assertEqual(cluster.node(1)["pid"], pid)
 
 
+@slow
 class Damage(PagingCase):
     """The disks of a clone are equal and dense, so a test knows where a file's pages are."""
 

@@ -12,6 +12,7 @@ import programs
 from lab import EIDOLON, FAILED, NO_QUORUM, NOT_FOUND, OK, USAGE, Cluster, eidolon, wait_until
 from processes import wait_for
 from scenario import Scenario
+from sets import slow
 from test_backup import SMALL, passphrase_file
 
 REWINDS = int(os.environ.get("EIDOLON_REWINDS", "1"))
@@ -131,6 +132,7 @@ class Moments(Scenario):
         return command
 
 
+@slow
 class WholeWorld(Moments):
     OPTIONS = SMALL
 
@@ -204,6 +206,7 @@ class WholeWorld(Moments):
         cluster.execute("del root.data")
 
 
+@slow
 class OneNode(Moments):
     OPTIONS = {**SMALL, "nodes": 1}
 
@@ -321,6 +324,7 @@ class OneNode(Moments):
         self.assertEqual(self.value("root.kept"), 7)
 
 
+@slow
 class SmallDisk(lab.TestCase):
     def test_moments_keep_themselves_and_a_small_disk_says_that_it_has_fewer(self):
         cluster = self.cluster(1, **SMALL)  # it gets the least disk that its world needs
@@ -342,6 +346,7 @@ class SmallDisk(lab.TestCase):
         self.assertIn("the disks are small for this world", cluster.command("history"))
 
 
+@slow
 class LinuxSystem(lab.TestCase):
     LOOK = "cd /srv/site; stat -c '%N %a %u:%g %h' . * */*; stat -c %Y index; cat index log"
 

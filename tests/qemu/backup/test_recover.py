@@ -8,11 +8,13 @@ import programs
 from lab import DEGRADED, EIDOLON, FAILED, NO_QUORUM, OK, TestCase, wait_until
 from processes import Process, wait_for
 from scenario import CATCH_UP_S
+from sets import slow
 
 SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
 BATCH_MAGIC = b"EIDNBLOG"
 
 
+@slow
 class Recover(TestCase):
     def setUp(self):
         self.lost = self.cluster(nodes=3, **SMALL)
@@ -136,6 +138,7 @@ class Recover(TestCase):
         self.lost.wait_ok()
 
 
+@slow
 class TwoOfFive(TestCase):
     def test_the_one_that_knows_most_goes_on(self):
         cluster = self.cluster(nodes=5, **SMALL)

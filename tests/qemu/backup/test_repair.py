@@ -5,6 +5,7 @@ import struct
 
 import large_files
 from lab import DEGRADED, OK, Cluster, TestCase, wait_until
+from sets import slow
 
 BLOCK = 4096
 MIB = 40  # of /cold, which no cache holds
@@ -12,6 +13,7 @@ MIB = 40  # of /cold, which no cache holds
 LEAVES, PAGE = (30, 60, 90), 2000
 
 
+@slow
 class Repair(TestCase):
     def make_clone(self, nodes):
         first = self.cluster(nodes, size="320M", memory=163)
@@ -97,6 +99,7 @@ def needed_batches(disk):
                 yield offset
 
 
+@slow
 class OwnBlocks(TestCase):
     """Blocks that describe one disk, so that no peer has them."""
 

@@ -8,6 +8,7 @@ import subprocess
 
 import large_files
 from lab import DEGRADED, EIDOLON, FAILED, OK, Cluster, TestCase, eidolon, wait_until
+from sets import slow
 
 BLOCK = 4096
 MIB = 12  # of /cold
@@ -22,6 +23,7 @@ for number in range(100):
 """
 
 
+@slow
 class Rescue(TestCase):
     def setUp(self):
         self.place = self.folder()

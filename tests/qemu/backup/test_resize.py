@@ -8,6 +8,7 @@ import subprocess
 
 import compat
 from lab import EIDOLON, FAILED, NO_QUORUM, OK, ROOT, UNBORN, USAGE, TestCase, wait_until
+from sets import slow
 
 FILL = "head -c 40000000 /dev/zero | tr '\\0' x >/large"  # more than is left beside BALLAST
 BALLAST = "head -c 36000000 /dev/zero | tr '\\0' x >/ballast"
@@ -22,6 +23,7 @@ def memory_of(cluster):
     return wait_until(told, "the world tells of its memory")
 
 
+@slow
 class Resize(TestCase):
     def test_a_running_world_gets_more_though_the_command_and_all_power_are_lost(self):
         cluster = self.cluster(start=False, environment=UNBORN, system="small")

@@ -9,6 +9,7 @@ import subprocess
 
 import lab
 from lab import DEGRADED, EIDOLON, FAILED, OK, wait_until
+from sets import slow
 from test_backup import passphrase_file
 
 # A page store of 288 MiB, the least for this world.
@@ -44,6 +45,7 @@ def checkpoint(cluster):
     cluster.command("node", "manage", 1, "keep-checkpoint none")
 
 
+@slow
 class Retention(lab.TestCase):
     def start_backup(self, cluster, path, secret):
         """Stopped as soon as it has written some pages."""

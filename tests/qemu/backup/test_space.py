@@ -5,6 +5,7 @@ import tempfile
 
 import lab
 from lab import OK, USAGE, wait_until
+from sets import slow
 from test_backup import passphrase_file
 
 BOARD_QEMU = os.path.join(lab.ROOT, "tests/qemu/support/board_qemu")
@@ -39,6 +40,7 @@ def wait_shrunk(cluster, before):
     wait_until(lambda: allocated_mib(cluster) <= before - 24, "the disk file shrinks")
 
 
+@slow
 class Space(lab.TestCase):
     def check_shrinks(self, environment):
         cluster = self.cluster(1, system="small", size="256M", environment=environment)

@@ -7,10 +7,12 @@ import subprocess
 from lab import DEGRADED, EIDOLON, wait_until
 from programs import CORRUPT
 from scenario import Scenario
+from sets import slow
 
 REASON = "the world"
 
 
+@slow
 class StoppedWorld(Scenario):
     def test_stopped_world_says_why_on_every_node_and_is_replaced(self):
         cluster = self.cluster

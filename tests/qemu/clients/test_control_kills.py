@@ -14,6 +14,7 @@ import time
 
 from lab import DEADLINE_S, wait_until
 from scenario import Scenario
+from sets import release
 
 FAULTS = int(os.environ.get("EIDOLON_CONTROL_FAULTS", "4"))
 ORDER = "kill", "move", "isolate", "kill", "kill", "kill"
@@ -171,6 +172,7 @@ class Commander(threading.Thread):
         self.join()
 
 
+@release
 class ControlKills(Scenario):
     PROGRAM = PROGRAM
 

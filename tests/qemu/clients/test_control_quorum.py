@@ -5,6 +5,7 @@ import time
 from coupler import SAFE, Coupler
 from lab import wait_until
 from scenario import Scenario
+from sets import release
 
 WATCHDOG_MS = 5000  # longer than a takeover on a busy machine
 
@@ -17,6 +18,7 @@ def scan(t): rack.outputs[0] = t.runs & 65535
 """
 
 
+@release
 class ControlQuorum(Scenario):
     def setUp(self):
         super().setUp()

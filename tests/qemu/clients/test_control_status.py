@@ -5,6 +5,7 @@ import json
 from fakes import FakeTestCase
 from lab import OK, wait_until
 from scenario import Scenario
+from sets import release
 
 PROGRAM = """
 import control
@@ -21,6 +22,7 @@ high(True)
 """
 
 
+@release
 class Real(Scenario):
     def control(self):
         status = json.loads(self.cluster.try_command("status", "-o", "json").stdout)

@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 import browser_clients
 from chromium import Browser, Page, find_browser, wait
 from scenario import Scenario
+from sets import release
 
 TEXT = "document.querySelector('.CodeMirror')?.CodeMirror.getValue()"
 SAYS = """[...document.querySelectorAll('.xterm-rows')]
@@ -56,6 +57,7 @@ class Load:
         self.tell("Fetch.continueRequest", requestId=self.request)
 
 
+@release
 @unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")
 class DesktopKills(Scenario):
     @classmethod

@@ -8,6 +8,7 @@ import subprocess
 from lab import wait_until
 from mqtt_broker import Broker
 from scenario import Scenario
+from sets import release
 
 DEATHS = 3
 BATCHES_A_DEATH = 6  # of ten commands
@@ -28,6 +29,7 @@ def scan(t):
 """
 
 
+@release
 class MqttKills(Scenario):
     @classmethod
     def setUpClass(cls):

@@ -7,10 +7,12 @@ import time
 
 from processes import wait_for
 from scenario import Scenario
+from sets import release
 
 FILE_BYTES = 8 << 20
 
 
+@release
 class Sftp(Scenario):
     def setUp(self):
         super().setUp()

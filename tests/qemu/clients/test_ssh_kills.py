@@ -10,6 +10,7 @@ import conversations
 import ssh_clients
 from lab import wait_until
 from scenario import Scenario
+from sets import release
 
 IDLE_SECONDS = 15
 LINES = 30000  # 10 MB: the client takes 2 MB ahead, and hosts are to die before the end
@@ -34,6 +35,7 @@ for peer in peers:
 NO_KEYS = "000000050c00000000"
 
 
+@release
 class Ssh(Scenario):
     def setUp(self):
         super().setUp()

@@ -4,6 +4,7 @@ import concurrent.futures
 import socket
 
 from lab import TestCase, wait_until
+from sets import release
 from transfers import MIB, Transfers, counters
 
 # Reads enough for a wide window, and then nothing until `go` is set.
@@ -20,6 +21,7 @@ threading.Thread(target=stall, args=[socket.create_server(("", 8001))], daemon=T
 """
 
 
+@release
 class Counts(TestCase):
     ALONE = True  # a sender that gets no processor for BULK_WAITING_MS ends an epoch
 
@@ -53,6 +55,7 @@ class Counts(TestCase):
         self.assertEqual(stalled.wait_for("\n"), b"True\n")
 
 
+@release
 class Failover(TestCase):
     def test_transfers_in_both_directions_at_once_survive_the_leader(self):
         cluster = self.cluster(nodes=3)

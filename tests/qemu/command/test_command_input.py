@@ -7,12 +7,14 @@ import subprocess
 
 import lab
 from scenario import Scenario
+from sets import release
 from test_lab import Terminal
 
 LINES = "one\ntwo\n"
 LONG_NAME = "a-session.whose_name-is-32-long."
 
 
+@release
 class CommandInput(Scenario):
     OPTIONS = {"nodes": 1}
 

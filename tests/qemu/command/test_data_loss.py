@@ -14,6 +14,7 @@ import lab
 from lab import DEGRADED, EIDOLON, FAILED, NOT_FOUND, OK, ROOT, USAGE, eidolon, wait_until
 from privileges import needs_root
 from scenario import Scenario
+from sets import slow
 
 MINE = b"the only copy\n"
 BACKUP = b"EIDNSAVE" + bytes(100)
@@ -204,6 +205,7 @@ class Hosts(lab.TestCase):
         self.addCleanup(plant.try_command, "destroy", "--leave-hosts")
         return plant
 
+    @slow
     def test_destroy_of_a_copy_leaves_the_nodes_on_their_hosts(self):
         os.unlink(f"{self.plant.directory}/node1/first-disk")  # as when its node has been seen
         copy = copy_of(self.plant)
@@ -237,6 +239,7 @@ class Hosts(lab.TestCase):
         self.assertNotEqual(read(f"{self.plant.directory}/ssh/monitor"), before)
 
 
+@slow
 @needs_root
 class FullDisk(fakes.FakeTestCase):
     def test_commands_on_a_full_disk_damage_no_file_and_destroy_makes_room(self):
@@ -266,6 +269,7 @@ class FullDisk(fakes.FakeTestCase):
         subprocess.run(["cp", "-a", "--sparse=always", source, target], check=True)
 
 
+@slow
 class World(Scenario, lab.TestCase):
     OPTIONS = {"nodes": 1, "system": "small"}
     PROGRAM = "open('/tmp/large', 'wb').write(b'new' * 2**20)"

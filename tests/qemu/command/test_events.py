@@ -11,6 +11,7 @@ import time
 
 import lab
 from lab import DEGRADED, EIDOLON, FAILED, OK, USAGE, eidolon, wait_until
+from sets import release
 from test_hosts_command import OnHosts
 
 SAMPLE = re.compile(r'^([a-z_]+)\{((?:[a-z]+="(?:[^"\\\n]|\\[\\"n])*",?)+)\} (\d+(?:\.\d+)?)$')
@@ -40,6 +41,7 @@ def words_in(folder):
     return path
 
 
+@release
 class Night(lab.TestCase):
     def events(self, cluster, *options):
         result = cluster.try_command("events", "-o", "json", *options)
@@ -137,6 +139,7 @@ class Night(lab.TestCase):
         self.assertExit(result, FAILED, "cannot be written")
 
 
+@release
 class NightOnHosts(OnHosts):
     def start(self, host, bundle=None):
         """As a service, whose lines systemd reads with their levels."""
@@ -189,6 +192,7 @@ class NightOnHosts(OnHosts):
         self.assertEqual(len(self.told("move", moved)), 1)
 
 
+@release
 class Monitor(OnHosts):
     """A key that may only look, for a folder that another user has on another machine."""
 

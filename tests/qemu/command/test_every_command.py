@@ -33,6 +33,7 @@ import test_readme
 import test_screen_access
 from lab import DEGRADED, EIDOLON, FAILED, NO_QUORUM, NOT_FOUND, OK, eidolon, wait_until
 from scenario import Scenario, covers
+from sets import on_qemu
 from ssh_clients import Terminal
 from test_releases import kernel_of
 from test_time_server import AHEAD_S, TimeServer
@@ -72,6 +73,7 @@ class Commands(Scenario, lab.TestCase):
         return json.loads(self.cluster.command(*words, "-o", "json"))
 
 
+@on_qemu
 class OneNode(Commands):
     OPTIONS = {"nodes": 1}
 

@@ -14,6 +14,7 @@ from follower import Follower
 from lab import EIDOLON, FAILED, OK, eidolon, wait_until
 from privileges import needs_root
 from processes import Process, wait_for
+from sets import on_qemu, release, slow
 from test_container_images import BASE, ONE, TWO, ImageCase, padded
 from test_hosts_command import OnHosts
 
@@ -56,8 +57,10 @@ class OwnFileSystem(lab.TestCase):
         self.assertEqual(cluster.execute("print(root.kept)"), "42\n")
 
 
+@slow
 @needs_root
 class Worlds(OwnFileSystem):
+    @on_qemu
     def test_changes_are_refused_before_a_node_stops(self):
         cluster = self.start_world()
         cluster.command("history", "keep", "then")
@@ -166,6 +169,7 @@ class Worlds(OwnFileSystem):
         self.assert_kept(new)
 
 
+@slow
 @needs_root
 class FullHost(OnHosts):
     def make(self):
@@ -194,6 +198,7 @@ class FullHost(OnHosts):
                    "the event is written when there is space for it")
 
 
+@release
 @needs_root
 @compat.needs_compat
 class Migration(OwnFileSystem):
@@ -218,6 +223,7 @@ class Migration(OwnFileSystem):
         self.assert_kept(cluster)
 
 
+@slow
 @needs_root
 class Logs(OwnFileSystem, fakes.FakeTestCase):
     def test_the_log_of_a_running_node_is_rotated(self):
@@ -251,6 +257,7 @@ class Logs(OwnFileSystem, fakes.FakeTestCase):
             self.assertEqual(log.with_suffix(".log.1").exists(), is_rotated)
 
 
+@slow
 @needs_root
 class Images(OwnFileSystem, ImageCase):
     def test_a_pull_that_does_not_fit_leaves_the_cached_image(self):

@@ -15,6 +15,7 @@ import zipfile
 import c_objects
 import lab
 from lab import ROOT
+from sets import on_qemu, release, slow
 
 # What `make install` needs of a build folder.
 BUILT = ("container", "cpython", "libeidolon", "musl", "relay",
@@ -65,6 +66,7 @@ def unpacked(name, content):
         yield name, gzip.decompress(content) if name.endswith(".gz") else content
 
 
+@on_qemu
 class TestPackage(lab.TestCase):
     """What is in the Debian package, unpacked to a folder."""
 
@@ -102,6 +104,7 @@ class TestPackage(lab.TestCase):
         exported = run("nm", "-gj", "--defined-only", f"{self.prefix}/lib/libeidolon.a").split()
         self.assertEqual([name for name in exported if not name.startswith("eidolon")], [])
 
+    @slow
     def test_demo_finds_its_files_and_uses_this_command(self):
         """Without QEMU it ends at once; the whole of it takes too long for a test."""
         result = subprocess.run([os.path.join(self.prefix, "bin", "eidolon"), "demo"],
@@ -150,6 +153,7 @@ class TestPackage(lab.TestCase):
                     self.assertEqual(offered, self.complete(shell, *words))
 
 
+@release
 class TestMainJob(lab.TestCase):
     @unittest.skipUnless(os.path.exists(os.path.join(ROOT, ".git")), "these sources are no clone")
     def test_installed_from_a_clone_a_world_outlives_its_node(self):

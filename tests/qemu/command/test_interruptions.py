@@ -9,6 +9,7 @@ from lab import EIDOLON, OK, wait_until
 from processes import Process
 from programs import CORRUPT
 from scenario import Scenario
+from sets import slow
 from test_data_loss import MINE, copy_of, read, write
 
 
@@ -29,6 +30,7 @@ def kills(test, *words, done=None):
     test.fail(f"{words} does not end")
 
 
+@slow
 class Killed(Scenario, lab.TestCase):
     OPTIONS = {"nodes": 1, "system": "small"}
     PROGRAM = "root.kept = 42"
@@ -114,6 +116,7 @@ class Killed(Scenario, lab.TestCase):
         self.assertEqual(self.cluster.execute("newer, 'stray' in root"), "(44, False)\n")
 
 
+@slow
 class Reset(lab.TestCase):
     def test_reset_keeps_the_crashed_world_and_its_restore_points(self):
         cluster = self.cluster(nodes=1)

@@ -12,6 +12,7 @@ import lab
 import transcript
 from lab import OK, ROOT
 from scenario import covers
+from sets import on_qemu, release, slow
 from ssh_clients import Terminal
 
 DEADLINE_S = 900
@@ -43,6 +44,7 @@ class Readme(lab.TestCase):
         return result.stdout
 
 
+@on_qemu
 class Example(lab.TestCase):
     def test_the_example_prints_what_the_readme_shows(self):
         steps = transcript.run(self, "README.md")
@@ -50,6 +52,8 @@ class Example(lab.TestCase):
         self.assertEqual(before, after, "it is the same process")
 
 
+@on_qemu
+@slow
 class Make(Readme):
     def prompt(self):
         terminal = Terminal(self.printed("make run"))
@@ -112,6 +116,8 @@ class Make(Readme):
         self.assertEqual(named - set(re.findall(r"(?m)^([a-z-]+):", rules)), set())
 
 
+@on_qemu
+@release
 class WithDebian(Readme):
     """Needs the Debian mirror that this machine is configured for."""
 

@@ -10,6 +10,7 @@ import termios
 from compat import StoredCluster, needs_compat
 from lab import EIDOLON, FAILED, NOT_FOUND, OK, USAGE, TestCase, wait_until
 from scenario import Scenario
+from sets import release
 from test_lab import Terminal
 
 SERVER = """
@@ -44,6 +45,7 @@ class Helpers(Scenario):
             process.kill()
 
 
+@release
 class Failover(Helpers):
     def test_what_a_program_left_is_there_after_its_node_died(self):
         self.leave_running("server.py", SERVER, "8001")
@@ -65,6 +67,7 @@ class Failover(Helpers):
         self.assertEqual(list(self.sessions()), ["main"])
 
 
+@release
 class Sessions(Helpers):
     OPTIONS = {"nodes": 1}
 
@@ -124,6 +127,7 @@ class Sessions(Helpers):
         self.assertEqual(terminal.wait(), OK)
 
 
+@release
 class OlderWorld(TestCase):
     @needs_compat
     def test_a_world_of_an_older_release_says_that_it_does_not_tell(self):

@@ -8,6 +8,7 @@ import compat
 import fakes
 import lab
 from lab import FAILED, NO_QUORUM, NOT_FOUND, OK, USAGE
+from sets import release
 
 CONFIGURATION_BYTES = 368  # include/boot_config.h; what is for ssh stands behind it
 # In place of ssh: prints what it is called with, and ends as a command may.
@@ -194,6 +195,7 @@ class Command(fakes.FakeTestCase):
         self.assertExit(cluster.try_command("ssh", "--config", "--", "1"), USAGE, "usage:")
 
 
+@release
 class World(lab.TestCase):
     def test_a_command_runs_in_its_session_and_ends_with_its_status(self):
         cluster = self.cluster(nodes=1)
@@ -218,6 +220,7 @@ class World(lab.TestCase):
         self.assertEqual(cluster.command("ssh", "--", "print(6 * 7)"), "42\n")
 
 
+@release
 @compat.needs_compat
 class EarlierRelease(lab.TestCase):
     def test_a_cluster_of_an_earlier_release_starts_with_keys_and_its_world_says_why_not(self):

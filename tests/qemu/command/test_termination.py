@@ -14,6 +14,7 @@ import lab
 import test_hosts_command
 from lab import DEADLINE_S, EIDOLON, ROOT, TIMED_OUT, wait_until
 from processes import Process, failure, wait_for
+from sets import release
 
 # The words behind DIR. The commands run side by side.
 COMMANDS = {
@@ -130,6 +131,7 @@ class Table(lab.TestCase):
                          {re.sub("[ -]+", "_", name.lstrip("-")) for name in names})
 
 
+@release
 class Local(Checks, lab.TestCase):
     def boot(self, nodes):
         cluster = self.cluster(nodes, system="small")
@@ -177,6 +179,7 @@ class Local(Checks, lab.TestCase):
         self.assertEqual([self.status_of(slow), self.status_of(unread)], [7, TIMED_OUT])
 
 
+@release
 class OnHosts(Checks, test_hosts_command.OnHosts):
     OPTIONS = ("--system", "small")
 

@@ -2,12 +2,15 @@
 
 import transcript
 from lab import TestCase
+from sets import on_qemu, release
 
 # Their output depends on the election, on the time, and on whether this machine has KVM.
 VARYING = tuple(f"eidolon {command}" for command in (
     "create", "start", "status", "events", "history", "rewind"))
 
 
+@on_qemu
+@release
 class Tutorial(TestCase):
     def test_tutorial_as_printed_keeps_the_count_through_all_faults(self):
         steps = transcript.run(self, "docs/tutorial.md", VARYING)

@@ -15,6 +15,7 @@ from compose_project import HEALTHY, Project, addresses, layers, page
 from container_images import link, member
 from container_registry import Registry
 from lab import FAILED, NOT_FOUND, OK, TIMED_OUT, USAGE, wait_until
+from sets import release
 from ssh_clients import Terminal
 
 AFTER_HEALTH = {"condition": "service_healthy"}
@@ -48,6 +49,7 @@ class Compose(lab.TestCase):
         return [moment["number"] for moment in self.app.moments() if moment["kind"] == "upgrade"]
 
 
+@release
 class NewCluster(Compose):
     def setUp(self):
         self.project = Project(self.folder())
@@ -135,6 +137,7 @@ class NewCluster(Compose):
         self.assertEqual(self.sh("web", "cat /conf/site /conf/state"), "new\nlive")
 
 
+@release
 class Services(Compose):
     """The tests share a node."""
 

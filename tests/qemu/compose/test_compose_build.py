@@ -10,6 +10,7 @@ from compose_project import Project, layers
 from container_images import configuration
 from container_registry import Registry
 from lab import FAILED, OK
+from sets import release
 
 DOCKER = """#!/bin/sh
 printf '%s\\n' "$@" >>"$XDG_CACHE_HOME/calls"
@@ -24,6 +25,7 @@ FROM scratch
 """
 
 
+@release
 class Build(lab.TestCase):
     def setUp(self):
         self.project = Project(self.folder())

@@ -11,6 +11,7 @@ import lab
 from compose_project import HEALTHY, Project, layers, page
 from container_registry import Registry
 from lab import FAILED, OK, USAGE, wait_until
+from sets import release
 
 STORE = "/var/lib/eidolon/compose"
 DEAF = {"command": ["sleep", "1000000"], "stop_grace_period": "1h"}  # process 1 ignores SIGTERM
@@ -32,6 +33,7 @@ class Commands(lab.TestCase):
         return self.eidolon("compose", *line.split(), **more)
 
 
+@release
 class Grammar(Commands):
     BESIDE_OTHERS = True
 
@@ -92,6 +94,7 @@ class Grammar(Commands):
             self.assertLessEqual(max(map(len, text.splitlines())), 80, name)
 
 
+@release
 class LifeCycle(Commands):
     """The tests share a node."""
 

@@ -13,6 +13,7 @@ import lab
 from compose_project import Project
 from container_images import link, member, other_name, tar
 from lab import FAILED, OK, USAGE, wait_until
+from sets import release
 
 STORE = "/var/lib/eidolon/compose"
 LONG = "d/" + "\u00e9e\u0301" * 50
@@ -33,6 +34,7 @@ def facts(archive):
                 for entry in opened}
 
 
+@release
 class Data(lab.TestCase):
     """The tests share a node, which an import creates."""
 

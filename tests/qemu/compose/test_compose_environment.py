@@ -12,12 +12,14 @@ import runtimes
 from compose_project import Project
 from container_images import docker, link, member
 from lab import ROOT, wait_until
+from sets import release
 
 NO_CHECK = {"disable": True}
 PASSES = {"test": "true"}
 SERVICES = "/var/lib/eidolon/compose/services"
 
 
+@release
 class Environment(lab.TestCase):
     """The tests share a node."""
 

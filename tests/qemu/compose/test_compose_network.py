@@ -13,11 +13,13 @@ import system_files
 from compose_project import Project, addresses, page
 from container_images import member
 from lab import OK, USAGE, wait_until
+from sets import release
 
 DNSMASQ = "/usr/sbin/dnsmasq"
 PRIVATE = {"front": {}, "back": {"internal": True}}
 
 
+@release
 class Network(lab.TestCase):
     def setUp(self):
         self.project = Project(self.enterContext(tempfile.TemporaryDirectory(prefix="eidolon-")))

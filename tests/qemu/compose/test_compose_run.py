@@ -12,6 +12,7 @@ import lab
 from compose_project import Project, page
 from follower import Follower
 from lab import FAILED, OK, USAGE, wait_until
+from sets import release
 from ssh_clients import Terminal
 
 STORE = "/var/lib/eidolon/compose"
@@ -51,6 +52,7 @@ class Application(lab.TestCase):
         return self.app.command("shell", "--", "sh", "-c", line).strip()
 
 
+@release
 class Run(Application):
     @classmethod
     def setUpClass(cls):
@@ -184,6 +186,7 @@ class Run(Application):
         self.assertEqual(self.forwards(one), [])
 
 
+@release
 class Logs(Application):
     @classmethod
     def setUpClass(cls):

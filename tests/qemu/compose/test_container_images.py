@@ -17,6 +17,7 @@ from container_registry import LIST, OCI, PASSWORD, USER, FaultyProxy, Registry,
 from lab import DEADLINE_S, FAILED, OK, ROOT, UNBORN, TestCase, eidolon, wait_until
 from privileges import needs_root
 from processes import read_line
+from sets import release
 
 TOOL = os.path.join(ROOT, "build", "tests", "image_tool")
 BASE, ONE, TWO = (tar(member("etc/" + name, name.encode())) for name in ("base", "one", "two"))
@@ -74,6 +75,7 @@ class ImageCase(TestCase):
                        environment=self.environment)
 
 
+@release
 class Names(ImageCase):
     def test_names_are_completed_as_by_docker(self):
         hub, pin = "docker://docker.io/", "@sha256:" + "a" * 64
@@ -93,6 +95,7 @@ class Names(ImageCase):
                          names)
 
 
+@release
 class Pulling(ImageCase):
     def setUp(self):
         super().setUp()
@@ -228,6 +231,7 @@ class Pulling(ImageCase):
             self.assertEqual(system.extractfile("./etc/one").read(), b"one")
 
 
+@release
 class FaultyRegistry(ImageCase):
     PAGE = b"<html>Unauthorized use of this proxy is forbidden</html>"
 
@@ -265,6 +269,7 @@ class FaultyRegistry(ImageCase):
                 self.fetch(self.name, fails="skopeo login")
 
 
+@release
 class Whiteouts(ImageCase):
     def test_a_whiteout_applies_to_lower_layers_only_and_creates_nothing(self):
         lower = tar(*map(member, ("t/lib/x", "t/usr/x", "t/usr/y", "t/a/x", "t/b/x", "t/file/x")),
@@ -278,6 +283,7 @@ class Whiteouts(ImageCase):
                              {"lib", "old", "usr", "usr/x", "file"})
 
 
+@release
 class Transports(ImageCase):
     def test_paths_are_relative_to_the_given_directory(self):
         source = self.archive([BASE, ONE], Healthcheck=HEALTH)
@@ -328,6 +334,7 @@ def describe_tree(top):
     return tree
 
 
+@release
 @needs_root
 class Roots(ImageCase):
     def root(self, subtree="/", fails=None):

@@ -7,6 +7,7 @@ import c_objects
 import compat
 import large_files
 from lab import ROOT, TestCase, wait_until
+from sets import release
 
 SOURCE = os.path.join(ROOT, "tests", "programs", "locked_memory.c")
 LOCKED_PAGES, UNLOCKED_PAGES = 3 * 2048, 2048
@@ -51,6 +52,7 @@ class LockingTest(TestCase):
         self.assertLess(reads, READS_MAX, when)
 
 
+@release
 class LockedMemory(LockingTest):
     def test_no_leader_reads_locked_pages(self):
         cluster = self.cluster(system="small", size="1G")
@@ -98,6 +100,7 @@ class LockedMemory(LockingTest):
         wait_until(lambda: not is_reported(), "the condition ends")
 
 
+@release
 class EarlierRelease(LockingTest):
     @compat.needs_compat
     def test_locks_from_before_an_upgrade_take_effect(self):

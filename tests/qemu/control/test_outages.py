@@ -17,6 +17,7 @@ from compose_project import Project
 from container_images import member
 from lab import OK, ROOT, wait_until
 from scenario import Scenario
+from sets import release
 from throttle import NOTHING, WELL, ThrottledCluster
 from wire import Tap
 
@@ -124,6 +125,7 @@ class Outages(Scenario):
             self.cluster.throttle(node, WELL)
 
 
+@release
 class OneNode(Outages):
     OPTIONS = {"system": "small", "nodes": 1}
 
@@ -204,6 +206,7 @@ class OneNode(Outages):
         self.assertIn("after a rewind", self.wait_events(1)[0])
 
 
+@release
 class ThreeNodes(Outages):
     OPTIONS = {"system": "small"}
 

@@ -2,6 +2,7 @@
 
 from scenario import Scenario
 from serial_line import SerialLine
+from sets import release
 
 UNITS = 3, 7
 PROGRAM = f"""
@@ -15,6 +16,7 @@ def scan(t):
 """
 
 
+@release
 class Rtu(Scenario):
     def test_units_keep_their_one_connection_when_the_leader_is_killed(self):
         line = SerialLine()

@@ -10,6 +10,7 @@ from pathlib import Path
 from compose_project import Project
 from container_images import member
 from lab import ROOT, TestCase, wait_until
+from sets import release
 
 REALTIME = Path(ROOT, "build", "tests", "linux-alone", "realtime")
 RT_TESTS = "cyclictest", "pi_stress", "pip_stress"
@@ -21,6 +22,7 @@ def sh(cluster, line):
     return cluster.command("shell", "--", "sh", "-c", line).strip()
 
 
+@release
 class Scheduling(TestCase):
     def test_policies_locks_and_limits_act_as_on_linux(self):
         cluster = self.cluster(nodes=1, system="small")

@@ -12,6 +12,7 @@ import time
 import transcript
 from lab import DEADLINE_S, ROOT, TestCase, wait_until
 from scenario import Scenario
+from sets import release
 
 KILLS = int(os.environ.get("EIDOLON_KILLS", "3"))
 OUTAGES = int(os.environ.get("EIDOLON_OUTAGES", "2"))
@@ -81,6 +82,7 @@ class Panel:
         self.process.communicate()
 
 
+@release
 class Tank(Scenario):
     OPTIONS = {"system": "small", "size": "256M"}
 
@@ -170,6 +172,7 @@ class Tank(Scenario):
         self.assertEqual(self.outage_events(), events + OUTAGES)
 
 
+@release
 class Guide(TestCase):
     def test_guide_as_printed_keeps_the_plant_running_and_then_stopped(self):
         steps = transcript.run(self, "docs/control-runtimes.md")

@@ -2,10 +2,12 @@
 
 from lab import wait_until
 from parallel import ParallelCase, metrics, shell
+from sets import release
 
 ROUNDS = {"path": 1000, "filter": 300, "stackless": 50, "pi": 1000, "robust": 100, "robust-pi": 100}
 
 
+@release
 class Arguments(ParallelCase):
     def race(self, cluster, name):
         """Returns how many threads were lent meanwhile."""

@@ -8,6 +8,7 @@ import struct
 from devices import Monitor
 from firmware import make_iso
 from lab import QEMU, START_S, TestCase, altered_hardware, wait_until
+from sets import release
 
 DEBIAN_QEMU = "qemu-system-x86_64"
 UEFI = "/usr/share/ovmf/OVMF.fd"
@@ -21,6 +22,7 @@ def madt(*apic_ids):
     return table
 
 
+@release
 class Boot(TestCase):
     def create(self, cores):
         self.machine = self.cluster(nodes=1, start=False, accel="tcg", cores=cores)

@@ -1,8 +1,10 @@
 """The other cores have their own way into the kernel, and programs cannot tell."""
 
 from parallel import ParallelCase, shell
+from sets import release
 
 
+@release
 class Entries(ParallelCase):
     def test_unusual_traps_end_as_on_core_0(self):
         self.compile("entries", "-mno-red-zone", "-D_GNU_SOURCE")

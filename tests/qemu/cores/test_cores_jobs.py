@@ -2,11 +2,13 @@
 
 from lab import TestCase, wait_until
 from parallel import metrics, shell
+from sets import release
 
 WRITE = "dd if=/dev/urandom of=/seed bs=64k count=16 2>/dev/null; cat /seed /seed /seed /seed >"
 CHECKSUMS = "md5sum /checkpointed /logged"
 
 
+@release
 class Jobs(TestCase):
     def repeat_until_counted(self, cluster, work, *names):
         """On a busy host, core 0 may do a whole round alone."""

@@ -14,6 +14,7 @@ from faults import ANSWER_S, kill
 from lab import EIDOLON, altered_hardware, wait_until
 from parallel import ParallelCase, metrics
 from scenario import WatchedCluster
+from sets import release
 
 PHYSICAL = altered_hardware((r"(-cpu\n.*)", r"\1,tcg-cpuid=off,-hypervisor"))
 MEMORY_MIB = 184
@@ -41,6 +42,7 @@ def move(cluster, host):
 FAULTS = (kill, kill, pause, move, kill, kill, pause, kill)
 
 
+@release
 class Physical(ParallelCase):
     LONG = True
 

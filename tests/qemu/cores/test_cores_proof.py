@@ -9,6 +9,7 @@ import earlier_releases
 import runtimes
 from lab import ROOT, wait_until
 from parallel import SOURCES, ParallelCase, metrics, shell
+from sets import release
 
 FAULTS = int(os.environ.get("EIDOLON_CORES_FAULTS", 6))
 OTHER_KERNEL = os.path.join(ROOT, "build", "tests", "linux_moved_kernel.elf")
@@ -47,6 +48,7 @@ class ChecksumsCase(ParallelCase):
         wait_until(lambda: metrics(cluster, node)["cores_lent"], "a thread is lent", PATIENCE_S)
 
 
+@release
 class Proof(ChecksumsCase):
     def start_cluster(self):
         """Node N has N cores."""
@@ -104,6 +106,7 @@ class Proof(ChecksumsCase):
             self.assertNotRegex(cluster.log(node), "does not respond|another digest|CHECK")
 
 
+@release
 @earlier_releases.needs(RELEASE_0_13)
 class EarlierRelease(ChecksumsCase):
     def test_its_world_gets_cores_and_its_kernel_resumes_lent_threads(self):

@@ -2,10 +2,12 @@
 
 from lab import wait_until
 from parallel import ParallelCase, metrics, shell
+from sets import release
 
 RACES = "futex unmap protect fork signal clock trap trace jit rep".split()
 
 
+@release
 class Races(ParallelCase):
     def check(self, names, lends_always):
         self.compile("races")

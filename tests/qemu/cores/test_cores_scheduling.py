@@ -4,8 +4,10 @@ import shutil
 
 import world
 from parallel import ParallelCase, metrics, shell
+from sets import release
 
 
+@release
 class Scheduling(ParallelCase):
     def test_the_scheduler_includes_threads_on_other_cores(self):
         shutil.copy(f"{world.BUILD}/tests/linux-alone/lending", self.app)

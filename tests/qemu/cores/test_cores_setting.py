@@ -10,6 +10,7 @@ import host_site
 import lab
 import metal
 from lab import FAILED, OK, USAGE, wait_until
+from sets import release
 
 RELEASE_0_13 = earlier_releases.commits()["0.13.0"]
 VIEW = """
@@ -40,6 +41,7 @@ def await_line(cluster, text):
     wait_until(lambda: text in cluster.try_command("status").stdout, f"status says {text!r}")
 
 
+@release
 class Local(lab.TestCase):
     def test_resize_follows_the_hint_and_only_new_programs_see_more(self):
         cluster = self.cluster(nodes=1, system="small")
@@ -104,6 +106,7 @@ class Local(lab.TestCase):
         self.assertEqual(result.stderr.count("cores in all"), 1)
 
 
+@release
 @earlier_releases.needs(RELEASE_0_13)
 class Host(host_site.Site):
     def test_resize_needs_this_release_and_outlives_a_rollback(self):
@@ -145,6 +148,7 @@ class Host(host_site.Site):
         await_cores(lambda: self.status("plant"), configured, online)
 
 
+@release
 class BareMetal(metal.TestCase):
     def test_resize_outlives_a_power_cut_and_the_machine_limits_it(self):
         plant = self.create("--system", "small", "--cores", "2", "--disk", "512")

@@ -6,6 +6,7 @@ import time
 
 from lab import ROOT, wait_until
 from parallel import ParallelCase, metrics, shell
+from sets import release
 
 PLANTED_KERNEL = os.path.join(ROOT, "build", "tests", "linux_planted_kernel.elf")
 FOR_GOOD_MS = 3600000
@@ -13,6 +14,7 @@ RESTART_S = 10
 LAST_WORDS = "a processor core does not respond"
 
 
+@release
 class Stops(ParallelCase):
     def begin(self, work="20000 1000 64", **options):
         self.compile("checksums")

@@ -17,6 +17,7 @@ import programs
 from clients import CounterClient
 from lab import DEADLINE_S, NO_QUORUM, wait_until
 from scenario import Scenario
+from sets import on_qemu
 
 OBSERVED_S = 3  # how long a test looks at something that must not happen
 FLOOD_PORT = 8003
@@ -46,6 +47,7 @@ def stands_still(read):
     return before == read()
 
 
+@on_qemu
 class Failover(Scenario):
     PROGRAM = programs.COUNTER + "pause_ms = 250\n" + conversations.WEB_SERVER
 
@@ -177,6 +179,7 @@ class Failover(Scenario):
         self.assert_served()
 
 
+@on_qemu
 class Idle(Scenario):
     OPTIONS = {"nodes": 1}
     PROGRAM = conversations.WEB_SERVER

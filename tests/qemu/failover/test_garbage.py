@@ -10,6 +10,7 @@ import programs
 from clients import CounterClient
 from lab import DEADLINE_S, wait_until
 from scenario import Scenario, WatchedCluster
+from sets import slow
 from wire import Tap, capture_frames, ip_frame, segment_of, tcp_frame, udp_frame
 
 PEER_PORTS = [7401, 7402]
@@ -32,6 +33,7 @@ def node_mac(node):
     return bytes([0x52, 0x54, 0x00, 0xE1, 0x00, node])
 
 
+@slow
 class Garbage(Scenario):
     PROGRAM = programs.CALM_COUNTER
 

@@ -4,9 +4,11 @@ import programs
 from clients import CounterClient
 from lab import wait_until
 from scenario import Scenario
+from sets import slow
 from throttle import NOTHING, SLOW, WELL, ThrottledCluster
 
 
+@slow
 class HalfDead(Scenario):
     CLUSTER = ThrottledCluster
     PROGRAM = programs.COUNTER

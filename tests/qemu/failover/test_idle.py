@@ -6,6 +6,7 @@ import time
 
 from lab import wait_until
 from scenario import Scenario
+from sets import on_qemu, slow
 
 # A busy host can stall a leader for the default 200 ms, but not for this long. So any election is
 # the product's fault. The simulator checks an idle cluster with adaptive timers.
@@ -33,6 +34,8 @@ def processor_seconds(pid):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+@on_qemu
+@slow
 class Idle(Scenario):
     ALONE = True  # it measures what idle nodes take
     OPTIONS = {"election_timeout": 1000 * ELECTION_TIMEOUT_S}

@@ -8,6 +8,7 @@ import programs
 from clients import CounterClient
 from lab import wait_until
 from scenario import Scenario
+from sets import slow
 
 BALLAST_MIB = 6       # so that a catch-up has something to carry
 REFILLS_MAX = 20      # of the ballast, until it has filled the log so far that it is cut
@@ -15,6 +16,7 @@ REFILLS_MISSED = 5    # so many that what a node misses is not in the log any mo
 PAGES_PULLED_MIN = 1000
 
 
+@slow
 class LostDisk(Scenario):
     """The disks are as small as they may be, so that the log is cut: a lost disk is then caught up by pages, not by the log alone."""
 

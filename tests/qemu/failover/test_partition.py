@@ -5,6 +5,7 @@ import re
 import programs
 from clients import CounterClient
 from scenario import Scenario
+from sets import slow
 
 UNDO_ATTEMPTS_MAX = 5
 
@@ -19,6 +20,7 @@ _thread.start_new_thread(close_epochs, ())
 """
 
 
+@slow
 class Partition(Scenario):
     PROGRAM = programs.COUNTER + programs.SCRIBBLER
 

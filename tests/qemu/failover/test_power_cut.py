@@ -18,6 +18,7 @@ from clients import CounterClient
 from lab import RESULTS, wait_until
 from recording import RecordedCluster, part_of_disk
 from scenario import Scenario
+from sets import on_qemu, slow
 
 CUTS = int(os.environ.get("EIDOLON_POWER_CUTS", "5"))
 CUTS_OF_A_RECORDING = 10
@@ -26,6 +27,8 @@ SEED = os.environ.get("EIDOLON_POWER_CUT_SEED") or str(seeds.seed())
 CHECKPOINTS_S = 120
 
 
+@on_qemu
+@slow
 class PowerCut(Scenario):
     """The disks are as small as they may be."""
 

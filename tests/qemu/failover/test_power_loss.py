@@ -6,12 +6,14 @@ import programs
 from clients import CounterClient
 from lab import DEGRADED, NO_QUORUM, wait_until
 from scenario import Scenario
+from sets import slow
 
 OBSERVED_SECONDS = 3
 OFF_SECONDS = 4
 HARDWARE_CLOCK_SECONDS = 2  # of whole seconds, before and after
 
 
+@slow
 class PowerLoss(Scenario):
     PROGRAM = programs.CALM_COUNTER + programs.TICKER
 

@@ -3,6 +3,7 @@
 import os
 
 from scenario import Scenario
+from sets import slow
 
 # The world makes the secret itself, so it never crosses the wire as somebody's input or output.
 SECRET = b"the swallow flies at " + b"seventeen minutes past nine"
@@ -21,6 +22,7 @@ def file_contains(path, needle):
     return False
 
 
+@slow
 class Secrets(Scenario):
     def test_secrets_kept_in_objects_appear_on_no_disk_and_no_wire(self):
         """A stolen disk image and a capture of all frames hold no trace of a string that is kept in an object."""

@@ -7,6 +7,7 @@ import unittest
 
 from lab import USAGE, eidolon
 from scenario import WatchedCluster
+from sets import on_qemu, slow
 
 
 def least(option, *others):
@@ -19,6 +20,8 @@ def least(option, *others):
     return int(found.group(1))
 
 
+@on_qemu
+@slow
 class Smallest(unittest.TestCase):
     def test_smallest_world_in_the_smallest_nodes_is_born_and_moves(self):
         world = least("--world-memory")

@@ -7,8 +7,10 @@ import shutil
 
 from lab import DEGRADED, wait_until
 from scenario import Scenario, WatchedCluster
+from sets import slow
 
 
+@slow
 class StrangeDisk(Scenario):
     def disk(self, node):
         return os.path.join(self.cluster.directory, f"node{node}", "disk.img")

@@ -6,11 +6,13 @@ import programs
 from clients import CounterClient, EchoClient
 from lab import wait_until
 from scenario import Scenario
+from sets import slow
 
 MIB = 1 << 20
 DEATHS = int(os.environ.get("EIDOLON_FAULTS", "4"))
 
 
+@slow
 class Takeover(Scenario):
     PROGRAM = programs.CALM_COUNTER + programs.ECHO
 

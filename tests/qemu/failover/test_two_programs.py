@@ -7,6 +7,7 @@ import re
 import system_files
 import world_program
 from lab import OK, ROOT, UNBORN, Cluster, TestCase, eidolon, wait_until
+from sets import on_qemu, slow
 
 KERNEL = os.path.join(ROOT, "build", "tests", "two_programs_kernel.elf")
 LINE = re.compile(
@@ -14,6 +15,8 @@ LINE = re.compile(
 )
 
 
+@on_qemu
+@slow
 class TwoPrograms(TestCase):
     def two_programs(self, nodes=3, **options):
         """They stand where the program for Linux' own is in other kernels, and read no system."""

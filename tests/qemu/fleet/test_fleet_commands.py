@@ -5,6 +5,7 @@ import tempfile
 
 import host_site
 import lab
+from sets import release, slow
 
 
 class LocalCase(lab.TestCase):
@@ -57,6 +58,7 @@ class LocalCase(lab.TestCase):
             path.write_bytes(content)
 
 
+@slow
 class OnlyNodeTwo(LocalCase):
     def setUp(self):
         self.begin()
@@ -125,6 +127,7 @@ class OnlyNodeTwo(LocalCase):
         self.assertFalse(self.directory.exists())
 
 
+@slow
 class WithSpare(LocalCase):
     def test_three_voters_and_a_spare_without_node_one(self):
         self.begin()
@@ -178,6 +181,7 @@ class WithSpare(LocalCase):
         self.do("node", "remove", spare, "--yes")
 
 
+@release
 class OnHosts(host_site.Site):
     def test_directory_and_world_are_recovered(self):
         a, b, c = map(self.add_host, "abc")

@@ -8,6 +8,7 @@ import fakes
 import host_site
 from lab import DEGRADED, FAILED, NOT_FOUND, OK, START_S
 from scenario import covers
+from sets import release
 
 
 class Shared(host_site.Site):
@@ -19,6 +20,7 @@ class Shared(host_site.Site):
         return [node["id"] for node in self.status(name)["nodes"] if node["pid"]]
 
 
+@release
 class FakeNodes(Shared):
     def setUp(self):
         super().setUp()
@@ -73,6 +75,7 @@ class FakeNodes(Shared):
         self.assertExit(self.eidolon(*drain), DEGRADED, "it may run others")
 
 
+@release
 class Maintenance(Shared):
     def start_clusters(self, *names):
         self.hosts = list(map(self.add_host, "abc"))

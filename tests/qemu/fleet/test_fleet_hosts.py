@@ -7,8 +7,10 @@ import hosts
 import lab
 from host_site import Site
 from lab import FAILED, OK
+from sets import slow
 
 
+@slow
 class Hosts(Site):
     def begin(self, *machines):
         self.create("plant", machines)

@@ -13,6 +13,7 @@ import host_site
 import lab
 from lab import DEGRADED, FAILED, NO_QUORUM, NOT_FOUND, OK, USAGE
 from scenario import covers
+from sets import release, slow
 
 KEY_TOOL = f"{lab.ROOT}/build/tests/key_tool"
 RELEASE_0_13 = earlier_releases.commits()["0.13.0"]
@@ -71,6 +72,7 @@ class Logins:
         self.assertEnds(self.ssh(key, "true"), "Permission denied")
 
 
+@slow
 class Local(Logins, lab.TestCase):
     def begin(self, nodes):
         self.plant = self.cluster(nodes, **SMALL)
@@ -222,6 +224,7 @@ class Local(Logins, lab.TestCase):
         self.assertOpen(login)
 
 
+@release
 @earlier_releases.needs(RELEASE_0_13)
 class OlderCode(Logins, lab.TestCase):
     def ssh_stanza(self):
@@ -250,6 +253,7 @@ class OlderCode(Logins, lab.TestCase):
         self.assertExit(plant.try_command(*add), FAILED, "only one administrator", "upgrade")
 
 
+@release
 class Hosts(Logins, host_site.Site):
     def setUp(self):
         super().setUp()

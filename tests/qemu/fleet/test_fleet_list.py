@@ -12,8 +12,10 @@ import fakes
 import lab
 from lab import FAILED, OK
 from scenario import covers
+from sets import release
 
 
+@release
 class Listing(fakes.FakeTestCase):
     def setUp(self):
         super().setUp()

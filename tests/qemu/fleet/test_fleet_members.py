@@ -9,6 +9,7 @@ import lab
 from host_site import ECHO_PORT
 from lab import FAILED, NOT_FOUND, OK, USAGE
 from scenario import covers
+from sets import slow
 
 
 class Local(lab.TestCase):
@@ -77,6 +78,7 @@ class Brief(Local):
         self.assert_nodes([2])
 
 
+@slow
 class Interrupted(Local):
     def test_one_three_five_one_with_killed_commands_and_a_killed_leader(self):
         self.kill_at("node 3 joins", "add", "--count", 2)

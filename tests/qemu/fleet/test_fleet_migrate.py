@@ -7,6 +7,7 @@ from unittest import mock
 import host_site
 from lab import FAILED, NOT_FOUND, OK, USAGE
 from scenario import covers
+from sets import slow
 
 # Kills the command after any rename(2) while the file $KILL_IF exists.
 KILLER = """
@@ -23,6 +24,7 @@ int rename(const char *from, const char *to) {
 IDENTITY = "pidof nc; hostname; cat /etc/machine-id /tmp/note"
 
 
+@slow
 class Migration(host_site.Site):
     def start_local(self, *names):
         self.hosts = list(map(self.add_host, names))

@@ -5,8 +5,10 @@ import shutil
 import host_site
 import hosts
 from lab import FAILED, OK, USAGE
+from sets import release
 
 
+@release
 class Network(host_site.Site):
     def deploy(self, names):
         self.hosts = [self.add_host(name) for name in names]

@@ -12,8 +12,10 @@ import earlier_releases
 import lab
 import redis_world
 from host_site import Site
+from sets import release
 
 
+@release
 @earlier_releases.needs(compat.RELEASE_0_8_5)
 class Outlives(Site):
     def eidolon(self, *words):

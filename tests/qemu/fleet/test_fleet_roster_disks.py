@@ -8,11 +8,13 @@ import tempfile
 import compat
 import earlier_releases
 from lab import Cluster, TestCase, wait_until
+from sets import release
 
 RELEASE_0_13 = earlier_releases.commits()["0.13.0"]
 COPY_OFFSETS = 48 * 4096, 50 * 4096
 
 
+@release
 @earlier_releases.needs(RELEASE_0_13)
 class RosterDisks(TestCase):
     def test_a_node_gets_in_only_with_a_roster_that_has_its_key(self):

@@ -3,10 +3,12 @@
 import lab
 from host_site import ECHO_PORT
 from lab import FAILED, wait_until
+from sets import slow
 
 PREFERRED_DEADLINE_S = 120  # the node must have been ready for 30 s
 
 
+@slow
 class Spare(lab.TestCase):
     def setUp(self):
         self.plant = self.cluster(system="small", heartbeat=100, election_timeout=1000)

@@ -8,6 +8,7 @@ import fakes
 import lab
 from lab import OK
 from privileges import needs_root
+from sets import release
 
 FLAGS = "fpu fsgsbase smep smap"
 BOOTS = "echo '0.000 info timer: counter 2 kHz'; echo '0.001 error boot: no boot configuration'"
@@ -33,6 +34,7 @@ echo "$*" >>{place}/probes
 """
 
 
+@release
 @needs_root
 class Accel(lab.TestCase):
     BESIDE_OTHERS = True

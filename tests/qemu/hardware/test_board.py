@@ -8,6 +8,7 @@ import test_half_dead
 import test_power_cut
 from clients import CounterClient
 from recording import FOLDER, RecordedCluster
+from sets import release
 from throttle import ThrottledCluster
 
 BOARD_QEMU = os.path.join(FOLDER, "board_qemu")
@@ -23,6 +24,7 @@ class ThrottledBoard(ThrottledCluster):
         self.environment = {**self.environment, "EIDOLON_NEXT_QEMU": BOARD_QEMU}
 
 
+@release
 class HalfDeadBoard(test_half_dead.HalfDead):
     CLUSTER = ThrottledBoard
     # Of the tests there one says all that depends on the driver.
@@ -36,6 +38,7 @@ class HalfDeadBoard(test_half_dead.HalfDead):
             super().test_half_dead_world_leaves_a_disk_that_answers_nothing()
 
 
+@release
 class Board(test_power_cut.PowerCut):
     CLUSTER = BoardCluster
     CUTS_OF_A_NODE = 2

@@ -9,6 +9,7 @@ import subprocess
 
 from firmware import make_iso
 from lab import DEGRADED, ROOT, TestCase, wait_until
+from sets import release
 
 BOCHS_S = 300
 BURST_LINES = 100
@@ -46,6 +47,7 @@ def steps(log):
     return {int(number): digest for number, digest in re.findall(r"step (\d+) (\w+)\n", log)}
 
 
+@release
 class Bochs(TestCase):
     def run_bochs(self, cluster, is_done):
         """Run node 1 until its log `is_done`, then cut the power. Returns the log."""

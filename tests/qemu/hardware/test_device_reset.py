@@ -4,11 +4,13 @@ import programs
 from clients import CounterClient
 from devices import CARD, DISK, Devices
 from lab import TestCase, wait_until
+from sets import release
 
 LINES = 20
 RESETS = 3
 
 
+@release
 class OnlyDisk(TestCase):
     def test_device_reset_of_the_only_disk_keeps_the_world(self):
         devices = Devices(self.folder())
@@ -23,6 +25,7 @@ class OnlyDisk(TestCase):
             self.assertEqual(cluster.execute("print(root.kept)").strip(), "42")
 
 
+@release
 class DeviceReset(TestCase):
     def setUp(self):
         """Three nodes; the devices of the one that hosts the world can be reached."""

@@ -7,6 +7,7 @@ import subprocess
 import compat
 import lab
 from lab import EIDOLON, FAILED, OK, QEMU, ROOT, Cluster
+from sets import release
 
 BUILD = os.path.join(ROOT, "build")
 OTHER_QEMU = "qemu-system-x86_64"  # the distribution's
@@ -27,6 +28,7 @@ def executable_of(cluster):
     return os.readlink(f"/proc/{cluster.node(1)['pid']}/exe")
 
 
+@release
 class Emulator(lab.TestCase):
     def start(self, **environment):
         """A started cluster of one emulated node, and what `start` printed."""

@@ -6,6 +6,7 @@ import stat
 
 from devices import Monitor
 from lab import FAILED, START_S, USAGE, TestCase, altered_hardware, wait_until
+from sets import release
 
 UEFI = "/usr/share/ovmf/OVMF.fd"
 MENU = "FIRST START"
@@ -20,6 +21,7 @@ PHYSICAL = (
 )
 
 
+@release
 class Image(TestCase):
     def image(self, cluster, node):
         path = f"{cluster.directory}.{node}.iso"

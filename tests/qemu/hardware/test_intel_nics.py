@@ -6,6 +6,7 @@ import socket
 import struct
 
 from lab import wait_until
+from sets import release
 from single_node import NIC, SingleNode
 from wire import Tap, udp_frame
 from world_program import hash64
@@ -37,6 +38,7 @@ class TaggedTap(Tap):
         return frame
 
 
+@release
 class IntelNics(SingleNode):
     def add_vlan(self):
         """Edit struct boot_network: the command gives a VLAN only to clusters on hosts."""

@@ -4,6 +4,7 @@ import re
 import time
 
 from lab import TestCase, altered_hardware, wait_until
+from sets import release
 from test_idle import processor_seconds
 
 NO_SECOND_SERIAL_PORT = ("\n-serial\nchardev:management\n", "\n")
@@ -11,6 +12,7 @@ LOOK_S = 3
 CORE_SHARE_MAX = 0.5
 
 
+@release
 class LackingHardware(TestCase):
     def test_lacking_second_serial_port_node_takes_part_and_sleeps(self):
         cluster = self.cluster()

@@ -4,10 +4,12 @@ import os
 import socket
 
 from lab import TestCase, altered_hardware, wait_until
+from sets import release
 
 UNCORRECTED = "mce 0 1 0xbd00000000000134 0x5 0x1000 0x86\n"  # processor, bank, its status, the processor's status, address, what that means
 
 
+@release
 class MachineCheck(TestCase):
     def fail_machine(self, command, words):
         monitor = os.path.join(self.folder(), "monitor")

@@ -4,11 +4,13 @@ import subprocess
 
 import lab
 from privileges import needs_root
+from sets import release
 
 ON_BTRFS = """truncate -s 2G image; mkfs.btrfs -q image >&2; mkdir place; mount -o loop image place
 cd place; env "$@" create c --nodes 3 >&2; lsattr -d c/node? c/node?/disk.img"""
 
 
+@release
 @needs_root
 class Btrfs(lab.TestCase):
     BESIDE_OTHERS = True

@@ -5,6 +5,7 @@ import socket
 from devices import Monitor
 from firmware import make_iso
 from lab import QEMU, START_S, TestCase, altered_hardware, wait_until
+from sets import release
 
 DEBIAN_QEMU = "qemu-system-x86_64"  # ours has no bridges and no IOMMUs
 NVME = "-device nvme,serial=d,drive=disk"
@@ -12,6 +13,7 @@ SATA = "-device ich9-ahci,id=sata -device ide-hd,bus=sata.0,drive=disk"
 E1000E = "-device e1000e,netdev=network,romfile="
 
 
+@release
 class Platform(TestCase):
     def setUp(self):
         self.machine = self.cluster(nodes=1, start=False, accel="tcg")

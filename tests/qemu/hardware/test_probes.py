@@ -2,10 +2,12 @@
 
 from lab import FAILED, OK, wait_until
 from scenario import Scenario
+from sets import release
 
 NAMES = "entry flush fault copy compare hash seal open memcpy memcmp clock echo stream write bulk read gap".split()
 
 
+@release
 class Probes(Scenario):
     def manage(self, line, node=1):
         return self.cluster.try_command("node", "manage", node, line)

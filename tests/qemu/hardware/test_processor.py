@@ -10,6 +10,7 @@ import system_files
 from clients import CounterClient
 from lab import (DEGRADED, EIDOLON, OK, ROOT, USAGE, Cluster, TestCase, altered_hardware, eidolon,
                  wait_until)
+from sets import release
 
 KERNEL = os.path.join(ROOT, "build", "kernel.elf")
 LESSER = ("\n-cpu\n[^\n]*\n", "\n-cpu\nWestmere,+fsgsbase,+rdrand\n")
@@ -26,6 +27,7 @@ def model(cluster, node):
     return words[words.index("-cpu") + 1]
 
 
+@release
 class Processor(TestCase):
     @compat.needs_compat
     def test_a_cluster_of_an_older_release_gets_it_node_by_node_and_its_world_goes_on(self):
@@ -112,6 +114,7 @@ class Processor(TestCase):
         self.assertEqual(cluster.execute("print(root.kept)").strip(), "42")
 
 
+@release
 class Avx(TestCase):
     def test_two_processes_keep_their_registers_through_signals_and_a_failover(self):
         cluster = self.cluster(cpu="x86-64-v3")

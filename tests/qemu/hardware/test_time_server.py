@@ -8,6 +8,7 @@ import unittest
 
 from lab import wait_until
 from scenario import WatchedCluster
+from sets import release
 
 AHEAD_S = 3600  # of this machine's own clock
 SECONDS_TO_1970 = 2208988800
@@ -48,6 +49,7 @@ class TimeServer:
         self.socket.close()
 
 
+@release
 class TimeServerTest(unittest.TestCase):
     def sources(self, cluster):
         return {node["time_source"] for node in cluster.status()["nodes"]}

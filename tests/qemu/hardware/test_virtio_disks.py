@@ -3,12 +3,14 @@
 import os
 from pathlib import Path
 
+from sets import release
 from single_node import DISK, SingleNode
 
 SCSI = "-device virtio-scsi-pci -device scsi-hd,id=ours,drive=disk"
 FOREIGN = b"other data".ljust(4 << 20, b".")
 
 
+@release
 class VirtioDisks(SingleNode):
     def foreign_disk(self):
         self.foreign = Path(self.scratch, "foreign")

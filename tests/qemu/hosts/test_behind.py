@@ -5,6 +5,7 @@ import subprocess
 
 import lab
 from lab import wait_until
+from sets import slow
 from test_hosts import Hosts
 
 SLOW = ("root", "tbf", "rate", "1mbit", "burst", "4k", "latency", "200ms")
@@ -24,6 +25,7 @@ _thread.start_new_thread(work, ())
 """
 
 
+@slow
 class Behind(Hosts):
     def test_behind_a_slow_link_a_node_is_named_until_it_has_caught_up(self):
         self.wait_state("ok")

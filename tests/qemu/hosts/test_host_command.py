@@ -14,6 +14,7 @@ import fakes
 import hosts
 import lab
 from lab import eidolon, wait_until
+from sets import slow
 
 ADDRESS = ["--world-address", "192.168.70.100/24", "--gateway", "192.168.70.1"]
 
@@ -57,6 +58,7 @@ class Options(lab.TestCase):
         self.refuse(f"--hosts a,b,c {' '.join(ADDRESS)} --mtu 100", "576 to 9000")
 
 
+@slow
 class Bundles(lab.TestCase):
     BESIDE_OTHERS = True
 
@@ -286,6 +288,7 @@ class HostOfTest(lab.TestCase):
         )
 
 
+@slow
 class Services(HostOfTest):
     """On a host whose systemd does not run yet, as while it is installed."""
 
@@ -366,6 +369,7 @@ class Services(HostOfTest):
             self.assertExit(result, lab.FAILED, *words)
 
 
+@slow
 class RunningServices(HostOfTest):
     """Where systemd runs, or what stands in for it (fake_systemd)."""
 

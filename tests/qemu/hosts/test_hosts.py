@@ -11,6 +11,7 @@ import hosts
 import lab
 import ssh_clients
 from lab import eidolon, wait_until
+from sets import release, slow
 
 ECHO = """
 import socket
@@ -155,6 +156,7 @@ class Hosts(lab.TestCase):
         return self.hosts[int(self.ask("import eidolon; print(eidolon.node())")) - 1]
 
 
+@slow
 class HostsDie(Hosts):
     def test_host_dies_and_a_cable_is_pulled_the_clients_connection_goes_on(self):
         self.wait_world()
@@ -197,6 +199,7 @@ class HostsDie(Hosts):
         self.wait_world()
 
 
+@release
 class OwnHardwareOnly(Hosts):
     """A switch that lets no other hardware address pass than those of the nodes' cards."""
 
@@ -227,6 +230,7 @@ class OwnHardwareOnly(Hosts):
             return file.read()
 
 
+@slow
 class Backup(Hosts):
     def test_world_is_saved_over_the_network_and_goes_on_on_one_machine(self):
         self.wait_state("ok")
@@ -245,6 +249,7 @@ class Backup(Hosts):
         self.assertEqual(lone.execute(source).strip(), "True")
 
 
+@release
 class SmallPackets(Hosts):
     MTU = 1400
 

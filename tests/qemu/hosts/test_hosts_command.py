@@ -10,6 +10,7 @@ import socket
 import lab
 from follower import Follower
 from lab import EIDOLON, wait_until
+from sets import release, slow
 from test_hosts import Hosts as HostsOfTest
 
 
@@ -55,6 +56,7 @@ class OnHosts(HostsOfTest):
         return self.done("exec", self.directory, value).strip()
 
 
+@slow
 class Command(OnHosts):
     def moved(self, node):
         """Move the world there. On a busy machine the others may take it back at once."""
@@ -144,6 +146,7 @@ class Command(OnHosts):
             self.assertIn("hosts", result.stderr)
 
 
+@release
 class NotInstalled(OnHosts):
     def start(self, host, bundle=None):
         """No host has its node yet."""
@@ -157,6 +160,7 @@ class NotInstalled(OnHosts):
         self.assertIn(f"HostName {self.world}\n", stanza)
 
 
+@release
 class Absent(OnHosts):
     def test_host_that_does_not_answer_is_named_and_the_others_are_started_and_stopped(self):
         self.wait_state("ok")
@@ -183,6 +187,7 @@ class Absent(OnHosts):
         self.wait_state("ok")
 
 
+@release
 class NoAgents(OnHosts):
     """As where all nodes boot from media: they run, and no host has an agent that tells of them."""
 
@@ -239,6 +244,7 @@ class NoAgents(OnHosts):
         self.assertExit(self.eidolon("exec", self.directory, "1"), lab.NO_QUORUM, self.world)
 
 
+@release
 class WayIn(OnHosts):
     """Connections from 127.0.0.1 of the client's machine, all through one ssh."""
 

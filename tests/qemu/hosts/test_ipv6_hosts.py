@@ -11,6 +11,7 @@ import lab
 import system_files
 import test_hosts
 from processes import read_line, wait_for
+from sets import release
 
 PREFIX = "2001:db8:31::"
 # Says its address of IPv6 when it has one, then back what comes there: a datagram, and a stream.
@@ -28,6 +29,7 @@ while data := c.recv(9999):
 """
 
 
+@release
 @unittest.skipUnless(os.path.exists("/proc/sys/net/ipv6"), "this machine has no IPv6")
 class Ipv6OnHosts(test_hosts.Hosts):
     MTU = 1400

@@ -9,6 +9,7 @@ import compat
 import lab
 import programs
 from lab import EIDOLON, wait_until
+from sets import release
 from test_hosts_command import OnHosts
 
 SMALL = ("--world-memory", "32", "--memory", "192", "--disk", "128")
@@ -69,6 +70,7 @@ class RenewalOnHosts(OnHosts):
         ]
 
 
+@release
 class ThereAndBack(RenewalOnHosts):
     def test_objects_come_along_the_old_world_is_kept_and_comes_back(self):
         self.assertExit(self.renew("--memory", "48", "--yes"), lab.OK, "root.socket", "old-world")
@@ -94,6 +96,7 @@ class ThereAndBack(RenewalOnHosts):
         self.assertEqual(self.leftovers(), [])
 
 
+@release
 class Faults(RenewalOnHosts):
     def test_hosts_that_fail_amid_it_leave_one_world(self):
         # One that does not answer is named, and nothing stands still.

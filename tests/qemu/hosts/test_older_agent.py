@@ -5,6 +5,7 @@ import pathlib
 import compat
 import earlier_releases
 import lab
+from sets import release
 from test_hosts_command import OnHosts
 
 
@@ -41,12 +42,14 @@ class MixedReleases(OnHosts):
         self.assertTrue(installed.read_bytes() == other)
 
 
+@release
 @earlier_releases.needs(compat.RELEASE_0_8_5)
 class OlderAgent(MixedReleases):
     def test_backup_and_upgrade_work(self):
         self.back_up_and_upgrade()
 
 
+@release
 @earlier_releases.needs(compat.RELEASE_0_8_5)
 class OlderCommand(MixedReleases):
     AGENT_IS_OLDER = False

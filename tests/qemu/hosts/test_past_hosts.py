@@ -3,8 +3,10 @@
 import lab
 import test_hosts
 from programs import CORRUPT
+from sets import slow
 
 
+@slow
 class HistoryOnHosts(test_hosts.Hosts):
     def command(self, *words):
         words = [self.directory if word == "DIR" else word for word in words]
@@ -26,6 +28,7 @@ class HistoryOnHosts(test_hosts.Hosts):
         self.assertEqual(self.command("exec", "DIR", "print(root.day)"), "monday\n")
 
 
+@slow
 class ColdRebootOnHosts(test_hosts.Hosts):
     command = HistoryOnHosts.command
 

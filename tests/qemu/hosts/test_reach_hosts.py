@@ -4,6 +4,7 @@ import subprocess
 
 import hosts
 import lab
+from sets import release
 from test_hosts import Hosts
 
 SHORT_KEEPALIVE = ("import os; print(os.system('sysctl -qw net.ipv4.tcp_keepalive_time=5 "
@@ -11,6 +12,7 @@ SHORT_KEEPALIVE = ("import os; print(os.system('sysctl -qw net.ipv4.tcp_keepaliv
 PORT_IS_OPEN = "print(':2328 ' in open('/proc/net/tcp').read())"  # 9000
 
 
+@release
 class Reach(Hosts):
     OPTIONS = ("--heartbeat", "100", "--election-timeout", "1500")  # conditions stay on one leader
 

@@ -9,12 +9,14 @@ import lab
 import programs
 from lab import EIDOLON, wait_until
 from processes import wait_for
+from sets import slow
 from test_hosts_command import OnHosts
 
 SMALL = ("--world-memory", "32", "--memory", "192", "--disk", "128")
 CHECK = "import eidolon; print(root.kept == list(range(1000)), eidolon.restored() is None)"
 
 
+@slow
 class MostHostsAreLost(OnHosts):
     OPTIONS = SMALL
 
@@ -153,6 +155,7 @@ class MostHostsAreLost(OnHosts):
         wait_until(lambda: self.ask("len(root.kept)") == "1000", "the other two have all")
 
 
+@slow
 class JustLost(OnHosts):
     OPTIONS = (*SMALL, "--election-timeout", "1500")  # a link outlasts its peer by 4.5 s
 

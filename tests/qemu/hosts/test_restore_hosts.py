@@ -9,11 +9,13 @@ import lab
 import programs
 import test_hosts
 from lab import eidolon, wait_until
+from sets import slow
 from test_hosts_command import OnHosts
 
 SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
 
 
+@slow
 class Restored(test_hosts.Hosts):
     def make(self):
         secret, saved = (os.path.join(self.place, name) for name in ("secret", "saved"))
@@ -48,6 +50,7 @@ class Restored(test_hosts.Hosts):
         self.assertEqual(self.ask("len(root.kept)"), "100000")
 
 
+@slow
 class FolderLost(OnHosts):
     """The folder is lost at the machine that made the cluster, and the nodes run on."""
 

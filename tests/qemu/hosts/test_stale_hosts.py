@@ -6,8 +6,10 @@ import shutil
 import hosts
 import test_hosts
 from lab import EIDOLON, FAILED, OK
+from sets import on_qemu, slow
 
 
+@slow
 class OlderCopy(test_hosts.Hosts):
     OPTIONS = ("--system", "small", "--size", "512M")
 
@@ -89,6 +91,7 @@ class OlderCopy(test_hosts.Hosts):
         self.assertExit(self.run_bundle(first), FAILED, "runs on this host already")
         self.wait_state("ok")
 
+    @on_qemu
     def test_older_kernel_and_revoked_key_do_not_come_back(self):
         self.assertExit(self.eidolon("monitor-key", self.directory), OK)
         copy = self.copy_directory("copy")

@@ -6,9 +6,11 @@ import lab
 import mock_screen
 import test_hosts
 from compose_project import Project, addresses, page
+from sets import release
 from ssh_clients import make_key, public_text
 
 
+@release
 class SystemOnHosts(test_hosts.Hosts):
     def make(self):
         result = lab.eidolon("create", self.directory, "--system", "small", "--disk", 256,

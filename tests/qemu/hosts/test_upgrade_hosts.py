@@ -4,8 +4,11 @@ import os
 
 import lab
 import test_hosts
+from sets import on_qemu, release
 
 
+@on_qemu
+@release
 class UpgradeOnHosts(test_hosts.Hosts):
     def kernel(self, host):
         with open(os.path.join(self.files(host), self.node(host), "kernel.elf"), "rb") as file:

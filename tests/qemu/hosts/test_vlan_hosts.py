@@ -10,6 +10,7 @@ import subprocess
 import compat
 import earlier_releases
 import lab
+from sets import on_qemu, release
 from test_hosts import Hosts
 from vlan_port import VlanPort
 from wire import BROADCAST, udp_frame
@@ -82,6 +83,7 @@ class Field(Hosts):
         return self.ask("import socket; print(*dict(socket.if_nameindex()).values())")
 
 
+@release
 class Failover(Field):
     OPTIONS = ("--vlan", SETTING)
 
@@ -132,6 +134,7 @@ class Failover(Field):
         self.assertEqual(max(map(len, self.port.received)), 1518)
 
 
+@on_qemu
 class IntelCardsAndNodeMacs(Failover):
     OPTIONS = ("--vlan", SETTING, "--node-macs-only")
 
@@ -140,6 +143,7 @@ class IntelCardsAndNodeMacs(Failover):
         host.run_node(self.bundle(host), self.files(host), self.log(host), {"EIDOLON_QEMU": qemu})
 
 
+@release
 class Change(Field):
     def test_vlan_is_added_kept_by_a_reboot_left_by_a_restore_and_removed(self):
         terminal = self.terminal()
@@ -181,6 +185,7 @@ class Change(Field):
         self.answer_requests()
 
 
+@release
 @earlier_releases.needs(OLDER)
 class OlderRelease(Field):
     def make(self):

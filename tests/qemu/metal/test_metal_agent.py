@@ -8,11 +8,13 @@ import lab
 import metal
 from follower import Follower
 from lab import wait_until
+from sets import release
 from vlan_port import VlanPort
 
 VLAN_ADDRESS = "192.168.20.5"
 
 
+@release
 class BuiltInAgent(metal.TestCase):
     def setUp(self):
         super().setUp()

@@ -14,10 +14,12 @@ import metal
 from lab import DEADLINE_S, DEGRADED, EIDOLON, FAILED, OK, ROOT, eidolon, wait_until
 from metal import INSTALLER
 from scenario import covers
+from sets import release
 
 SCRATCH_OFFSET = 16 << 20
 
 
+@release
 class Check(metal.TestCase):
     def setUp(self):
         super().setUp()

@@ -5,6 +5,7 @@ import subprocess
 
 import lab
 import metal
+from sets import release
 
 HOST = metal.ADDRESSES[0]
 MIB = 1 << 20
@@ -15,6 +16,7 @@ def attach_disk_of(other):
             f"{metal.DISKS[other.disk]},drive={other.name},serial={other.serial}")
 
 
+@release
 class InstalledDisk(metal.TestCase):
     def setUp(self):
         super().setUp()
@@ -93,6 +95,7 @@ class InstalledDisk(metal.TestCase):
         machine.wait_log("installed on two disks, DISK1 and DISK2")
 
 
+@release
 class MediumDisk(metal.TestCase):
     def test_settings_survive_an_enlarged_disk(self):
         plant, machine = self.create(), self.machine(disk="virtio")

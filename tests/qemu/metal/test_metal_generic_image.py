@@ -9,11 +9,13 @@ import hosts
 import lab
 import metal
 from lab import FAILED, OK, USAGE, eidolon
+from sets import release
 
 # Eidolon's own QEMU has no USB.
 DISTRIBUTION_QEMU = "/usr/bin/qemu-system-x86_64"
 
 
+@release
 class Media(metal.TestCase):
     def install_and_boot_by_both_firmwares(self, machine, options=""):
         cluster = self.create()
@@ -61,6 +63,7 @@ def image_in(directory, *words):
                           text=True)
 
 
+@release
 class Files(lab.TestCase):
     BESIDE_OTHERS = True
 

@@ -13,6 +13,7 @@ import hosts
 import lab
 import metal
 from lab import FAILED, OK, USAGE, eidolon
+from sets import release
 
 HOST, PORT = metal.ADDRESSES[0], 7010
 
@@ -57,6 +58,7 @@ def relay(address, is_cut):
             thread.join()
 
 
+@release
 class Install(metal.TestCase):
     def setUp(self):
         super().setUp()

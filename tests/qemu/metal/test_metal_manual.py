@@ -10,6 +10,7 @@ import kernel_variants
 import lab
 import metal
 import transcript
+from sets import release
 
 PAGE = pathlib.Path(lab.ROOT, "docs/bare-metal.md")
 SHOWN_ON_SCREEN = ("192.168.1.200", "7K3M-9QXD-2HTB-VW4R")
@@ -21,6 +22,7 @@ SPARE = {"192.168.1.111": dict(firmware="uefi", disk="sata", nic="virtio-net-pci
          "192.168.1.113": dict(firmware="bios", disk="virtio", nic="igb")}
 
 
+@release
 class Manual(metal.TestCase):
     LONG = True
 

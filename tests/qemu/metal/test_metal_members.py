@@ -6,10 +6,12 @@ import socket
 import lab
 import metal
 from host_site import ECHO_PORT, PATIENT
+from sets import release
 
 SEED = slice(88, 120)  # in struct boot_config
 
 
+@release
 class Members(metal.TestCase):
     def done(self, noun, verb, *words):
         result = lab.eidolon(noun, verb, self.plant.directory, *words, timeout_s=600)

@@ -8,6 +8,7 @@ import threading
 import lab
 import metal
 from lab import wait_until
+from sets import release
 from test_time_server import TimeServer
 
 AGENT = (metal.ADDRESSES[0], 7010)
@@ -26,6 +27,7 @@ def flood(stop, counts):
                     connection.sendall(os.urandom(number % 3 * 2000))
 
 
+@release
 class Network(metal.TestCase):
     def sources_of(self, capture):
         """The source MAC addresses of the frames that have arrived."""

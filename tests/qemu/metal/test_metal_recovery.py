@@ -6,6 +6,7 @@ import shutil
 import lab
 import metal
 from lab import wait_until
+from sets import release
 
 SIZES = ("--world-memory", "128", "--disk", "512")
 # Machines that boot beside each other must not cause elections.
@@ -13,6 +14,7 @@ TIMERS = ("--heartbeat", "200", "--election-timeout", "2000")
 MIB = 1 << 20
 
 
+@release
 class Recovery(metal.TestCase):
     def run_command(self, cluster, *words, code=lab.OK, says=()):
         result = cluster.try_command(*words, timeout_s=2 * metal.BOOT_S)

@@ -10,6 +10,7 @@ import kernel_variants
 import lab
 import metal
 from kernel_variants import KERNEL
+from sets import release
 
 
 def wdat_for_q35():
@@ -26,6 +27,7 @@ def wdat_for_q35():
         for action, instruction, address, bit, *rest in entries)
 
 
+@release
 class OneNode(kernel_slots.TestCase):
     def survive_hang(self, device, options, function="disk_select", **hardware):
         self.install_alone(**hardware).power_on(options=options)
@@ -116,6 +118,7 @@ class OneNode(kernel_slots.TestCase):
         self.assertNotIn("is ended", machine.log())
 
 
+@release
 class MixedCluster(kernel_slots.TestCase):
     def test_a_fallback_returns_the_host_too(self):
         host = self.network.host("host")

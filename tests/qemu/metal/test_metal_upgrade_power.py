@@ -9,12 +9,14 @@ import lab
 import write_log
 from kernel_slots import BLOCK, Disk
 from kernel_variants import KERNEL, hash_of
+from sets import release
 
 
 def copy_disk(source, target):
     subprocess.run(["cp", "--sparse=always", source, target], check=True)
 
 
+@release
 class PowerCuts(kernel_slots.TestCase):
     def record_upgrades(self, machine, kernels):
         """Returns all writes of the machine, including GRUB's, as (offset, data)."""
@@ -87,6 +89,7 @@ class PowerCuts(kernel_slots.TestCase):
         print(f"{len(writes)} prefixes checked, {len(cuts)} booted")
 
 
+@release
 class Damage(kernel_slots.TestCase):
     def test_grub_finds_a_good_kernel(self):
         machine = self.install_alone(disk="virtio")

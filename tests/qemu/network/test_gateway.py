@@ -13,6 +13,7 @@ import lab
 import wire
 from lab import OK, wait_until
 from privileges import needs_root
+from sets import release, slow
 from test_lab import alive, kill_switch, switch_pid
 from test_port_forward import GATEWAY_MAC, NOBODY, REFUSED, WORLD, answer_to
 from wire import Tap
@@ -92,6 +93,7 @@ class Gateway(GatewayCase):
             self.assertIn(f"\nrelease {release}\n".encode(), control.recv(4096))
         self.assertFalse(os.path.exists(self.path(cluster, 1, "guard.pid")))
 
+    @slow
     @needs_root
     def test_without_sock_diag_clients_are_judged_as_with_it(self):
         cluster = self.fake_cluster(nodes=1)
@@ -123,6 +125,7 @@ def deny_netlink():
         raise OSError("no seccomp filter can be set")
 
 
+@release
 @compat.needs_compat
 class OldBackground(GatewayCase):
     """Fake nodes beside the background process of 81bb865."""
@@ -190,6 +193,7 @@ for address in "10.77.0.2", "::ffff:10.77.0.2":
 """
 
 
+@release
 @compat.needs_compat
 class Upgrade(lab.TestCase):
     def test_a_running_cluster_of_81bb865_loses_the_fault_and_keeps_its_connections(self):

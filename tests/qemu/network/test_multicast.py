@@ -6,6 +6,7 @@ import time
 
 import wire6
 from lab import DEADLINE_S, TestCase
+from sets import release
 from wire import BROADCAST, checksum, ip_frame, udp_frame
 
 WORLD, SUBNET, GROUP, GROUP6, PORT = "10.77.0.100", "10.77.0.255", "239.1.2.3", "ff02::123", 5353
@@ -37,6 +38,7 @@ def is_mld_report(frame):
     return frame[62:] == wire6.with_checksum(wire6.Packet(frame).source, GROUP6, wire6.ICMP, report)
 
 
+@release
 class Multicast(TestCase):
     def attach(self):
         self.tap = wire6.Neighbour6(self.nodes.command("port").strip(), DEADLINE_S)

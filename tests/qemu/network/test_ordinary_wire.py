@@ -3,11 +3,13 @@
 import programs
 from lab import TestCase, altered_hardware
 from scenario import CATCH_UP_S
+from sets import release
 
 BALLAST_MIB = 12
 REFILLS = 2
 
 
+@release
 class OrdinaryWire(TestCase):
     def test_ordinary_wire_carries_large_epochs_and_a_blank_disk_and_no_link_is_torn(self):
         cluster = self.cluster(environment=altered_hardware((r",host_mtu=\d+", "")))

@@ -14,6 +14,7 @@ import wire
 from lab import wait_until
 from privileges import needs_root
 from scenario import Scenario
+from sets import release, slow
 from test_lab import kill_switch, switch_pid
 
 NOBODY = 65534
@@ -87,6 +88,7 @@ class Far:
         return data
 
 
+@slow
 @needs_root
 class WhoMayEnter(fakes.FakeTestCase):
     def test_terminal_other_users_get_a_sentence(self):
@@ -221,6 +223,7 @@ class Connections(fakes.FakeTestCase):
         self.assertEqual(len(self.far.read(None)), sent)
 
 
+@slow
 @needs_root
 class HangingDisk(fakes.FakeTestCase):
     def frozen_folder(self):
@@ -256,6 +259,7 @@ class HangingDisk(fakes.FakeTestCase):
             self.assertIn(b"said 2 while it hung", file.read())
 
 
+@release
 class DuringTakeover(Scenario):
     PROGRAM = programs.ECHO + """
 import socket, _thread

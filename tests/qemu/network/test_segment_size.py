@@ -7,6 +7,7 @@ import programs
 from clients import CounterClient
 from lab import wait_until
 from scenario import Scenario
+from sets import release
 from wire import Tap, segment_of, tcp_frame
 
 WORLD_ADDRESS = "10.77.0.100"
@@ -47,6 +48,7 @@ class Stranger:
         return None
 
 
+@release
 class SegmentSize(Scenario):
     OPTIONS = {"nodes": 1}
     PROGRAM = programs.COUNTER

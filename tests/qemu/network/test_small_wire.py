@@ -4,6 +4,7 @@ import os
 
 import programs
 from lab import TestCase, altered_hardware
+from sets import release
 from wire import capture_frames
 
 PACKET_BYTES_MAX = 1400
@@ -12,6 +13,7 @@ BALLAST_MIB = 8
 ECHO_BYTES = 100_000
 
 
+@release
 class SmallWire(TestCase):
     def test_small_wire_carries_epochs_and_streams_in_packets_that_fit(self):
         smaller = altered_hardware((r"host_mtu=\d+", f"host_mtu={PACKET_BYTES_MAX}"))

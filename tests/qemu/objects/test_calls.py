@@ -6,6 +6,7 @@ import c_objects
 import lab
 from lab import FAILED, TIMED_OUT, USAGE, wait_until
 from scenario import Scenario, covers
+from sets import release
 
 ACCOUNT = """
 import eidolon, threading
@@ -118,6 +119,7 @@ class Calls(WithCalls):
         self.assertExit(self.cluster.try_command("object", "list"), FAILED, "object upgrade")
 
 
+@release
 class Replicated(WithCalls):
     @classmethod
     def setUpClass(cls):

@@ -6,6 +6,7 @@ import unittest
 import c_objects
 import lab
 from chromium import Browser, Page, find_browser
+from sets import release
 from transfers import counters
 
 ACCOUNT = """
@@ -24,6 +25,7 @@ SHOWS = "document.querySelector(`input[aria-label=${arguments[0]}]`)?.value === 
 IDLE_S = 5
 
 
+@release
 @unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")
 class DesktopObjects(lab.TestCase):
     def test_windows_follow_a_c_counter_and_an_update_and_cause_no_epoch(self):

@@ -13,6 +13,7 @@ import system_files
 from c_objects import EXAMPLES
 from lab import FAILED, ROOT
 from runtimes import LIBRARIES, files
+from sets import release
 
 GSON = "/usr/share/java/gson.jar"
 TALLY = """
@@ -22,6 +23,7 @@ root.tally = Tally()
 """
 
 
+@release
 class Languages(lab.TestCase):
     @classmethod
     def setUpClass(cls):

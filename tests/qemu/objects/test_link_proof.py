@@ -5,6 +5,7 @@ import lab
 from lab import ROOT, wait_until
 from link_support import grant, start_ledger
 from scenario import WatchedCluster
+from sets import release
 
 TRANSFERS = 2000
 KILLS = 20
@@ -40,6 +41,7 @@ class Bank:
 """
 
 
+@release
 class Proof(lab.TestCase):
     def setUp(self):
         self.bank, self.ledger = WatchedCluster(3), WatchedCluster(3)

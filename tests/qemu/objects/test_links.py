@@ -7,6 +7,7 @@ import lab
 from lab import FAILED, NOT_FOUND, OK, wait_until
 from link_support import PLAIN, Proxy, address_of, grant, listing, start_ledger
 from scenario import WatchedCluster, covers
+from sets import release
 from transfers import counters
 
 DENIED, GONE, LIMIT, LOST = -32001, -32002, -32003, -32004
@@ -59,6 +60,7 @@ class Pair(lab.TestCase):
         return {link["path"]: link["state"] for link in listing(cluster)["links"]}["/far"]
 
 
+@release
 class Calls(Pair):
     @covers("object grant", "object link", "object links", "object revoke", "object unlink")
     def test_object_is_granted_linked_listed_revoked_and_unlinked(self):
@@ -188,6 +190,7 @@ while len(waiting) < 128:
         self.assertExit(self.near.try_command("call", "/other", "fail"), FAILED, "KeyError")
 
 
+@release
 class Faults(Pair):
     def clone(self, cluster):
         cluster.command("history", "keep", "clone")
@@ -314,6 +317,7 @@ spawn(lambda: results.update(held=str(exchange('/far', text)).count('-32004')))"
         self.assert_works()
 
 
+@release
 class ColdReboot(Pair):
     def test_grants_and_links_return(self):
         start_ledger(self.far)

@@ -13,6 +13,7 @@ import test_python_loss
 from lab import DEGRADED, EIDOLON, FAILED, OK, TestCase, eidolon, wait_until
 from processes import Process, wait_for
 from scenario import covers
+from sets import release
 
 MANIFEST = "/usr/lib/eidolon/python/manifest"
 PYTHON_TAR = os.path.join(os.path.dirname(EIDOLON), "python.tar")
@@ -92,6 +93,7 @@ class Case(TestCase):
         return cluster
 
 
+@release
 class Archives(Case):
     @covers("object export", "object import")
     def test_a_graph_reaches_another_cluster_and_overwrites_nothing(self):
@@ -143,6 +145,7 @@ class Archives(Case):
         source.execute("assert 'ran' not in root and mine.link.fileno() > 0")
 
 
+@release
 class Upgrade(Case):
     @covers("object upgrade")
     def test_an_interrupted_upgrade_is_finished_and_loses_no_write(self):
@@ -190,6 +193,7 @@ class Upgrade(Case):
         self.assertExit(cluster.try_command("status"), DEGRADED)
 
 
+@release
 class Restored(Case):
     def test_permissions_and_references_outlast_a_crash_and_a_cold_reboot(self):
         cluster = self.start()
@@ -205,6 +209,7 @@ class Restored(Case):
         self.assertIn("revoked", called.stdout + called.stderr)
 
 
+@release
 class EarlierWorlds(TestCase):
     def start(self, release, source):
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small", release=release)

@@ -4,6 +4,7 @@ import time
 
 import lab
 import transcript
+from sets import release
 from transfers import counters
 
 COUNTER = """
@@ -30,11 +31,13 @@ time.sleep(1e6)
 IDLE_S = 5
 
 
+@release
 class Guide(lab.TestCase):
     def test_the_guide_prints_what_it_shows(self):
         transcript.run(self, "docs/objects.md")
 
 
+@release
 class Failover(lab.TestCase):
     def test_calls_count_once_and_open_connections_are_then_idle(self):
         cluster = self.cluster(system="small")
@@ -65,6 +68,7 @@ advance()""")
         lab.wait_until(stands_still, "the world becomes idle")
 
 
+@release
 class Many(lab.TestCase):
     def test_each_of_100000_objects_has_a_socket_that_answers(self):
         cluster = self.cluster(nodes=1, system="small", world_memory=384)

@@ -8,6 +8,7 @@ import earlier_releases
 import lab
 from compose_project import Project
 from lab import FAILED, OK
+from sets import release, slow
 
 SERVICES = {
     "web": {"volumes": ["./acme.json:/acme.json", "./site.conf:/site.conf", "./photos:/photos",
@@ -17,8 +18,10 @@ BINDS = "/acme.json /photos/1 /shared/1"
 VOLUMES = "/unnamed/1 /db/1"
 
 
+@release
 @earlier_releases.needs(compat.RELEASE_0_8_5)
 class OldApplication(lab.TestCase):
+    @slow
     def test_it_keeps_its_data_and_is_protected(self):
         def inside(line):
             return cluster.command("shell", "--service", "web", "--", "sh", "-c", line).split()

@@ -8,6 +8,7 @@ import re
 import compat
 import earlier_releases
 from lab import DEGRADED, FAILED, OK, Cluster, TestCase, altered_hardware, eidolon, wait_until
+from sets import release
 
 RELEASE_0_11 = earlier_releases.commits()["0.11.0"]
 WITHOUT_AES = altered_hardware(("\n-cpu\n([^\n]*)\n", "\n-cpu\n\\1,-aes\n"))
@@ -34,6 +35,7 @@ class FilesCase(TestCase):
                          "".join(f"/{name}: OK\n" for name in names))
 
 
+@release
 @earlier_releases.needs(RELEASE_0_11)
 class Upgraded(FilesCase):
     def test_rollback_works_until_the_cluster_is_finalized(self):
@@ -93,6 +95,7 @@ class Upgraded(FilesCase):
         return copy
 
 
+@release
 class WithoutAes(FilesCase):
     def test_a_node_reads_aegis_and_its_peers_stop_writing_it(self):
         cluster = self.cluster(system="small")

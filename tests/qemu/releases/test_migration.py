@@ -11,6 +11,7 @@ import programs
 from compat import StoredCluster
 from lab import FAILED, OK, USAGE
 from scenario import WatchedCluster
+from sets import release
 
 # In the session `main`: of everything that a program can leave in a world, something.
 MAKE = r"""
@@ -245,6 +246,7 @@ class Renewal(unittest.TestCase):
         self.assertEqual(json.loads(self.cluster.execute(check)), [])
 
 
+@release
 class RenewalOfThisRelease(Renewal):
     def make_cluster(self):
         cluster = WatchedCluster(nodes=1)
@@ -261,6 +263,7 @@ class RenewalOfThisRelease(Renewal):
         self.renew("--memory", 5000, code=USAGE, words=("not possible",))
 
 
+@release
 @compat.needs_compat
 class RenewalOfTheSecondRelease(Renewal):
     def make_cluster(self):
@@ -310,6 +313,7 @@ class RenewalOfTheSecondRelease(Renewal):
         self.assertEqual(self.cluster.evaluate("len(root.lab.many)"), epoch)
 
 
+@release
 @compat.needs_compat
 class RenewalOfAnEarlierRelease(Renewal):
     # The balance is what the stored account had; the thread that counted ticks has ended.

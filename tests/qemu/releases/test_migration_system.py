@@ -4,11 +4,13 @@ tests/linux/test_carry.py has what comes along, migration_long.py the other rele
 import compat
 import test_migration
 from compat import StoredCluster
+from sets import release
 
 CHECK = test_migration.RenewalOfAnEarlierRelease.CHECK
 SMALL = ("--system", "small")
 
 
+@release
 @compat.needs_compat
 class RenewalWithASystem(test_migration.Renewal):
     def make_cluster(self):

@@ -2,6 +2,7 @@
 
 import compat
 from lab import TestCase, wait_until
+from sets import release
 from test_hosts_command import OnHosts
 
 # uctypes gives its Python any address of the world; code stands there, and is not writable.
@@ -9,6 +10,7 @@ CORRUPT = "import uctypes\nuctypes.bytearray_at(0x10200000, 1)[0] = 7"
 KIND = "import os, sys; print(sys.implementation.name, os.path.exists('/bin/sh'))"
 
 
+@release
 @compat.needs_compat
 class OnOneMachine(TestCase):
     def test_one_that_was_never_started_gets_it_by_start(self):
@@ -27,6 +29,7 @@ class OnOneMachine(TestCase):
         self.assertEqual(cluster.execute(KIND), "cpython True\n")
 
 
+@release
 @compat.needs_compat
 class ResetOnHosts(OnHosts):
     def environment_of_create(self):

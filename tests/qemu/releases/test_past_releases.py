@@ -8,6 +8,7 @@ import compat
 import lab
 from compat import StoredCluster
 from lab import FAILED, OK, wait_until
+from sets import release
 
 
 class Releases:
@@ -50,6 +51,7 @@ class Releases:
         pass
 
 
+@release
 @compat.needs_compat
 class OneOfSecondRelease(Releases, unittest.TestCase):
     RELEASE, NAME, NODES = compat.RELEASE_0_2, "one", 1
@@ -66,6 +68,7 @@ class OneOfSecondRelease(Releases, unittest.TestCase):
                          ["named", "rewind", "upgrade"])
 
 
+@release
 @compat.needs_compat
 class LinuxWorld(lab.TestCase):
     def test_no_moment_goes_for_a_release_that_could_not_run_it(self):

@@ -1,4 +1,4 @@
-"""A running cluster of the previous release takes this one, and its backup is restored.
+"""A running cluster of an earlier release takes this one, and its backup is restored.
 
 tests/qemu/long/minor_releases.py does the same from each minor release."""
 
@@ -15,6 +15,7 @@ import lab
 from compose_project import Project, addresses
 from lab import OK, wait_until
 from processes import Process, read_line
+from sets import release, slow
 
 PAGING, COMPOSE, REPOSITORY = (0, 7, 0), (0, 8, 0), (0, 14, 0)  # the first releases that have them
 KERNEL = os.path.join(lab.ROOT, "build", "kernel.elf")
@@ -197,9 +198,23 @@ class Upgrade:
             self.assert_backup_is_restored(source, notes)
 
 
+RELEASES = {release.commit: release for release in earlier_releases.table()}
 PREVIOUS = earlier_releases.table()[-1]
 
 
+@slow
+@earlier_releases.needs(compat.RELEASE_0_8_5)
+class Stored_0_8_5(Upgrade, lab.TestCase):
+    RELEASE = RELEASES[compat.RELEASE_0_8_5]
+
+
+@slow
+@earlier_releases.needs(compat.RELEASE_0_14_1)
+class Stored_0_14_1(Upgrade, lab.TestCase):
+    RELEASE = RELEASES[compat.RELEASE_0_14_1]
+
+
+@release
 @earlier_releases.needs(PREVIOUS.commit)
 class PreviousRelease(Upgrade, lab.TestCase):
     RELEASE = PREVIOUS

@@ -13,6 +13,7 @@ import programs
 from clients import CounterClient
 from compat import StoredCluster
 from lab import FAILED, OK
+from sets import release, slow
 
 OLD, NEW = b"kernel of an old release", b"kernel of a new release, which is longer"
 
@@ -20,7 +21,7 @@ OLD, NEW = b"kernel of an old release", b"kernel of a new release, which is long
 NEW_KERNEL = os.path.join(lab.ROOT, "build", "kernel.elf")
 
 
-def release():
+def own_release():
     """Of the command, and so of the kernel beside it."""
     return lab.eidolon("--version").stdout.split()[1]
 
@@ -209,6 +210,7 @@ class ReleasesInStatus(fakes.FakeTestCase):
         self.assertIsNone(cluster.node(2)["release"])
 
 
+@slow
 @compat.needs_compat
 class StoredByAnEarlierRelease(unittest.TestCase):
     def assertAllThere(self, cluster, balance):
@@ -233,6 +235,7 @@ class StoredByAnEarlierRelease(unittest.TestCase):
         self.open_and_check("three", 3)
 
 
+@release
 @compat.needs_compat
 class MixedReleases(unittest.TestCase):
     """One client counts all the time: it sees no gap, no repeat and no line of a lost story."""
@@ -292,12 +295,12 @@ class MixedReleases(unittest.TestCase):
 
     def test_one_old_node_among_new_ones_hosts_follows_and_joins(self):
         self.open(1)
-        self.assertReleases("0.1", release(), release())
+        self.assertReleases("0.1", own_release(), own_release())
         self.kill_hosts(1, 2, 1)
         self.lose_disk(1, host=2)
         self.lose_disk(3, host=1)
         self.kill_hosts(3)
-        self.assertReleases("0.1", release(), release())
+        self.assertReleases("0.1", own_release(), own_release())
 
     def test_a_cluster_changes_its_release_node_by_node_under_a_client(self):
         self.open(1, 2, 3)
@@ -305,5 +308,5 @@ class MixedReleases(unittest.TestCase):
         for node in (3, 1, 2):
             del self.environments[node]
             self.kill_hosts(node)
-        self.assertReleases(release(), release(), release())
+        self.assertReleases(own_release(), own_release(), own_release())
         self.client.wait_more(10)

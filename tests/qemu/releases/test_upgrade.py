@@ -13,7 +13,8 @@ from clients import CounterClient
 from compat import StoredCluster
 from lab import DEGRADED, FAILED, NO_QUORUM, OK
 from processes import Process, wait_for
-from test_releases import NEW, OLD, Installation, kernel_of, release
+from sets import slow
+from test_releases import NEW, OLD, Installation, kernel_of, own_release
 
 BAD = b"a kernel that does not start"
 
@@ -143,6 +144,7 @@ os.execv({fakes.FAKE_QEMU!r}, sys.argv)
         self.assertEqual(kernel_of(cluster, 1), OLD)
 
 
+@slow
 @compat.needs_compat
 class UpgradeFromAnEarlierRelease(unittest.TestCase):
     """One client counts all the time: it sees no gap, no repeat and no line of a lost story."""
@@ -201,7 +203,7 @@ class UpgradeFromAnEarlierRelease(unittest.TestCase):
         self.cluster.kill(host)
         self.assertEqual(command.wait(), OK)
         self.client.wait_more(10)
-        self.assertReleases(*[release()] * 3)
+        self.assertReleases(*[own_release()] * 3)
         self.assertEqual(self.cluster.status()["state"], "ok")
         self.make_checkpoints()
         before = os.path.join(self.cluster.directory, "kernel.before")

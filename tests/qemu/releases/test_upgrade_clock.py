@@ -4,9 +4,11 @@ import time
 
 import compat
 from lab import FAILED, TestCase, wait_until
+from sets import release
 from test_time_server import AHEAD_S, TimeServer
 
 
+@release
 class ClockAhead(TestCase):
     @compat.needs_compat
     def test_it_is_reported_and_the_owner_steps_it_back(self):

@@ -6,11 +6,13 @@ import shlex
 import compat
 import earlier_releases
 from lab import OK, TestCase, eidolon
+from sets import release
 
 RELEASE_0_13 = earlier_releases.commits()["0.13.0"]
 LOOP = "import control\n@control.task(200)\ndef scan(t): pass\n"
 
 
+@release
 class OldModule(TestCase):
     @compat.needs_compat
     def test_upgrade_names_its_sessions_and_the_printed_commands_replace_it(self):

@@ -6,6 +6,7 @@ import subprocess
 import compat
 from lab import OK, ROOT, START_S, TestCase, wait_until
 from processes import read_line
+from sets import release
 
 PROGRAMS = os.path.join(ROOT, "build", "tests", "linux")
 BASES = os.path.join(ROOT, "build", "tests", "linux-alone", "bases")
@@ -27,6 +28,7 @@ systemctl start echo
 SERVICE_SAW = "cat /tmp/echo.$(systemctl show -P MainPID echo)"
 
 
+@release
 @compat.needs_compat
 class UpgradeFixes(TestCase):
     def shell(self, source):

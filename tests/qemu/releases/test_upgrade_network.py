@@ -5,6 +5,7 @@ import subprocess
 import compat
 from lab import TestCase
 from processes import read_line
+from sets import release
 
 PROGRAM = """
 import os, resource, socket
@@ -39,6 +40,7 @@ print(old[0][0].getsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE))
 """
 
 
+@release
 @compat.needs_compat
 class UpgradeNetwork(TestCase):
     def test_open_connections_continue_and_the_limits_are_gone(self):

@@ -13,6 +13,7 @@ import fakes
 import lab
 import test_hosts
 from lab import OK, ROOT, wait_until
+from sets import release
 from test_upgrade_fixes import RANDOM, REPLACE, SERVICE, SERVICE_SAW, STILL_BROKEN
 
 PRIVATE = ("/etc/systemd/system", "/run")
@@ -24,6 +25,7 @@ Description: the files that a host needs
 """
 
 
+@release
 @compat.needs_compat
 class UpgradeByPackage(test_hosts.Hosts):
     def make(self):

@@ -5,11 +5,13 @@ import earlier_releases
 import lab
 import test_space
 from lab import FAILED
+from sets import release
 
 RELEASE = earlier_releases.commits()["0.13.0"]
 UPGRADE_S = 600
 
 
+@release
 @earlier_releases.needs(RELEASE)
 class UpgradeSpace(lab.TestCase):
     def test_its_free_space_comes_back_and_a_downgrade_needs_the_default_retention(self):

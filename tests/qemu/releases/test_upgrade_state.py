@@ -6,6 +6,7 @@ import subprocess
 
 import compat
 from lab import TestCase
+from sets import release
 
 ECHO = """import socket, threading, time
 server = socket.create_server(("", 8000))
@@ -20,6 +21,7 @@ while data := connection.recv(100):
 """
 
 
+@release
 @compat.needs_compat
 class UpgradeState(TestCase):
     def old_cluster(self):

@@ -15,6 +15,7 @@ from screens import PROGRAM_S, Desktop, Screen
 from transfers import counters
 
 from chromium import Browser, find_browser  # screens has put it on the path
+from sets import release
 
 KILLS = int(os.environ.get("EIDOLON_FAULTS", "2"))
 RUSSIAN = "".join(map(chr, range(0x430, 0x450)))
@@ -25,6 +26,7 @@ def move(cluster, host):
     yield
 
 
+@release
 @unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")
 class Session(Scenario, TestCase):
     CLUSTER = Desktop

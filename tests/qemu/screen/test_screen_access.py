@@ -12,6 +12,7 @@ from browser_clients import BINARY, Browser
 from lab import FAILED, USAGE
 from privileges import needs_root
 from scenario import Scenario, covers
+from sets import release
 from ssh_clients import make_key, public_text
 from test_port_forward import NOBODY, REFUSED, answer_to
 
@@ -167,6 +168,7 @@ class Access(MockScreens):
         self.assertIn("ann", screens().values())
 
 
+@release
 class Strangers(MockScreens):
     @needs_root
     def test_the_vnc_address_refuses_other_users_and_the_worlds_programs(self):

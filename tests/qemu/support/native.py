@@ -1,11 +1,10 @@
 """Which tests run on native nodes (tests/native/README.md), and which on QEMU.
 
-A test runs on QEMU if it has the mark `@on_qemu`, shares its fixture with one that has, or is in
-one of QEMU_DIRECTORIES. EIDOLON_TEST_NODES=qemu runs all tests there, and so does a machine that
-cannot run native nodes.
+A test runs on QEMU if it has the mark `@sets.on_qemu`, needs an earlier release, shares its fixture
+with such a test, or is in one of QEMU_DIRECTORIES. EIDOLON_TEST_NODES=qemu runs all tests there,
+and so does a machine that cannot run native nodes.
 """
 
-import contextlib
 import functools
 import os
 import pathlib
@@ -16,12 +15,6 @@ from unittest import mock
 NODE = str(pathlib.Path(__file__).resolve().parents[3] / "build" / "native-node")
 # Their subjects are drivers, boot, cores, real-time behaviour and the kernels of other releases.
 QEMU_DIRECTORIES = ("control", "cores", "hardware", "metal", "releases")
-
-
-def on_qemu(test):
-    """Marks a test method or a class."""
-    test.needs_qemu = True
-    return test
 
 
 def needs_qemu(test):
@@ -46,8 +39,11 @@ def why_unused():
     return probe.stderr.strip() if probe.returncode != 0 else None
 
 
+def is_used_by(tests):
+    """`tests` share a fixture."""
+    return not why_unused() and not any(map(needs_qemu, tests))
+
+
 def nodes_for(tests):
     """A context in which the command starts the kind of node that these tests run on."""
-    if why_unused() or any(map(needs_qemu, tests)):
-        return contextlib.nullcontext()
-    return mock.patch.dict(os.environ, EIDOLON_QEMU=NODE)
+    return mock.patch.dict(os.environ, {"EIDOLON_QEMU": NODE} if is_used_by(tests) else {})

@@ -18,6 +18,7 @@ import faults
 import redis_world
 import system_files
 from lab import DEGRADED, EIDOLON, ROOT, TestCase, wait_until
+from sets import on_qemu, release
 
 KILLS_EVERY = int(os.environ.get("EIDOLON_ABUSE_KILLS", "8"))
 NODES = int(os.environ.get("EIDOLON_ABUSE_NODES", "3"))
@@ -45,6 +46,8 @@ def cases():
                 yield f"/abusers/{program.name}", case
 
 
+@on_qemu
+@release
 class Abuse(TestCase):
     LONG = True
 

@@ -6,11 +6,13 @@ from pathlib import Path
 
 from lab import EIDOLON, OK, ROOT
 from scenario import Scenario
+from sets import release
 
 CASES = Path(ROOT) / "tests" / "cases"
 CASE_S = 180
 
 
+@release
 class Cases(Scenario):
     OPTIONS = {"nodes": 1, "system": "small"}
     maxDiff = None

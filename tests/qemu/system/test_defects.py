@@ -7,6 +7,7 @@ import subprocess
 import programs
 from lab import DEGRADED, EIDOLON, ROOT, TestCase
 from processes import wait_for
+from sets import on_qemu, release
 
 KERNEL = os.path.join(ROOT, "build", "tests", "linux_planted_kernel.elf")
 KILLED = 137
@@ -49,6 +50,7 @@ class Planted(TestCase):
         return False
 
 
+@on_qemu
 class OneNode(Planted):
     def test_a_failing_call_is_undone_and_its_process_is_killed(self):
         cluster = self.begin(nodes=1)
@@ -90,6 +92,8 @@ class OneNode(Planted):
         cluster.command("status")
 
 
+@on_qemu
+@release
 class Slow(Planted):
     def test_an_endless_call_shows_in_status_and_the_watchdog_ends_it(self):
         cluster = self.begin(nodes=1)

@@ -5,6 +5,7 @@ import re
 
 import programs
 from lab import FAILED, ROOT, TestCase, altered_hardware, wait_until
+from sets import on_qemu, release
 
 STRAYS = os.path.join(ROOT, "build", "tests", "linux-alone", "strays")
 LARGE_ARRAY = os.path.join(os.path.dirname(STRAYS), "large_array")
@@ -34,6 +35,7 @@ def is_resident(cluster):
     return int(pages["paging_resident"]) >= int(pages["world_present"])
 
 
+@on_qemu
 class OneNode(Strays):
     def test_strays_end_alone_with_each_method(self):
         cluster = self.cluster(nodes=1, system="small", accel="tcg")
@@ -53,6 +55,8 @@ class OneNode(Strays):
         self.end_large_array(cluster)
 
 
+@on_qemu
+@release
 class Failover(Strays):
     def test_strays_end_alone_while_the_world_moves_between_methods(self):
         cluster = self.cluster(system="small", accel="tcg")

@@ -5,12 +5,14 @@ import subprocess
 from pathlib import Path
 
 from lab import DEADLINE_S, EIDOLON, ROOT, TestCase
+from sets import slow
 from transfers import counters
 
 SCATTER = Path(ROOT, "build", "tests", "linux-alone", "scatter")
 PAGES = 2048
 
 
+@slow
 class LargeEpochs(TestCase):
     def start(self, **options):
         """Runs the program in a world, and here."""

@@ -8,11 +8,13 @@ import unittest
 import compared
 import system_files
 from node_world import NodeWorld
+from sets import on_qemu
 
 # Together they take an emulated node twice as long as all the others: only with ON=node.
 SLOW = ("many", "unix_sockets")
 
 
+@on_qemu
 @compared.with_each_program
 class LinuxPrograms(unittest.TestCase):
     """All share one world: each program leaves nothing behind, as it also runs on Linux itself."""

@@ -8,6 +8,7 @@ from compat import StoredCluster, needs_compat
 from lab import EIDOLON, FAILED, OK, ROOT, USAGE, Connection, TestCase, eidolon
 from processes import read_line
 from scenario import Scenario
+from sets import release
 
 MIB = 1 << 20
 PROGRAMS = os.path.join(ROOT, "tests", "programs")
@@ -49,6 +50,7 @@ class Helpers(Scenario):
         return process
 
 
+@release
 class Files(Helpers):
     OPTIONS = {"nodes": 1}
 
@@ -110,6 +112,7 @@ class Files(Helpers):
         self.assertEqual(tree_of(folder), {"odd": None})
 
 
+@release
 class Runs(Helpers):
     """`run`: programs as they stand in a folder of this host."""
 
@@ -173,6 +176,7 @@ class Runs(Helpers):
         process.send_signal(signal.SIGTERM)
 
 
+@release
 class Failover(Helpers):
     def test_a_transfer_goes_on_through_a_takeover(self):
         folder = self.folder({"big": os.urandom(6 * MIB)})
@@ -205,6 +209,7 @@ class Failover(Helpers):
         return client.wait_for("</html>").decode()
 
 
+@release
 class OlderWorld(TestCase):
     @needs_compat
     def test_a_world_of_an_older_release_says_that_it_takes_no_files(self):

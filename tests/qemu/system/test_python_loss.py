@@ -7,6 +7,7 @@ import compat
 import earlier_releases
 from lab import DEGRADED, FAILED, OK, TestCase, eidolon, wait_until
 from scenario import covers
+from sets import release, slow
 
 OBJECTS = """
 import json, socket
@@ -64,6 +65,7 @@ def check_objects_come_back(test, cluster, source, words):
     test.assertIsNone(cluster.status()["worlds"][0]["objects_lost_ms"])
 
 
+@slow
 class PythonLoss(TestCase):
     def start(self):
         cluster = self.cluster(nodes=1, system="small")
@@ -115,6 +117,7 @@ class PythonLoss(TestCase):
         self.assertEqual(cluster.execute("root.second.text()").strip(), "'[5]'")
 
 
+@release
 @earlier_releases.needs(RELEASE_0_8_5)
 class UpgradedWorld(TestCase):
     def test_its_old_python_gets_the_restore_point_and_the_command(self):

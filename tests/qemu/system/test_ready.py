@@ -6,6 +6,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from lab import NOT_FOUND, OK, ROOT, Cluster, TestCase, eidolon
+from sets import on_qemu, release
 
 LOOK = """
 import ctypes, eidolon, json, os, random, socket, ssl, time
@@ -37,6 +38,8 @@ def address_of(variable):
                 if line.endswith(f" {variable}"))
 
 
+@on_qemu
+@release
 class Ready(TestCase):
     def test_two_that_are_made_at_once_bear_one_world_and_share_no_secret(self):
         cache, place = self.folder(), self.folder()

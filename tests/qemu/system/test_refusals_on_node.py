@@ -4,10 +4,12 @@ import os
 
 import system_files
 from lab import ROOT, TestCase, wait_until
+from sets import on_qemu
 
 KERNEL = os.path.join(ROOT, "build", "tests", "refusals_kernel.elf")
 
 
+@on_qemu
 class Refusals(TestCase):
     def test_kernel_invalid_calls_fail_as_the_abi_says(self):
         system = os.path.join(self.folder(), "system.tar")

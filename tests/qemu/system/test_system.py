@@ -11,6 +11,7 @@ import ssh_clients
 import system_files
 from lab import (EIDOLON, FAILED, NOT_FOUND, OK, ROOT, UNBORN, USAGE, Cluster, TestCase,
                  altered_hardware, eidolon)
+from sets import on_qemu, release
 
 NOT_REACHED = 255
 
@@ -29,6 +30,7 @@ STRAYS = ("ctypes.memset(0x10400000, 255, 1 << 20)", "ctypes.memset(0x1ffff000, 
           "ctypes.string_at(0x10200000, 1)", "ctypes.CFUNCTYPE(None)(0x10340000)()")
 
 
+@release
 class System(TestCase):
     def linux_cluster(self, nodes=3, **options):
         system = os.path.join(self.folder(), "system.tar")
@@ -130,6 +132,7 @@ class System(TestCase):
             said = cluster.try_command("shell", "--", "python3", "-c", f"import ctypes; {stray}")
             self.assertExit(said, 128 + signal.SIGSEGV)
 
+    @on_qemu
     def test_with_protection_keys_a_program_that_goes_astray_ends_alone(self):
         cluster = self.linux_cluster(protection_keys=True)
         command, connection = self.start_counter(cluster)
@@ -144,6 +147,7 @@ class System(TestCase):
             cluster.wait_ok()
         self.assertIsNone(command.poll())
 
+    @on_qemu
     def test_a_restored_world_isolates_its_programs(self):
         first, place = self.linux_cluster(nodes=1), self.folder()
         secret, saved = os.path.join(place, "secret"), os.path.join(place, "saved")
@@ -157,6 +161,7 @@ class System(TestCase):
         restored.start()
         self.assert_strays_end_alone(restored)
 
+    @on_qemu
     def test_a_node_without_protection_keys_takes_a_world_that_has_them(self):
         cluster = self.linux_cluster(protection_keys=True)
         command, connection = self.start_counter(cluster)
@@ -201,6 +206,7 @@ class System(TestCase):
             self.assertTrue(kept.read().startswith(system_files.archive(files).rstrip(b"\0")))
         self.assertFalse([name for name in os.listdir(cluster.directory) if "birth" in name])
 
+    @on_qemu
     def test_programs_logins_and_sessions_go_on_over_an_upgrade_and_a_kill(self):
         cluster = self.linux_cluster()
         command, connection = self.start_counter(cluster)

@@ -11,6 +11,7 @@ import subprocess
 import faults
 import system_files
 from lab import EIDOLON, TestCase
+from sets import release
 from test_system import COUNTER
 
 FAULTS = int(os.environ.get("EIDOLON_FAULTS", "4"))
@@ -30,6 +31,7 @@ def benchmark(address):
         raise AssertionError(said.stdout)
 
 
+@release
 class Faults(TestCase):
     def start_servers(self):
         system = os.path.join(self.folder(), "system.tar")

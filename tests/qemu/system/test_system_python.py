@@ -5,6 +5,7 @@ from urllib.parse import urlsplit
 
 from browser_clients import TEXT, Browser
 from lab import OK, TestCase, eidolon, wait_until
+from sets import release
 
 PROGRAM = """#!/usr/bin/env python3
 import helper, sqlite3, sys
@@ -21,6 +22,7 @@ def scan(t):
 """
 
 
+@release
 class SystemPython(TestCase):
     def test_prompt_programs_and_objects_go_on_when_their_node_dies(self):
         cluster = self.cluster(system="small")

@@ -14,6 +14,7 @@ from container_images import (builds, configuration, digest, docker, link, membe
                               tar)
 from lab import (FAILED, NOT_FOUND, OK, ROOT, UNBORN, USAGE, Cluster, TestCase, eidolon,
                  wait_until)
+from sets import release
 
 # With a kernel that is named no world is born while `create` runs, and these tests need none.
 BASE = tar(member("etc/"), member("etc/old", b"old"))
@@ -175,6 +176,7 @@ class Sources(TestCase):
         self.assertExit(self.create(BASE, "--env", "A=1", "--env", "B"), USAGE, "NAME=VALUE")
 
 
+@release
 class Living(TestCase):
     def shell(self, cluster, source):
         return cluster.command("shell", "--", "sh", "-c", source)

@@ -9,6 +9,7 @@ import lab
 from compose_project import Project, addresses, page
 from follower import Follower
 from lab import NOT_FOUND, OK, ROOT, USAGE, wait_until
+from sets import on_qemu, release
 
 DEADLINE_S = 900
 SOCKET = "/run/systemd/private"
@@ -27,6 +28,8 @@ class Packages(lab.TestCase):
         self.assertEqual(os.listdir(folder), [])
 
 
+@on_qemu
+@release
 class Systemd(lab.TestCase):
     """The tests share a cluster. Each leaves it running, without a failed unit."""
 
