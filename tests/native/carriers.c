@@ -2,14 +2,16 @@
 
 #include <linux/futex.h>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 
+#include "kernel/layout.h"
 #include "tests/native/context.h"
 #include "tests/native/host.h"
 #include "tests/native/interrupts.h"
 #include "tests/native/ring3.h"
 
-enum { CARRIERS = 12, KERNEL_STACK_WORDS = 32768 };
+enum { CARRIERS = 12, KERNEL_STACK_WORDS = KERNEL_STACK_BYTES / sizeof(uintptr_t) };
 
 static struct carrier {
     long process;
@@ -49,8 +51,11 @@ static _Noreturn void carry(struct carrier *self, long parent)
 
 void carriers_start(void)
 {
+    static PERSISTENT uintptr_t *stack;
+    if (stack == NULL) {
+        stack = host_allocate(KERNEL_STACK_BYTES, MAP_SHARED);
+    }
     /* At a function's entry, the stack is aligned but for the return address. */
-    static _Alignas(16) uintptr_t stack[KERNEL_STACK_WORDS];
     stack[KERNEL_STACK_WORDS - 2] = (uintptr_t)kernel_main;
     kernel = &stack[KERNEL_STACK_WORDS - 2 - CONTEXT_REGISTERS];
 

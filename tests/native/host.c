@@ -36,7 +36,7 @@ long host_require(long result, const char *action, const char *object)
 void *host_allocate(uint64_t bytes, int sharing)
 {
     static PERSISTENT uint64_t next = NATIVE_ALLOCATED_BASE;
-    const uint64_t address = next + PAGE_BYTES; /* after a guard page */
+    const uint64_t address = next + PAGE_BYTES;
     next = (address + bytes + PAGE_BYTES - 1) & ~(PAGE_BYTES - 1);
     const int flags = sharing | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED_NOREPLACE;
     return (void *)host_require(HOST(mmap, address, bytes, PROT_READ | PROT_WRITE, flags, -1),

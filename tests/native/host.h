@@ -33,8 +33,8 @@ _Noreturn void host_fail(const char *format, ...) __attribute__((format(printf, 
 /* Returns `result`. If it is -errno, fails with "cannot `action` `object`". */
 long host_require(long result, const char *action, const char *object);
 
-/* Zeroed memory outside the addresses of worlds. `sharing` is MAP_SHARED for all of the node's
- * processes, or MAP_PRIVATE for a copy in each. Only before the first carrier starts. */
+/* Zeroed memory above a guard page, outside the addresses of worlds. `sharing` is MAP_SHARED for
+ * all of the node's processes, or MAP_PRIVATE for a copy in each. Only before carriers start. */
 void *host_allocate(uint64_t bytes, int sharing);
 
 /* CLOCK_MONOTONIC. */

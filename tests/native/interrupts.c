@@ -15,15 +15,15 @@ enum {
     STOP_CHECK_MS = 1,
 };
 
-static PERSISTENT long watched[WATCHED_MAX], owner, first_process_stat;
+static PERSISTENT long watched[WATCHED_MAX], owner, first_process_status;
 static PERSISTENT unsigned watched_count;
 
 static uint64_t boot_ns, armed_ns = UINT64_MAX, stop_checked_ns, interrupt_count;
 
 void interrupts_create(void)
 {
-    first_process_stat =
-        host_require(HOST(open, "/proc/self/stat", O_RDONLY), "open", "/proc/self/stat");
+    first_process_status =
+        host_require(HOST(open, "/proc/self/status", O_RDONLY), "open", "/proc/self/status");
     HOST(rt_sigprocmask, SIG_BLOCK, &(uint64_t){INTERRUPT_SIGNALS}, NULL, sizeof(uint64_t));
 }
 
@@ -99,12 +99,18 @@ void timer_arm(uint64_t deadline_ns)
 
 /* --- kernel/trap.h --- */
 
+/* A SIGSTOP stays pending while that process flushes the disk. */
 static bool is_first_process_stopped(void)
 {
-    char stat[64] = "";
-    HOST(pread64, first_process_stat, stat, sizeof stat - 1);
-    const char *name_end = strrchr(stat, ')');
-    return name_end != NULL && name_end[2] == 'T';
+    static const char pending_field[] = "\nShdPnd:\t";
+    enum { MASK_DIGITS = 16, STOP_DIGIT = MASK_DIGITS - 1 - (SIGSTOP - 1) / 4 };
+    static_assert((SIGSTOP - 1) % 4 == 2, "the digits below have its bit");
+    static char status[16 << 10];
+    const long bytes = HOST(pread64, first_process_status, status, sizeof status - 1);
+    status[bytes > 0 ? bytes : 0] = 0;
+    const char *pending = strstr(status, pending_field);
+    return strstr(status, "\nState:\tT") != NULL ||
+           (pending != NULL && strchr("4567cdef", pending[strlen(pending_field) + STOP_DIGIT]));
 }
 
 void trap_interrupt(unsigned vector)

@@ -4,12 +4,13 @@
  *   native_start            this program (native.ld)
  *   ABI_WORLD_BASE          the world's own memory, and programs
  *   NATIVE_RAM_BASE         RAM
- *   NATIVE_ALLOCATED_BASE   host_allocate; above it, the stack that Linux made */
+ *   NATIVE_ALLOCATED_BASE   host_allocate
+ *   112 TiB                 the stack and the vDSO, wherever Linux puts them */
 #ifndef EIDOLON_TESTS_NATIVE_LAYOUT_H
 #define EIDOLON_TESTS_NATIVE_LAYOUT_H
 
-#define NATIVE_RAM_BASE (112ull << 40)
-#define NATIVE_ALLOCATED_BASE (113ull << 40)
+#define NATIVE_RAM_BASE (108ull << 40)
+#define NATIVE_ALLOCATED_BASE (109ull << 40)
 
 /* In this order, each at a page boundary. Text and constants come before `native_persistent`. */
 extern char native_start[], native_persistent[], native_data[], native_bss[], native_end[];

@@ -80,16 +80,20 @@ static void share_variables(void)
         "share", "the kernel's data");
 }
 
-/* Returns when one has ended, and its requests are executed. */
-static void serve_carriers(long disk_requests, long child_signals)
+/* Returns when no request waits, and `child_signals` is readable. */
+static void serve_disk(long disk_requests, long child_signals)
 {
-    struct pollfd events[] = {{.fd = (int)disk_requests, .events = POLLIN},
-                              {.fd = (int)child_signals, .events = POLLIN}};
-    while (HOST(poll, events, 2, -1) <= 0 || events[0].revents != 0) {
-        if (events[0].revents != 0) {
-            drive_serve();
+    /* poll looks at them in order, so it sees the last request of a carrier that has ended. */
+    struct pollfd events[] = {{.fd = (int)child_signals, .events = POLLIN},
+                              {.fd = (int)disk_requests, .events = POLLIN}};
+    for (;;) {
+        if (HOST(poll, events, 2, -1) <= 0) {
+            continue;
         }
-        events[0].revents = 0;
+        if (events[1].revents == 0) {
+            return;
+        }
+        drive_serve();
     }
 }
 
@@ -103,7 +107,7 @@ static int boot(long disk_requests)
     const long signals =
         host_require(HOST(signalfd4, -1, &child, sizeof child), "await", "SIGCHLD");
     carriers_start();
-    serve_carriers(disk_requests, signals);
+    serve_disk(disk_requests, signals);
     HOST(close, signals);
     const int status = carriers_end();
     if (WIFSIGNALED(status)) {

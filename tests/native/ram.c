@@ -1,6 +1,6 @@
 #include "tests/native/ram.h"
 
-#include <fcntl.h>
+#include <string.h>
 #include <sys/mman.h>
 
 #include "kernel/epitaph.h"
@@ -9,11 +9,13 @@
 #include "tests/native/host.h"
 #include "tests/native/layout.h"
 
-#define ROOT_TABLE (NATIVE_RAM_BASE + PAGE_BYTES)
+#define ROOT_TABLE (NATIVE_RAM_BASE + PAGE_BYTES) /* after the epitaph */
 #define FIRMWARE_BYTES (2ull << 20)
 
 static PERSISTENT long file;
 static PERSISTENT uint64_t end;
+static PERSISTENT bool
+    is_used; /* otherwise it has zeros, and takes no memory until it is touched */
 static uint64_t next = ROOT_TABLE + PAGE_BYTES;
 
 void ram_create(uint64_t bytes)
@@ -32,9 +34,7 @@ void ram_create(uint64_t bytes)
 
 void ram_reset(void)
 {
-    host_require(HOST(fallocate, file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, PAGE_BYTES,
-                      end - NATIVE_RAM_BASE),
-                 "zero", "the RAM");
+    is_used = true;
 }
 
 long ram_map(uint64_t address, uint64_t physical, uint64_t bytes, int rights)
@@ -48,9 +48,10 @@ long ram_map(uint64_t address, uint64_t physical, uint64_t bytes, int rights)
 void memory_init(const struct boot_info *info)
 {
     (void)info;
+    memset(memory_root_table(), 0, PAGE_BYTES);
 }
 
-void *memory_reserve(size_t bytes, size_t alignment)
+void *memory_reserve_raw(size_t bytes, size_t alignment)
 {
     const uint64_t address = next + -next % alignment;
     if (address > end || bytes > end - address) {
@@ -60,9 +61,10 @@ void *memory_reserve(size_t bytes, size_t alignment)
     return (void *)address;
 }
 
-void *memory_reserve_raw(size_t bytes, size_t alignment)
+void *memory_reserve(size_t bytes, size_t alignment)
 {
-    return memory_reserve(bytes, alignment);
+    void *memory = memory_reserve_raw(bytes, alignment);
+    return memory != NULL && is_used ? memset(memory, 0, bytes) : memory;
 }
 
 uint64_t memory_total(void)

@@ -7,7 +7,7 @@
 /* Map it at NATIVE_RAM_BASE. As on a machine, the kernel's image takes a part of `bytes`. */
 void ram_create(uint64_t bytes);
 
-/* Zero all but the first page, which has the epitaph. */
+/* Before each boot but the first. The RAM keeps its content, as in a machine. */
 void ram_reset(void);
 
 /* Map `bytes` bytes from `physical` at `address`, with PROT_* `rights`. Returns as mmap. */

@@ -3,6 +3,7 @@
 #include <asm/hwcap2.h>
 #include <asm/prctl.h>
 #include <errno.h>
+#include <linux/audit.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -54,6 +55,13 @@ uint64_t ring3_fault_address(void)
     return fault_address;
 }
 
+/* A return from a signal does not load the ID flag, so it is set here. */
+static void load_flags(greg_t *general, uint64_t flags)
+{
+    general[REG_EFL] = (greg_t)flags;
+    __builtin_ia32_writeeflags_u64(flags & RFLAGS_IDENTIFICATION);
+}
+
 /* --- Traps that the kernel's C code does not see --- */
 
 static bool emulate_cpuid(greg_t *general)
@@ -79,7 +87,7 @@ static bool divert_to_handler(greg_t *general)
         return false;
     }
     general[REG_RIP] = (greg_t)user_foreign_handler;
-    general[REG_EFL] = 0;
+    load_flags(general, 0);
     isolation_switch.closed = false;
     return true;
 }
@@ -99,7 +107,7 @@ static bool leave_to_program(greg_t *general)
         return false;
     }
     EACH_REGISTER(LOAD);
-    general[REG_EFL] = (greg_t)(from->flags & RFLAGS_OF_LINUX);
+    load_flags(general, from->flags & RFLAGS_OF_LINUX);
     isolation_switch.closed = true;
     return true;
 }
@@ -157,10 +165,13 @@ static void return_to_kernel(uint64_t vector, const ucontext_t *context)
 
 static void on_signal(int number, siginfo_t *info, ucontext_t *context)
 {
-    (void)info;
-    __builtin_ia32_writeeflags_u64(0); /* Linux leaves the alignment check on */
     greg_t *general = context->uc_mcontext.gregs;
-    const uint64_t vector = vector_of(number, general);
+    load_flags(general, (uint64_t)general[REG_EFL]); /* Linux leaves the alignment check on */
+    uint64_t vector = vector_of(number, general);
+    if (number == SIGSYS && info->si_arch != AUDIT_ARCH_X86_64) { /* int $0x80 */
+        vector = TRAP_VECTOR_PROTECTION;
+        general[REG_RIP] -= 2;
+    }
     if (running == NULL) {
         trap_in_kernel(vector, general);
     } else if (!handle_fast(vector, general)) {
@@ -184,7 +195,7 @@ void user_enter(struct user_registers *registers)
     greg_t *general = frame.uc_mcontext.gregs;
     const struct user_registers *from = registers;
     EACH_REGISTER(LOAD);
-    general[REG_EFL] = (greg_t)registers->rflags;
+    load_flags(general, registers->rflags);
     general[REG_CSGSFS] = LINUX_CODE_SELECTOR;
     frame.uc_mcontext.fpregs = memcpy(&fpu, registers->fpu, FXSAVE_USED_BYTES);
     frame.uc_stack = signal_stack;

@@ -29,7 +29,7 @@
 static PERSISTENT char module[BOOT_MODULE_BYTES_MAX];
 static PERSISTENT size_t module_bytes;
 
-uintptr_t __stack_chk_guard;
+uintptr_t __stack_chk_guard = 0x5d3a91c7e4b86f00;
 
 void board_open(const struct options *options)
 {

@@ -7,6 +7,7 @@
 
 #include "drivers/limits.h"
 #include "drivers/nic/card_kind.h"
+#include "include/check.h"
 #include "tests/native/devices/devices.h"
 #include "tests/native/devices/port.h"
 #include "tests/native/host.h"
@@ -106,6 +107,9 @@ static uint8_t *nic_place(void)
 
 static void nic_commit(size_t bytes)
 {
+    CHECK(nic_place() != NULL);
+    CHECK(bytes >= NET_FRAME_BYTES_MIN);
+    CHECK(bytes <= mtu + NET_FRAME_BYTES_MAX - NET_MTU_MAX);
     if (tap >= 0) {
         HOST(write, tap, nic_place(), bytes); /* a tap that is down loses it, as a cable would */
         return;
@@ -130,6 +134,7 @@ static unsigned nic_count(void)
 static enum status nic_start(unsigned n)
 {
     (void)n;
+    port_restart(stream);
     return STATUS_OK;
 }
 

@@ -45,7 +45,7 @@ static bool accept_client(struct port *port)
         return false;
     }
     port->client = client;
-    port->taken = port->received = port->queued = 0;
+    port->taken = port->received = port->queued = port->offered = 0;
     interrupts_watch(client);
     return true;
 }
@@ -80,4 +80,10 @@ void port_send(struct port *port)
     } else if (bytes != -EAGAIN) {
         port->queued = 0;
     }
+    port->offered = port->queued;
+}
+
+void port_restart(struct port *port)
+{
+    port->queued = port->offered;
 }

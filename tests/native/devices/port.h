@@ -13,6 +13,7 @@ enum { PORT_INPUT_BYTES = 256 << 10 };
 struct port {
     long listener, client; /* -1: none */
     size_t taken, received, queued;
+    size_t offered; /* what port_send has left of the output */
     uint8_t input[PORT_INPUT_BYTES], output[];
 };
 
@@ -28,5 +29,8 @@ bool port_receive(struct port *port);
 
 /* Send as much of the output as the client takes. Without a client it is dropped. */
 void port_send(struct port *port);
+
+/* At a boot: drop the output that the last one did not try to send. */
+void port_restart(struct port *port);
 
 #endif

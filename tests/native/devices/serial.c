@@ -30,6 +30,8 @@ void serial_init(void)
 
 void serial_management_start(void)
 {
+    port_restart(management);
+    management->taken = management->received;
 }
 
 void serial_write(enum serial_port port, const char *text, size_t bytes)
