@@ -58,8 +58,7 @@ class Options(lab.TestCase):
         self.refuse(f"--hosts a,b,c {' '.join(ADDRESS)} --mtu 100", "576 to 9000")
 
 
-@slow
-class Bundles(lab.TestCase):
+class BundleCase(lab.TestCase):
     BESIDE_OTHERS = True
 
     def setUp(self):
@@ -121,6 +120,64 @@ class Bundles(lab.TestCase):
         with open(os.path.join(self.place, "node", "node1", "disk.img"), "rb") as file:
             return file.read(4096)
 
+
+@slow
+class BundleRefusals(lab.Shared, BundleCase):
+    def test_status_before_the_first_deploy_says_to_deploy(self):
+        result = eidolon("status", self.directory)
+        self.assertExit(result, lab.NO_QUORUM)
+        self.assertIn(f"eidolon deploy {self.directory}", result.stdout)
+        self.assertNotIn("quorum", result.stdout)
+
+    def test_time_server_is_the_hosts_business(self):
+        result = eidolon("ntp", self.directory, "192.168.70.1")
+        self.assertExit(result, lab.USAGE, "hosts' clocks")
+
+    def test_damaged_bundle_is_refused_and_leaves_nothing(self):
+        with open(self.bundle, "rb") as file:
+            content = file.read()
+        damaged = {
+            "cut short": content[:-1],
+            "damaged": content[:5000] + bytes([content[5000] ^ 1]) + content[5001:],
+            "later release": content.replace(b"eidolon-node 1", b"eidolon-node 2", 1),
+            "not a bundle": b"#!/bin/sh\n",
+        }
+        for words, data in damaged.items():
+            path = os.path.join(self.place, "damaged.node")
+            with open(path, "wb") as file:
+                file.write(data)
+            folder = os.path.join(self.place, "new")
+            self.assertIn(words, self.refused(path, folder))
+            self.assertFalse(os.path.exists(folder))
+
+    def test_any_byte_of_a_bundles_head_is_changed_it_is_refused(self):
+        kernel = os.path.join(self.place, "kernel")
+        with open(kernel, "w") as file:
+            file.write("a short one")
+        small = os.path.join(self.place, "small")
+        environment = {"EIDOLON_KERNEL": kernel}
+        result = eidolon("create", small, "--hosts", "a", *ADDRESS, environment=environment)
+        self.assertExit(result, lab.OK)
+        with open(os.path.join(small, "a.node"), "rb") as file:
+            content = file.read()
+        path = os.path.join(self.place, "changed.node")
+        for at in range(content.index(b"\n\n") + 2):
+            with open(path, "wb") as file:
+                file.write(content[:at] + bytes([content[at] ^ 1]) + content[at + 1 :])
+            self.assertExit(eidolon("node", "uninstall", path), lab.FAILED, "cannot take")
+
+    def test_host_without_the_bridge_says_so_and_makes_nothing(self):
+        folder = os.path.join(self.place, "node")
+        result = self.host.run(
+            lab.EIDOLON, "node", "run", self.bundle, "--bridge", "br7", "--folder", folder
+        )
+        self.assertEqual(result.returncode, lab.FAILED)
+        self.assertIn("no bridge br7", result.stderr)
+        self.assertFalse(os.path.exists(folder))
+
+
+@slow
+class Bundles(BundleCase):
     def test_bundles_are_the_owners_alone_and_go_with_the_cluster(self):
         for name in ("a.node", "b.node", "c.node"):
             self.assertEqual(
@@ -151,12 +208,6 @@ class Bundles(lab.TestCase):
         self.run_node()
         self.assertEqual(self.first_block(), disk)
 
-    def test_status_before_the_first_deploy_says_to_deploy(self):
-        result = eidolon("status", self.directory)
-        self.assertExit(result, lab.NO_QUORUM)
-        self.assertIn(f"eidolon deploy {self.directory}", result.stdout)
-        self.assertNotIn("quorum", result.stdout)
-
     def test_status_without_the_owners_key_does_not_say_that_the_nodes_are_down(self):
         self.begin()
         for node in (1, 2, 3):  # as if they had been seen
@@ -167,27 +218,6 @@ class Bundles(lab.TestCase):
         self.assertExit(result, lab.NO_QUORUM, "owner")
         self.assertNotIn("stopped", result.stdout)
         self.assertIn("was not asked", result.stdout)
-
-    def test_time_server_is_the_hosts_business(self):
-        result = eidolon("ntp", self.directory, "192.168.70.1")
-        self.assertExit(result, lab.USAGE, "hosts' clocks")
-
-    def test_damaged_bundle_is_refused_and_leaves_nothing(self):
-        with open(self.bundle, "rb") as file:
-            content = file.read()
-        damaged = {
-            "cut short": content[:-1],
-            "damaged": content[:5000] + bytes([content[5000] ^ 1]) + content[5001:],
-            "later release": content.replace(b"eidolon-node 1", b"eidolon-node 2", 1),
-            "not a bundle": b"#!/bin/sh\n",
-        }
-        for words, data in damaged.items():
-            path = os.path.join(self.place, "damaged.node")
-            with open(path, "wb") as file:
-                file.write(data)
-            folder = os.path.join(self.place, "new")
-            self.assertIn(words, self.refused(path, folder))
-            self.assertFalse(os.path.exists(folder))
 
     def test_first_disk_that_is_lost_comes_back_blank(self):
         """NO-AMNESIA: the bundle still has what the first disk began with."""
@@ -234,35 +264,10 @@ class Bundles(lab.TestCase):
         self.assertEqual(agent.wait(60), 0)
         self.assertIsNone(self.qemu())
 
-    def test_any_byte_of_a_bundles_head_is_changed_it_is_refused(self):
-        kernel = os.path.join(self.place, "kernel")
-        with open(kernel, "w") as file:
-            file.write("a short one")
-        small = os.path.join(self.place, "small")
-        environment = {"EIDOLON_KERNEL": kernel}
-        result = eidolon("create", small, "--hosts", "a", *ADDRESS, environment=environment)
-        self.assertExit(result, lab.OK)
-        with open(os.path.join(small, "a.node"), "rb") as file:
-            content = file.read()
-        path = os.path.join(self.place, "changed.node")
-        for at in range(content.index(b"\n\n") + 2):
-            with open(path, "wb") as file:
-                file.write(content[:at] + bytes([content[at] ^ 1]) + content[at + 1 :])
-            self.assertExit(eidolon("node", "uninstall", path), lab.FAILED, "cannot take")
-
     def test_folder_of_another_node_is_refused(self):
         self.run_node()
         other = os.path.join(self.directory, "b.node")
         self.assertIn("holds another node", self.refused(other, os.path.join(self.place, "node")))
-
-    def test_host_without_the_bridge_says_so_and_makes_nothing(self):
-        folder = os.path.join(self.place, "node")
-        result = self.host.run(
-            lab.EIDOLON, "node", "run", self.bundle, "--bridge", "br7", "--folder", folder
-        )
-        self.assertEqual(result.returncode, lab.FAILED)
-        self.assertIn("no bridge br7", result.stderr)
-        self.assertFalse(os.path.exists(folder))
 
 
 class HostOfTest(lab.TestCase):

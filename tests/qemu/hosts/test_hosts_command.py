@@ -57,6 +57,34 @@ class OnHosts(HostsOfTest):
 
 
 @slow
+class Requests(lab.Shared, OnHosts):
+    def test_all_that_asks_the_world_works(self):
+        self.wait_state("ok")
+        self.assertEqual(self.text_of("root.x = 'kept'; print(6 * 7)"), "42")
+        program = os.path.join(self.folder(), "program.py")
+        with open(program, "w") as file:
+            file.write("import sys; print(sys.argv[1:])")
+        self.assertEqual(self.done("run", self.directory, program, "a", "b").strip(), "['a', 'b']")
+        much = os.path.join(self.place, "much")
+        with open(much, "w") as file:
+            file.write("0123456789" * 50000)
+        self.done("put", self.directory, much)
+        self.done("get", self.directory, "much", f"{much}.back")
+        with open(much) as one, open(f"{much}.back") as other:
+            self.assertEqual(one.read(), other.read())
+        self.assertIn("main", self.done("session", "list", self.directory))
+        self.assertEqual(self.done("ssh", self.directory, "--", "print(root.x)").strip(), "kept")
+
+    def test_what_needs_the_switch_says_that_there_is_none(self):
+        self.wait_state("ok")  # the clean-up would miss a node that an agent is just starting
+        for words in (["fault", "isolate", "1"], ["capture", "x.pcap"], ["port"]):
+            words.insert(1 if words[0] != "fault" else 2, self.directory)
+            result = self.eidolon(*words, cwd=self.place)
+            self.assertEqual(result.returncode, lab.FAILED)
+            self.assertIn("hosts", result.stderr)
+
+
+@slow
 class Command(OnHosts):
     def moved(self, node):
         """Move the world there. On a busy machine the others may take it back at once."""
@@ -84,23 +112,6 @@ class Command(OnHosts):
             self.assertIn(f"the world answers at {self.world}", result.stdout)
             does = "it runs the world" if host is self.host_of_world() else "it is a follower"
             self.assertIn(does, result.stdout)
-
-    def test_all_that_asks_the_world_works(self):
-        self.wait_state("ok")
-        self.assertEqual(self.text_of("root.x = 'kept'; print(6 * 7)"), "42")
-        program = os.path.join(self.folder(), "program.py")
-        with open(program, "w") as file:
-            file.write("import sys; print(sys.argv[1:])")
-        self.assertEqual(self.done("run", self.directory, program, "a", "b").strip(), "['a', 'b']")
-        much = os.path.join(self.place, "much")
-        with open(much, "w") as file:
-            file.write("0123456789" * 50000)
-        self.done("put", self.directory, much)
-        self.done("get", self.directory, "much", f"{much}.back")
-        with open(much) as one, open(f"{much}.back") as other:
-            self.assertEqual(one.read(), other.read())
-        self.assertIn("main", self.done("session", "list", self.directory))
-        self.assertEqual(self.done("ssh", self.directory, "--", "print(root.x)").strip(), "kept")
 
     def test_nodes_are_moved_killed_started_and_asked(self):
         self.wait_state("ok")
@@ -136,14 +147,6 @@ class Command(OnHosts):
             self.done("node", "lose-disk", self.directory, node)
             kept = os.path.join(self.files(host), f"node{node}", "disk.img.erased")
             self.assertEqual(os.path.exists(kept), host is self.hosts[-1])
-
-    def test_what_needs_the_switch_says_that_there_is_none(self):
-        self.wait_state("ok")  # the clean-up would miss a node that an agent is just starting
-        for words in (["fault", "isolate", "1"], ["capture", "x.pcap"], ["port"]):
-            words.insert(1 if words[0] != "fault" else 2, self.directory)
-            result = self.eidolon(*words, cwd=self.place)
-            self.assertEqual(result.returncode, lab.FAILED)
-            self.assertIn("hosts", result.stderr)
 
 
 @release

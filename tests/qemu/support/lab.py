@@ -308,3 +308,23 @@ class TestCase(unittest.TestCase):
         self.assertEqual(result.returncode, code, f"{result.args}\n{result.stdout}{result.stderr}")
         for word in words:
             self.assertIn(word, result.stderr)
+
+
+class Shared:
+    """The first base of a TestCase whose tests change nothing that another one looks at. The `setUp`
+    of its other bases runs once, and its clusters are removed after the last test."""
+
+    @classmethod
+    def setUpClass(cls):
+        owner = cls()
+        before = set(vars(owner))
+        cls.addClassCleanup(owner.run_cleanups)
+        super(Shared, owner).setUp()
+        for name in set(vars(owner)) - before:
+            setattr(cls, name, getattr(owner, name))
+
+    def setUp(self):
+        pass
+
+    def run_cleanups(self):
+        self.assertTrue(self.doCleanups(), "a clean-up of the shared fixture has failed")
