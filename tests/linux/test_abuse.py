@@ -68,3 +68,5 @@ def class_of(source):
 
 
 globals().update({tests.__name__: tests for tests in map(class_of, sorted(SOURCES.glob("*.c")))})
+slow(globals()["Stalls"])
+slow(globals()["Processes"])

@@ -39,6 +39,7 @@ class Fragmentation(unittest.TestCase):
     def test_threads_after_files_have_outgrown_the_heaps_arena(self):
         self.compare("threads", 100)
 
+    @slow
     def test_processes(self):
         self.compare("processes=120")
 

@@ -40,6 +40,7 @@ class Lending(unittest.TestCase):
     def test_masks_are_checked_and_inherited(self):
         self.assertEqual(self.world.run("/lending masks"), "done\n")
 
+    @slow
     def test_a_real_time_thread_excludes_others_from_its_cpu(self):
         self.check("priority")
 
@@ -94,6 +95,7 @@ class Lending(unittest.TestCase):
         for percent, wanted in zip(map(int, printed.split()[:-1]), expected, strict=True):
             self.assertAlmostEqual(percent, wanted, delta=12, msg=printed)
 
+    @slow
     def test_three_threads_share_two_cores(self):
         self.check_shares("0:0:3 0:0:3 0:0:3", [67, 67, 67])
 

@@ -143,6 +143,7 @@ class Limits(ObjectsTest):
                 print(raw.reply(), end=" ")
             """, "-32603 -32603 -32700 -32700 -32003", ANN)
 
+    @slow
     def test_callers_that_stall_block_nobody(self):
         self.value("Account.large = lambda self: 'x' * 3000000")
         self.gives("""
@@ -176,6 +177,7 @@ class Limits(ObjectsTest):
             root.acct.full = False""", f"16 methods wait for user {ANN}")
         self.finish(silent)
 
+    @slow
     def test_one_user_cannot_take_all_threads(self):
         self.value("""
             inside, go = [], threading.Event()

@@ -81,6 +81,7 @@ class Interpreter(ObjectsTest):
             callers = [Raw("/acct").send("add") for _ in range(70)]
             print(sorted(raw.reply() for raw in callers) == list(range(70)))""", "True")
 
+    @slow
     def test_a_stuck_method_blocks_only_its_object_and_can_be_interrupted(self):
         self.value("""
             def hang(self): self.balance = 1; time.sleep(999)
@@ -165,6 +166,7 @@ class Served(ObjectsTest):
                      for path, ref in zip(("/acct", "/counter"), refs)]
             print([call.reply() for call in calls])""", "[5, 5]")
 
+    @slow
     def test_a_method_may_hold_a_lock_while_it_calls_out(self):
         self.value("""
             def count(self, lock=threading.Lock()):

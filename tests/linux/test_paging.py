@@ -205,6 +205,7 @@ class Misses(PagingTest):
         self.evict()
         self.assertLess(self.cost(900, "take", "/none", 900)["reads"], 50)
 
+    @slow
     def test_a_waiting_thread_goes_on_after_a_signal_and_a_live_update(self):
         codes = [os.path.join(world.BUILD, name) for name in ("tests/linux_moved.elf", "linux.elf")]
         for turn, words in enumerate(way for way in self.WAYS if way[0] != "copy"):

@@ -3,6 +3,7 @@
 import json
 
 from port_client import Run
+from sets import slow
 from test_python_desktop import PYTHON, DesktopTest
 from world import wait_until
 
@@ -60,6 +61,7 @@ class Served(DesktopTest):
         self.client.until(lambda: held == items)
         self.settle()
 
+    @slow
     def test_foreign_socket_gets_nothing_until_it_is_opened_and_blocks_nothing(self):
         self.serve(FOREIGN, "foreign")
         self.top = self.client.watch([])

@@ -10,6 +10,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from sets import slow
 from test_live_update import SAME
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -105,6 +106,7 @@ class Forms(unittest.TestCase):
         for pair in "0=8", "int=char", "last":
             self.assertIn("write OLD=NEW", self.tool("record", self.code, pair).stderr)
 
+    @slow
     def test_changed_layout_needs_a_conversion_from_exactly_the_recorded_one(self):
         self.replace(self.layout, QUEUE, SWAPPED)
         self.assert_refused(f"no longer true: {SWAPPED}")

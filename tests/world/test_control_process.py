@@ -1,5 +1,6 @@
 """With CPython a plant has a process of its own: what comes along, and how it shares `root`."""
 
+from sets import slow
 from test_control import COPIES, ControlTest
 from world import wait_until
 
@@ -76,6 +77,7 @@ os.environ['SITE'] = 'north'
         self.assertEqual(told, "11 True (<State.FULL: 1>,) 2.0 [1] True /more /lib north True\n")
         self.assertEqual(self.world.value("root.limits"), "{'high': 9}")
 
+    @slow
     def test_prompt_goes_along_whoever_begins_the_plant(self):
         self.new_world(memory_mib=192)  # for two plants
         typing, watching = self.world.session("plant"), self.world.session("watched")

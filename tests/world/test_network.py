@@ -441,6 +441,7 @@ while True:
         self.assertIn(b"line 2999", self.world.connect(first=b"session flood\n").expect("line 2999\n.*>>> ").group(0))
         stuck.close()
 
+    @slow
     def test_viewer_that_reads_gets_every_line(self):
         client = self.world.session("long")
         client.send("for i in range(100000): print(i)\n\nprint('end')\n")

@@ -109,6 +109,7 @@ class ProgramTest(WorldTest):
         self.assertTrue(raised)
         self.assertIn("too long", output)
 
+    @slow
     def test_exec_runs_at_once_are_bounded(self):
         clients = [self.world.start_exec("print('go')\nwhile True: pass") for _ in range(PROGRAMS_MAX)]
         for client in clients:

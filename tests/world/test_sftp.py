@@ -62,6 +62,7 @@ class SftpTest(unittest.TestCase):
         with open(self.path("back"), "rb") as file:
             self.assertEqual(file.read(), b"text")
 
+    @slow
     def test_scp_brings_files_in_and_back_byte_for_byte(self):
         for name, data in (("empty", b""), ("text", "Köln\n".encode()), ("large", LARGE)):
             with self.subTest(file=name):
@@ -117,6 +118,7 @@ class SftpTest(unittest.TestCase):
         listed = self.sftp("ls -1 many").split()
         self.assertEqual(listed, ["many/n%04d" % i for i in range(1500)])
 
+    @slow
     def test_who_reads_a_file_gets_it_as_it_was(self):
         """A transfer that is held up while the file is replaced."""
         self.world.exec("root.f = b'old' * 1000000")
@@ -131,6 +133,7 @@ class SftpTest(unittest.TestCase):
         self.assertEqual(slow.wait(DEADLINE_S), 0)
         self.assertEqual(self.read("f"), b"old" * 1000000)
 
+    @slow
     def test_a_full_world_refuses_a_file_and_goes_on(self):
         self.world.exec(
             "import eidolon\nheap, used, kept = eidolon.memory()[:3]\n"

@@ -66,6 +66,7 @@ def unpacked(name, content):
         yield name, gzip.decompress(content) if name.endswith(".gz") else content
 
 
+@slow
 @on_qemu
 class TestPackage(lab.TestCase):
     """What is in the Debian package, unpacked to a folder."""
@@ -104,7 +105,6 @@ class TestPackage(lab.TestCase):
         exported = run("nm", "-gj", "--defined-only", f"{self.prefix}/lib/libeidolon.a").split()
         self.assertEqual([name for name in exported if not name.startswith("eidolon")], [])
 
-    @slow
     def test_demo_finds_its_files_and_uses_this_command(self):
         """Without QEMU it ends at once; the whole of it takes too long for a test."""
         result = subprocess.run([os.path.join(self.prefix, "bin", "eidolon"), "demo"],

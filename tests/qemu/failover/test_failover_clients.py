@@ -17,7 +17,7 @@ import programs
 from clients import CounterClient
 from lab import DEADLINE_S, NO_QUORUM, wait_until
 from scenario import Scenario
-from sets import on_qemu
+from sets import on_qemu, slow
 
 OBSERVED_S = 3  # how long a test looks at something that must not happen
 FLOOD_PORT = 8003
@@ -47,7 +47,6 @@ def stands_still(read):
     return before == read()
 
 
-@on_qemu
 class Failover(Scenario):
     PROGRAM = programs.COUNTER + "pause_ms = 250\n" + conversations.WEB_SERVER
 
@@ -177,6 +176,12 @@ class Failover(Scenario):
                 self.assertEqual(stream.read(BLOCK_BYTES),
                                  struct.pack("I", number) * (BLOCK_BYTES // 4))
         self.assert_served()
+
+
+@slow
+@on_qemu
+class FailoverOnQemu(Failover):
+    """Each invariant also holds with the kernel's own drivers and traps."""
 
 
 @on_qemu

@@ -7,7 +7,7 @@ import subprocess
 import programs
 from lab import DEGRADED, EIDOLON, ROOT, TestCase
 from processes import wait_for
-from sets import on_qemu, release
+from sets import on_qemu, release, slow
 
 KERNEL = os.path.join(ROOT, "build", "tests", "linux_planted_kernel.elf")
 KILLED = 137
@@ -50,6 +50,7 @@ class Planted(TestCase):
         return False
 
 
+@slow
 @on_qemu
 class OneNode(Planted):
     def test_a_failing_call_is_undone_and_its_process_is_killed(self):

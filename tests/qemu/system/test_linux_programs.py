@@ -8,13 +8,12 @@ import unittest
 import compared
 import system_files
 from node_world import NodeWorld
-from sets import on_qemu
+from sets import on_qemu, slow
 
 # Together they take an emulated node twice as long as all the others: only with ON=node.
 SLOW = ("many", "unix_sockets")
 
 
-@on_qemu
 @compared.with_each_program
 class LinuxPrograms(unittest.TestCase):
     """All share one world: each program leaves nothing behind, as it also runs on Linux itself."""
@@ -28,6 +27,12 @@ class LinuxPrograms(unittest.TestCase):
         self.assertTrue(self.world.alive(), "an earlier program has ended the world")
         self.world.bring(system_files.archive(files))
         return self.world
+
+
+@slow
+@on_qemu
+class LinuxProgramsOnQemu(LinuxPrograms):
+    """With the kernel's own traps, and with isolation."""
 
 
 if os.environ.get("ON") != "node":

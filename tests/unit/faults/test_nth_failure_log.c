@@ -1,6 +1,7 @@
 /* Each read, write, flush and reservation of the log and of the vote slots fails once, for every n until a life passes without reaching it.
  * Whatever fails, what was called persisted or durable is there at the next start. */
 
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

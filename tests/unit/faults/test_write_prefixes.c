@@ -5,6 +5,7 @@
  * The bitmap of each such disk equals a survey of its maps.
  *
  * EIDOLON_TEST_IMAGES: stop after that many disks (`make test-long`); by default a sample. */
+/* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
