@@ -32,6 +32,7 @@ $(native_node): tests/native/native.ld $(native_hardware) $(build)/guest/native/
 	$(call say,LD,'$@')
 	$(quiet)$(CC) -nostdlib -static -no-pie -Wl,--gc-sections,-z,noexecstack,--build-id=none \
 		-Wl,--wrap=world_memory_page_protect,--wrap=world_memory_page_take_dirty -T $< \
+		-Wl,--defsym=kernel_image_bytes=$$(size $(build)/kernel.elf | awk 'END { print $$4 }') \
 		$(filter %.o,$^) -Wl,--start-group $(kernel_libraries) -Wl,--end-group -o $@
 
 built-first test-qemu: $(native_node)

@@ -10,7 +10,10 @@
 #include "tests/native/layout.h"
 
 #define ROOT_TABLE (NATIVE_RAM_BASE + PAGE_BYTES) /* after the epitaph */
-#define FIRMWARE_BYTES (2ull << 20)
+#define FIRMWARE_BYTES (1ull << 20)
+
+/* Its address is the size of kernel.elf in memory (native.mk). */
+extern char kernel_image_bytes[];
 
 static PERSISTENT long file;
 static PERSISTENT uint64_t end;
@@ -20,7 +23,7 @@ static uint64_t next = ROOT_TABLE + PAGE_BYTES;
 
 void ram_create(uint64_t bytes)
 {
-    const uint64_t taken = (uint64_t)(native_end - native_start) + FIRMWARE_BYTES;
+    const uint64_t taken = (uint64_t)kernel_image_bytes + FIRMWARE_BYTES;
     if (bytes < taken + LARGE_PAGE_BYTES || bytes > NATIVE_ALLOCATED_BASE - NATIVE_RAM_BASE) {
         host_fail("-m must be more than the kernel's %lu MiB, and at most 1 TiB", taken >> 20);
     }
