@@ -6,10 +6,10 @@ import shutil
 import unittest
 
 from scratch_clone import TESTS, ScratchClone
-from sets import quick, release, slow
 
 MARKED = '''
 import random, unittest
+from sets import quick, release, slow
 
 
 class Plain(unittest.TestCase):
