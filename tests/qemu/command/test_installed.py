@@ -154,6 +154,7 @@ class TestPackage(lab.TestCase):
 
 
 @release
+@on_qemu
 class TestMainJob(lab.TestCase):
     @unittest.skipUnless(os.path.exists(os.path.join(ROOT, ".git")), "these sources are no clone")
     def test_installed_from_a_clone_a_world_outlives_its_node(self):
