@@ -6,12 +6,13 @@ from pathlib import Path
 
 from lab import EIDOLON, OK, ROOT
 from scenario import Scenario
-from sets import release
+from sets import on_qemu, release
 
 CASES = Path(ROOT) / "tests" / "cases"
 CASE_S = 180
 
 
+@on_qemu
 @release
 class Cases(Scenario):
     OPTIONS = {"nodes": 1, "system": "small"}
