@@ -1,6 +1,7 @@
 """Commands that delete or overwrite (docs/data-loss.md), killed at any time or run in a copy of the
 directory. Each leaves the old state or the new one, and can be repeated."""
 
+import glob
 import os
 import subprocess
 
@@ -41,8 +42,14 @@ class Killed(Scenario, lab.TestCase):
     def assert_kept(self):
         self.assertEqual(self.cluster.execute("root.kept"), "42\n")
 
+    def remove_temporary_nodes(self, parent):
+        """SIGKILL leaves running the node that loads a new world's files."""
+        for directory in glob.glob(f"{glob.escape(parent)}/.creating-*/birth"):
+            self.remove_cluster(lab.Cluster(directory))
+
     def test_create_makes_a_whole_cluster_or_none(self):
         new = lab.Cluster(f"{self.folder()}/c")
+        self.addCleanup(self.remove_temporary_nodes, os.path.dirname(new.directory))
         self.addCleanup(self.remove_cluster, new)
         for _ in kills(self, "create", new.directory, "--nodes", 1, "--system", "small"):
             if os.path.exists(new.directory):
