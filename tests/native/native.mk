@@ -1,4 +1,4 @@
-# A node as a Linux process (README.md): the kernel's own objects, on the hardware of this directory.
+# A node as a Linux process (README.md): the kernel's own objects, on this directory's hardware.
 
 native_node := $(build)/native-node
 

@@ -42,10 +42,6 @@ def is_broken_module(test):
     return type(test).__module__ == "unittest.loader"
 
 
-def directory_of(test):
-    return os.path.basename(os.path.dirname(sys.modules[type(test).__module__].__file__))
-
-
 def discover(kind, *folders):
     """The selected tests of `folders` (see sets.py), in the order of their modules. A module that
     does not load hides the marks of its tests, so it fails in every set."""
@@ -53,7 +49,7 @@ def discover(kind, *folders):
     tests = sorted(flatten(suites), key=lambda test: type(test).__module__)
     selected = functools.cache(sets.selected)
     return [test for test in tests if is_broken_module(test)
-            or sets.set_of(test) in selected(kind, directory_of(test))]
+            or sets.set_of(test) in selected(kind, sets.directory_of(test))]
 
 
 def load(kind, folder, names):

@@ -48,6 +48,10 @@ def set_of(test: Any) -> str:
     return getattr(method, "in_set", getattr(test, "in_set", "quick"))
 
 
+def directory_of(test: Any) -> str:
+    return pathlib.Path(str(sys.modules[type(test).__module__].__file__)).parent.name
+
+
 def qemu_directories() -> list[str]:
     return sorted({path.parent.name for path in TESTS.glob("qemu/*/test_*.py")})
 

@@ -15,15 +15,9 @@ import sets
 from clients import CounterClient
 from lab import wait_until
 from scenario import Scenario
+from test_lab import alive
 
 KERNEL = lab.UNBORN["EIDOLON_KERNEL"]
-
-
-def is_running(pid):
-    try:
-        return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] != "Z"
-    except (FileNotFoundError, ProcessLookupError):
-        return False
 
 
 class BesideQemu(Scenario):
@@ -70,7 +64,7 @@ class BesideQemu(Scenario):
         children = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True).stdout.split()
         self.assertEqual(native.why_unused() is None, len(children) > 0)
         self.cluster.kill(leader)
-        wait_until(lambda: not any(map(is_running, map(int, children))), "its carriers end")
+        wait_until(lambda: not any(map(alive, map(int, children))), "its carriers end")
         self.client.wait_other_host(leader)
 
 

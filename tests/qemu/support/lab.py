@@ -231,7 +231,8 @@ class Cluster:
             full = len(worlds) == len(nodes)
             epochs = {(world["epoch"], world["committed"]) for world in worlds}
             return worlds if full and len(epochs) == 1 and worlds[0]["epoch"] == worlds[0]["committed"] else None
-        # `status` causes epochs, and followers learn of the last commit by a heartbeat, which must fit in the pause.
+        # `status` causes epochs, and followers learn of the last commit by a heartbeat, which
+        # must fit in the pause.
         worlds = wait_until(same_epoch, "all nodes hold the same epoch", deadline_s, pause_s=0.3)
         digests = {world["digest"] for world in worlds}
         if len(digests) != 1:
@@ -311,8 +312,8 @@ class TestCase(unittest.TestCase):
 
 
 class Shared:
-    """The first base of a TestCase whose tests change nothing that another one looks at. The `setUp`
-    of its other bases runs once, and its clusters are removed after the last test."""
+    """The first base of a TestCase whose tests change nothing that another one looks at. The
+    `setUp` of its other bases runs once, and its clusters are removed after the last test."""
 
     @classmethod
     def setUpClass(cls):

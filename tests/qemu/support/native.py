@@ -12,15 +12,17 @@ import subprocess
 import sys
 from unittest import mock
 
+import sets
+
 NODE = str(pathlib.Path(__file__).resolve().parents[3] / "build" / "native-node")
 # Their subjects are drivers, boot, cores, real-time behaviour and the kernels of other releases.
 QEMU_DIRECTORIES = ("control", "cores", "hardware", "metal", "releases")
 
 
 def needs_qemu(test):
-    directory = pathlib.Path(sys.modules[type(test).__module__].__file__).parent.name
     marked = (test, getattr(test, test._testMethodName))
-    return directory in QEMU_DIRECTORIES or any(hasattr(one, "needs_qemu") for one in marked)
+    return (sets.directory_of(test) in QEMU_DIRECTORIES
+            or any(hasattr(one, "needs_qemu") for one in marked))
 
 
 @functools.cache
