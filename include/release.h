@@ -6,8 +6,8 @@
 #define EIDOLON_RELEASE_H
 
 #define RELEASE_MAJOR 0
-#define RELEASE_MINOR 14
-#define RELEASE_PATCH 3
+#define RELEASE_MINOR 15
+#define RELEASE_PATCH 0
 
 #define RELEASE_WORDS_OF(major, minor, patch) #major "." #minor "." #patch
 #define RELEASE_WORDS(major, minor, patch) RELEASE_WORDS_OF(major, minor, patch)
