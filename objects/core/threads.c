@@ -360,6 +360,7 @@ struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void 
     thread->gives_way = thread->ending = false;
     thread->at_prompt = false;
     thread->language_state = NULL;
+    thread->holder = NULL;
     thread->awaited = NULL;
     thread_set_runs(thread, NULL, 0);
     write_canary(thread);
@@ -525,6 +526,22 @@ _Noreturn void thread_exit(void)
     threads_wake_all(&threads_exit_event);
     to_scheduler(thread);
     world_stop("a thread that ended was run again");
+}
+
+void thread_hold(struct thread *thread)
+{
+    thread->holder = threads_running;
+}
+
+void threads_release(void)
+{
+    for (struct thread *thread = NULL; (thread = threads_next(thread)) != NULL;) {
+        if (thread->holder != threads_running)
+            continue;
+        thread->holder = NULL;
+        if (thread->state == THREAD_RUNNABLE && !is_queued(thread))
+            queue_append(thread);
+    }
 }
 
 static void hold_queued(struct queue *queue)
@@ -713,6 +730,8 @@ const struct thread *threads_observer;
 
 static void run(struct thread *thread)
 {
+    if (thread->holder != NULL)
+        return; /* the release queues it again */
     threads_running = thread;
     threads_turns += thread != threads_observer;
     hooks->enter(thread);

@@ -53,14 +53,15 @@ struct thread {
     uint64_t since_ns;           /* since 1970: it does so since then */
     char runs[THREAD_RUNS_BYTES_MAX + 1]; /* the first words of what it runs; empty: nothing, it waits for a line */
     uint8_t priority; /* the highest runs first; 0: an ordinary thread */
-    /* The rest belongs to objects/linux/process/realtime.h. */
+    /* The next ones belong to objects/linux/process/realtime.h. */
     uint8_t rt_priority;         /* sched_priority */
     uint32_t slice_us;           /* used of SCHED_RR's quantum */
     int64_t busy_us;             /* computed since it last blocked */
     struct thread *lock_owner;   /* of the PI futex that it waits for */
     struct thread *first_waiter; /* the list of those whose lock_owner it is */
     struct thread *next_waiter, **waiter_link;
-    uint64_t reserved[2];
+    const struct thread *holder; /* see thread_hold; NULL: none */
+    uint64_t reserved[1];
 };
 
 struct threads_hooks {
@@ -143,6 +144,11 @@ bool threads_await_pages(void);
 /* Make a parked thread runnable. No effect on others. */
 void thread_wake(struct thread *thread);
 void threads_wake_all(const void *awaited);
+
+/* `thread`, another one, does not run until the running thread calls threads_release. It can be
+ * woken meanwhile. The release costs O(threads). */
+void thread_hold(struct thread *thread);
+void threads_release(void);
 
 /* Directly before thread_exit: the next thread in this place gets `stack`, of the same size. */
 void thread_replace_stack(uint8_t *stack);

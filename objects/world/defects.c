@@ -120,6 +120,7 @@ static _Noreturn void abandon_call(const struct defect_note *note)
     uint8_t *stack = budget_take(thread_current()->stack_bytes);
     if (stack != NULL)
         thread_replace_stack(stack);
+    threads_release(); /* the call may have been a fork */
     process_end(process_current(), SIGKILL);
     task_exit();
 }

@@ -1,4 +1,6 @@
-/* Copies an address space for fork(2), in bounded steps. Private pages become copy-on-write. */
+/* Copies an address space for fork(2), in bounded steps. Private pages become copy-on-write.
+ *
+ * The child gets the memory of one instant: between two steps only other address spaces run. */
 #include <linux/fcntl.h>
 
 #include "objects/linux/files/tree.h"
@@ -7,6 +9,7 @@
 #include "objects/linux/memory/region_slab.h"
 #include "objects/linux/memory/space_internal.h"
 #include "objects/linux/memory/writable_code.h"
+#include "objects/linux/process/task.h"
 
 /* The part of a region from `at` up to `end`. */
 static bool copy_region(struct space *from, struct space *to, const struct region *region,
@@ -61,6 +64,20 @@ static bool breaks_a_seal(const struct space *space)
     return region != NULL;
 }
 
+/* The first step has recalled the threads that ran on other cores. */
+static bool copy_rest(struct space *from, struct space *to, uint64_t at)
+{
+    bool is_copied = true;
+    for (const struct task *task = NULL; (task = tasks_next(task)) != NULL;) {
+        if (task != task_current() && task->process->space == from)
+            thread_hold(task->thread);
+    }
+    while (is_copied && at < PROGRAMS_END)
+        is_copied = pause_for_others() && copy_some(from, to, &at);
+    threads_release();
+    return is_copied && !breaks_a_seal(to);
+}
+
 struct space *space_fork(struct space *from)
 {
     struct space *space = space_new();
@@ -69,10 +86,7 @@ struct space *space_fork(struct space *from)
         return NULL;
     if (tables_overlap(&from->tables))
         space_let_overlap(space);
-    bool is_copied = copy_some(from, space, &at), pauses = at < PROGRAMS_END;
-    while (is_copied && at < PROGRAMS_END)
-        is_copied = pause_for_others() && copy_some(from, space, &at);
-    if (is_copied && !(pauses && breaks_a_seal(space)))
+    if (copy_some(from, space, &at) && (at >= PROGRAMS_END || copy_rest(from, space, at)))
         return space;
     space_drain(space);
     space_release(space);
