@@ -44,6 +44,10 @@ enum {
     CMOS_FIELDS = 6,
     CMOS_READS_MAX = 1000000,
 
+    /* A counter may step back when a virtual machine moves between processors. Time then stands
+     * still, which must end well before followers miss their leader. */
+    STEP_BACK_NS_MAX = 20000000,
+
     SCALE_SHIFT = 32, /* fraction bits of the scales: a year's run is off by less than a second for it */
 };
 
@@ -59,7 +63,9 @@ static uint64_t counter_hz;
 static uint64_t counter_scale;   /* nanoseconds per counter tick */
 static uint64_t interrupt_scale; /* timer ticks per nanosecond */
 static uint64_t armed_deadline_ns = UINT64_MAX;
+static uint64_t latest_ns; /* that any core has read */
 static bool is_shared;
+static bool restart_has_begun[2]; /* on another core; on core 0 */
 
 struct instant {
     uint64_t counter;
@@ -144,6 +150,7 @@ static void measure_once(void)
     counter_scale = multiply_divide(second_ns, 1ull << SCALE_SHIFT, counter_hz);
     interrupt_scale = multiply_divide(interrupt_hz, 1ull << SCALE_SHIFT, second_ns);
     counter_base = end.counter;
+    latest_ns = 0;
 }
 
 /* Make it the reference. False: it does not count. */
@@ -305,15 +312,28 @@ void timer_share(void)
     is_shared = true;
 }
 
+/* Returns only to the restart itself, which needs a clock that advances. */
+static void restart_for_counter(void)
+{
+    if (!__atomic_exchange_n(&restart_has_begun[platform_is_core_0()], true, __ATOMIC_SEQ_CST)) {
+        platform_restart("the time stamp counter has jumped back, or differs between the cores; "
+                         "update the firmware or the hypervisor");
+    }
+}
+
 uint64_t timer_now_ns(void)
 {
-    static uint64_t latest_ns;
     if (counter_scale == 0) {
         return 0;
     }
-    uint64_t now_ns = (uint64_t)((unsigned __int128)(read_tsc() - counter_base) * counter_scale >> SCALE_SHIFT);
-    /* A counter may step back when a virtual machine moves between processors; time may not. */
+    /* In this order, so that a pause between the two readings cannot look like a step back. */
     uint64_t last_ns = __atomic_load_n(&latest_ns, __ATOMIC_SEQ_CST);
+    const int64_t ticks = (int64_t)(read_tsc() - counter_base);
+    const uint64_t now_ns = (uint64_t)((__int128)ticks * (int64_t)counter_scale >> SCALE_SHIFT);
+    if ((int64_t)(last_ns - now_ns) > STEP_BACK_NS_MAX) {
+        restart_for_counter();
+        return now_ns;
+    }
     while ((int64_t)(now_ns - last_ns) > 0) {
         if (!is_shared) {
             latest_ns = now_ns;

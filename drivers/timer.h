@@ -14,7 +14,8 @@ void timer_start(uint16_t acpi_port);
 enum timer_reference { TIMER_BY_PIT, TIMER_BY_ACPI, TIMER_BY_CPUID };
 enum timer_reference timer_reference(void);
 
-/* Monotonic nanoseconds since timer_start; 0 before. Callable from a trap. */
+/* Monotonic nanoseconds since timer_start; 0 before. Callable from a trap. Restarts the node if
+ * this core's counter is over 20 ms behind an earlier reading of any core. */
 uint64_t timer_now_ns(void);
 /* From now on any core may call timer_now_ns, which is monotonic across all of them. */
 void timer_share(void);

@@ -1,4 +1,4 @@
-/* The TSC's rate on a machine where neither the PIT nor the ACPI timer counts. */
+/* The TSC's rate on a machine where neither the PIT nor the ACPI timer counts, and its jumps. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,6 +14,7 @@ static uint64_t tsc, armed_tsc;
 static uint32_t armed_ticks;
 static struct cpuid_result leaves[0x17];
 static jmp_buf restarted;
+static const char *expected_reason = "CPUID has no clock rate";
 
 #define cpuid(leaf, subleaf) leaves[leaf]
 #define read_tsc() (tsc += 1000)
@@ -54,7 +55,7 @@ void platform_log(enum log_level level, const char *format, ...)
 
 void platform_restart(const char *sentence)
 {
-    assert_non_null(strstr(sentence, "CPUID has no clock rate"));
+    assert_non_null(strstr(sentence, expected_reason));
     longjmp(restarted, 1);
 }
 
@@ -96,12 +97,39 @@ static void test_timer_without_a_plausible_rate_ends_the_boot(void **state)
     assert_false(boots(0x16, (struct cpuid_result){1, UINT32_MAX, UINT32_MAX, 0}));
 }
 
+static bool restarts_after(int64_t ticks)
+{
+    expected_reason = "the time stamp counter has jumped back";
+    memset(restart_has_begun, 0, sizeof restart_has_begun);
+    if (setjmp(restarted) != 0) {
+        return true;
+    }
+    const uint64_t before_ns = timer_now_ns();
+    tsc += (uint64_t)ticks;
+    assert_in_range(timer_now_ns(), before_ns, before_ns + (uint64_t)(ticks > 0 ? ticks : 0));
+    return false;
+}
+
+/* A core that is behind another one reads the same as a counter that has stepped back. */
+static void test_timer_restarts_for_a_large_step_back_but_not_for_a_pause(void **state)
+{
+    (void)state;
+    const int64_t second = 2400000000;
+    assert_true(boots(0x16, (struct cpuid_result){2, 200, 0, 0}));
+    assert_false(restarts_after(-second / 1000));
+    assert_false(restarts_after(86400 * second));
+    assert_true(restarts_after(-second / 10));
+    assert_true(boots(0x16, (struct cpuid_result){2, 200, 0, 0}));
+    assert_true(restarts_after(-3600 * second)); /* below its base */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_timer_crystal_and_ratio_give_the_rate_of_both_clocks),
         cmocka_unit_test(test_timer_without_a_crystal_takes_the_base_frequency),
         cmocka_unit_test(test_timer_without_a_plausible_rate_ends_the_boot),
+        cmocka_unit_test(test_timer_restarts_for_a_large_step_back_but_not_for_a_pause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
