@@ -12,11 +12,13 @@
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/status/status_cores.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
@@ -315,6 +317,72 @@ static enum outcome resize(struct cluster *cluster, const char *options)
     return outcome == OUTCOME_OK ? grow_world(cluster) : outcome;
 }
 
+/* --- Without a quorum --- */
+
+static bool is_only_memory(const struct resize_request *request)
+{
+    return request->size_mib == RESIZE_KEEP && request->world_memory_mib == RESIZE_KEEP &&
+           request->disk_mib == RESIZE_KEEP && request->cores == 0;
+}
+
+/* One look may fall into an election. */
+static bool finds_leader(const struct cluster *cluster)
+{
+    const uint64_t deadline_ms = clock_ms() + COMMAND_ELECTION_WAIT_MS;
+    while (status.leader == 0 && status.state == CLUSTER_NO_QUORUM && clock_ms() < deadline_ms) {
+        sleep_ms(LOOK_MS);
+        status_collect(cluster, &status);
+    }
+    return status.leader != 0 || status.world_answers;
+}
+
+/* An interrupted `resize` may have left a disk that must be erased to grow, which needs a quorum. */
+static enum outcome change_memory_of(struct cluster *cluster, unsigned node)
+{
+    static struct cluster own;
+    struct agent_settings settings;
+    const bool has_agent = placement_of(cluster)->has_agents;
+    if (has_agent) {
+        TRY(node_ops(cluster)->read_settings(cluster, node, &settings));
+        own = *cluster;
+        own.world_memory_mib = settings.world_mib;
+        own.program_mib = settings.program_mib;
+        own.disk_mib = settings.disk_mib;
+    }
+    if (status.nodes[node].pid != 0) {
+        TRY(lifecycle_node_stop(cluster, node));
+    }
+    if (has_agent) { /* a local node takes its memory from DIR/cluster */
+        TRY(node_ops(cluster)->resize(&own, node));
+    }
+    return status.state == CLUSTER_STOPPED || status.nodes[node].stays_down
+               ? OUTCOME_OK
+               : lifecycle_node_start(cluster, node);
+}
+
+/* No world runs, perhaps for lack of RAM, so no node waits for another. */
+static enum outcome change_memory(struct cluster *cluster, bool was_unfinished)
+{
+    unsigned missed = 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        if (!node_is_bare_metal(&status.nodes[node]) &&
+            (status.nodes[node].host_silent || change_memory_of(cluster, node) != OUTCOME_OK)) {
+            missed = node;
+        }
+    }
+    if (missed != 0) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "resize is unfinished: node %u could not be restarted; when that is "
+                            "fixed: %s resize %s --memory %u",
+                            missed, command_name(), cluster->shown, cluster->memory_mib);
+    }
+    if (!was_unfinished) {
+        unlink(RESIZING_FILE);
+    }
+    report(cluster);
+    return OUTCOME_OK;
+}
+
 /* --- The options --- */
 
 static enum outcome plan(struct cluster *sizes, const struct resize_request *request)
@@ -393,9 +461,15 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     larger = *cluster;
     TRY(plan(&larger, request));
     TRY(check_own_memory(&larger));
-    TRY(rolling_begin(cluster, &status, "resize", "it grows while it runs"));
-    TRY(check(cluster, &larger));
-    TRY(check_cores(cluster, &larger));
+    TRY(rolling_begin(cluster, &status, "resize",
+                      is_only_memory(request) ? NULL : "it grows while it runs"));
+    const bool has_no_quorum =
+        is_only_memory(request) && !status.undeployed && !finds_leader(cluster);
+    const bool was_unfinished = access(RESIZING_FILE, F_OK) == 0;
+    if (!has_no_quorum) {
+        TRY(check(cluster, &larger));
+        TRY(check_cores(cluster, &larger));
+    }
     TRY(check_machines(&larger, request->memory_mib != RESIZE_KEEP));
     int error = file_write(RESIZING_FILE, "", 0);
     error = error != 0 ? error : cluster_write(&larger, "cluster");
@@ -403,7 +477,7 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
         return outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
                             strerror(error));
     }
-    TRY(resize(&larger, options));
+    TRY(has_no_quorum ? change_memory(&larger, was_unfinished) : resize(&larger, options));
     if (request->cores != 0) {
         report_cores(&larger);
     }
@@ -427,7 +501,8 @@ const struct command cmd_resize = {
     .form = "DIR [OPTIONS]",
     .summary = "grow a running world, or change its nodes' memory or cores",
     .details = "Restarts one node at a time, while the world runs. A world and its disks cannot "
-               "shrink. Give at least one option. If it is interrupted, run it again.",
+               "shrink. Give at least one option. If it is interrupted, run it again. --memory "
+               "alone also works without a quorum, and on a stopped cluster.",
     .options = {&size_option, &memory_option, &world_memory_option, &disk_option, &cores_option},
     .example = "resize demo --size 16G",
     .refresh = REFRESH_ALWAYS,
