@@ -146,6 +146,11 @@ bool group_log_nearly_full(const struct group *group);
 void group_checkpoint_due(struct group *group, bool due);
 /* An entry that was answered with BUSY is offered again at the next group_tick, however soon. */
 void group_offer_again(struct group *group);
+/* From ops.apply: an entry behind the checkpoint, up to the one that is offered. *body is borrowed
+ * until the next call, and the body that ops.apply got is no longer valid. EMPTY: it is none of
+ * ours. BUSY: return that; the disk has not answered, or has failed. */
+MUST_CHECK enum status group_read_again(struct group *group, uint64_t index,
+                                        struct group_entry *entry, const uint8_t **body);
 /* A checkpoint up to `index` is durable: take the library's snapshot and cut the log behind it, keeping what a transfer under way (hold) needs. */
 void group_checkpoint_done(struct group *group, uint64_t index, uint64_t term);
 /* A checkpoint up to `index` travels (pinned): keep what who takes it will need, the entry itself, for its term, and all that follow, as far as the log

@@ -190,6 +190,22 @@ void group_offer_again(struct group *group)
     group->apply_retry_ns = 0;
 }
 
+enum status group_read_again(struct group *group, uint64_t index, struct group_entry *entry,
+                             const uint8_t **body)
+{
+    struct log_view view;
+    const enum status status = log_fetch(group->log, index, group->apply_scratch, &view);
+    if (status != STATUS_OK && status != STATUS_BUSY) {
+        entry_is_bad(group, index, status);
+    }
+    if (status != STATUS_OK) {
+        return STATUS_BUSY;
+    }
+    *entry = view.entry;
+    *body = view.body;
+    return view.type == LOG_COMMAND ? STATUS_OK : STATUS_EMPTY;
+}
+
 uint64_t group_appended_ns(const struct group *group, uint64_t index)
 {
     return log_appended_ns(group->log, index);

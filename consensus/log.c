@@ -391,6 +391,21 @@ static enum status read_from_disk(struct log *log, uint64_t index, uint8_t *scra
     return STATUS_OK;
 }
 
+/* A record is corrupt only if two reads in a row say so. */
+static enum status read_twice(struct log *log, uint64_t index, uint8_t *scratch,
+                              struct log_view *out, block_reader *read)
+{
+    enum status status = read_from_disk(log, index, scratch, out, read);
+    if (status == STATUS_CORRUPT && log->suspect_index != index) {
+        log->suspect_index = index;
+        status = read_from_disk(log, index, scratch, out, read);
+    }
+    if (status == STATUS_OK && log->suspect_index == index) {
+        log->suspect_index = 0;
+    }
+    return status;
+}
+
 static enum status read_entry(struct log *log, uint64_t index, uint8_t *scratch,
                               struct log_view *out, block_reader *read)
 {
@@ -398,7 +413,7 @@ static enum status read_entry(struct log *log, uint64_t index, uint8_t *scratch,
         return STATUS_NOT_FOUND;
     }
     if (index < log->resident_first) {
-        return read_from_disk(log, index, scratch, out, read);
+        return read_twice(log, index, scratch, out, read);
     }
     const struct log_slot *slot = log_slot_of(log, index);
     out->term = slot->term;

@@ -39,6 +39,7 @@ struct log {
     uint8_t *read_buffer;
     uint64_t read_from, read_bytes; /* of the region, as it stands in read_buffer; 0 bytes: nothing */
     uint64_t read_ns;               /* when */
+    uint64_t suspect_index; /* its last read did not verify; 0: none */
     uint64_t region_bytes_max;
 
     uint64_t offset, region_bytes, raft_id;

@@ -8,7 +8,8 @@ enum {
     CATCHUP_MESSAGE_FIRST = 32, /* lane 1: manifests and pages (replicate/catchup/catchup.h) */
     CATCHUP_MESSAGE_LAST = 63,
     NODE_MESSAGE_RESUMED = 64,  /* lane 0: the sender has resumed the world; tells a planned move's source that it has ended */
-    /* lane 0, to the host: a struct node_contradiction (replicate/node/node_internal.h); and its answer, without content: you are alone with that. */
+    /* lane 0, to the leader: a struct node_contradiction (replicate/node/node_agreement.h). Leaders
+     * up to release 0.14.2 may answer with ALONE, which has no content and is ignored. */
     NODE_MESSAGE_CONTRADICTION = 65,
     NODE_MESSAGE_ALONE = 66,
     /* lane 0: a number (8 bytes) that the receiver sends back, unless it is 0 (replicate/node/node_probe.c); a body is only there to be carried. */
@@ -25,6 +26,8 @@ enum {
     NODE_MESSAGE_REPAIR = 72,
     NODE_MESSAGE_REPAIR_ANSWER = 73,
     NODE_MESSAGE_WARM = 74,
+    /* lane 0, with CAPABILITY_DIGESTS: a struct digest_message (replicate/node/node_agreement.h). */
+    NODE_MESSAGE_DIGEST = 75,
     /* lane 0, with CAPABILITY_FEATURES: the sender's processor (replicate/node/node_features.h). */
     NODE_MESSAGE_FEATURES = 80,
     /* lane 0, with CAPABILITY_LINK_REPORTS: a struct link_report (replicate/node/node_links.h). */

@@ -49,6 +49,7 @@ enum {
     CAPABILITY_FINALIZED = 1u << 21,   /* its disk is finalized */
     CAPABILITY_AES = 1u << 22,         /* its processor has AES-NI */
     CAPABILITY_RETENTION = 1u << 26,   /* reads lists of RETENTION_LIST_VERSION */
+    CAPABILITY_DIGESTS = 1u << 27,     /* understands NODE_MESSAGE_DIGEST */
     CAPABILITY_OUTAGES = 1u << 28,     /* understands NODE_MESSAGE_AVAILABLE */
     CAPABILITY_ROSTER = 1u << 29,      /* stores and follows rosters (include/roster.h) */
 };

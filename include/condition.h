@@ -44,6 +44,9 @@ enum condition_kind {
     CONDITION_KERNEL_FAILED,
     CONDITION_KEYS_EXPOSED,
     CONDITION_COLD_REBOOT,
+    CONDITION_MEMORY_ERRORS,
+    CONDITION_DIGEST_MISMATCH,
+    CONDITION_WORLD_BLOCKED,
     CONDITION_KINDS,
 };
 
@@ -95,7 +98,9 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_BLOCKS_LOST] =
         {"blocks-lost", EVENT_DISK, true,
          "save all the rest first: eidolon backup DIR FILE; "
-         "name the damaged files, and what to do with them: eidolon scrub DIR"},
+         "name the damaged files, and what to do with them: eidolon scrub DIR; "
+         "if a block of the map is lost, roll back: eidolon rewind DIR MOMENT; "
+         "or use that backup: eidolon restore FILE NEW_DIR"},
     [CONDITION_STORE_FULL] = {"store-full", EVENT_DISK, false,
                               "drop restore points that you no longer need: eidolon history DIR; "
                               "or enlarge the disks: eidolon resize DIR --disk SIZE"},
@@ -134,6 +139,16 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
          "unless that command still runs, finish it: eidolon world reboot DIR --cold\n"
          "or return to the old world: eidolon rewind DIR NUMBER\n"
          "only if you have done that already: eidolon history drop DIR NUMBER"},
+    [CONDITION_MEMORY_ERRORS] =
+        {"memory-errors", EVENT_DEFECT, true,
+         "test that machine's RAM; a scrub that finds nothing clears this: eidolon scrub DIR"},
+    [CONDITION_DIGEST_MISMATCH] =
+        {"digest-mismatch", EVENT_DEFECT, true,
+         "check your data, and test the nodes' RAM; once all agree, clear this: eidolon scrub DIR"},
+    [CONDITION_WORLD_BLOCKED] =
+        {"world-blocked", EVENT_DISK, true,
+         "save all the rest: eidolon backup DIR FILE; then roll back: eidolon rewind DIR MOMENT; "
+         "or continue without the lost pages: eidolon restore FILE NEW_DIR"},
 };
 
 #endif

@@ -17,7 +17,7 @@ enum {
      * applies so many, in one step. */
     DIRTY_PAGES_MAX = 1024,
     /* A large epoch fits the smallest node's pool. A wide one needs 16 MiB more of buffers, which
-     * only a node with EPOCH_WIDE_FRAMES_MIN frames reserves. */
+     * only a node with EPOCH_WIDE_FRAMES_MIN frames reserves; others apply it in slices. */
     EPOCH_PAGES_LARGE = 6144,
     EPOCH_PAGES_WIDE = 10240,
     EPOCH_WIDE_FRAMES_MIN = 384 * 256,
@@ -48,6 +48,10 @@ enum {
     /* One part of a delta, before sealing: 64 KiB take 0.6 ms to seal under software emulation, which bounds the handler. */
     DELTA_PART_BYTES_MAX = 64 * 1024,
     DELTA_PARTS_MAX = (DELTA_BYTES_MAX + DELTA_PART_BYTES_MAX - 1) / DELTA_PART_BYTES_MAX,
+    /* A delta that a node cannot hold at once is applied in slices of so many pages, from a buffer
+     * that has at least the largest item or the record. */
+    SLICE_PAGES = 256,
+    SLICE_BYTES_MIN = DELTA_PART_BYTES_MAX,
     /* Pages captured in one step of the event loop: about 160 us. */
     CAPTURE_STEP_PAGES = 32,
     /* ... of a world of programs, whose epochs have many: each turn between two steps costs an
@@ -69,7 +73,9 @@ enum {
     HOT_EPOCH_MS = 250,
     /* Hot pages that one epoch has written. Further ones fault, which shows a heavy writer. */
     HOT_WRITTEN_MAX = 3072,
-    /* The same bounds while epochs must stay small. */
+    /* Each freeze compares so many dirty pages whatever their dirty bits say. */
+    HOT_SAMPLE_PAGES = 8,
+    /* The bounds on hot pages while epochs must stay small. */
     HOT_EPOCHS_SMALL = 4,
     HOT_EPOCH_MS_SMALL = 80,
     HOT_PAGES_SMALL = 384,
@@ -145,6 +151,11 @@ enum {
     STORE_SMALL_POOL_FRAMES = 4096,
     /* Damaged blocks that a store remembers. Others are found again. */
     STORE_DAMAGED_MAX = 64,
+    /* Each is read again after 25 ms. Its readers wait for so many attempts, 2.1 s in all. The
+     * pauses then keep growing, up to 55 minutes. */
+    STORE_REREAD_MS = 25,
+    STORE_REREADS = 4,
+    STORE_REREAD_DOUBLINGS_MAX = 17,
     /* Repaired blocks that it keeps in memory. One that stays unreadable is repaired again. */
     STORE_REWRITTEN_MAX = 8,
     /* A step that waits is tried again after a completion, or after so long. */
@@ -216,6 +227,8 @@ enum {
 
     /* A node looks at one page of its memory so often while it is awake anyway: hashing one is less than a thousandth of that time. */
     NODE_SCRUB_INTERVAL_MS = 10,
+    /* ... and at so many in one step of `eidolon scrub`: about 0.3 ms under emulation. */
+    NODE_SCRUB_STEP_PAGES = 64,
     /* A life younger than this began with reading what is wrong now: reading it once more helps nobody. */
     NODE_LIFE_YOUNG_MS = 60000,
     /* A checkpoint is due when applying what lies behind the last one would take so long: a start has

@@ -101,7 +101,6 @@ struct catchup_facts {
     uint32_t pages_done, pages_left; /* of the checkpoint that is coming; the latter is an estimate */
     uint64_t elapsed_ns;
     uint64_t moments;              /* whose whole images were taken */
-    uint64_t unreadable;           /* checkpoints that could not be given for a damaged block */
     uint64_t yields;               /* fetches of images that either side ended for other work */
 };
 void catchup_facts(const struct catchup *catchup, struct catchup_facts *out);

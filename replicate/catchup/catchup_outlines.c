@@ -109,12 +109,18 @@ enum status outlines_serve(struct catchup *catchup, unsigned peer)
     for (uint32_t tried = 0, at = 0; at < transfer->outline_count && tried < STORE_HINTS_MAX;
          tried++) {
         struct catchup_want_outline *want = &transfer->outlines[at];
-        const enum status status =
+        enum status status =
             store_pinned_outline(catchup->config.store, want->level, want->index, &answer.outline);
         if (status == STATUS_BUSY ||
             (status == STATUS_CORRUPT && store_repairs_map(catchup->config.store))) {
             at++;
             continue;
+        }
+        if (status == STATUS_CORRUPT &&
+            store_pinned_lost_node(catchup->config.store, want->level, want->index,
+                                   catchup->given_moment == 0)) {
+            answer.outline = (struct store_outline){.level = want->level, .index = want->index};
+            status = STATUS_OK;
         }
         if (status != STATUS_OK ||
             !catchup_send(catchup, peer, CATCHUP_OUTLINE, &answer, sizeof answer, NULL, 0)) {

@@ -47,10 +47,6 @@ static void fail_transfer(struct catchup *catchup, unsigned peer, enum status st
     const bool is_ours = status == STATUS_CORRUPT || status == STATUS_IO_ERROR;
     catchup_log(catchup, LOG_ERROR, "catch-up: a block cannot be given to node %u: %s", peer,
                 status_sentence(status));
-    if (is_ours && catchup->given_moment != 0 && !store_lists_damage(catchup->config.store)) {
-        store_moment_forget(catchup->config.store, catchup->given_moment);
-    }
-    catchup->facts.unreadable += is_ours && catchup->given_moment == 0;
     tell_gone(catchup, peer, catchup->transfers[peer].id, 0);
     end_transfer(catchup, peer);
     catchup->transfers[peer].ended_ns = catchup_now_ns(catchup);

@@ -1,59 +1,57 @@
 #include "replicate/node/agreement.h"
 
+#include <string.h>
+
 #include "include/check.h"
 
-void agreement_note(struct agreement *agreement, uint64_t epoch, uint64_t digest, uint64_t checks)
+void agreement_note(struct agreement *agreement, struct agreement_digest own)
 {
-    uint64_t at = epoch % AGREEMENT_EPOCHS;
-    agreement->own[at].epoch = epoch;
-    agreement->own[at].digest = digest;
-    agreement->own[at].checks = checks;
+    agreement->own[own.epoch % AGREEMENT_EPOCHS] = own;
 }
 
-void agreement_report(struct agreement *agreement, unsigned peer, uint64_t epoch, uint64_t digest, uint64_t now_ns)
+const struct agreement_digest *agreement_find(const struct agreement *agreement, uint64_t epoch)
 {
-    uint64_t at = epoch % AGREEMENT_EPOCHS;
+    const struct agreement_digest *own = &agreement->own[epoch % AGREEMENT_EPOCHS];
+    return epoch != 0 && own->epoch == epoch ? own : NULL;
+}
+
+void agreement_open(struct agreement *agreement, unsigned self, struct agreement_digest own)
+{
+    memset(agreement->answers, 0, sizeof agreement->answers);
+    agreement->question = agreement->answers[self] = own;
+}
+
+bool agreement_answer(struct agreement *agreement, unsigned peer, struct agreement_digest answer)
+{
     CHECK(peer >= 1);
     CHECK(peer <= MACHINE_PEERS_MAX);
-    uint64_t own = agreement->own[at].digest;
-    if (epoch == 0 || agreement->own[at].epoch != epoch || digest == own ||
-        digest == own + agreement->own[at].checks) {
-        return;
+    if (answer.epoch == 0 || answer.epoch != agreement->question.epoch) {
+        return false;
     }
-    if (agreement->contradicting == 0) {
-        agreement->first_report_ns = now_ns;
-    }
-    agreement->contradicting |= 1u << peer;
+    agreement->answers[peer] = answer;
+    return true;
 }
 
-void agreement_forget_reports(struct agreement *agreement)
+node_set agreement_holders(const struct agreement *agreement, struct agreement_digest digest)
 {
-    agreement->contradicting = 0;
+    node_set holders = 0;
+    for (unsigned node = 1; node <= MACHINE_PEERS_MAX && digest.epoch != 0; node++) {
+        if (memcmp(&agreement->answers[node], &digest, sizeof digest) == 0) {
+            holders |= node_set_of(node);
+        }
+    }
+    return holders;
 }
 
-enum agreement_verdict agreement_judge(struct agreement *agreement, uint32_t up, uint64_t now_ns, uint32_t *wrong)
+enum agreement_verdict agreement_judge(const struct agreement *agreement, node_set voters,
+                                       unsigned needed)
 {
-    if (now_ns < agreement_deadline_ns(agreement)) {
-        return AGREEMENT_NONE;
+    const node_set agreeing = agreement_holders(agreement, agreement->question);
+    FOR_EACH_NODE (voter, voters) {
+        const node_set side = agreement_holders(agreement, agreement->answers[voter]);
+        if (node_set_count(side & voters) >= needed) {
+            return side == agreeing ? AGREEMENT_CONFIRMED : AGREEMENT_OUTVOTED;
+        }
     }
-    uint32_t contradicting = agreement->contradicting & up;
-    agreement->contradicting = 0;
-    if (contradicting == 0) {
-        return AGREEMENT_NONE; /* who said so is gone */
-    }
-    unsigned against = 0, with = 1;
-    for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
-        against += (contradicting & 1u << peer) != 0;
-        with += (up & ~contradicting & 1u << peer) != 0;
-    }
-    if (against >= with) {
-        return AGREEMENT_HOST_WRONG;
-    }
-    *wrong = contradicting;
-    return AGREEMENT_OTHERS_WRONG;
-}
-
-uint64_t agreement_deadline_ns(const struct agreement *agreement)
-{
-    return agreement->contradicting == 0 ? UINT64_MAX : agreement->first_report_ns + AGREEMENT_GRACE_MS * 1000000ull;
+    return AGREEMENT_UNDECIDED;
 }

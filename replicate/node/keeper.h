@@ -21,7 +21,8 @@
 struct keeper_report {
     uint64_t plain_index; /* checkpoint index if it has no restore points (format 2), else 0 */
     /* Of the images, then zeros. They ascend, but a leader lists the target of a rewind last, and
-     * twice if there is room. Older releases read them as a set. */
+     * twice if there is room. Older releases read them as a set. The damaged images follow the
+     * first zero, where those releases stop; the newest is left out if there is no room. */
     uint32_t numbers[MOMENTS_MAX];
 };
 
@@ -68,6 +69,7 @@ struct keeper_request {
     struct moment moment; /* KEEP: kind and name */
     uint32_t number;      /* REWIND; DROP, where 0 is all without a name */
     uint32_t present;     /* REWIND_KEPT: the restore point of the current state */
+    bool may_discard;     /* the present, if it cannot be read (node_blocked.h) */
     bool has_room;        /* for the present; checked in this step */
     struct retention retention;
 };
@@ -164,6 +166,9 @@ void keeper_trim(const struct node *node, struct moment_list *list);
 /* This disk is full: free slots, if need be by dropping one image of rank `last` or lower, with an
  * event. False: there is none. */
 bool keeper_sacrifice(struct node *node, enum moment_rank last);
+/* Drop an unreadable image for which checkpoints wait (store_survey_awaits), if a peer has it, the
+ * owner has dropped it, or the world would have to stop. */
+void keeper_release_survey(struct node *node);
 /* Have all nodes reported that they lack it? */
 bool keeper_is_lost(const struct node *node, const struct moment *moment);
 /* An event for each named or undo point that has become lost. For the leader. */
@@ -174,6 +179,8 @@ void keeper_event(const struct node *node, const struct moment *moment, const ch
 /* -- keeper_peers.c -- */
 /* Is the image on the disk of node `number`, which is this one or linked to it? */
 bool keeper_node_holds(const struct node *node, unsigned number, uint32_t moment);
+/* Does this node or a linked one keep an image of it that it cannot read? */
+bool keeper_is_damaged(const struct node *node, uint32_t point);
 unsigned keeper_holders(const struct node *node, uint32_t moment);
 bool keeper_most_hold(const struct node *node, uint32_t point); /* of the voters */
 /* Has node `number` every image that this node or a linked one has? */

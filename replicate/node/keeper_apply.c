@@ -49,7 +49,7 @@ static enum status keep(struct node *node, struct checkpoint *place, const struc
     struct keeper *keeper = &node->keeper;
     struct world_facts world;
     world_facts(node->world, &world);
-    if (moment->epoch != world.committed || moment->digest != world.digest ||
+    if (node->blocked.skips || moment->epoch != world.committed || moment->digest != world.digest ||
         !world_pipeline_empty(node->world) || catchup_receiving_checkpoint(node->catchup)) {
         keeper->unkept = moment->number;
         return STATUS_OK; /* it comes from a peer later */
@@ -154,7 +154,12 @@ static enum status go_back(struct node *node, const struct checkpoint *place)
         keeper->back = BACK_NONE; /* the disk failed: once more */
         return STATUS_BUSY;
     }
-    if (node->leading) {
+    if (node->leading && rewind->present == 0) {
+        node_event(node, LOG_WARNING, EVENT_WORLD,
+                   "the world is rewound to restore point %u, on request; the state before could "
+                   "not be read, and is discarded",
+                   (unsigned)rewind->number);
+    } else if (node->leading) {
         node_event(node, LOG_WARNING, EVENT_WORLD,
                    "the world is rewound to restore point %u, on request; restore point %u has the "
                    "state before",
@@ -197,8 +202,8 @@ enum status keeper_apply(struct node *node, uint64_t index, uint64_t term,
     place.raft_term = term;
     const struct moment *last = list->count > 0 ? &list->moments[list->count - 1] : NULL;
     if (list->rewind.epoch > entry->epoch) {
-        bool is_next = list->rewind.epoch == entry->epoch + 1 &&
-                       entry->epoch == world_committed_record(node->world)->epoch;
+        bool is_next =
+            list->rewind.epoch == entry->epoch + 1 && entry->epoch == node_applied_epoch(node);
         status = is_next ? go_back(node, &place) : STATUS_INVALID;
     } else if (last != NULL && moment_list_find(&keeper->list, last->number) == NULL) {
         status = keep(node, &place, last);
@@ -263,6 +268,7 @@ void keeper_tick(struct node *node)
         keeper_ask_for_rescue(node);
     }
     store_upkeep_step(node->store);
+    keeper_release_survey(node);
     if (discard_deadline_ns(node) != UINT64_MAX) {
         store_discard_step(node->store);
     }

@@ -9,6 +9,7 @@
  *   KEEP    paused   submit a restore point for undo     KEPT   everything is committed
  *   KEPT    paused   submit the rewind entry             end    the undo point is durable here
  *
+ * A leader that skips epochs (node_blocked.h) has no present to keep, and goes from CHECK to KEPT.
  * If it fails or the leader dies before that entry, the world continues unchanged. */
 #include <string.h>
 
@@ -81,7 +82,9 @@ static bool may_submit(struct node *node, uint64_t *epoch, uint64_t *digest)
     }
     keeper->holds = true;
     keeper->draft = keeper->list;
-    return world_last_closed(node->world, epoch, digest);
+    const bool is_submitted = world_last_closed(node->world, epoch, digest);
+    *epoch = node->blocked.skips ? node_applied_epoch(node) : *epoch;
+    return is_submitted;
 }
 
 static bool submit(struct node *node, uint64_t epoch)
@@ -244,14 +247,17 @@ static void check_step(struct node *node)
     struct keeper *keeper = &node->keeper;
     uint32_t number = keeper->request.number;
     if (keeper_holders(node, number) == 0 && keeper->keeping != number) {
-        fail(node, STATUS_REFUSED, "no node that runs has this restore point on its disk");
+        fail(node, STATUS_REFUSED,
+             keeper_is_damaged(node, number)
+                 ? "this restore point is damaged on each disk that has it; `scrub` reads it again"
+                 : "no node that runs has this restore point on its disk");
         return;
     }
     if (!keeper_most_hold(node, number) || !store_moment_held(node->store, number)) {
         store_moment_unload(node->store, &keeper->request);
         return; /* they take it from each other */
     }
-    if (!has_room(node, MOMENT_BEFORE_REWIND)) {
+    if (!node->blocked.skips && !has_room(node, MOMENT_BEFORE_REWIND)) {
         return;
     }
     catchup_yield_moment(node->catchup);
@@ -261,7 +267,7 @@ static void check_step(struct node *node)
     }
     if (status == STATUS_OK) {
         store_moment_unload(node->store, &keeper->request);
-        keeper->request.step = REWIND_KEEP;
+        keeper->request.step = node->blocked.skips ? REWIND_KEPT : REWIND_KEEP;
         keeper->request.has_room = false; /* the world has run since */
     } else if (status != STATUS_BUSY) {
         fail(node, STATUS_CORRUPT,
@@ -278,7 +284,7 @@ static void back_step(struct node *node)
     if (keeper->keeping != 0 || !world_drained(node->world)) {
         return;
     }
-    if (!store_moment_held(node->store, request->present)) {
+    if (!node->blocked.skips && !store_moment_held(node->store, request->present)) {
         fail(node, STATUS_NO_SPACE, "the host's disk could not keep the present");
         return;
     }
@@ -297,7 +303,7 @@ static void back_step(struct node *node)
         .time_ms = moment_list_find(&keeper->list, request->number)->time_ms,
         .clock_ns = time.world_ns,
         .wall_clock_ns = time.wall_ns,
-        .off_ns = world_off_ns(node->world),
+        .off_ns = node->blocked.skips ? 0 : world_off_ns(node->world),
         .number = request->number,
         .present = request->present,
     };
@@ -359,7 +365,7 @@ static enum status judge(const struct node *node, const struct keeper_request *r
         return STATUS_FULL;
     }
     *reason = NULL;
-    if (request->kind != REQUEST_DROP &&
+    if (request->kind != REQUEST_DROP && !node->blocked.skips &&
         world_committed_record(node->world)->life == WORLD_LIFE_NONE) {
         *reason = "there is no world yet";
     } else if (named && moment_list_find_name(list, request->moment.name) != NULL) {
@@ -475,6 +481,11 @@ void keeper_leader_tick(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
     struct keeper_request *request = &keeper->request;
+    if (node->blocked.skips && request->kind == REQUEST_REWIND && !keeper->submitted) {
+        keeper->holds = false;
+        rewind_step(node);
+        return;
+    }
     if (!world_hosting(node->world) || keeper->submitted ||
         (request->kind == REQUEST_NONE && node_now_ns(node) < keeper->look_ns)) {
         return;

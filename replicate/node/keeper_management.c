@@ -50,15 +50,19 @@ static void command_list(const struct node *node, const struct node_answer *answ
     const struct retention retention = retention_of(&keeper->list);
     uint64_t short_ms =
         keeper->short_ms > keeper->list.short_ms ? keeper->short_ms : keeper->list.short_ms;
+    uint64_t damaged_rows = 0;
+    for (uint32_t row = 0; row < keeper->list.count; row++) {
+        damaged_rows |= (uint64_t)keeper_is_damaged(node, keeper->list.moments[row].number) << row;
+    }
     node_say(answer,
              "moments count %u takes %llu room %llu short_ms %llu every_ms %llu format %d older %u "
-             "counting %d every_min %u keep_min %u",
+             "counting %d every_min %u keep_min %u damaged_rows %llu",
              (unsigned)keeper->list.count,
              (ull)store_moments_slots(node->store) * STORE_BLOCK_BYTES,
              (ull)store_moments_slots_max(node->store) * STORE_BLOCK_BYTES, (ull)short_ms,
              (ull)keeper_every_ms(keeper), disk_format(node), keeper_older_node(node),
              keeper_counts(node) ? 1 : 0, (unsigned)retention.every_minutes,
-             (unsigned)retention.keep_minutes);
+             (unsigned)retention.keep_minutes, (ull)damaged_rows);
     for (uint32_t row = 0; row < keeper->list.count; row++) {
         say_restore_point(node, answer, &keeper->list.moments[row]);
     }
@@ -144,7 +148,7 @@ static void ask(struct node *node, const struct node_answer *answer,
 {
     const char *reason = "";
     enum status status = STATUS_OK;
-    if (request != NULL && world_hosting(node->world)) {
+    if (request != NULL && (world_hosting(node->world) || node->blocked.skips)) {
         status = keeper_ask(node, request, &reason);
     }
     if (status != STATUS_OK) {
@@ -222,6 +226,21 @@ static void command_rewind(struct node *node, const struct node_answer *answer,
     }
 }
 
+static void command_without_present(struct node *node, const struct node_answer *answer,
+                                    const struct keeper_request *request)
+{
+    if (!request->may_discard) {
+        node_fail(answer, STATUS_REFUSED,
+                  "the present needs a block that no disk can read; only a rewind that discards "
+                  "it is possible");
+    } else if (node->keeper.list.rewind.token == request->token) {
+        node_fail(answer, STATUS_CORRUPT, "this restore point needs a lost block, too");
+    } else {
+        node_blocked_skip(node);
+        ask(node, answer, node->leading ? request : NULL, "rewound 0");
+    }
+}
+
 static void command_every(struct node *node, const struct node_answer *answer, const char *text)
 {
     uint64_t every_ms = 0;
@@ -251,7 +270,8 @@ static struct keeper_request read_request(char *const *words, unsigned count)
 {
     struct keeper_request request = {.kind = REQUEST_NONE};
     if (strcmp(words[0], "rewind") == 0) {
-        if (count == 3 && read_token(words[1], &request) &&
+        request.may_discard = count == 4 && strcmp(words[3], "discard") == 0;
+        if ((count == 3 || request.may_discard) && read_token(words[1], &request) &&
             read_restore_point(words[2], &request)) {
             request.kind = REQUEST_REWIND;
         }
@@ -292,7 +312,9 @@ void keeper_command(struct node *node, const struct node_answer *answer, char *t
         node_fail(answer, STATUS_INVALID,
                   "this is none of: moments, moments every MS, moments keep TOKEN NAME, moments "
                   "drop NUMBER|all, moments hold|release TOKEN NUMBER, "
-                  "moments retention EVERY KEEP, rewind TOKEN NUMBER");
+                  "moments retention EVERY KEEP, rewind TOKEN NUMBER [discard]");
+    } else if (node_blocked_lacks_present(node)) {
+        command_without_present(node, answer, &request);
     } else if (!node->leading) {
         node_fail_not_host(node, answer);
     } else if (request.kind == REQUEST_KEEP) {

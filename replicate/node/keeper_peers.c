@@ -28,6 +28,24 @@ bool keeper_node_holds(const struct node *node, unsigned number, uint32_t moment
     return false;
 }
 
+static bool is_damaged_here(const struct node *node, uint32_t point)
+{
+    return store_moment_is_stored(node->store, point) && !store_moment_held(node->store, point);
+}
+
+bool keeper_is_damaged(const struct node *node, uint32_t point)
+{
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        for (uint32_t i = 0; i < MOMENTS_MAX; i++) {
+            if (node->keeper.reports[peer].numbers[i] == point &&
+                !keeper_node_holds(node, peer, point)) {
+                return true;
+            }
+        }
+    }
+    return is_damaged_here(node, point);
+}
+
 unsigned keeper_holders(const struct node *node, uint32_t moment)
 {
     unsigned holders = 0;
@@ -141,6 +159,11 @@ static void note_own(struct node *node)
     const uint32_t end = count + (store_moment_held(node->store, target) ? 2 : 0);
     while (count < end && count < MOMENTS_MAX) {
         own.numbers[count++] = target;
+    }
+    for (uint32_t row = 0; row < list->count && count + 1 < MOMENTS_MAX; row++) {
+        if (is_damaged_here(node, list->moments[row].number)) {
+            own.numbers[++count] = list->moments[row].number;
+        }
     }
     if (memcmp(&own, &keeper->own, sizeof own) != 0) {
         keeper->own = own;

@@ -138,7 +138,7 @@ bool keeper_sacrifice(struct node *node, enum moment_rank last)
         const struct moment *moment = &list->moments[row];
         const enum moment_rank rank = moment_rank(moment, &uses);
         const unsigned worth = worth_of(node, moment, rank);
-        if (rank <= last && store_moment_held(node->store, moment->number) &&
+        if (rank <= last && store_moment_is_stored(node->store, moment->number) &&
             (least == NULL || worth < least_worth ||
              (worth == least_worth && are_crash_points(least, moment)))) {
             least = moment;
@@ -157,13 +157,32 @@ bool keeper_sacrifice(struct node *node, enum moment_rank last)
     return true;
 }
 
+void keeper_release_survey(struct node *node)
+{
+    const uint32_t number = store_survey_awaits(node->store);
+    if (number == 0) {
+        return;
+    }
+    const struct moment *moment = moment_list_find(&node->keeper.list, number);
+    const bool is_only_copy = moment != NULL && store_moment_is_stored(node->store, number) &&
+                              keeper_holders(node, number) == 0;
+    if (is_only_copy && !node_checkpoint_is_urgent(node)) {
+        return;
+    }
+    if (is_only_copy) {
+        keeper_event(node, moment,
+                     "is dropped from a disk: it is damaged, and hides the free space");
+    }
+    store_moment_forget(node->store, number);
+}
+
 /* --- Losses --- */
 
 bool keeper_is_lost(const struct node *node, const struct moment *moment)
 {
     const struct keeper *keeper = &node->keeper;
     /* Until it is in this node's checkpoint, nodes may still be writing it. */
-    if (keeper_holders(node, moment->number) > 0 ||
+    if (keeper_holders(node, moment->number) > 0 || keeper_is_damaged(node, moment->number) ||
         moment_list_find(store_moments(node->store), moment->number) == NULL) {
         return false;
     }

@@ -100,6 +100,7 @@ static void installed(void *context, const struct group_snapshot *snapshot)
     struct node *node = context;
     (void)snapshot;
     node->assembly_next = node->assembly_parts = 0;
+    node->slices_index = 0;
     node_begin_filling(node);
 }
 
@@ -311,7 +312,7 @@ enum status node_create(struct node **out, const struct machine *machine, const 
     node->members = node_set_up_to(boot->node_count);
     node->started_ns = machine->now_ns(machine->context);
     node->release = release_hello_own();
-    node->release.capabilities |= CAPABILITY_OUTAGES | CAPABILITY_RETENTION;
+    node->release.capabilities |= CAPABILITY_OUTAGES | CAPABILITY_RETENTION | CAPABILITY_DIGESTS;
     node->release.capabilities |= machine->lacks_for_programs == NULL ? (uint32_t)CAPABILITY_PROGRAMS : 0;
     if (boot->cpu_level == BOOT_CPU_V3 && world_processor_lacks(machine, ABI_VERSION_AVX) == NULL) {
         node->release.capabilities |= CAPABILITY_AVX;
@@ -349,6 +350,9 @@ static void start_group(struct node *node)
 {
     char why[REASON_BYTES_MAX] = "";
     enum status status = group_start(node->group, store_superblock(node->store), why);
+    if (status == STATUS_CORRUPT) { /* one wrong transfer must not cost the disk */
+        status = group_start(node->group, store_superblock(node->store), why);
+    }
     if (status == STATUS_CORRUPT) {
         node_await_repair(node, why);
     } else if (status != STATUS_OK) {
@@ -359,6 +363,8 @@ static void start_group(struct node *node)
 void node_start(struct node *node)
 {
     node_events_start(node);
+    node_memory_start(node);
+    node_agreement_start(node);
     node_roster_load(node);
     if (node->disk == STORE_DISK_OK) {
         node_open_disk(node);
@@ -449,13 +455,18 @@ void node_tick(struct node *node)
         node_arp_tick(node);
         repair_tick(node);
     }
-    if (node_takes_part(node) && node->filling && world_is_settled(node->world)) {
+    if (node_takes_part(node)) {
+        node_blocked_tick(node);
+    }
+    if (node_takes_part(node) && node->filling && !node->blocked.skips &&
+        world_is_settled(node->world)) {
         node_fill_step(node);
     }
     if (node_takes_part(node) && !node->filling) {
         node_paging_tick(node);
     }
     if (node_takes_part(node) && node->leading && !node->filling && !world_hosting(node->world) &&
+        !node->agreement.is_in_doubt && !node->agreement.gives_way &&
         world_is_settled(node->world) && node_features_allow_resume(node) &&
         node_arp_is_claimed(node) && node_locks_allow_resume(node)) {
         resume_world(node);
@@ -479,6 +490,7 @@ void node_tick(struct node *node)
         node_clock_tick(node);
         node_outage_tick(node);
         node_agreement_tick(node);
+        node_memory_tick(node);
         node_events_tick(node);
     }
     if (node_takes_part(node)) {
@@ -518,6 +530,7 @@ static uint64_t parts_deadline_ns(const struct node *node)
     deadline = earlier(deadline, node_disk_health_deadline_ns(node));
     deadline = earlier(deadline, node_disk_retry_deadline_ns(node));
     deadline = earlier(deadline, node_agreement_deadline_ns(node));
+    deadline = earlier(deadline, node_memory_deadline_ns(node));
     deadline = earlier(deadline, node_probe_deadline_ns(node));
     deadline = earlier(deadline, node_clock_deadline_ns(node));
     deadline = earlier(deadline, node_outage_deadline_ns(node));

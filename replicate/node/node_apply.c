@@ -13,6 +13,7 @@ static void discard_parts(void *context)
     node->assembly_next = node->assembly_parts = 0;
     node->assembly_bytes = 0;
     node->assembly_open_ns = 0;
+    node->slices_index = 0;
     if (!world_hosting(node->world)) {
         image_release(world_image(node->world));
     }
@@ -52,44 +53,87 @@ static void give_up_on(struct node *node, const struct group_entry *entry, enum 
     }
 }
 
-/* The epoch was written before this node was added, or before its RAM was reduced. The leader
- * writes no more of that size. True: a checkpoint will take this node past it. */
-static bool awaits_checkpoint(struct node *node)
+static void does_not_open(struct node *node)
 {
-    if (node->roster.head.generation == 0 || node_leader(node) == node->boot->node_number) {
+    if (read_lately(node)) {
+        node_await_repair(node, "log: a committed delta does not open with the cluster's key");
+    } else {
+        node_restart(node, "a committed delta does not open with the cluster's key: it is read anew");
+    }
+}
+
+/* Decrypt a part to `offset` of the delta buffer. False: the node no longer takes part. */
+static bool open_part(struct node *node, const struct group_entry *entry, const uint8_t *body,
+                      size_t offset)
+{
+    struct seal_context context = seal_context_delta(entry->world, entry->epoch, entry->part, entry->parts);
+    uint8_t *plain = world_delta_buffer(node->world) + offset;
+    uint64_t began_ns = node_now_ns(node);
+    if (seal_open_body(&node->keys, &context, entry->nonce, body, entry->bytes, entry->tag, plain) != STATUS_OK) {
+        does_not_open(node);
         return false;
     }
-    group_stuck(node->group);
-    keeper_ask_for_rescue(node);
+    node->assembly_open_ns += node_now_ns(node) - began_ns;
     return true;
 }
 
-static void lacks_room_for_epoch(struct node *node, const struct group_entry *entry)
+static bool fits_buffer(const struct node *node, size_t bytes)
 {
-    node_stand_aside(node, STORE_DISK_FOREIGN,
-                     "epoch %llu of the log is too large for this node's RAM: give the node 512 MiB "
-                     "of memory until its next checkpoint",
-                     (unsigned long long)entry->epoch);
+    return bytes <= DELTA_BYTES_FOR(world_epoch_pages_max(node->world));
 }
 
-/* Has it frames for ordinary epochs, but not for the largest? */
-static bool is_too_small(const struct node *node)
+/* Each part has passed part_fits. Other entries may stand between them. */
+static enum status apply_slice(struct node *node)
 {
-    const uint32_t room = image_room_max(world_image(node->world));
-    return room >= DIRTY_PAGES_MAX && room < EPOCH_PAGES_WIDE;
+    enum status status;
+    while ((status = world_slices_step(node->world, &node->slices)) == STATUS_EMPTY) {
+        struct group_entry entry;
+        const uint8_t *body;
+        status = group_read_again(node->group, node->slices_index, &entry, &body);
+        if (status == STATUS_BUSY) {
+            return status;
+        }
+        node->slices_index++;
+        if (status != STATUS_OK || entry.type != GROUP_ENTRY_EPOCH || entry.world != WORLD_NUMBER) {
+            continue;
+        }
+        if (!open_part(node, &entry, body, node->slices.bytes)) {
+            return STATUS_BUSY;
+        }
+        node->slices.bytes += entry.bytes;
+        node->slices.is_complete = entry.part + 1 == entry.parts;
+    }
+    return status;
+}
+
+/* An epoch from before this node was added, or had its RAM reduced, may not fit its buffer or its
+ * frames. Only now is it known to be complete, so its parts are read again, and applied in slices. */
+static enum status apply_assembled(struct node *node)
+{
+    if (node->slices_index != 0) {
+        return apply_slice(node);
+    }
+    const enum status status = fits_buffer(node, node->assembly_bytes)
+                                   ? world_apply_delta(node->world, node->assembly_bytes)
+                                   : STATUS_NO_MEMORY;
+    if (status != STATUS_NO_MEMORY) {
+        return status;
+    }
+    node_log(node, LOG_INFO, "epoch %llu is too large for this node's RAM: it is applied in slices",
+             (unsigned long long)node->assembly_epoch);
+    node->slices_index = node->assembly_start.raft_index + 1;
+    node->slices = (struct world_slices){0};
+    return STATUS_BUSY;
 }
 
 /* BUSY: the epoch stays assembled, and its last part is to be offered again. */
 static enum status apply_epoch(struct node *node, const struct group_entry *entry)
 {
     node->repair.is_applying = true;
-    enum status status = world_apply_delta(node->world, node->assembly_bytes);
+    enum status status = apply_assembled(node);
     node->repair.is_applying = false;
     if (status == STATUS_BUSY || status == STATUS_FULL) {
         node->assembly_reads = status == STATUS_BUSY;
-        return STATUS_BUSY;
-    }
-    if (status == STATUS_NO_MEMORY && is_too_small(node) && awaits_checkpoint(node)) {
         return STATUS_BUSY;
     }
     histogram_add(&node->open_times, node->assembly_open_ns);
@@ -99,11 +143,10 @@ static enum status apply_epoch(struct node *node, const struct group_entry *entr
         node_agreement_applied(node, false);
         break;
     case STATUS_REFUSED:
-        node_log(node, LOG_ERROR, "epoch %llu: the host's image has another digest than what the log tells", (unsigned long long)entry->epoch);
         node_agreement_applied(node, true);
         break;
     case STATUS_CORRUPT:
-        node_restart(node, "a page in memory no longer has the hash it was captured with: the image is read anew from the disk");
+        node_memory_fail(node);
         break;
     case STATUS_UNSUPPORTED:
         node_lacks_memory(node);
@@ -111,8 +154,6 @@ static enum status apply_epoch(struct node *node, const struct group_entry *entr
     case STATUS_NO_MEMORY:
         if (image_room_max(world_image(node->world)) < DIRTY_PAGES_MAX) {
             node_paging_lacks_frames(node);
-        } else if (is_too_small(node)) {
-            lacks_room_for_epoch(node, entry);
         } else {
             node_restart(node, "no frame was left for a page of the world");
         }
@@ -122,15 +163,6 @@ static enum status apply_epoch(struct node *node, const struct group_entry *entr
         break;
     }
     return STATUS_OK;
-}
-
-static void does_not_open(struct node *node)
-{
-    if (read_lately(node)) {
-        node_await_repair(node, "log: a committed delta does not open with the cluster's key");
-    } else {
-        node_restart(node, "a committed delta does not open with the cluster's key: it is read anew");
-    }
 }
 
 /* An entry of a reserved world. */
@@ -158,21 +190,10 @@ static enum status apply_part(struct node *node, const struct group_entry *entry
         give_up_on(node, entry, STATUS_INVALID);
         return STATUS_OK;
     }
-    if (node->assembly_bytes + entry->bytes > DELTA_BYTES_FOR(world_epoch_pages_max(node->world))) {
-        if (awaits_checkpoint(node)) {
-            return STATUS_BUSY;
-        }
-        lacks_room_for_epoch(node, entry);
+    if (fits_buffer(node, node->assembly_bytes + entry->bytes) &&
+        !open_part(node, entry, body, node->assembly_bytes)) {
         return STATUS_OK;
     }
-    struct seal_context context = seal_context_delta(entry->world, entry->epoch, entry->part, entry->parts);
-    uint8_t *plain = world_delta_buffer(node->world) + node->assembly_bytes;
-    uint64_t began_ns = node_now_ns(node);
-    if (seal_open_body(&node->keys, &context, entry->nonce, body, entry->bytes, entry->tag, plain) != STATUS_OK) {
-        does_not_open(node);
-        return STATUS_OK;
-    }
-    node->assembly_open_ns += node_now_ns(node) - began_ns;
     node->assembly_bytes += entry->bytes;
     node->assembly_next++;
     return node->assembly_next == node->assembly_parts ? apply_epoch(node, entry) : STATUS_OK;
@@ -188,8 +209,11 @@ static void note_start(struct node *node)
 static enum status apply(void *context, uint64_t index, uint64_t term, bool own, const struct group_entry *entry, const uint8_t *body)
 {
     struct node *node = context;
-    if (node->filling || node->disk != STORE_DISK_OK) {
+    if ((node->filling && !node->blocked.skips) || node->disk != STORE_DISK_OK) {
         return STATUS_BUSY;
+    }
+    if (own && node->agreement.is_in_doubt) {
+        return STATUS_BUSY; /* so the gate stays closed */
     }
     if (node->restarting) {
         return STATUS_OK;
@@ -201,6 +225,10 @@ static enum status apply(void *context, uint64_t index, uint64_t term, bool own,
     if (entry->type == GROUP_ENTRY_EPOCH &&
         (entry->world == MOMENT_LIST_WORLD || entry->world == GROUP_ROSTER_WORLD)) {
         return apply_record(node, index, term, entry, body);
+    }
+    if (node->blocked.skips) {
+        node_blocked_pass(node, entry);
+        return STATUS_OK;
     }
     /* A reset would take more pages from a checkpoint than that can copy. */
     if (keeper_delays(node, entry) ||
@@ -236,8 +264,7 @@ static void lead(void *context, uint64_t term)
     struct node *node = context;
     discard_parts(node);
     node->leading = true;
-    agreement_forget_reports(&node->agreement);
-    node->contradiction.epoch = 0;
+    node_agreement_lead(node);
     node_log(node, LOG_INFO, "this node leads in term %llu", (unsigned long long)term);
 }
 
@@ -259,6 +286,9 @@ static void lost(void *context)
     struct node *node = context;
     if (node->leading) {
         node_log(node, LOG_INFO, "this node no longer leads");
+    }
+    if (world_hosting(node->world)) {
+        node_blocked_restart(node); /* a follower may not need that page */
     }
     node->leading = false;
     node->checkpoint_wanted = false; /* the group asks again, when it stands behind whole epochs */

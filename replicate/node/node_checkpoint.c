@@ -57,7 +57,10 @@ static void begin_checkpoint(struct node *node)
         world_hold_freezes(node->world, true);
         return;
     }
-    if (image_is_torn(world_image(node->world)) || !world_is_settled(node->world)) {
+    struct image *image = world_image(node->world);
+    const bool spills = image_is_torn(image) && node->slices_index != 0 &&
+                        image_pressure(image) >= IMAGE_WANTS_CHECKPOINT;
+    if ((image_is_torn(image) && !spills) || !world_is_settled(node->world)) {
         return;
     }
     struct checkpoint checkpoint = {0};
@@ -69,12 +72,14 @@ static void begin_checkpoint(struct node *node)
         group_applied(node->group, &checkpoint.raft_index, &checkpoint.raft_term, &checkpoint.configuration_index, checkpoint.members,
                       &checkpoint.member_count);
     }
-    if (checkpoint.configuration_index > checkpoint.raft_index || !group_applied_whole(node->group)) {
+    if (!spills && (checkpoint.configuration_index > checkpoint.raft_index ||
+                    !group_applied_whole(node->group))) {
         /* Applying has gone back behind a change of members that stays in force: a disk that says so could not be started from. What follows soon, a
          * barrier at the latest, ends that. */
         return;
     }
-    enum status status = node_checkpoint_begin(node, &checkpoint, &node->keeper.list);
+    enum status status = spills ? store_checkpoint_begin(node->store, image, NULL)
+                                : node_checkpoint_begin(node, &checkpoint, &node->keeper.list);
     if (status == STATUS_NO_SPACE && node_make_room(node, MOMENT_RANK_NAMED)) {
         node->checkpoint_retry_ns = node_now_ns(node) + (uint64_t)NODE_CHECKPOINT_ROOM_MS * 1000000u;
         return;
@@ -83,6 +88,26 @@ static void begin_checkpoint(struct node *node)
         node->checkpoint_retry_ns = node_now_ns(node) + (uint64_t)NODE_CHECKPOINT_RETRY_MS * 1000000u;
     }
     node->checkpoint_wanted = status == STATUS_BUSY;
+}
+
+static enum image_pressure pressure_of(const struct node *node)
+{
+    return node->filling ? IMAGE_CALM : image_pressure(world_image(node->world));
+}
+
+bool node_checkpoint_is_urgent(const struct node *node)
+{
+    return group_log_nearly_full(node->group) || pressure_of(node) >= IMAGE_URGENT;
+}
+
+/* Pages have changed below a map node that no disk has, and nobody can wait any longer. A replay
+ * then finds the node blocked (node_blocked.h), while its log still has room for a rewind. */
+static bool cannot_save(const struct node *node)
+{
+    struct store_damage_facts damage;
+    store_damage_facts(node->store, &damage);
+    return damage.checkpoint_lacks && !damage.peers_may_have && !store_repairs_map(node->store) &&
+           (node_checkpoint_is_urgent(node) || node->keeper.request.kind == REQUEST_REWIND);
 }
 
 static void step_checkpoint(struct node *node)
@@ -94,7 +119,9 @@ static void step_checkpoint(struct node *node)
         group_checkpoint_done(node->group, checkpoint->raft_index, checkpoint->raft_term);
         node_log(node, LOG_INFO, "checkpoint of epoch %llu is durable", (unsigned long long)checkpoint->epoch);
     } else if (status == STATUS_CORRUPT) {
-        node_restart(node, "a page in memory no longer has the hash it was captured with");
+        node_memory_fail(node);
+    } else if (status == STATUS_IO_ERROR && cannot_save(node)) {
+        node_restart(node, "no checkpoint can be written, as a block of the map is lost");
     } else if (status != STATUS_OK) {
         node_log(node, LOG_ERROR, "the checkpoint failed: %s; the old one is intact",
                  status == STATUS_FULL ? "too many pages changed before they were written"
@@ -107,10 +134,8 @@ void node_checkpoint_tick(struct node *node)
 {
     uint64_t work_ns = epochs_work_ns(node) - node->checkpoint_work_ns;
     group_checkpoint_due(node->group, work_ns >= NODE_REPLAY_MS * 1000000ull);
-    const enum image_pressure pressure =
-        node->filling ? IMAGE_CALM : image_pressure(world_image(node->world));
-    node->checkpoint_wanted |= pressure >= IMAGE_WANTS_CHECKPOINT;
-    bool urgent = group_log_nearly_full(node->group) || pressure >= IMAGE_URGENT;
+    node->checkpoint_wanted |= pressure_of(node) >= IMAGE_WANTS_CHECKPOINT;
+    bool urgent = node_checkpoint_is_urgent(node);
     store_hurry(node->store, urgent || store_copies_short(node->store) || keeper_hurries(node));
     if (node->checkpoint_wanted && (urgent || node->keep_until_ns != 0)) {
         catchup_yield_moment(node->catchup);
@@ -119,7 +144,8 @@ void node_checkpoint_tick(struct node *node)
         node_stand_aside(node, STORE_DISK_FAILED, "a superblock could not be written, or the map not be read: no checkpoint can be made or taken any more");
     } else if (store_checkpointing(node->store)) {
         step_checkpoint(node);
-    } else if (!store_idle(node->store) || catchup_receiving(node->catchup) || keeper_needs_store(node)) {
+    } else if (!store_idle(node->store) || catchup_receiving(node->catchup) || keeper_needs_store(node) ||
+               node->agreement.is_in_doubt) {
         world_hold_freezes(node->world, false);
     } else if (node->checkpoint_wanted && !node->filling && node_now_ns(node) >= node->checkpoint_retry_ns) {
         begin_checkpoint(node);

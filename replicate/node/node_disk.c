@@ -134,6 +134,9 @@ void node_open_disk(struct node *node)
     enum store_disk disk = STORE_DISK_OK;
     char why[REASON_BYTES_MAX] = "";
     enum status status = store_open(node->store, &disk, why);
+    if (status == STATUS_OK && (disk == STORE_DISK_BLANK || disk == STORE_DISK_CORRUPT)) {
+        status = store_open(node->store, &disk, why); /* one wrong transfer must not cost the disk */
+    }
     if (status == STATUS_OK && node->first != NULL) {
         if (has_no_state(node, disk)) {
             begin_cluster(node);
@@ -162,6 +165,8 @@ void node_begin_filling(struct node *node)
     node->filling_since_ns = node_now_ns(node);
     node->rebased = node->fill_waits = false;
     keeper_restart(node);
+    node_agreement_restart(node);
+    node_blocked_restart(node);
     group_image_missing(node->group, true);
 }
 
@@ -199,6 +204,7 @@ void node_fill_step(struct node *node)
         return;
     }
     if (status == STATUS_CORRUPT || status == STATUS_IO_ERROR) {
+        node->fill_waits = true;
         node_paging_fail(node, image_missed(world_image(node->world)), status);
         return;
     }

@@ -9,11 +9,12 @@
 #include "crypto/seal.h"
 #include "replicate/catchup/catchup.h"
 #include "replicate/limits.h"
-#include "replicate/node/agreement.h"
 #include "replicate/node/disk_watch.h"
 #include "replicate/node/keeper.h"
 #include "replicate/node/node.h"
+#include "replicate/node/node_agreement.h"
 #include "replicate/node/node_arp.h"
+#include "replicate/node/node_blocked.h"
 #include "replicate/node/node_conditions.h"
 #include "replicate/node/node_cores.h"
 #include "replicate/node/node_disk_retry.h"
@@ -23,6 +24,7 @@
 #include "replicate/node/node_links.h"
 #include "replicate/node/node_locks.h"
 #include "replicate/node/node_members.h"
+#include "replicate/node/node_memory.h"
 #include "replicate/node/node_outage.h"
 #include "replicate/node/node_paging.h"
 #include "replicate/node/node_placement.h"
@@ -33,6 +35,7 @@
 #include "replicate/world/clocks.h"
 #include "replicate/world/world_cores.h"
 #include "replicate/world/world_paging.h"
+#include "replicate/world/world_slices.h"
 
 /* A planned move, as the node that hosted sees it (table in node_move.c). */
 enum move_state { MOVE_IDLE, MOVE_APPROACHING, MOVE_DRAINING, MOVE_TRANSFERRING, MOVE_AWAY, MOVE_DONE, MOVE_FAILED };
@@ -45,12 +48,6 @@ struct move {
     uint64_t stopped_ns;              /* how long the world stood still, once DONE */
     bool resumed_early;               /* the target said that it resumed the world; this node still led */
     char reason[120];
-};
-
-/* A standby to its host: what the log tells gives `digest` here. For a host that knows page
- * checks their sum is added to it. */
-struct node_contradiction {
-    uint64_t epoch, digest;
 };
 
 /* The measurement that the management port asked for (node_probe.c). */
@@ -181,6 +178,8 @@ struct node {
     uint64_t assembly_open_ns;        /* spent opening its parts' seals */
     struct histogram open_times;      /* the same, of epochs that were applied */
     struct checkpoint assembly_start; /* only what the group says of it: the last entry before its first part */
+    uint64_t slices_index;            /* it is applied in slices: the next entry to read; else 0 */
+    struct world_slices slices;
 
     uint64_t keep_until_ns;           /* the checkpoint that somebody reads on the disk; 0: nobody does */
     bool checkpoint_wanted;
@@ -193,6 +192,7 @@ struct node {
     struct node_paging paging;
     struct keeper keeper;
     struct repair repair;
+    struct node_blocked blocked;
     struct move move;
     struct probe probe;
 
@@ -212,11 +212,8 @@ struct node {
     struct node_conditions conditions;
     struct node_health health;
     struct node_disk_retry disk_retry;
-    struct agreement agreement;
-    struct node_contradiction contradiction; /* of the host, by us; epoch 0: none */
-    uint64_t contradiction_checks;
-    uint32_t contradiction_sent;      /* times */
-    uint64_t contradiction_ns;        /* when it is sent next */
+    struct node_memory memory;
+    struct node_agreement agreement;
 };
 
 void node_log(const struct node *node, enum log_level level, const char *format, ...) __attribute__((format(printf, 3, 4)));
@@ -260,6 +257,8 @@ MUST_CHECK enum status node_checkpoint_begin(struct node *node, struct checkpoin
 /* A checkpoint found no room: give up the least valuable thing, but no restore point above rank
  * `last`. False: there is nothing to give up. */
 bool node_make_room(struct node *node, enum moment_rank last);
+/* Will the world soon have to wait for one? */
+bool node_checkpoint_is_urgent(const struct node *node);
 void node_checkpoint_tick(struct node *node);
 /* node_management.c: lines of an answer. */
 struct node_answer {
@@ -275,11 +274,6 @@ void node_fail_not_host(const struct node *node, const struct node_answer *answe
 MUST_CHECK enum status node_keep_checkpoint(struct node *node, uint64_t epoch, uint64_t *kept);
 void node_keep_nothing(struct node *node);
 void node_keep_tick(struct node *node);
-/* node_agreement.c */
-void node_agreement_tick(struct node *node);
-void node_agreement_applied(struct node *node, bool contradicts);
-MUST_CHECK enum status node_agreement_message(struct node *node, unsigned peer, const struct peers_message *message);
-uint64_t node_agreement_deadline_ns(const struct node *node);
 /* node_clock.c */
 void node_clock_init(struct node *node);
 void node_clock_tick(struct node *node);

@@ -107,6 +107,7 @@ static void say_paging_metrics(const struct node *node, const struct node_answer
     node_say(answer, "metric paging_locked_pages %u",
              (unsigned)image_locks_facts(world_image(node->world)).locked);
     node_say(answer, "metric paging_lent_frames %u", (unsigned)cache.borrowed);
+    node_say(answer, "metric world_damaged_frames %llu", (ull)cache.dropped_frames);
     node_say(answer, "metric world_unseen_writes %llu", (ull)cache.unseen_writes);
     node_say(answer, "metric paging_misses %llu", (ull)paging.misses);
     node_say(answer, "metric paging_stalls %llu", (ull)paging.stalls);
@@ -718,6 +719,8 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
         command_grow(node, &answer);
     } else if (strcmp(text, "scrub") == 0 && part) {
         repair_scrub_now(node);
+        node_memory_scrub_now(node);
+        node_agreement_acknowledge(node);
         node_say(&answer, "ok");
     } else if (strncmp(text, "suspend ", 8) == 0 && part) {
         command_suspend(node, &answer, text + 8);

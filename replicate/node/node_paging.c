@@ -1,8 +1,6 @@
-#include <stdio.h>
 #include <string.h>
 
 #include "consensus/message_types.h"
-#include "include/event.h"
 #include "replicate/node/node_internal.h"
 
 #define NS_PER_MS 1000000ull
@@ -28,9 +26,7 @@ void node_paging_fail(struct node *node, uint32_t page, enum status status)
                          status_sentence(status));
         return;
     }
-    char why[REASON_BYTES_MAX];
-    (void)snprintf(why, sizeof why, "page store: page %u does not verify", (unsigned)page);
-    node_await_repair(node, why);
+    node_blocked_by(node, page);
 }
 
 void node_paging_lacks_frames(struct node *node)
@@ -268,28 +264,7 @@ static void exchange_lists(struct node *node)
     paging->is_asked = false;
 }
 
-static void scrub_frame(struct node *node)
-{
-    const enum status status = image_scrub_step(world_image(node->world));
-    if (status == STATUS_STALE) {
-        node_log(node, LOG_WARNING, "a page in memory was damaged; the disk has it intact");
-    } else if (status != STATUS_OK) {
-        node_restart(node, "a page in memory no longer has the hash it was captured with");
-    }
-}
-
-static void report_unseen_writes(struct node *node)
-{
-    if (cache_facts(node).unseen_writes > 0 && !node->paging.distrusts_dirty_bits) {
-        node->paging.distrusts_dirty_bits = true;
-        node_event(node, LOG_ERROR, EVENT_DEFECT,
-                   "a page changed on node %u without a dirty bit, so it uses none until it "
-                   "restarts; test its RAM",
-                   (unsigned)node->boot->node_number);
-    }
-}
-
-/* Lists and the scrub have no deadline: they are looked at while the node is awake anyway. */
+/* Lists have no deadline: they are looked at while the node is awake anyway. */
 void node_paging_tick(struct node *node)
 {
     struct node_paging *paging = &node->paging;
@@ -298,7 +273,7 @@ void node_paging_tick(struct node *node)
     world_paging_set_quota(node->world, catchup_write_quota(node->catchup));
     world_paging_tick(node->world, now_ns);
     const enum status failure = world_paging_failure(node->world, &page);
-    if (failure != STATUS_OK && !repair_save_discard(node)) {
+    if (failure != STATUS_OK) {
         node_paging_fail(node, page, failure);
         return;
     }
@@ -312,11 +287,6 @@ void node_paging_tick(struct node *node)
     if (now_ns - paging->told_ns >= WARM_EVERY_MS * NS_PER_MS) {
         paging->told_ns = now_ns;
         exchange_lists(node);
-        report_unseen_writes(node);
-    }
-    if (now_ns - paging->scrub_ns >= NODE_SCRUB_INTERVAL_MS * NS_PER_MS) {
-        paging->scrub_ns = now_ns;
-        scrub_frame(node);
     }
 }
 

@@ -24,8 +24,6 @@ struct node_paging {
     uint64_t last_index;   /* of the log, at the last step */
     uint64_t appended_ns;  /* when a step last found that changed */
     bool yields;           /* to commits, in this step */
-    uint64_t scrub_ns;
-    bool distrusts_dirty_bits;
 };
 
 /* The image has been loaded: read the warm pages, and then all others if they fit. */

@@ -100,7 +100,8 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane,
         return STATUS_OK;
     }
     if (lane == PEERS_LANE_RAFT &&
-        (message->type == NODE_MESSAGE_CONTRADICTION || message->type == NODE_MESSAGE_ALONE)) {
+        (message->type == NODE_MESSAGE_CONTRADICTION || message->type == NODE_MESSAGE_ALONE ||
+         message->type == NODE_MESSAGE_DIGEST)) {
         return node_agreement_message(node, peer, message);
     }
     if (lane == PEERS_LANE_RAFT &&

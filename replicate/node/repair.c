@@ -3,7 +3,6 @@
 #include "consensus/message_types.h"
 #include "include/event.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/store/store_write_off.h"
 
 #define MS 1000000ull
 #define SCRUB_PASS_NS (14ull * 24 * 3600 * 1000 * MS)
@@ -36,12 +35,15 @@ static enum status filter(struct node *node, uint32_t page, enum status status)
     if (status != STATUS_CORRUPT) {
         return status;
     }
-    if (store_broken(node->store) != NULL || store_repairs(node->store, page) ||
-        node->repair.write_off == WRITE_OFF_RUNS) {
+    if (store_broken(node->store) != NULL || store_repairs(node->store, page)) {
         return STATUS_BUSY;
     }
-    node->repair.gives_way |= (node->leading && node->repair.has_doubts) ||
-                              (node->repair.is_applying && !node_is_sole_voter(node));
+    const bool is_required = node->repair.is_applying || node->filling;
+    if (is_required) {
+        node_blocked_by(node, page);
+    }
+    node->repair.gives_way |=
+        (node->leading && node->repair.has_doubts) || (is_required && !node_is_sole_voter(node));
     return wants_rejoin(node) ? STATUS_BUSY : status;
 }
 
@@ -146,14 +148,6 @@ static struct seal_context context_of(const struct store_damage *wanted)
                               : seal_context_map_node(WORLD_NUMBER, wanted->level, wanted->page);
 }
 
-/* Above level 2 the search would take too long, and no write-off is large enough. */
-static bool may_have_pages(const struct node *node, const struct store_damage *wanted)
-{
-    const uint32_t pages = wanted->level == 1 ? STORE_FANOUT : STORE_FANOUT * STORE_FANOUT;
-    return wanted->level > 2 ||
-           image_has_any(world_image(node->world), wanted->page, wanted->page + pages);
-}
-
 /* Outlines are kept in checkpoints. So a node whose own is older than the asker's makes one. */
 static void deny(struct node *node, struct repair_message *message, enum status status)
 {
@@ -168,7 +162,7 @@ static void deny(struct node *node, struct repair_message *message, enum status 
         node_want_checkpoint(node);
     }
     message->epoch = message->hash == 0 ? saved : applied;
-    message->flags = (has_damage ? (uint32_t)REPAIR_HAS_DAMAGE : 0) |
+    message->flags = REPAIR_HAS_PAGES | (has_damage ? (uint32_t)REPAIR_HAS_DAMAGE : 0) |
                      (is_behind || status == STATUS_CORRUPT ? (uint32_t)REPAIR_HAS_NONE : 0);
 }
 
@@ -189,9 +183,6 @@ static void answer_peer(struct node *node, unsigned peer)
                   message->tag);
     } else {
         deny(node, message, status);
-        if (status == STATUS_CORRUPT && may_have_pages(node, &wanted)) {
-            message->flags |= REPAIR_HAS_PAGES;
-        }
     }
     send_to(node, peer, NODE_MESSAGE_REPAIR_ANSWER, message, status == STATUS_OK ? content : NULL);
     request->is_open = false;
@@ -218,7 +209,6 @@ static enum status take_answer(struct node *node, unsigned peer,
     if (sealed == NULL) {
         repair->have_none |= (message->flags & REPAIR_HAS_NONE) != 0 ? bit : 0;
         repair->denied |= message->epoch >= repair->epoch ? bit : repair->have_none;
-        repair->have_pages |= (message->flags & REPAIR_HAS_PAGES) != 0 ? bit : 0;
         repair->have_damage &= ~bit;
         repair->have_damage |= (message->flags & REPAIR_HAS_DAMAGE) != 0 ? bit : 0;
         return STATUS_OK;
@@ -279,6 +269,37 @@ static void report_rebuilt(struct node *node, struct store_damage_facts facts)
     repair->rebuilt = facts.rebuilt;
 }
 
+static void reread_step(struct node *node)
+{
+    const uint32_t slot = store_reread_step(node->store);
+    if (slot == 0) {
+        return;
+    }
+    node->repair.gives_way = false; /* the next read that fails sets it again */
+    node->repair.damage.slot = node->repair.damage.slot == slot ? 0 : node->repair.damage.slot;
+    if (is_told(++node->repair.returned)) {
+        node_event(node, LOG_WARNING, EVENT_DISK,
+                   "node %u can read slot %u of its disk again; check that disk and its cables",
+                   (unsigned)node->boot->node_number, (unsigned)slot);
+    }
+}
+
+static void report_loss(struct node *node, bool all_denied)
+{
+    const struct store_damage *damage = &node->repair.damage;
+    if (damage->is_local) {
+        node_event(node, LOG_ERROR, EVENT_DISK,
+                   "node %u cannot read slot %u of its disk, which describes a restore point or "
+                   "its checkpoint",
+                   (unsigned)node->boot->node_number, (unsigned)damage->slot);
+        return;
+    }
+    node_event(node, LOG_ERROR, EVENT_DISK,
+               "node %u cannot repair %spage %u in slot %u of its disk: no node %shas a copy",
+               (unsigned)node->boot->node_number, damage->of_map ? "the map block above " : "",
+               (unsigned)damage->page, (unsigned)damage->slot, all_denied ? "" : "that answers ");
+}
+
 static void give_up(struct node *node, uint32_t peers, uint64_t now_ns)
 {
     struct repair *repair = &node->repair;
@@ -289,12 +310,7 @@ static void give_up(struct node *node, uint32_t peers, uint64_t now_ns)
     if (store_damage_give_up(node->store, damage, is_certain)) {
         node_want_checkpoint(node); /* the world may have overwritten the block */
         if (is_told(++repair->lost)) {
-            node_event(node, LOG_ERROR, EVENT_DISK,
-                       "node %u cannot repair %spage %u in slot %u of its disk: no node %shas a "
-                       "copy",
-                       (unsigned)node->boot->node_number,
-                       damage->of_map ? "the map block above " : "", (unsigned)damage->page,
-                       (unsigned)damage->slot, repair->denied == peers ? "" : "that answers ");
+            report_loss(node, repair->denied == peers);
         }
     }
     repair->damage.slot = 0;
@@ -315,7 +331,8 @@ static void ask_peers(struct node *node, uint64_t now_ns)
     if (!node_majority(node)) { /* nothing runs anyway, and the others may come */
         repair->since_ns = now_ns;
     }
-    if (repair->denied == peers || now_ns - repair->since_ns >= GIVE_UP_MS * MS) {
+    if ((repair->denied == peers || now_ns - repair->since_ns >= GIVE_UP_MS * MS) &&
+        store_damage_lasts(node->store, damage)) {
         give_up(node, peers, now_ns);
         return;
     }
@@ -360,7 +377,6 @@ void repair_peer_up(struct node *node)
     store_damage_retry(node->store);
     node->repair.has_doubts = node->repair.gives_way = false;
     node->repair.ask_ns = 0;
-    node->repair.have_pages = 0;
 }
 
 void repair_forget_peer(struct node *node, unsigned peer)
@@ -372,53 +388,6 @@ void repair_forget_peer(struct node *node, unsigned peer)
     repair->have_damage &= others;
     repair->requests[peer].is_open = false;
     repair_peer_up(node); /* a doubt may have been about that peer */
-}
-
-/* --- Writing off --- */
-
-/* A peer that remembers the true hash of one of the pages would come to another digest. */
-static bool may_write_off(const struct node *node)
-{
-    const struct store_damage_facts facts = damage_facts(node);
-    return world_hosting(node->world) && node->repair.write_off != WRITE_OFF_FAILED &&
-           node->repair.have_pages == 0 && facts.checkpoint_lacks && !facts.peers_may_have;
-}
-
-bool repair_save_discard(struct node *node)
-{
-    if (!may_write_off(node) || !world_paging_retry_discard(node->world)) {
-        return false;
-    }
-    node->repair.write_off = WRITE_OFF_RUNS;
-    return true;
-}
-
-static void watch_catchups(struct node *node, bool checkpoint_lacks)
-{
-    struct catchup_facts facts;
-    catchup_facts(node->catchup, &facts);
-    if (checkpoint_lacks && facts.unreadable != node->repair.unreadable && may_write_off(node)) {
-        node->repair.write_off = WRITE_OFF_RUNS;
-    }
-    node->repair.unreadable = facts.unreadable;
-}
-
-static void write_off_step(struct node *node)
-{
-    uint32_t pages = 0;
-    const bool may_begin = world_hosting(node->world) && node->repair.have_pages == 0;
-    const enum status status =
-        store_write_off_step(node->store, world_image(node->world), may_begin, &pages);
-    if (status == STATUS_OK) {
-        node->repair.write_off = WRITE_OFF_NONE;
-        node_event(node, LOG_ERROR, EVENT_DISK,
-                   "node %u gives up %u pages, since no disk has their part of the map",
-                   (unsigned)node->boot->node_number, (unsigned)pages);
-    } else if (status != STATUS_BUSY) {
-        node->repair.write_off = may_begin ? WRITE_OFF_FAILED : WRITE_OFF_NONE;
-        node_log(node, LOG_ERROR, "page store: the lost part of the map cannot be replaced: %s",
-                 status_sentence(status));
-    }
 }
 
 /* --- Giving the disk up --- */
@@ -521,7 +490,7 @@ void repair_tick(struct node *node)
         node_await_repair(node, broken);
         return;
     }
-    if (wants_rejoin(node)) {
+    if (wants_rejoin(node) && !node->blocked.skips) {
         rejoin_step(node, now_ns);
     }
     if (node->disk != STORE_DISK_OK) {
@@ -531,10 +500,7 @@ void repair_tick(struct node *node)
     if (facts.lost_before) { /* only the count was stored */
         repair_scrub_now(node);
     }
-    watch_catchups(node, facts.checkpoint_lacks);
-    if (node->repair.write_off == WRITE_OFF_RUNS) {
-        write_off_step(node);
-    }
+    reread_step(node);
     report_rebuilt(node, facts);
     FOR_EACH_NODE (peer, node_peers(node)) {
         if (node->repair.requests[peer].is_open) {
@@ -553,8 +519,7 @@ uint64_t repair_deadline_ns(const struct node *node)
 {
     const struct repair *repair = &node->repair;
     struct store_damage damage;
-    bool waits = store_damage_next(node->store, &damage) || wants_rejoin(node) ||
-                 repair->write_off == WRITE_OFF_RUNS;
+    bool waits = store_damage_next(node->store, &damage) || wants_rejoin(node);
     FOR_EACH_NODE (peer, node_peers(node)) {
         waits |= repair->requests[peer].is_open;
     }
@@ -575,7 +540,7 @@ void repair_say_status(const struct node *node, const struct node_answer *answer
              "store scrubbed_ms %llu scrub_done %u scrub_blocks %u scrubbing %d repaired %llu "
              "lost %llu catchup_done %u catchup_left %u catchup_ms %llu damaged %u",
              (ull)scrub.ended_ms, (unsigned)scrub.done, (unsigned)scrub.blocks,
-             node->repair.scrubs_fast, (ull)node->repair.repaired, (ull)node->repair.lost,
-             (unsigned)catchup.pages_done, (unsigned)catchup.pages_left,
+             node->repair.scrubs_fast || node->memory.scrubs_fast, (ull)node->repair.repaired,
+             (ull)node->repair.lost, (unsigned)catchup.pages_done, (unsigned)catchup.pages_left,
              (ull)(catchup.elapsed_ns / MS), (unsigned)damage_facts(node).lost);
 }

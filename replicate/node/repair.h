@@ -2,14 +2,14 @@
  *
  * A node looks for what its store wants in its own memory and images, and then asks its peers. It
  * takes one page or outline at a time, and whoever needs that block waits. It keeps voting and
- * serving peers meanwhile. A block is *lost* when nobody has it.
+ * serving peers meanwhile. A block is *lost* when nobody has it, and reading it again has not
+ * helped.
  *
  * The peers may have a newer version, or be away. A node whose world needs such a block gives its
  * disk up and rejoins (node_await_repair), but only once the others can do without it.
  *
- * A map node that nobody has stays as it is, since the disk may yet return it. The leader writes it
- * off (store_write_off.h) only when the world discards a page below it, or a peer needs the
- * checkpoint. The followers then find another version there, and rejoin. */
+ * A lost block stays as it is, since the disk may yet return it. A world that cannot do without it
+ * waits (node_blocked.h). */
 #ifndef EIDOLON_REPLICATE_REPAIR_H
 #define EIDOLON_REPLICATE_REPAIR_H
 
@@ -22,7 +22,7 @@ struct node_answer;
 enum {
     REPAIR_HAS_DAMAGE = 1u << 0, /* the sender may have to rejoin itself */
     REPAIR_HAS_NONE = 1u << 1, /* it has no intact version of that block, and its log brings none */
-    REPAIR_HAS_PAGES = 1u << 2, /* its memory may have pages below that map node */
+    REPAIR_HAS_PAGES = 1u << 2, /* keeps a leader up to release 0.14.2 from writing the node off */
 };
 
 /* The header of NODE_MESSAGE_REPAIR, and of its answer, whose body is the sealed page or outline,
@@ -52,16 +52,14 @@ struct repair {
     uint32_t cursor; /* of the search here; UINT32_MAX: it is over */
     unsigned giver;  /* the node that supplied `content`; 0: none yet */
     /* A bit for each peer: it should have the block, and does not; then the flags above. */
-    uint32_t denied, have_none, have_damage, have_pages;
+    uint32_t denied, have_none, have_damage;
     bool has_doubts;    /* a page was given up before all peers replied */
     bool gives_way;     /* the world needs a lost page, which another node may have */
     bool is_applying;   /* the present read is for a committed delta */
     uint64_t retry_ns;  /* while it cannot give its disk up: when it asks again */
     unsigned successor; /* to which it last tried to pass its leadership */
     uint32_t rebuilt;   /* map nodes that have been reported */
-    uint64_t repaired, lost;
-    enum { WRITE_OFF_NONE, WRITE_OFF_RUNS, WRITE_OFF_FAILED } write_off;
-    uint64_t unreadable; /* as in struct catchup_facts, when it was last looked at */
+    uint64_t repaired, lost, returned;
     struct repair_request {
         bool is_open;
         uint32_t cursor;
@@ -76,8 +74,6 @@ struct repair {
 struct page_source repair_source(struct node *node);
 void repair_tick(struct node *node);
 uint64_t repair_deadline_ns(const struct node *node);
-/* Call when a damaged block stops the world. True: it waits for a write-off instead. */
-bool repair_save_discard(struct node *node);
 /* The second lane to a peer is up: it may have what was lost. */
 void repair_peer_up(struct node *node);
 /* The number is free now, or has another holder. */

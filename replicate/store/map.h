@@ -108,7 +108,8 @@ struct walk_scope {
     const struct tree *tree;
     const struct tree *const *others;
     uint32_t other_count;
-    bool skips_owned; /* slots count as another's if the bitmap has them */
+    bool skips_owned;      /* slots count as another's if the bitmap has them */
+    bool skips_unreadable; /* a node of another map that cannot be read shares nothing */
 };
 
 struct visit {
@@ -122,7 +123,7 @@ struct visit {
     uint32_t node_count;
     uint32_t end;               /* the cursor behind all this, or behind what cannot be read */
     const struct tree *damaged; /* which map that is */
-    uint32_t level;             /* of the node at which the descent ended */
+    uint32_t level, slot;       /* of the node at which the descent ended */
 };
 
 /* The next blocks from page `cursor` on. EMPTY: none are left. */
@@ -139,6 +140,13 @@ struct changes {
     struct store_page_reference *references;
     uint32_t count, count_max, missing;
     uint32_t nodes; /* above them */
+    /* Unless `level` is 0, the last change is not of a page. It replaces the node of that level
+     * above its page, without reading it. */
+    struct graft {
+        uint32_t level;
+        struct disk_block_reference reference; /* zeros: the node becomes absent */
+        uint8_t summary[STORE_SUMMARY_BYTES];
+    } graft;
 };
 
 struct merge {

@@ -131,10 +131,8 @@ static enum status open_below(struct store *store, uint32_t page)
 {
     const uint32_t level = store->merge.lowest - 1, index = map_index(page, level);
     struct open_node *open = &store->merge.levels[level - 1];
-    static const struct tree empty;
-    const struct tree *tree = write_off_replaces(store, level, index) ? &empty : &store->work.tree;
     const union store_node *node;
-    const enum status status = map_node(store, tree, level, index, READ_NOW, &node);
+    const enum status status = map_node(store, &store->work.tree, level, index, READ_NOW, &node);
     if (status == STATUS_OK) {
         open->node = *node;
         open->index = index;
@@ -158,6 +156,18 @@ static void apply(struct store *store, uint32_t at)
     *old = *fresh;
 }
 
+static void apply_graft(struct store *store, uint32_t at)
+{
+    const struct graft *graft = &store->changes.graft;
+    struct open_node *parent = &store->merge.levels[graft->level];
+    const uint32_t child = map_index(store->changes.pages[at], graft->level) % STORE_FANOUT;
+    store->next.totals.nodes += graft->reference.slot != 0;
+    store->next.totals.nodes -= parent->node.nodes[child].slot != 0;
+    parent->node.nodes[child] = graft->reference;
+    memcpy(parent->node.summaries[child], graft->summary, sizeof graft->summary);
+    parent->changed = true;
+}
+
 enum status merge_step(struct store *store)
 {
     struct merge *merge = &store->merge;
@@ -173,14 +183,17 @@ enum status merge_step(struct store *store)
             store->next.tree = (struct tree){*root, root->slot != 0 ? store->levels : 0, 0};
             return STATUS_EMPTY;
         }
+        const uint32_t level = merge->next + 1 == changes->count ? changes->graft.level : 0;
         if (!is_over && changes_miss(changes, merge->next)) {
             merge->next++;
-        } else if (is_over ||
+        } else if (is_over || merge->lowest <= level ||
                    open->index != map_index(changes->pages[merge->next], merge->lowest)) {
             status = close_lowest(store);
             closed++;
-        } else if (merge->lowest > 1) {
+        } else if (merge->lowest > level + 1) {
             status = open_below(store, changes->pages[merge->next]);
+        } else if (level > 0) {
+            apply_graft(store, merge->next++);
         } else {
             apply(store, merge->next++);
         }

@@ -85,7 +85,7 @@ static enum status look_at(struct store *store, const struct walk_scope *scope,
     for (; known->asked < scope->other_count; known->asked++) {
         *read = scope->others[known->asked];
         status = ask(store, &family, *read, &known->own);
-        if (status != STATUS_OK) {
+        if (status == STATUS_BUSY || (status != STATUS_OK && !scope->skips_unreadable)) {
             return status;
         }
     }
@@ -127,6 +127,7 @@ enum status walk_next(struct store *store, struct walk *walk, const struct walk_
         const union store_node *node;
         visit->end = end_of(tree, at);
         visit->level = level;
+        visit->slot = at->reference.slot;
         const enum status status = look_at(store, scope, at, known, &visit->damaged, &node);
         if (status == STATUS_BUSY && level == 1) {
             map_hint_leaves(store, visit->damaged, at->index / STORE_FANOUT,

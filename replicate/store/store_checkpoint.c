@@ -63,7 +63,8 @@ enum status store_checkpoint_begin(struct store *store, struct image *image,
         return STATUS_NO_SPACE;
     }
     holders_set(store, &store->work, &store->base);
-    store->next_checkpoint = *checkpoint;
+    saving->is_spill = checkpoint == NULL;
+    store->next_checkpoint = saving->is_spill ? store->checkpoint : *checkpoint;
     store->past.next_list = store->past.told;
     saving->image = image;
     saving->next = saving->put = saving->taken = 0;
@@ -154,7 +155,7 @@ static enum status pages_step(struct store *store, uint64_t begun_ns)
     for (uint32_t count = 0; status == STATUS_OK && !step_is_over(store, count, begun_ns);
          count++) {
         if (store->changes.missing == 0) {
-            commit_begin(store, false);
+            commit_begin(store, store->saving.is_spill);
             break;
         }
         status = seal_next_page(store);
@@ -168,7 +169,7 @@ void checkpoint_end(struct store *store, bool durable)
     if (store->job == JOB_CHECKPOINT) {
         const bool saved = durable && !store->saving.base_replaced;
         if (saved) {
-            holders_set(store, &store->base, &store->current);
+            holders_set(store, &store->base, &store->work);
         }
         image_checkpoint_ended(store->saving.image, saved);
     }

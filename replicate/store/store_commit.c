@@ -40,6 +40,7 @@ void commit_open(struct store *store, enum store_job job, enum store_phase phase
     store->job = job;
     store->phase = phase;
     store->changes.count = store->changes.missing = store->changes.nodes = 0;
+    store->changes.graft = (struct graft){0};
     store->commit = (struct commit){.status = STATUS_OK};
     writes_begin(store);
 }
@@ -93,6 +94,10 @@ static enum status nodes_step(struct store *store)
     const enum status status = merge_step(store);
     if (status != STATUS_EMPTY) {
         return status;
+    }
+    if (install_is_running(store) && store->intake.lacks_sums && !store->commit.is_part) {
+        store->next.totals.hashes = record_page_hashes(&store->next_checkpoint);
+        store->next.totals.pages = store->intake.outlines.pages;
     }
     if (store->job != JOB_UPKEEP && !store->commit.is_part &&
         store->next.totals.hashes != record_page_hashes(&store->next_checkpoint)) {

@@ -104,15 +104,9 @@ bool holders_is_needed(const struct store *store, const struct tree *tree)
            (tree->root.slot == store->base.tree.root.slot && !is_leaving);
 }
 
-void holders_lose(struct store *store, const struct tree *tree, enum status status)
+void holders_drop_if_part(struct store *store, const struct tree *tree)
 {
-    const uint32_t slot = tree->root.slot;
-    for (uint32_t row = 0; (row = table_next_row(store, row)) < MOMENTS_MAX; row++) {
-        if (store->past.rows.trees[row].root.slot == slot) {
-            table_lose(store, store_moments(store)->moments[row].number, status);
-        }
-    }
-    if (store->part.tree.root.slot == slot) {
+    if (store->part.tree.root.slot == tree->root.slot) {
         (void)store_drop_part(store);
     }
 }

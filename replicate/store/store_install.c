@@ -30,6 +30,8 @@ static enum status begin(struct store *store, enum store_job job,
         commit_open(store, job, PHASE_PULL);
         store->next_checkpoint = *checkpoint;
         store->intake = (struct intake){.outlines = *outlines};
+        store->intake.outlines.pages =
+            outlines->pages < store->pages_max ? outlines->pages : store->pages_max;
     }
     return status;
 }
@@ -55,7 +57,8 @@ static void choose_nearest(struct store *store)
         from--;
     }
     const uint32_t row = table_next_row(store, from);
-    store->intake.loads = row < MOMENTS_MAX;
+    store->intake.loads =
+        row < MOMENTS_MAX && !repairs_need_image(store, &store->past.rows.table.images[row]);
     if (store->intake.loads) {
         load_begin(store, NULL, row);
     } else {
@@ -80,7 +83,7 @@ enum status store_moment_install(struct store *store, uint32_t number,
     return status;
 }
 
-static bool is_installing(const struct store *store)
+bool install_is_running(const struct store *store)
 {
     return store->job == JOB_INSTALL || store->job == JOB_RESTORE_POINT;
 }
@@ -166,15 +169,14 @@ enum status store_install_page(struct store *store, const struct sealed_page *pa
 uint32_t store_install_left(const struct store *store)
 {
     const struct intake *intake = &store->intake;
-    if (!is_installing(store)) {
+    if (!install_is_running(store)) {
         return 0;
     }
     if (compare_is_over(store) && !intake->is_cut_short) {
         return store->changes.missing;
     }
     const uint32_t here = store->work.totals.pages + intake->added;
-    const uint32_t all =
-        intake->outlines.pages < store->pages_max ? intake->outlines.pages : store->pages_max;
+    const uint32_t all = intake->outlines.pages;
     return store->changes.missing + (all > here ? all - here : 1);
 }
 
@@ -199,7 +201,7 @@ void store_install_wake(struct store *store)
 
 bool store_install_cut_short(struct store *store)
 {
-    if (!is_installing(store) || (store->phase != PHASE_PULL && !store->commit.is_part)) {
+    if (!install_is_running(store) || (store->phase != PHASE_PULL && !store->commit.is_part)) {
         return false;
     }
     store->commit.pace.waits &= store->intake.is_cut_short;
@@ -211,10 +213,9 @@ static enum status load_nearest(struct store *store)
 {
     const enum status status = load_step(store);
     if (status == STATUS_CORRUPT) {
-        choose_nearest(store);
-    } else if (status == STATUS_EMPTY) {
-        store->intake.loads = false;
+        holders_set(store, &store->work, &store->current);
     }
+    store->intake.loads = status == STATUS_OK || status == STATUS_BUSY;
     return status == STATUS_BUSY ? STATUS_BUSY : STATUS_OK;
 }
 
@@ -255,7 +256,7 @@ static enum status pull_step(struct store *store)
 enum status store_install_step(struct store *store)
 {
     uint64_t begun_ns;
-    if (!is_installing(store)) {
+    if (!install_is_running(store)) {
         return STATUS_EMPTY;
     }
     if (!pace_allows(store, &store->commit.pace, &begun_ns)) {
@@ -276,10 +277,12 @@ enum status store_install_step(struct store *store)
         status == STATUS_IO_ERROR && !store->writes.failed && store->phase <= PHASE_NODES;
     if ((status == STATUS_CORRUPT || read_failed) && store->work.tree.levels != 0 &&
         !store_repairs_map(store)) {
-        holders_lose(store, &store->work.tree, status);
+        holders_drop_if_part(store, &store->work.tree);
     }
     if (status == STATUS_INVALID && store->job == JOB_INSTALL) { /* the part may be to blame */
         (void)store_drop_part(store);
+    } else if (status == STATUS_INVALID && !store_moment_is_stored(store, store->intake.moment)) {
+        store_moment_forget(store, store->intake.moment);
     }
     store->repairs.lost_before += status == STATUS_EMPTY ? store->intake.lost : 0;
     commit_close(store);

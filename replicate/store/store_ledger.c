@@ -214,9 +214,12 @@ static bool has_root(const struct tree *trees, uint32_t count, uint32_t slot)
 void ledger_seal_begin(struct store *store)
 {
     struct ledger *ledger = &store->ledger;
-    const struct tree *holders[HOLDERS_MAX];
+    const struct tree *holders[HOLDERS_MAX + 1];
     const struct tree kept[] = {next_checkpoint_image(store)->tree, store->commit.part.tree};
-    const uint32_t count = holders_list(store, NULL, holders);
+    uint32_t count = holders_list(store, NULL, holders);
+    if (store->job != JOB_REBUILD && store->next.tree.levels != 0) {
+        holders[count++] = &store->next.tree; /* it becomes the work */
+    }
     ledger->listed_count = 0;
     for (uint32_t at = 0; at < count; at++) {
         const uint32_t slot = holders[at]->root.slot;

@@ -17,9 +17,8 @@ void load_begin(struct store *store, const void *who, uint32_t row)
 
 static enum status load_record(struct store *store, struct load *load)
 {
-    const struct seal_context context = seal_context_world_record(WORLD_NUMBER);
     struct restore_point_totals told;
-    enum status status = reads_open(store, &context, &load->image.world_record, store->scratch);
+    const enum status status = table_read_record(store, &load->image);
     if (status != STATUS_OK) {
         return status;
     }
@@ -27,18 +26,18 @@ static enum status load_record(struct store *store, struct load *load)
     memcpy(&told, store->scratch + LEDGER_OFFSET, sizeof told);
     store->work.totals = told.magic == TOTALS_MAGIC ? told.totals : store->current.totals;
     load->stage = told.magic == TOTALS_MAGIC ? LOAD_DONE : LOAD_ADDED;
-    return install_check(store, &load->checkpoint) == STATUS_OK ? STATUS_OK : STATUS_CORRUPT;
+    return install_check(store, &load->checkpoint) == STATUS_OK ? STATUS_OK : STATUS_INVALID;
 }
 
 /* Releases up to 0.6 stored no totals. They follow from the differences to the checkpoint. */
 static enum status count_step(struct store *store, struct load *load)
 {
     const bool adds = load->stage == LOAD_ADDED;
-    const struct tree *other = adds ? &store->current.tree : &store->work.tree, *damaged;
+    const struct tree *other = adds ? &store->current.tree : &store->work.tree;
     const struct walk_scope scope = {.tree = adds ? &store->work.tree : &store->current.tree,
                                      .others = &other,
                                      .other_count = 1};
-    const enum status status = tally_step(store, &load->tally, &scope, &damaged);
+    const enum status status = tally_step(store, &load->tally, &scope);
     if (status != STATUS_EMPTY) {
         return status;
     }
@@ -69,7 +68,9 @@ enum status load_step(struct store *store)
          store->work.totals.hashes == record_page_hashes(&load->checkpoint))) {
         return STATUS_EMPTY;
     }
-    table_lose(store, load->number, status != STATUS_OK ? status : STATUS_CORRUPT);
+    if (status == STATUS_OK || status == STATUS_INVALID) {
+        table_reject(store, load->number);
+    }
     return STATUS_CORRUPT;
 }
 
@@ -127,7 +128,7 @@ static enum status verify_next(struct store *store, struct tally *tally)
 {
     const struct tree *current = &store->current.tree;
     const struct walk_scope scope = {
-        .tree = &store->work.tree, .others = &current, .other_count = 1};
+        .tree = &store->work.tree, .others = &current, .other_count = 1, .skips_unreadable = true};
     struct visit visit;
     if (tally->totals.pages + tally->totals.nodes >= MOMENTS_VERIFIED_MAX) {
         return STATUS_EMPTY;
@@ -156,9 +157,6 @@ enum status store_moment_verify(struct store *store)
         return status == STATUS_EMPTY ? STATUS_OK : STATUS_BUSY;
     }
     commit_close(store);
-    if (!store_lists_damage(store)) {
-        table_lose(store, store->past.load.number, status);
-    }
     return STATUS_CORRUPT;
 }
 

@@ -68,13 +68,13 @@ enum store_job {
     JOB_RESTORE_POINT,
     JOB_UPKEEP,
     JOB_REBUILD,
-    JOB_WRITE_OFF,
 };
 
 /* The order is part of the disk format. */
 enum store_copy { COPY_RECORD, COPY_ROOT, COPY_TABLE, COPY_BLOCKS = COPY_TABLE + TABLE_BLOCKS };
 
 enum {
+    RECORD_LEVEL = STORE_LEVELS_MAX + 1,
     HOLDERS_NAMED = STORE_ROLE_RESTORE_POINT,
     HOLDERS_MAX = HOLDERS_NAMED + MOMENTS_MAX + DROPPED_MAX,
     /* With more dropped images nothing begins: all other holders must still fit the list. */
@@ -103,6 +103,7 @@ struct commit {
 /* A checkpoint of an image. */
 struct saving {
     struct image *image;
+    bool is_spill;
     bool base_replaced; /* since it began */
     uint32_t next;      /* index of the next change */
     uint32_t *spare;    /* for sorting; then, for each change, whether its page was copied */
@@ -119,13 +120,15 @@ struct intake {
     bool loads;      /* the image to build upon */
     uint32_t cursor; /* all pages below are compared */
     uint32_t added;  /* pages of this round that the work lacks altogether */
-    uint32_t lost;   /* pages that came without their content */
+    uint32_t lost;   /* pages and map nodes that came without their content */
+    bool lacks_sums; /* of pages below an unreadable node, so the work's totals are wrong */
     bool is_cut_short;
     bool awaits_outline;
     struct compared {
         bool known;
         uint32_t index;
-        uint64_t present, differing; /* children */
+        uint64_t present, differing, equal; /* children; those of `equal` may be compared anyway */
+        uint8_t summaries[STORE_FANOUT][STORE_SUMMARY_BYTES]; /* the peer's */
     } levels[STORE_LEVELS_MAX];
 };
 
@@ -186,6 +189,7 @@ struct upkeep {
     uint32_t verified; /* ... whose pages below this have been read */
     struct tally survey;
     uint32_t surveyed;  /* holders done */
+    uint32_t awaited;   /* as store_survey_awaits */
     struct tally trial; /* reads the maps before a survey */
     uint32_t tried;     /* holders done */
     struct tally measuring;
@@ -195,13 +199,16 @@ struct upkeep {
 
 struct repairs {
     struct damaged_block {
-        uint32_t level; /* 0: a page */
+        uint32_t level; /* 0: a page; RECORD_LEVEL: the record of a restore point */
         uint32_t page;  /* of a map node: the first below it */
         enum { DAMAGE_NEW, DAMAGE_WRITTEN, DAMAGE_LOST } state;
         bool was_lost, is_certain;
         bool in_checkpoint;                    /* a read of the checkpoint or base met this node */
         struct store_page_reference reference; /* of a map node: without sums */
-        uint8_t summary[STORE_SUMMARY_BYTES];  /* of a map node */
+        uint8_t summary[STORE_SUMMARY_BYTES];  /* of a map node; zeros: it cannot be rebuilt */
+        uint32_t root_slot;                    /* then: of the last map in which a read met it */
+        uint32_t rereads;                      /* that have failed */
+        uint64_t reread_ns;                    /* when the next one is due */
     } blocks[STORE_DAMAGED_MAX];
     uint32_t count;
     uint32_t lost_before; /* lost blocks that may not be listed: a scrub finds them */
@@ -222,13 +229,6 @@ struct rebuild {
     struct store_damage wanted;
     enum { REBUILD_PULL, REBUILD_HAS_ALL, REBUILD_GRAFT, REBUILD_FLUSH } stage;
     struct store_outline path[STORE_LEVELS_MAX]; /* above the page at hand; level 0: none yet */
-};
-
-struct write_off {
-    struct tally tally; /* of the pages that can be found */
-    uint64_t checks;    /* the sum of those that were not found so far */
-    uint32_t pages;     /* of the checkpoint before */
-    bool has_sums;
 };
 
 struct discard {
@@ -289,7 +289,6 @@ struct store {
     struct discard discard;
     struct repairs repairs;
     struct rebuild rebuild;
-    struct write_off write_off;
     struct scrub_position scrub;
     struct scrubbing {
         struct walk walk;
@@ -350,8 +349,8 @@ void holders_set(struct store *store, struct stored_image *holder,
                  const struct stored_image *image);
 /* Is this the map of the checkpoint or of the base? */
 bool holders_is_needed(const struct store *store, const struct tree *tree);
-/* Drop an unreadable map's image, if that is a restore point or the part. */
-void holders_lose(struct store *store, const struct tree *tree, enum status status);
+/* This map cannot be read. If it is the part's, drop that: a peer has its content. */
+void holders_drop_if_part(struct store *store, const struct tree *tree);
 /* Take, or retire, the slots of store_heads. */
 void holders_take_heads(struct store *store);
 void holders_retire_heads(struct store *store);
@@ -434,9 +433,9 @@ MUST_CHECK enum status salvage_verify(struct store *store, const struct visit *v
 MUST_CHECK bool salvage_prune(struct store *store, uint32_t damaged_level, uint32_t page);
 
 /* --- store_upkeep.c --- */
-/* One visit. OK, BUSY; EMPTY: the totals are complete. Otherwise *damaged cannot be read. */
+/* One visit. OK, BUSY; EMPTY: the totals are complete. Otherwise a map cannot be read. */
 MUST_CHECK enum status tally_step(struct store *store, struct tally *tally,
-                                  const struct walk_scope *scope, const struct tree **damaged);
+                                  const struct walk_scope *scope);
 bool upkeep_allows_commit(const struct store *store);
 /* Will slots become free without the loss of a restore point? Begins what is needed for that. */
 bool upkeep_makes_room(struct store *store);
@@ -453,8 +452,10 @@ MUST_CHECK enum status table_load(struct store *store, char reason[REASON_BYTES_
 uint32_t table_row(const struct store *store, uint32_t number);
 /* The first such row from `row` on, or MOMENTS_MAX. */
 uint32_t table_next_row(const struct store *store, uint32_t row);
-/* Forget a restore point that cannot be read, and say so. */
-void table_lose(struct store *store, uint32_t number, enum status status);
+/* Forget a restore point whose verified blocks contradict each other, and say so. */
+void table_reject(struct store *store, uint32_t number);
+/* Read its record into scratch. OK, BUSY. CORRUPT: the block is listed as damaged. */
+MUST_CHECK enum status table_read_record(struct store *store, const struct table_image *image);
 /* Before a survey: forgotten images go, although the disk still names them. */
 void table_purge(struct store *store);
 /* False: no room now. */
@@ -463,7 +464,7 @@ void table_adopt(struct store *store);
 
 /* --- store_load.c: a restore point becomes the work --- */
 void load_begin(struct store *store, const void *who, uint32_t row);
-/* OK, BUSY: more to do. EMPTY. CORRUPT: it is forgotten. */
+/* OK, BUSY: more to do. EMPTY. CORRUPT: it cannot be read. */
 MUST_CHECK enum status load_step(struct store *store);
 
 /* --- store_compare.c --- */
@@ -473,6 +474,7 @@ MUST_CHECK enum status compare_step(struct store *store);
 bool compare_is_over(const struct store *store);
 
 /* --- store_install.c --- */
+bool install_is_running(const struct store *store);
 /* Validate a checkpoint to be installed. INVALID, UNSUPPORTED. */
 MUST_CHECK enum status install_check(const struct store *store,
                                      const struct checkpoint *checkpoint);
@@ -484,9 +486,13 @@ void repairs_note(struct store *store, uint32_t page, const struct store_page_re
 enum status repairs_note_node(struct store *store, const struct tree *tree, uint32_t level,
                               uint32_t index, const struct disk_block_reference *reference,
                               const uint8_t summary[STORE_SUMMARY_BYTES], enum status status);
+void repairs_note_record(struct store *store, const struct disk_block_reference *reference);
+/* Is a block of this image lost that no repair in place can bring back? */
+bool repairs_need_image(const struct store *store, const struct table_image *image);
 bool repairs_list_nodes(const struct store *store);
 /* The children of a node below which damage has been seen, in any map. */
 uint64_t repairs_below(const struct store *store, uint32_t level, uint32_t index);
+void repairs_note_place(struct store *store, uint32_t page);
 /* NULL: no damage of the slot is known. */
 struct damaged_block *repairs_find(struct store *store, uint32_t slot);
 void repairs_forget(struct store *store, uint32_t slot);
@@ -509,7 +515,11 @@ MUST_CHECK enum status repairs_rewrite_node(struct store *store, uint32_t level,
 const uint8_t *repairs_rewritten(const struct store *store,
                                  const struct disk_block_reference *reference);
 
+/* --- store_reread.c --- */
+void reread_schedule(const struct store *store, struct damaged_block *entry);
+
 /* --- store_rebuild.c --- */
+bool rebuild_is_of(const struct store *store, uint32_t slot);
 /* As store_damage_next and store_repair, for map nodes. */
 bool rebuild_wants(const struct store *store, struct store_damage *out);
 MUST_CHECK enum status rebuild_take(struct store *store, const struct store_damage *wanted,
@@ -518,9 +528,5 @@ MUST_CHECK enum status rebuild_take(struct store *store, const struct store_dama
 void rebuild_cancel(struct store *store, uint32_t slot);
 /* One step of JOB_REBUILD; in phase PULL only when no dropped image is left. OK, BUSY. */
 MUST_CHECK enum status rebuild_step(struct store *store);
-
-/* --- store_write_off.c --- */
-/* Do the changes of a write-off replace all that is below this node? */
-bool write_off_replaces(const struct store *store, uint32_t level, uint32_t index);
 
 #endif

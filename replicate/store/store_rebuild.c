@@ -20,6 +20,11 @@ static bool is_running(const struct store *store)
     return store->job == JOB_REBUILD;
 }
 
+bool rebuild_is_of(const struct store *store, uint32_t slot)
+{
+    return is_running(store) && store->rebuild.slot == slot;
+}
+
 /* The node that is being rebuilt, or is next. NULL: none. */
 static const struct damaged_block *node_at_hand(const struct store *store)
 {
@@ -76,6 +81,7 @@ bool rebuild_wants(const struct store *store, struct store_damage *out)
         *out = (struct store_damage){
             .slot = node->reference.slot, .of_map = true, .level = node->level, .page = node->page};
         memcpy(out->summary, node->summary, sizeof out->summary);
+        out->is_local = !map_summary_known(node->summary);
     }
     return node != NULL;
 }
@@ -135,7 +141,7 @@ enum status rebuild_take(struct store *store, const struct store_damage *wanted,
 
 void rebuild_cancel(struct store *store, uint32_t slot)
 {
-    if (is_running(store) && store->rebuild.slot == slot) {
+    if (rebuild_is_of(store, slot)) {
         commit_close(store);
     }
 }

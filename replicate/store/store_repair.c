@@ -16,11 +16,17 @@ struct damaged_block *repairs_find(struct store *store, uint32_t slot)
     return NULL;
 }
 
+static bool is_local(const struct damaged_block *entry)
+{
+    return entry->level > 0 && !map_summary_known(entry->summary);
+}
+
 void repairs_forget(struct store *store, uint32_t slot)
 {
     struct repairs *repairs = &store->repairs;
     struct damaged_block *entry = repairs_find(store, slot);
     if (entry != NULL) {
+        store->past.changes += entry->was_lost && is_local(entry);
         const struct damaged_block *last = &repairs->blocks[--repairs->count];
         memmove(entry, entry + 1, (size_t)(last - entry) * sizeof *entry);
     }
@@ -54,7 +60,7 @@ void repairs_leave_checkpoint(struct store *store)
     }
 }
 
-/* Such a page has no tag, so no content can repair it (store_write_off.h). */
+/* Releases up to 0.14.2 replaced a lost leaf by pages without a tag, which nothing can repair. */
 static bool is_written_off(const struct store_page_reference *reference)
 {
     return (hash64_load(reference->tag) | hash64_load(reference->tag + 8)) == 0;
@@ -77,7 +83,10 @@ static struct damaged_block *note(struct store *store, const struct damaged_bloc
     struct damaged_block *entry = repairs_find(store, block->reference.slot);
     if (entry == NULL && (repairs->count < STORE_DAMAGED_MAX || forget_oldest_lost(store))) {
         entry = &repairs->blocks[repairs->count++];
+        const struct disk_block_reference reference = map_block_of(&block->reference);
         *entry = *block;
+        reads_forget(store, &reference); /* a hint leaves its result behind */
+        reread_schedule(store, entry);
     }
     return entry;
 }
@@ -90,8 +99,9 @@ void repairs_note(struct store *store, uint32_t page, const struct store_page_re
     }
 }
 
-static void note_place(struct repairs *repairs, uint32_t page)
+void repairs_note_place(struct store *store, uint32_t page)
 {
+    struct repairs *repairs = &store->repairs;
     for (uint32_t at = 0; at < repairs->nodes_noted && at < STORE_DAMAGED_MAX; at++) {
         if (repairs->node_pages[at] == page) {
             return;
@@ -100,23 +110,40 @@ static void note_place(struct repairs *repairs, uint32_t page)
     repairs->node_pages[repairs->nodes_noted++ % STORE_DAMAGED_MAX] = page;
 }
 
+static struct damaged_block describe(uint32_t level, const struct disk_block_reference *reference)
+{
+    struct damaged_block block = {.level = level, .reference.slot = reference->slot};
+    memcpy(block.reference.nonce, reference->nonce, sizeof reference->nonce);
+    memcpy(block.reference.tag, reference->tag, sizeof reference->tag);
+    return block;
+}
+
+void repairs_note_record(struct store *store, const struct disk_block_reference *reference)
+{
+    const struct damaged_block block = describe(RECORD_LEVEL, reference);
+    if (store->config.awaits_repairs) {
+        (void)note(store, &block);
+    }
+}
+
 enum status repairs_note_node(struct store *store, const struct tree *tree, uint32_t level,
                               uint32_t index, const struct disk_block_reference *reference,
                               const uint8_t summary[STORE_SUMMARY_BYTES], enum status status)
 {
-    struct damaged_block block = {.level = level,
-                                  .page = (uint32_t)(index * map_span(level)),
-                                  .reference.slot = reference->slot};
+    struct damaged_block block = describe(level, reference);
     const bool is_needed = holders_is_needed(store, tree);
-    note_place(&store->repairs, block.page);
-    if (store->config.awaits_repairs && map_summary_known(summary) &&
-        store->ledger.state != LEDGER_SURVEYING && !holders_is_dropped(store, tree)) {
-        memcpy(block.reference.nonce, reference->nonce, sizeof reference->nonce);
-        memcpy(block.reference.tag, reference->tag, sizeof reference->tag);
-        memcpy(block.summary, summary, sizeof block.summary);
+    block.page = (uint32_t)(index * map_span(level));
+    repairs_note_place(store, block.page);
+    if (store->config.awaits_repairs && !store->upkeep.salvages &&
+        !holders_is_dropped(store, tree)) {
+        if (store->ledger.state != LEDGER_SURVEYING) { /* a rebuild needs the bitmap */
+            memcpy(block.summary, summary, sizeof block.summary);
+        }
         struct damaged_block *entry = note(store, &block);
         if (entry != NULL) {
             entry->in_checkpoint |= is_needed;
+            store->past.changes += is_local(entry) && entry->root_slot != tree->root.slot;
+            entry->root_slot = tree->root.slot;
         }
         return STATUS_CORRUPT;
     }
@@ -139,6 +166,7 @@ bool repairs_lose(struct store *store, uint32_t slot, bool is_certain)
     entry->was_lost = true;
     entry->is_certain = is_certain;
     store->upkeep.commit_wanted |= is_news; /* persist it in the ledger */
+    store->past.changes += is_news && is_local(entry);
     return is_news;
 }
 
@@ -160,6 +188,19 @@ uint64_t repairs_below(const struct store *store, uint32_t level, uint32_t index
         children |= child_above(repairs->node_pages[at], level, index);
     }
     return children;
+}
+
+bool repairs_need_image(const struct store *store, const struct table_image *image)
+{
+    for (uint32_t at = 0; at < store->repairs.count; at++) {
+        const struct damaged_block *entry = &store->repairs.blocks[at];
+        if (entry->was_lost && is_local(entry) &&
+            (entry->level == RECORD_LEVEL ? entry->reference.slot == image->world_record.slot
+                                          : entry->root_slot == image->map_root.slot)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool repairs_list_nodes(const struct store *store)
@@ -194,11 +235,6 @@ bool store_repairs(const struct store *store, uint32_t page)
 bool store_repairs_map(const struct store *store)
 {
     return is_pending(store, UINT32_MAX);
-}
-
-bool store_lists_damage(const struct store *store)
-{
-    return store->config.awaits_repairs && store->repairs.count > 0;
 }
 
 void store_damage_facts(const struct store *store, struct store_damage_facts *out)
@@ -451,6 +487,20 @@ enum status store_find_outline(struct store *store, const struct store_damage *w
     const enum status status =
         map_outline(store, &store->current.tree, wanted->level, index, &outline);
     return status == STATUS_BUSY || status == STATUS_CORRUPT ? status : STATUS_NOT_FOUND;
+}
+
+bool store_pinned_lost_node(struct store *store, uint32_t level, uint32_t index,
+                            bool needs_certainty)
+{
+    const union store_node *parent;
+    if (map_node(store, &store->pin.tree, level + 1, index / STORE_FANOUT, READ_NOW, &parent) !=
+        STATUS_OK) {
+        return false;
+    }
+    const struct damaged_block *entry =
+        repairs_find(store, parent->nodes[index % STORE_FANOUT].slot);
+    return entry != NULL && entry->state == DAMAGE_LOST && !is_local(entry) &&
+           (entry->is_certain || !needs_certainty);
 }
 
 bool store_pinned_lost_page(struct store *store, uint32_t page, struct sealed_page *out)

@@ -1,7 +1,8 @@
 /* Damage in a page store: finding it, and repairing blocks in place.
  *
  * A block that does not verify, or that the disk cannot read, is listed here. The caller supplies
- * what the repair wants, from wherever it finds that, or gives up: then the block is *lost*.
+ * what the repair wants, from wherever it finds that, or gives up: then the block is *lost*. It
+ * keeps its slot, and is read again until it verifies or no image has it.
  *
  * A page is sealed again with the nonce of its reference. A map node is rebuilt from the outlines
  * and pages below it (store_rebuild.c). Either way every image that shares the block is repaired. */
@@ -14,6 +15,7 @@
 struct store_damage {
     uint32_t slot;                        /* of the damaged block */
     bool of_map;                          /* that is a map node */
+    bool is_local;                        /* ... or a record, of which no peer has a copy */
     uint32_t level;                       /* of what is wanted; 0: a page */
     uint32_t page;                        /* that page, or the first one below that node */
     struct page_sums sums;                /* of a page */
@@ -27,19 +29,22 @@ bool store_damage_same(const struct store_damage *one, const struct store_damage
  * BUSY: call again soon. STALE: it is not wanted any more. CORRUPT: it is something else. */
 MUST_CHECK enum status store_repair(struct store *store, const struct store_damage *damage,
                                     const uint8_t *content);
+/* Read a listed block again, if one is due. Returns its slot if it has verified, and is no longer
+ * listed; else 0. Call it at each tick. */
+uint32_t store_reread_step(struct store *store);
+/* Has the block been read again often enough to be given up? */
+bool store_damage_lasts(struct store *store, const struct store_damage *damage);
 /* Mark the block as lost. `is_certain`: all nodes are connected, and none has another version of a
  * map node. Returns whether the loss is new. */
 bool store_damage_give_up(struct store *store, const struct store_damage *damage, bool is_certain);
 /* Retry the repair of all lost blocks. */
 void store_damage_retry(struct store *store);
 
-/* The next three are false without `awaits_repairs`. */
+/* The next two are false without `awaits_repairs`. */
 /* May a read of `page` that has failed succeed after a repair that is to come, or under way? */
 bool store_repairs(const struct store *store, uint32_t page);
 /* The same for a read of any map. */
 bool store_repairs_map(const struct store *store);
-/* Is a damaged block listed? Then an image that cannot be read is kept, as a repair may heal it. */
-bool store_lists_damage(const struct store *store);
 
 struct store_damage_facts {
     uint32_t lost;         /* blocks that are lost now */
@@ -66,6 +71,13 @@ bool store_offer_outline(const struct store *store, const struct store_damage *w
 /* A page of the pin that is lost for certain, as a sealed page without its content. A peer stores it
  * as a damaged block, which a later repair can still heal. False: it is no such page. */
 MUST_CHECK bool store_pinned_lost_page(struct store *store, uint32_t page, struct sealed_page *out);
+/* Is this map node of the pin lost? A peer then gets it as an outline without children, and holds
+ * it as lost, too. `needs_certainty`: as `is_certain` above. */
+bool store_pinned_lost_node(struct store *store, uint32_t level, uint32_t index,
+                            bool needs_certainty);
+/* The restore point that keeps the bitmap of slots from being rebuilt, as its map cannot be read.
+ * Checkpoints wait until it can, or is forgotten. 0: none. */
+uint32_t store_survey_awaits(const struct store *store);
 /* What is wrong with the checkpoint's map, which no repair in place can fix; NULL: nothing. */
 const char *store_broken(const struct store *store);
 

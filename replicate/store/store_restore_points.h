@@ -5,8 +5,8 @@
  * so keeping it writes only the table.
  *
  * Guarantees: one superblock makes table and checkpoint durable together. Without restore points
- * there is no table, and the disk has version 2. A corrupt image is dropped, and affects nothing
- * else.
+ * there is no table, and the disk has version 2. An image that cannot be read keeps its slots,
+ * and affects nothing else.
  *
  * To read one, as the command does: store_open; store_moments; store_moment_load until it is not
  * BUSY; store_moment_pin; then store_pinned and store_pinned_source. */
@@ -25,8 +25,11 @@ const struct moment_list *store_pinned_moments(const struct store *store);
  * restore point with the same epoch and digest. */
 void store_tell_moments(struct store *store, const struct moment_list *list);
 /* Whether the restore point's whole image is durable here. */
+bool store_moment_is_stored(const struct store *store, uint32_t number);
+/* ... and not *damaged*: its record is lost, or a map node that cannot be rebuilt, such as its root.
+ * A damaged one can be installed again. */
 bool store_moment_held(const struct store *store, uint32_t number);
-/* A counter that grows whenever an image is added or removed. */
+/* A counter that grows whenever an image is added, removed, damaged or readable again. */
 uint64_t store_moments_changes(const struct store *store);
 /* Drop the image from this disk; upkeep frees its slots. */
 void store_moment_forget(struct store *store, uint32_t number);
@@ -55,8 +58,7 @@ uint32_t store_moment_slots(const struct store *store, uint32_t number);
  * A loaded image blocks checkpoints, so hold it briefly. There is one user at a time, identified by
  * `who` (any address). Each use ends with _unload, _pin or _go_back. */
 /* A bounded step. OK: it is loaded. BUSY: not yet, or the store does something else; call again soon.
- * NOT_FOUND: this disk does not have it. CORRUPT: it does not verify or cannot be read, and is
- * forgotten. */
+ * NOT_FOUND: this disk does not have it. CORRUPT: it does not verify or cannot be read. */
 MUST_CHECK enum status store_moment_load(struct store *store, const void *who, uint32_t number);
 /* Does nothing unless `who` is the current user. */
 void store_moment_unload(struct store *store, const void *who);
@@ -73,7 +75,7 @@ MUST_CHECK enum status store_moment_go_back(struct store *store, const struct ch
 
 /* -- taking an image from a peer -- */
 /* As store_install_begin, for restore point `number`; the checkpoint is unchanged. Pages that it or
- * the nearest image has are not fetched. STALE: `number` is not listed, or already stored. A step
+ * the nearest image has are not fetched. STALE: `number` is not listed, or already held. A step
  * fails with NO_SPACE if too little would be left for a checkpoint. */
 MUST_CHECK enum status store_moment_install(struct store *store, uint32_t number,
                                             const struct checkpoint *moment,

@@ -66,14 +66,8 @@ static void check_owned(struct store *store, const struct visit *visit)
 
 static enum status scrub_record(struct store *store, uint32_t row)
 {
-    const struct seal_context context = seal_context_world_record(WORLD_NUMBER);
-    const struct table_image *image = &store->past.rows.table.images[row];
-    const enum status status = reads_open(store, &context, &image->world_record, store->scratch);
-    if (status == STATUS_BUSY) {
-        return status;
-    }
-    if (status != STATUS_OK) {
-        table_lose(store, store->scrub.moment, status);
+    if (table_read_record(store, &store->past.rows.table.images[row]) == STATUS_BUSY) {
+        return STATUS_BUSY;
     }
     store->scrubbing.record_read = true;
     return STATUS_OK;
@@ -125,7 +119,8 @@ static enum status next_image(struct store *store, uint64_t now_ms)
 enum status store_scrub_step(struct store *store, uint64_t now_ms)
 {
     const struct tree *trees = store->past.rows.trees, *others[2] = {&store->current.tree};
-    struct walk_scope scope = {.tree = &store->current.tree, .others = others};
+    struct walk_scope scope = {
+        .tree = &store->current.tree, .others = others, .skips_unreadable = true};
     struct store_damage damage;
     if (store_repairs_map(store) ||
         (store->config.awaits_repairs && store_damage_next(store, &damage))) {
@@ -157,10 +152,6 @@ enum status store_scrub_step(struct store *store, uint64_t now_ms)
     default:
         if (store_repairs_map(store)) {
             return STATUS_BUSY;
-        }
-        store->failed |= status == STATUS_IO_ERROR && visit.damaged == &store->current.tree;
-        if (!store_lists_damage(store)) {
-            holders_lose(store, visit.damaged, status);
         }
         store->scrub.cursor = visit.end;
         return STATUS_OK;

@@ -22,14 +22,15 @@ void survey_begin(struct store *store)
 enum status survey_try_step(struct store *store)
 {
     struct upkeep *upkeep = &store->upkeep;
-    const struct tree *holders[HOLDERS_MAX], *damaged;
+    const struct tree *holders[HOLDERS_MAX];
     if (!store->config.awaits_repairs || upkeep->tried >= holders_list(store, NULL, holders)) {
         upkeep->survey_wanted = false;
         survey_begin(store);
         return STATUS_OK;
     }
-    const struct walk_scope scope = {holders[upkeep->tried], holders, upkeep->tried, false};
-    const enum status status = tally_step(store, &upkeep->trial, &scope, &damaged);
+    const struct walk_scope scope = {
+        .tree = holders[upkeep->tried], .others = holders, .other_count = upkeep->tried};
+    const enum status status = tally_step(store, &upkeep->trial, &scope);
     if (status != STATUS_OK && status != STATUS_BUSY) {
         upkeep->tried = repairs_list_nodes(store) ? 0 : upkeep->tried + 1;
         upkeep->trial = (struct tally){0};
@@ -62,15 +63,42 @@ static void check_checkpoint(struct store *store, const struct totals *found)
     }
 }
 
-/* No holder may stay whose slots are not all known. */
-static void do_without(struct store *store, const struct tree *tree, enum status status)
+/* 0: none has that map. */
+static uint32_t restore_point_of(const struct store *store, const struct tree *tree)
+{
+    for (uint32_t row = 0; (row = table_next_row(store, row)) < MOMENTS_MAX; row++) {
+        if (store->past.rows.trees[row].root.slot == tree->root.slot) {
+            return store_moments(store)->moments[row].number;
+        }
+    }
+    return 0;
+}
+
+uint32_t store_survey_awaits(const struct store *store)
+{
+    return store->upkeep.awaited;
+}
+
+/* No holder may stay whose slots are not all known. OK, BUSY. */
+static enum status do_without(struct store *store, const struct tree *tree,
+                              const struct visit *visit)
 {
     const uint32_t slot = tree->root.slot;
-    if (slot == store->current.tree.root.slot || slot == store->base.tree.root.slot) {
-        store->failed |= status == STATUS_IO_ERROR; /* otherwise the store is broken */
-        return;
+    if (store_repairs_map(store)) {
+        return STATUS_BUSY; /* it is being read again */
     }
-    holders_lose(store, tree, status);
+    if (holders_is_needed(store, tree)) {
+        (void)snprintf(store->broken, sizeof store->broken,
+                       "page store: map node %u of level %u in slot %u cannot be read",
+                       (unsigned)map_index(visit->end - 1, visit->level), (unsigned)visit->level,
+                       (unsigned)visit->slot);
+        return STATUS_OK;
+    }
+    store->upkeep.awaited = restore_point_of(store, tree);
+    if (store->upkeep.awaited != 0) {
+        return STATUS_BUSY;
+    }
+    holders_drop_if_part(store, tree);
     if (slot == store->pin.tree.root.slot) {
         store->pin.tree = (struct tree){0};
         store->pin_lost = true;
@@ -79,6 +107,7 @@ static void do_without(struct store *store, const struct tree *tree, enum status
         commit_close(store);
     }
     survey_begin(store);
+    return STATUS_OK;
 }
 
 enum status survey_step(struct store *store)
@@ -86,6 +115,7 @@ enum status survey_step(struct store *store)
     struct upkeep *upkeep = &store->upkeep;
     struct tally *tally = &upkeep->survey;
     const struct tree *holders[HOLDERS_MAX];
+    upkeep->awaited = 0;
     /* Pins come and go, and move the holders behind the checkpoint. What is owned already is not read
      * again, so going through those once more costs little. */
     const uint32_t first_moving = store->current.tree.levels != 0;
@@ -127,7 +157,7 @@ enum status survey_step(struct store *store)
                salvage_prune(store, visit.level, visit.end - 1)) {
         tally->walk = (struct walk){.version = store->holders_version};
     } else if (status != STATUS_BUSY) {
-        do_without(store, scope.tree, status);
+        return do_without(store, scope.tree, &visit);
     }
     return status == STATUS_BUSY ? STATUS_BUSY : STATUS_OK;
 }

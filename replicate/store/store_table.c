@@ -44,10 +44,16 @@ uint32_t table_next_row(const struct store *store, uint32_t row)
     return MOMENTS_MAX;
 }
 
-bool store_moment_held(const struct store *store, uint32_t number)
+bool store_moment_is_stored(const struct store *store, uint32_t number)
 {
     const uint32_t row = table_row(store, number);
     return row < MOMENTS_MAX && store->past.rows.table.images[row].state == TABLE_WHOLE;
+}
+
+bool store_moment_held(const struct store *store, uint32_t number)
+{
+    return store_moment_is_stored(store, number) &&
+           !repairs_need_image(store, &store->past.rows.table.images[table_row(store, number)]);
 }
 
 uint64_t store_moments_changes(const struct store *store)
@@ -68,11 +74,11 @@ void store_moment_forget(struct store *store, uint32_t number)
     }
 }
 
-void table_lose(struct store *store, uint32_t number, enum status status)
+void table_reject(struct store *store, uint32_t number)
 {
     machine_log(store->machine, LOG_WARNING,
-                "restore point %u cannot be read from this node's disk: %s", (unsigned)number,
-                status_sentence(status));
+                "restore point %u is dropped from this node's disk: it contradicts itself",
+                (unsigned)number);
     store_moment_forget(store, number);
 }
 
@@ -190,7 +196,7 @@ static void take_table(struct store *store, const struct table *table)
         if (has_image(rows, row) &&
             !(map_tree_valid(store, &rows->trees[row]) && root_agrees(store, table, row) &&
               store_has_slot(store, table->images[row].world_record.slot))) {
-            table_lose(store, table->list.moments[row].number, STATUS_CORRUPT);
+            table_reject(store, table->list.moments[row].number);
         }
     }
     table_purge(store);
@@ -218,6 +224,17 @@ enum status table_load(struct store *store, char reason[REASON_BYTES_MAX])
     return STATUS_OK;
 }
 
+enum status table_read_record(struct store *store, const struct table_image *image)
+{
+    const struct seal_context context = seal_context_world_record(WORLD_NUMBER);
+    const enum status status = reads_open(store, &context, &image->world_record, store->scratch);
+    if (status == STATUS_OK || status == STATUS_BUSY) {
+        return status;
+    }
+    repairs_note_record(store, &image->world_record);
+    return STATUS_CORRUPT;
+}
+
 /* --- Writing --- */
 
 /* The row with the image of `moment`, which may be of a later list; or MOMENTS_MAX. */
@@ -228,11 +245,12 @@ static uint32_t row_before(const struct store *store, const struct moment *momen
     return same ? table_row(store, moment->number) : MOMENTS_MAX;
 }
 
-/* Is `next` the image that `moment` lacks? */
+/* Is `next` the image that `moment` lacks? A damaged one gives way only to a whole one. */
 static bool gets_next(const struct store *store, const struct moment *moment)
 {
     if (!commit_replaces_checkpoint(store)) {
-        return store->job == JOB_RESTORE_POINT && moment->number == store->intake.moment;
+        return store->job == JOB_RESTORE_POINT && moment->number == store->intake.moment &&
+               !(store->commit.is_part && store_moment_is_stored(store, moment->number));
     }
     return (row_before(store, moment) == MOMENTS_MAX ||
             !store_moment_held(store, moment->number)) &&
@@ -314,6 +332,22 @@ bool table_seal_step(struct store *store)
     return true;
 }
 
+/* The slots of the records that the next table lacks will be used again. */
+static void forget_damaged_records(struct store *store)
+{
+    const struct store_past *past = &store->past;
+    for (uint32_t row = 0; row < past->rows.table.list.count && store->repairs.count > 0; row++) {
+        const uint32_t slot = past->rows.table.images[row].world_record.slot;
+        bool stays = false;
+        for (uint32_t next = 0; next < past->next.table.list.count; next++) {
+            stays |= past->next.table.images[next].world_record.slot == slot;
+        }
+        if (!stays) {
+            repairs_forget(store, slot);
+        }
+    }
+}
+
 void table_adopt(struct store *store)
 {
     struct store_past *past = &store->past;
@@ -330,6 +364,7 @@ void table_adopt(struct store *store)
     memcpy(before, past->rows.trees, sizeof before);
     past->changes += count > 0;
     past->differs &= past->blocks_sealed == 0 && !moment_list_is_blank(&past->next.table.list);
+    forget_damaged_records(store);
     past->rows = past->next;
     store->holders_version++;
     for (uint32_t row = 0; row < count; row++) {

@@ -23,7 +23,7 @@ struct store_outlines {
     void *context;
     /* OK or BUSY. With `out` NULL it is a hint that this one will be needed. */
     enum status (*get)(void *context, uint32_t level, uint32_t index, struct store_outline *out);
-    uint32_t pages; /* of the image, for progress */
+    uint32_t pages; /* of the image: for progress, and in place of a count if a node is lost */
 };
 
 /* An image as releases up to 0.6 describe it: `count` entries. `checks` may be NULL, or hold 0. */

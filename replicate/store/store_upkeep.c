@@ -63,8 +63,9 @@ static enum status release_step(struct store *store)
         release_visit(store, &visit);
     } else if (status != STATUS_EMPTY) { /* what might be shared stays */
         store->ledger.leaks = true;
-        if (!store_lists_damage(store)) {
-            holders_lose(store, visit.damaged, status);
+        holders_drop_if_part(store, visit.damaged);
+        if (visit.damaged == tree && !rebuild_is_of(store, visit.slot)) {
+            repairs_forget(store, visit.slot); /* no other map has it */
         }
     }
     if (status == STATUS_EMPTY || visit.end == map_span(tree->levels)) {
@@ -78,8 +79,7 @@ static enum status release_step(struct store *store)
 
 /* --- Measuring restore points --- */
 
-enum status tally_step(struct store *store, struct tally *tally, const struct walk_scope *scope,
-                       const struct tree **damaged)
+enum status tally_step(struct store *store, struct tally *tally, const struct walk_scope *scope)
 {
     struct visit visit = {0};
     const enum status status = walk_next(store, &tally->walk, scope, tally->cursor, &visit);
@@ -87,7 +87,6 @@ enum status tally_step(struct store *store, struct tally *tally, const struct wa
         walk_add_totals(&visit, &tally->totals);
         tally->cursor = visit.end;
     }
-    *damaged = visit.damaged;
     return status;
 }
 
@@ -137,14 +136,11 @@ static enum status measure_step(struct store *store)
         upkeep->measuring_changes = store->past.changes;
         upkeep->measuring = (struct tally){0};
     }
-    const struct tree *others[] = {&rows->trees[next], &store->current.tree}, *damaged;
+    const struct tree *others[] = {&rows->trees[next], &store->current.tree};
     const struct walk_scope scope = {.tree = &rows->trees[row], .others = others, .other_count = 2};
-    const enum status status = tally_step(store, &upkeep->measuring, &scope, &damaged);
+    const enum status status = tally_step(store, &upkeep->measuring, &scope);
     if (status == STATUS_OK || status == STATUS_BUSY) {
         return status;
-    }
-    if (status != STATUS_EMPTY && !store_lists_damage(store)) {
-        holders_lose(store, damaged, status);
     }
     const struct totals *totals = &upkeep->measuring.totals;
     rows->measures[row] = (struct measure){.against = rows->table.list.moments[next].number,

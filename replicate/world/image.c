@@ -130,6 +130,11 @@ enum status image_scrub_page(const struct image *image, uint32_t page)
     return is_intact ? STATUS_OK : STATUS_CORRUPT;
 }
 
+bool image_is_damaged(const struct image *image)
+{
+    return image->is_damaged;
+}
+
 /* -- init -- */
 
 enum status image_create(struct image **out, const struct image_config *config)
@@ -197,6 +202,8 @@ enum status image_touch_write(struct image *image, uint32_t page)
     enum status status = check_room(image, entry);
     if (status == STATUS_OK && (entry == NULL || entry->frame == NULL)) {
         status = give_frame(image, page, &entry);
+    } else if (status == STATUS_OK && entry->hash == 0) { /* it gets no shadow to verify later */
+        image->is_damaged |= !delta_page_is_zero(entry->frame);
     }
     if (status != STATUS_OK) {
         return status;

@@ -71,10 +71,6 @@ void image_restart(struct image *image, const struct image_sums *sums,
 MUST_CHECK enum status image_fetch(struct image *image, uint32_t page);
 /* Is it known? Only then do image_captured, image_page_hash and image_page_check tell anything. */
 bool image_knows(const struct image *image, uint32_t page);
-/* Does it remember anything of the pages from `first` to before `end`? O(those). */
-bool image_has_any(const struct image *image, uint32_t first, uint32_t end);
-/* The source has so many more pages that are not zeros, and the same sums. */
-void image_note_more_stored(struct image *image, uint32_t pages);
 /* The pages whose captured content has changed since the last durable checkpoint began, in any
  * order. All are known, and stay so. Returns their count, at most UNSAVED_PAGES_MAX. */
 uint32_t image_list_unsaved(const struct image *image, uint32_t *pages);
@@ -129,6 +125,7 @@ struct image_facts {
     uint32_t frames, resident, unsaved;
     uint64_t reads, evictions;          /* pages, since image_create */
     uint32_t borrowed;                  /* frames that are shadows now */
+    uint64_t dropped_frames;            /* they failed verification, and the source had the page */
     uint64_t unseen_writes;             /* hot pages that changed although no dirty bit was set */
 };
 void image_facts(const struct image *image, struct image_facts *out);
@@ -148,9 +145,13 @@ uint64_t image_checks(const struct image *image);
 /* Recompute the check of `page` from its captured content and compare. CORRUPT: a bit flipped in
  * memory. */
 MUST_CHECK enum status image_scrub_page(const struct image *image, uint32_t page);
-/* The same for the next frame in turn. STALE: it was damaged and is dropped, as the source has the
- * page. */
-MUST_CHECK enum status image_scrub_step(struct image *image);
+/* The same for the frame after *cursor, which begins at 0 and advances. A damaged frame is dropped
+ * if the source has its page; otherwise image_is_damaged. EMPTY: the pass is over, and *cursor is 0.
+ * BUSY: a core is late; call again. */
+MUST_CHECK enum status image_scrub_step(struct image *image, uint32_t *cursor);
+/* Has a page failed verification that cannot be read again? Then no further delta may be submitted,
+ * and the node has to restart. The capture verifies each shadow, and so does an undo. */
+bool image_is_damaged(const struct image *image);
 
 /* -- host: the open epoch -- */
 
@@ -222,12 +223,15 @@ MUST_CHECK enum status image_apply(struct image *image, const uint8_t *items, si
 /* The same in three stages. BUSY: call the stages again with the same items, or image_release; those
  * that have ended return OK at once. This one checks the items, and fetches and reserves their pages. */
 MUST_CHECK enum status image_prepare(struct image *image, const uint8_t *items, size_t bytes);
-/* As image_scrub_step for those pages, DIRTY_PAGES_MAX at a time. After STALE, begin again. */
+/* As image_scrub_page for those pages, DIRTY_PAGES_MAX at a time. STALE: a damaged frame was
+ * dropped, as the source has its page; begin again. */
 MUST_CHECK enum status image_scrub_prepared(struct image *image);
 /* Changes DIRTY_PAGES_MAX pages at a time. */
 MUST_CHECK enum status image_apply_prepared(struct image *image);
-/* Has it applied only a part of a delta? It must then be neither saved nor run. */
+/* Has it applied only a part of a delta? It must then be neither a checkpoint nor run. */
 bool image_is_torn(const struct image *image);
+/* The items that it has just applied were only a part: it is torn until the next ones end. */
+void image_tear(struct image *image);
 /* Put a whole page (content verified by the caller). NULL: it becomes absent. */
 MUST_CHECK enum status image_put_page(struct image *image, uint32_t page, const uint8_t *content);
 /* Every page becomes absent, whatever its state, also in the source; digest 0. */

@@ -4,17 +4,17 @@
 
 enum { LINE_BYTES = 64, LINES = REPLICATE_PAGE_BYTES / LINE_BYTES };
 
-/* Words that became zero do not count, as a discarded page takes no room in a delta. */
+/* A page that became all zeros takes no room in a delta. */
 static uint32_t changed_in_line(const struct page *entry, uint32_t line)
 {
     uint32_t bytes = 0;
     for (uint32_t at = line * LINE_BYTES; at < (line + 1) * LINE_BYTES; at += sizeof(uint64_t)) {
         const uint64_t now = hash64_load(entry->frame + at);
-        if (now != 0 && (entry->shadow == NULL || now != hash64_load(entry->shadow + at))) {
+        if (now != (entry->shadow != NULL ? hash64_load(entry->shadow + at) : 0)) {
             bytes += sizeof now;
         }
     }
-    return bytes;
+    return bytes > 0 && delta_page_is_zero(entry->frame) ? 0 : bytes;
 }
 
 size_t image_estimate_delta(const struct image *image)
@@ -36,7 +36,9 @@ bool image_can_freeze(const struct image *image)
            image->old_count + image->dirty_count + DIRTY_PAGES_RESERVE <= UNDO_PAGES_MAX;
 }
 
-static void freeze_page(struct image *image, struct page *entry, const struct image_hot *hot)
+/* `is_sample`: it is compared even if it seems unwritten, which checks the dirty bits. */
+static void freeze_page(struct image *image, struct page *entry, const struct image_hot *hot,
+                        bool is_sample)
 {
     const struct machine *machine = image->machine;
     const bool may_stay = entry->rights == PAGE_WRITE && image_dirty_pages(image) < hot->pages &&
@@ -47,7 +49,7 @@ static void freeze_page(struct image *image, struct page *entry, const struct im
     }
     if (entry->is_touched) {
         entry->written = image->freezes;
-    } else if (may_stay) {
+    } else if (may_stay && !is_sample) {
         image->dirty[image->dirty_count++] = entry;
         return;
     }
@@ -61,6 +63,12 @@ static void freeze_page(struct image *image, struct page *entry, const struct im
     }
 }
 
+/* Steps of the golden ratio spread evenly, and do not lock onto a program's period. */
+static uint32_t first_sample(const struct image *image, uint32_t count)
+{
+    return (uint16_t)(image->freezes * 40503u) * count >> 16;
+}
+
 void image_freeze(struct image *image, struct delta_writer *delta, struct image_hot hot)
 {
     const uint32_t count = image->dirty_count;
@@ -71,8 +79,10 @@ void image_freeze(struct image *image, struct delta_writer *delta, struct image_
     image->dirty_count = image->frozen_count = image->frozen_next = 0;
     image->delta = delta;
     image->freezes++;
+    const uint32_t first = first_sample(image, count);
     for (uint32_t i = 0; i < count; i++) {
-        freeze_page(image, image->dirty[i], &hot);
+        const uint32_t distance = i >= first ? i - first : i + count - first;
+        freeze_page(image, image->dirty[i], &hot, distance < HOT_SAMPLE_PAGES);
     }
     image->frozen_left = image->frozen_count;
     lookahead_begin(image->ahead, image->frozen_count / LOOKAHEAD_PAGES);
@@ -91,7 +101,18 @@ bool image_capture_excludes_world(const struct image *image)
     return image->hot_left > 0 || image_capture_is_large(image);
 }
 
-/* A page that stops being hot is compared even if it seems unwritten. That checks the dirty bits. */
+/* The shadow is a copy of the frame, so this also finds a bit that flipped while the page was
+ * clean. A delta would lack that bit, and the digest would have it. */
+static void verify_shadow(struct image *image, const struct page *entry,
+                          const struct comparison *known)
+{
+    if (entry->shadow != NULL) {
+        const uint32_t check =
+            known != NULL ? known->shadow_check : page_check(entry->number, entry->shadow);
+        image->is_damaged |= check != entry->check;
+    }
+}
+
 static void capture_changes(struct image *image, struct page *entry, const struct comparison *known)
 {
     struct page_items *items = &image->delta->items;
@@ -133,6 +154,7 @@ static bool keep_hot(struct image *image, struct page *entry)
 static void capture_page(struct image *image, struct page *entry, const struct comparison *known)
 {
     CHECK(entry->state == PAGE_FROZEN);
+    verify_shadow(image, entry, known);
     capture_changes(image, entry, known);
     entry->is_touched = false;
     image->frozen_left--;

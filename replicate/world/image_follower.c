@@ -211,6 +211,11 @@ bool image_is_torn(const struct image *image)
     return image->is_torn;
 }
 
+void image_tear(struct image *image)
+{
+    image->is_torn = true;
+}
+
 enum status image_apply(struct image *image, const uint8_t *items, size_t bytes)
 {
     enum status status = image_prepare(image, items, bytes);

@@ -35,6 +35,9 @@ static void run(struct machine_job *base)
         const uint8_t *frame = job->pages[i].frame;
         result->item = (struct page_items){.buffer = job->buffer + used,
                                            .capacity = sizeof job->buffer - used};
+        if (frame != NULL && job->pages[i].shadow != NULL) {
+            result->shadow_check = page_check(job->pages[i].number, job->pages[i].shadow);
+        }
         if (frame != NULL &&
             delta_append_page(&result->item, job->pages[i].number, job->pages[i].shadow, frame)) {
             result->sums = image_sums_of(job->pages[i].number, frame);

@@ -17,22 +17,6 @@ bool image_knows(const struct image *image, uint32_t page)
     return entry != NULL ? !image_entry_is_unread(entry) : image_is_complete(image);
 }
 
-bool image_has_any(const struct image *image, uint32_t first, uint32_t end)
-{
-    for (uint32_t page = first; page < end && page < image->pages_max; page++) {
-        if (image_entry(image, page) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void image_note_more_stored(struct image *image, uint32_t pages)
-{
-    image->used += pages;
-    image->uncached += pages;
-}
-
 enum status image_find(struct image *image, uint32_t page, struct page_sums *out)
 {
     const struct page_source *source = &image->config.source;
@@ -90,7 +74,8 @@ enum status image_load(struct image *image, uint32_t page, uint32_t ahead, struc
     if (entry == NULL) {
         return lack_of_frames(image);
     }
-    if (entry->hash != sums.hash) {
+    if (entry->hash != sums.hash) { /* the source has verified its own */
+        image->is_damaged = true;
         return STATUS_CORRUPT;
     }
     if (entry->state == PAGE_STORED) {
@@ -432,24 +417,25 @@ bool image_drop_damaged(struct image *image, struct page *entry)
     }
     image_remove_frame(image, entry);
     image_flush_rights(image);
+    image->dropped_frames++;
     return true;
 }
 
-enum status image_scrub_step(struct image *image)
+enum status image_scrub_step(struct image *image, uint32_t *cursor)
 {
-    if (image->entries_made == 0) {
-        return STATUS_OK;
+    if (*cursor >= image->entries_made) {
+        *cursor = 0;
+        return STATUS_EMPTY;
     }
-    image->scrubbed = image->scrubbed % image->entries_made + 1;
-    struct page *entry = &image->entries[image->scrubbed];
-    if (entry->frame == NULL || image_scrub_page(image, entry->number) == STATUS_OK) {
-        return STATUS_OK;
+    struct page *entry = &image->entries[*cursor + 1];
+    if (entry->frame != NULL && image_scrub_page(image, entry->number) != STATUS_OK) {
+        if (!machine_cores_stop(image->machine)) {
+            return STATUS_BUSY;
+        }
+        image->is_damaged |= !image_drop_damaged(image, entry);
     }
-    if (!machine_cores_stop(image->machine)) {
-        image->scrubbed--; /* the next step takes it again */
-        return STATUS_OK;
-    }
-    return image_drop_damaged(image, entry) ? STATUS_STALE : STATUS_CORRUPT;
+    ++*cursor;
+    return STATUS_OK;
 }
 
 void image_facts(const struct image *image, struct image_facts *out)
@@ -462,6 +448,7 @@ void image_facts(const struct image *image, struct image_facts *out)
         .reads = image->reads,
         .evictions = image->evictions,
         .borrowed = image->borrowed,
+        .dropped_frames = image->dropped_frames,
         .unseen_writes = image->unseen_writes,
     };
 }

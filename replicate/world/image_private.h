@@ -113,7 +113,6 @@ struct image {
     struct queue queues[QUEUES];
     uint32_t frames;
     uint32_t sweeps, added_since_sweep;
-    uint32_t scrubbed; /* the last entry */
     uint32_t missed;
     uint64_t reads, evictions;
     struct image_locks locks;
@@ -135,7 +134,8 @@ struct image {
     uint32_t frozen_count, frozen_next, frozen_left, hot_left;
     struct delta_writer *delta; /* of the frozen epoch */
     struct lookahead *ahead;    /* over `frozen` */
-    uint64_t unseen_writes;
+    uint64_t unseen_writes, dropped_frames;
+    bool is_damaged;
 
     uint8_t *own_shadows;
     uint8_t *free_shadows[SHADOW_PAGES_OWN];
@@ -206,6 +206,7 @@ void image_capture_page(struct image *image, struct page *entry);
 struct comparison {
     struct page_items item; /* none: the page has not changed */
     struct page_sums sums;
+    uint32_t shadow_check;
 };
 
 MUST_CHECK enum status image_jobs_create(struct image *image);

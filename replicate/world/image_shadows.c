@@ -138,6 +138,7 @@ static void restore_old_page(struct image *image, const struct old_page *old)
     }
     const enum status status = image_put_page(image, old->number, old->shadow);
     CHECK(status == STATUS_OK);
+    image->is_damaged |= entry->check != old->check;
     release(image, old->shadow);
 }
 

@@ -56,7 +56,7 @@ struct moment_rewind {
     uint64_t clock_ns, wall_clock_ns; /* the world's clocks at the rewind; they continue */
     uint64_t off_ns;                  /* the same, as the ABI page has it */
     uint32_t number;                  /* of the target */
-    uint32_t present;                 /* the restore point created just before the rewind */
+    uint32_t present;                 /* the undo point; 0: none, and `off_ns` is not known */
 };
 
 struct moment_list {

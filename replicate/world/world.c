@@ -175,9 +175,15 @@ uint8_t *world_delta_buffer(struct world *world)
     return world->delta_buffer;
 }
 
-static enum status apply_items(struct world *world, const struct delta *delta)
+enum status world_apply_items(struct world *world, const uint8_t *items, size_t bytes)
 {
-    enum status status = image_prepare(world->image, delta->items, delta->item_bytes);
+    const uint64_t digest =
+        image_digest(world->image) + world_record_hash(&world->committed_record);
+    if (world->committed != 0 && digest != world->committed_digest &&
+        !image_is_torn(world->image)) {
+        return STATUS_CORRUPT;
+    }
+    enum status status = image_prepare(world->image, items, bytes);
     if (status == STATUS_CORRUPT || status == STATUS_IO_ERROR) {
         world_paging_fail(world, status);
         return STATUS_BUSY;
@@ -189,7 +195,6 @@ static enum status apply_items(struct world *world, const struct delta *delta)
         status = image_scrub_prepared(world->image);
     }
     if (status == STATUS_STALE) {
-        machine_log(world->machine, LOG_WARNING, "a page in memory was damaged; it is read again");
         return STATUS_BUSY;
     }
     return status == STATUS_OK ? image_apply_prepared(world->image) : status;
@@ -214,8 +219,7 @@ enum status world_apply_delta(struct world *world, size_t bytes)
     if (delta.epoch != world->epoch + 1) {
         return STATUS_STALE;
     }
-    bool exact = world->committed == 0 || image_digest(world->image) + world_record_hash(&world->committed_record) == world->committed_digest;
-    status = exact || image_is_torn(world->image) ? apply_items(world, &delta) : STATUS_CORRUPT;
+    status = world_apply_items(world, delta.items, delta.item_bytes);
     world->apply_ns += world->machine->now_ns(world->machine->context) - began_ns;
     if (status != STATUS_OK) {
         return status;
@@ -360,7 +364,7 @@ static void tell_rewind(struct world *world, struct abi_info *info)
     begin_history(world, info);
     info->history = rewound.history;
     info->history_from_ns = rewind->time_ms * 1000000u;
-    info->off_ns = rewind->off_ns;
+    info->off_ns = rewind->present != 0 ? rewind->off_ns : info->off_ns;
 }
 
 static void announce_resume(struct world *world, uint32_t kind)

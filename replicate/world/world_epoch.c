@@ -387,7 +387,7 @@ void world_tick(struct world *world)
     if (can_capture(world)) {
         capture_step(world, newest);
     }
-    if (newest->state == FLIGHT_SUBMITTING) {
+    if (newest->state == FLIGHT_SUBMITTING && !image_is_damaged(world->image)) {
         submit_part(world, newest);
     }
 }

@@ -186,6 +186,9 @@ void world_try_birth(struct world *world);
  * if this node knows nothing. */
 void world_tell_surroundings(const struct world *world, struct abi_info *info);
 
+/* world.c: the part of world_apply_delta that changes pages, with its statuses. */
+MUST_CHECK enum status world_apply_items(struct world *world, const uint8_t *items, size_t bytes);
+
 /* world_paging.c */
 MUST_CHECK enum status world_paging_create(struct world *world);
 /* The image has refused an access with `status`: the world stands still, and then repeats it. */

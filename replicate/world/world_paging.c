@@ -43,7 +43,6 @@ struct world_paging {
     bool was_waiting;
     enum status failure;
     uint32_t failed_page;
-    bool failed_discard;
     uint64_t quota, quota_used; /* world_paging_set_quota */
     uint64_t arrivals, throttles, stalls;
     struct sample now, recent, older;
@@ -175,7 +174,6 @@ void world_paging_fail(struct world *world, enum status status)
 {
     if (!world->is_dry_run) {
         world->paging->failure = status;
-        world->paging->failed_discard = false;
         world->paging->failed_page = image_missed(world->image);
     }
 }
@@ -195,7 +193,6 @@ void world_wait_for(struct world *world, enum status status, enum world_need nee
         add_miss(world, need);
     } else {
         world_paging_fail(world, status);
-        world->paging->failed_discard = need == WORLD_NEEDS_SUMS && status == STATUS_CORRUPT;
     }
 }
 
@@ -452,7 +449,7 @@ static void poll_misses(struct world *world)
     }
     if (left != paging->miss_count) {
         paging->miss_count = left;
-        world->awaits = world->awaits == WORLD_AWAITS_PAGE ? WORLD_AWAITS_NOTHING : world->awaits;
+        world_paging_retry(world);
         note_arrival(world);
     }
 }
@@ -559,20 +556,17 @@ uint64_t world_paging_deadline_ns(const struct world *world)
     return polls ? now_ns(world) + PAGE_SOURCE_RETRY_NS : UINT64_MAX;
 }
 
-enum status world_paging_failure(const struct world *world, uint32_t *page)
+enum status world_paging_failure(struct world *world, uint32_t *page)
 {
+    const enum status failure = world->paging->failure;
     *page = world->paging->failed_page;
-    return world->paging->failure;
+    world->paging->failure = STATUS_OK;
+    return failure;
 }
 
-bool world_paging_retry_discard(struct world *world)
+void world_paging_retry(struct world *world)
 {
-    if (world->paging->failure == STATUS_OK || !world->paging->failed_discard) {
-        return false;
-    }
-    world->paging->failure = STATUS_OK;
-    world->awaits = WORLD_AWAITS_NOTHING;
-    return true;
+    world->awaits = world->awaits == WORLD_AWAITS_PAGE ? WORLD_AWAITS_NOTHING : world->awaits;
 }
 
 void world_paging_facts(const struct world *world, struct world_paging_facts *out)

@@ -30,10 +30,10 @@ void world_paging_set_quota(struct world *world, uint64_t pages);
  * `at_ns`: the machine's time. */
 void world_paging_tick(struct world *world, uint64_t at_ns);
 uint64_t world_paging_deadline_ns(const struct world *world);
-/* CORRUPT, IO_ERROR: *page is unreadable, and the world cannot continue here without it. */
-MUST_CHECK enum status world_paging_failure(const struct world *world, uint32_t *page);
-/* If that failure is of a discard that found the map damaged, the world repeats it: true. */
-bool world_paging_retry_discard(struct world *world);
+/* CORRUPT, IO_ERROR, once for each access: *page is unreadable, and the world waits for it. */
+MUST_CHECK enum status world_paging_failure(struct world *world, uint32_t *page);
+/* A world that waits for a page repeats its access. */
+void world_paging_retry(struct world *world);
 
 /* As the line `paging` of include/management.h. */
 struct world_paging_facts {

@@ -193,6 +193,9 @@ static void receive(struct fuzz_input *input)
     message.header = header + sizeof header - message.header_bytes; /* what is read behind it is noticed */
     message.body_bytes = (flags & 0x80) != 0 ? sizeof body : 0;
     fuzz_copy(input, header + sizeof header - message.header_bytes, message.header_bytes);
+    if (flags % 4 < 2 && message.header_bytes == sizeof(struct digest_message)) {
+        message.type = NODE_MESSAGE_DIGEST;
+    }
     unsigned peer = (fuzz_byte(input) & 1) != 0 ? 1 : 3;
     enum status status = flags % 4 < 2 ? node_agreement_message(node, peer, &message) : node_probe_message(node, peer, &message);
     CHECK(status == STATUS_OK || status == STATUS_INVALID);

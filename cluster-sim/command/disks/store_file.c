@@ -82,7 +82,7 @@ static enum status read_source(struct store_file *file, uint64_t offset, void *b
     return status;
 }
 
-/* A block that cannot be read becomes zeros, so it costs no more than one that does not verify. */
+/* A block that fails twice becomes zeros, so it costs no more than one that does not verify. */
 static enum status read_disk(struct store_file *file, uint64_t offset, void *buffer, size_t bytes)
 {
     const enum status status = read_source(file, offset, buffer, bytes);
@@ -92,7 +92,7 @@ static enum status read_disk(struct store_file *file, uint64_t offset, void *buf
     for (size_t done = 0, part; done < bytes; done += part) {
         uint8_t *block = (uint8_t *)buffer + done;
         part = bytes - done < DISK_BLOCK_BYTES ? bytes - done : DISK_BLOCK_BYTES;
-        if (part == bytes || read_source(file, offset + done, block, part) != STATUS_OK) {
+        if (read_source(file, offset + done, block, part) != STATUS_OK) {
             memset(block, 0, part);
             file->has_bad_sector = true;
         }

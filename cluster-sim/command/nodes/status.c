@@ -438,6 +438,11 @@ enum outcome status_require_world(const struct cluster *cluster, const struct cl
         return outcome_fail(OUTCOME_FAILED, "%s failed: the background process of %s is not running; start it with: %s start %s", what,
                             cluster->shown, command_name(), cluster->shown);
     }
+    if (status_is_blocked(status)) {
+        return outcome_fail(OUTCOME_NO_QUORUM, "%s failed: %s; the ways out: %s status %s", what,
+                            status->nodes[status->leader].conditions[CONDITION_WORLD_BLOCKED].text,
+                            command_name(), cluster->shown);
+    }
     if (status->state == CLUSTER_NO_QUORUM && status->blind) {
         return outcome_fail(OUTCOME_NO_QUORUM,
                             "%s failed: nobody knows how the world of %s is: %s; look at: %s status %s",
@@ -539,7 +544,7 @@ enum outcome status_await_world(const struct cluster *cluster, struct cluster_st
         FOR_EACH_NODE (node, cluster->members) {
             running |= status->nodes[node].pid != 0 || status->nodes[node].host_silent ? node_set_of(node) : 0;
         }
-        bool may_come = status->background_alive &&
+        bool may_come = status->background_alive && !status_is_blocked(status) &&
                         node_set_is_majority(running, status_voters(cluster, status));
         if (status->host != 0 || status->world_answers || !may_come || clock_ms() >= wait_end_ms) {
             return status_require_world(cluster, status, what);

@@ -228,6 +228,10 @@ bool status_stays_stopped(const struct cluster_status *status);
 /* Does the world wait, because another machine has its address? */
 bool status_lacks_address(const struct cluster_status *status);
 
+/* Does the world wait for a block that no disk can read? The state is then NO_QUORUM, as nothing
+ * can be committed, although there is a leader. */
+bool status_is_blocked(const struct cluster_status *status);
+
 /* Does any node report that it is finalized? */
 bool status_is_finalized(const struct cluster *cluster, const struct cluster_status *status);
 

@@ -179,7 +179,12 @@ static void judge_world(struct cluster_status *status, unsigned leader)
         text_copy(status->world_reason, sizeof status->world_reason, "no node leads a majority");
         return;
     }
-    const struct node_status *about = &status->nodes[leader];
+    struct node_status *about = &status->nodes[leader];
+    if (status_is_blocked(status)) {
+        text_copy(about->reason, sizeof about->reason, "it waits for a block that it cannot read");
+        text_copy(status->world_reason, sizeof status->world_reason, "it waits for a lost block");
+        return;
+    }
     if (about->world_host) {
         status->host = leader;
     }
@@ -244,7 +249,7 @@ static enum cluster_state judge_cluster(const struct cluster *cluster,
     if (running == 0 || status->undeployed) {
         return CLUSTER_STOPPED;
     }
-    if (status->leader == 0) {
+    if (status->leader == 0 || status_is_blocked(status)) {
         return status->world_answers ? CLUSTER_DEGRADED : CLUSTER_NO_QUORUM;
     }
     bool world_healthy = status->host != 0 && strcmp(status->world_state, "stopped") != 0 &&
@@ -277,6 +282,11 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
 bool status_stays_stopped(const struct cluster_status *status)
 {
     return status->host != 0 && strcmp(status->world_state, "stopped") == 0;
+}
+
+bool status_is_blocked(const struct cluster_status *status)
+{
+    return status->nodes[status->leader].conditions[CONDITION_WORLD_BLOCKED].text[0] != 0;
 }
 
 bool status_lacks_address(const struct cluster_status *status)

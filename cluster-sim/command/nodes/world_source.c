@@ -270,6 +270,7 @@ enum status world_source_restore_points(const struct cluster *cluster, struct mo
 struct candidate {
     struct world_source source;      /* file NULL: it is none, or was tried */
     struct disk_knowledge knowledge; /* log NULL: it is damaged, and the checkpoint counts */
+    bool lacks_digest;               /* a first replay has found that */
 };
 
 /* What the disk of `node` knows. `why`: why it is not whole, or empty. False: it cannot be read. */
@@ -342,9 +343,25 @@ static enum status count_voters(const struct candidate all[], unsigned best,
     return status;
 }
 
-/* EMPTY: there is no world. */
-static enum status apply(struct world_source *source, struct disk_knowledge *knowledge)
+/* As a node does, take the image that follows from the log, whatever digest the log names.
+ * CORRUPT: the checkpoint lacks its own digest. */
+static enum status take_own_digest(struct world_source *source)
 {
+    source->record.checks_epoch = 0;
+    source->digest = source->pages.sums.digest + world_record_hash(&source->record);
+    const enum status status = recount(source);
+    if (status == STATUS_OK) {
+        progress("warning: the log of node %u names a wrong digest, as after an error in the "
+                 "leader's RAM; this is the world that follows from the log, so check your data",
+                 (unsigned)source->boot.node_number);
+    }
+    return status;
+}
+
+/* EMPTY: there is no world. REFUSED: it lacks the log's digest, so another disk may be better. */
+static enum status apply(struct world_source *source, struct candidate *candidate)
+{
+    struct disk_knowledge *knowledge = &candidate->knowledge;
     struct page_view *pages = &source->pages;
     const struct world_record *record = &source->record;
     enum status status = record->life == WORLD_LIFE_NONE ? STATUS_EMPTY : STATUS_OK;
@@ -359,12 +376,14 @@ static enum status apply(struct world_source *source, struct disk_knowledge *kno
         return status == STATUS_EMPTY && store_file_is_damaged(source->file) ? STATUS_CORRUPT
                                                                              : status;
     }
-    if (!has_its_digest(source) || store_file_is_damaged(source->file) ||
-        page_rescue_lost_count(source->rescue) > 0) {
+    if (store_file_is_damaged(source->file) || page_rescue_lost_count(source->rescue) > 0) {
         return recount(source);
     }
     const bool has_checks = pages->knows_checks && record->checks_epoch == record->epoch;
-    return has_checks && pages->sums.checks != record->checks ? STATUS_CORRUPT : STATUS_OK;
+    if (has_its_digest(source) && (!has_checks || pages->sums.checks == record->checks)) {
+        return STATUS_OK;
+    }
+    return candidate->lacks_digest ? take_own_digest(source) : STATUS_REFUSED;
 }
 
 /* From the best disk that gives a world. Where a log does not apply, its checkpoint is left. */
@@ -379,7 +398,7 @@ static enum status take_best(struct world_source *out, const struct cluster *clu
         *out = best->source;
         best->source = (struct world_source){.disk = -1};
         status = add_rescue(out, cluster, 0, present);
-        status = status == STATUS_OK ? apply(out, &best->knowledge) : status;
+        status = status == STATUS_OK ? apply(out, best) : status;
         if (status == STATUS_OK) {
             survivors->node = node;
             survivors->checkpoint_only = best->knowledge.log == NULL;
@@ -389,6 +408,12 @@ static enum status take_best(struct world_source *out, const struct cluster *clu
         if (status == STATUS_IO_ERROR || status == STATUS_NO_MEMORY ||
             (status == STATUS_EMPTY && best->knowledge.log != NULL)) {
             return status;
+        }
+        if (status == STATUS_REFUSED && !best->lacks_digest) { /* again, after its equals */
+            best->lacks_digest = true;
+            (void)look_into(best, cluster, node, why);
+            text_copy(survivors->reasons[node], REASON_BYTES_MAX, "its log names a wrong digest");
+            continue;
         }
         if (survivors->reasons[node][0] == 0) {
             snprintf(survivors->reasons[node], REASON_BYTES_MAX, "its log does not apply: %s",

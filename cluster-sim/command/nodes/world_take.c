@@ -141,7 +141,12 @@ static enum outcome take_from_nodes(const struct cluster *cluster, const struct 
 
 /* --- A cluster that is stopped, or has no quorum --- */
 
-/* Is there no quorum, or has the world crashed? Waits for an election. `absent` gets the nodes
+static bool world_has_halted(const struct cluster_status *status)
+{
+    return strcmp(status->world_state, "stopped") == 0 || status_is_blocked(status);
+}
+
+/* Is there no quorum, or has the world halted? Waits for an election. `absent` gets the nodes
  * whose hosts do not answer. */
 static bool world_is_paused(const struct cluster *cluster, bool absent[COMMAND_NODES_MAX + 1])
 {
@@ -157,7 +162,7 @@ static bool world_is_paused(const struct cluster *cluster, bool absent[COMMAND_N
         }
         if (status.leader != 0 || status.world_answers || status.undeployed ||
             silent == cluster_size(cluster)) {
-            return strcmp(status.world_state, "stopped") == 0;
+            return world_has_halted(&status);
         }
         if (running < cluster_quorum(cluster) || clock_ms() >= deadline_ms) {
             return true;
@@ -172,8 +177,7 @@ static bool world_has_resumed(const struct cluster *cluster)
         return false;
     }
     status_collect(cluster, &status);
-    return (status.leader != 0 || status.world_answers) &&
-           strcmp(status.world_state, "stopped") != 0;
+    return (status.leader != 0 || status.world_answers) && !world_has_halted(&status);
 }
 
 /* It holds no lock, as a slow reader must not keep the cluster from starting. A block that is then

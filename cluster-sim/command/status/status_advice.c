@@ -288,6 +288,8 @@ static void say_state(const struct cluster *cluster, const struct cluster_status
 {
     if (status->state == CLUSTER_DEGRADED) {
         fprintf(to, "degraded: what is wrong, and what to do:\n");
+    } else if (status_is_blocked(status)) {
+        fprintf(to, "blocked: the world needs a lost block, and continues if a disk returns it\n");
     } else if (status->state == CLUSTER_NO_QUORUM && cluster_size(cluster) == 1) {
         fprintf(to, "no quorum: the only node takes no part, so nothing can be committed and the "
                     "world waits\n");
@@ -336,7 +338,7 @@ static void advise_recovery(const struct cluster *cluster, const struct cluster_
         lost += (need == NEED_TIME || need == NEED_REPAIR || need == NEED_HOST) &&
                 !status->nodes[node].awaits_first_disk;
     }
-    if (status->state == CLUSTER_NO_QUORUM && cluster_size(cluster) > 1 &&
+    if (status->state == CLUSTER_NO_QUORUM && status->leader == 0 && cluster_size(cluster) > 1 &&
         2 * lost >= node_set_count(voters)) {
         fprintf(to,
                 "  if most of the nodes have lost their disks for good, recover the world from "

@@ -1,4 +1,4 @@
-/* `eidolon scrub`: all nodes verify their page stores now, at full speed, and repair what they
+/* `eidolon scrub`: all nodes verify their disks and RAM now, at full speed, and repair what they
  * can. */
 #include <stdio.h>
 #include <string.h>
@@ -92,7 +92,11 @@ static void follow_pass(struct pass *pass, unsigned number, const struct node_st
         printf("node %u: scrubbed; blocks repaired: %llu, lost: %llu\n", number,
                (unsigned long long)(now->repaired - pass->before.repaired),
                (unsigned long long)now->damaged);
-        pass->state = now->damaged == 0 ? PASS_CLEAN : PASS_FAILED;
+        const char *in_memory = node->conditions[CONDITION_MEMORY_ERRORS].text;
+        if (in_memory[0] != 0) {
+            puts(in_memory);
+        }
+        pass->state = now->damaged == 0 && in_memory[0] == 0 ? PASS_CLEAN : PASS_FAILED;
     }
 }
 
@@ -120,11 +124,14 @@ static enum status print_loss(void *context, struct world_source *source, bool *
     world_source_print_loss(source);
     if (source->lost_count == 0) {
         progress("the present world lacks nothing: the lost blocks were overwritten, or belong to "
-                 "restore points");
-    } else if (lacks_a_leaf(source)) {
-        progress("a block of the map is lost, so leave these files alone; save the rest, and "
-                 "restore it: %s backup %s FILE",
+                 "restore points, and go with those: %s history %s",
                  command_name(), cluster->shown);
+    } else if (lacks_a_leaf(source)) {
+        progress("a block of the map is lost: deleting or changing these files would stop the "
+                 "world, and so may new ones; save the rest: %s backup %s FILE\n"
+                 "then roll back: %s rewind %s MOMENT; or continue without them: %s restore FILE "
+                 "NEW_DIR",
+                 command_name(), cluster->shown, command_name(), cluster->shown, command_name());
     } else {
         progress("to repair a damaged file, delete it and write it again");
     }
@@ -147,7 +154,10 @@ enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes)
 {
     static struct cluster_status status;
     struct pass passes[COMMAND_NODES_MAX + 1] = {0};
-    TRY(status_await_world(cluster, &status, "scrub", 0));
+    status_collect(cluster, &status);
+    if (!status_is_blocked(&status)) {
+        TRY(status_await_world(cluster, &status, "scrub", 0));
+    }
     FOR_EACH_NODE (node, nodes) {
         passes[node] = begin_pass(cluster, node, &status.nodes[node]);
     }
@@ -195,10 +205,10 @@ static enum outcome scrub_cluster(const struct cluster *cluster)
 const struct command cmd_scrub = {
     .name = "scrub",
     .form = "DIR",
-    .summary = "verify all disks now, and repair damaged blocks",
+    .summary = "verify all disks and RAM now, and repair damaged blocks",
     .details = "Each node reads all stored pages at full speed, and replaces a damaged block with "
-               "a copy from another node. The world keeps running. Nodes also do this by "
-               "themselves, slowly, every two weeks.",
+               "a copy from another node. It also verifies the pages in its RAM. The world keeps "
+               "running. Nodes also do this by themselves, slowly, every two weeks.",
     .example = "scrub demo",
     .refresh = REFRESH_HOSTS,
     .ask_cluster = scrub_cluster,

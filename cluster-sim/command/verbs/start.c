@@ -91,7 +91,7 @@ static enum outcome check_world_may_come(const struct cluster *cluster,
                                          const struct cluster_status *status)
 {
     if (status_stays_stopped(status) || status_lacks_features(cluster, status) ||
-        status_lacks_address(status)) {
+        status_lacks_address(status) || status_is_blocked(status)) {
         return status_require_world(cluster, status, "start");
     }
     if (status_needs_new_world(cluster, status)) {

@@ -1,4 +1,4 @@
-/* Who is believed when a standby contradicts its host. */
+/* The verdict of a poll about digests. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,89 +9,91 @@
 
 #include "replicate/node/agreement.h"
 
-#define MS 1000000ull
+enum { EPOCH = 1000, OWN = 10 * EPOCH };
 
 static struct agreement agreement;
-static const uint32_t nodes_2_and_3 = 1u << 2 | 1u << 3;
 
 static int setup(void **state)
 {
     (void)state;
     memset(&agreement, 0, sizeof agreement);
-    for (uint64_t epoch = 1; epoch <= 1000; epoch++) {
-        agreement_note(&agreement, epoch, epoch * 10, epoch);
+    for (uint64_t epoch = 1; epoch <= EPOCH; epoch++) {
+        agreement_note(&agreement, (struct agreement_digest){epoch, epoch * 10, 7});
     }
+    agreement_open(&agreement, 1, *agreement_find(&agreement, EPOCH));
     return 0;
 }
 
-static enum agreement_verdict judge(uint32_t up, uint64_t now_ms)
+static void answer(unsigned peer, uint64_t digest)
 {
-    uint32_t wrong = 0;
-    enum agreement_verdict verdict = agreement_judge(&agreement, up, now_ms * MS, &wrong);
-    assert_true(verdict == AGREEMENT_OTHERS_WRONG || wrong == 0);
-    return verdict;
+    assert_true(agreement_answer(&agreement, peer, (struct agreement_digest){EPOCH, digest, 7}));
 }
 
-static void test_agreement_host_that_both_others_contradict_is_wrong(void **state)
+static enum agreement_verdict judge(unsigned voters)
 {
-    (void)state;
-    agreement_report(&agreement, 2, 999, 1, 100 * MS);
-    agreement_report(&agreement, 3, 1000, 2, 300 * MS);
-    assert_int_equal(judge(nodes_2_and_3, 100 + AGREEMENT_GRACE_MS - 1), AGREEMENT_NONE);
-    assert_int_equal(judge(nodes_2_and_3, 100 + AGREEMENT_GRACE_MS), AGREEMENT_HOST_WRONG);
-    assert_int_equal(judge(nodes_2_and_3, 100000), AGREEMENT_NONE);
+    return agreement_judge(&agreement, node_set_up_to(voters), voters / 2 + 1);
 }
 
-static void test_agreement_one_of_two_is_alone(void **state)
+static void test_agreement_silence_is_no_vote(void **state)
 {
     (void)state;
-    uint32_t wrong = 0;
-    agreement_report(&agreement, 3, 999, 1, 0);
-    agreement_report(&agreement, 3, 1000, 1, MS);
-    assert_int_equal(agreement_judge(&agreement, nodes_2_and_3, AGREEMENT_GRACE_MS * MS, &wrong), AGREEMENT_OTHERS_WRONG);
-    assert_int_equal(wrong, 1u << 3);
+    assert_int_equal(judge(3), AGREEMENT_UNDECIDED);
+    answer(2, 1);
+    assert_int_equal(judge(3), AGREEMENT_UNDECIDED);
 }
 
-static void test_agreement_without_a_third_the_log_is_believed(void **state)
+static void test_agreement_majority_with_another_digest_outvotes(void **state)
 {
     (void)state;
-    agreement_report(&agreement, 3, 1000, 1, 0);
-    assert_int_equal(judge(1u << 3, AGREEMENT_GRACE_MS), AGREEMENT_HOST_WRONG);
+    answer(2, 1);
+    answer(3, 1);
+    assert_int_equal(judge(3), AGREEMENT_OUTVOTED);
+    assert_int_equal(judge(5), AGREEMENT_UNDECIDED);
 }
 
-static void test_agreement_same_story_and_forgotten_epochs_are_no_contradiction(void **state)
+static void test_agreement_one_equal_answer_confirms_among_three(void **state)
 {
     (void)state;
-    agreement_report(&agreement, 2, 1000, 10000, 0);
-    agreement_report(&agreement, 2, 1000 - AGREEMENT_EPOCHS, 1, 0);
-    agreement_report(&agreement, 2, 1001, 1, 0);
-    agreement_report(&agreement, 2, 0, 1, 0);
-    assert_int_equal(agreement_deadline_ns(&agreement), UINT64_MAX);
-    assert_int_equal(judge(nodes_2_and_3, 100000), AGREEMENT_NONE);
+    answer(2, 1);
+    answer(3, OWN);
+    assert_int_equal(judge(3), AGREEMENT_CONFIRMED);
+}
+
+static void test_agreement_three_digests_or_a_spare_decide_nothing(void **state)
+{
+    (void)state;
+    answer(2, 1);
+    answer(3, 2);
+    answer(4, 2);
+    assert_int_equal(judge(3), AGREEMENT_UNDECIDED);
 }
 
 static void test_agreement_checks_tell_images_apart_whose_digests_are_equal(void **state)
 {
     (void)state;
-    agreement_report(&agreement, 2, 1000, 10000 + 1000, 0);
-    assert_int_equal(agreement_deadline_ns(&agreement), UINT64_MAX);
-    agreement_report(&agreement, 2, 1000, 10000 + 1001, 0);
-    assert_int_equal(judge(1u << 2, AGREEMENT_GRACE_MS), AGREEMENT_HOST_WRONG);
+    for (unsigned peer = 2; peer <= 3; peer++) {
+        assert_true(agreement_answer(&agreement, peer, (struct agreement_digest){EPOCH, OWN, 8}));
+    }
+    assert_int_equal(judge(3), AGREEMENT_OUTVOTED);
 }
 
-static void test_agreement_reporter_that_is_gone_does_not_count(void **state)
+static void test_agreement_answers_to_another_poll_are_void(void **state)
 {
     (void)state;
-    agreement_report(&agreement, 3, 1000, 1, 0);
-    assert_int_equal(judge(1u << 2, AGREEMENT_GRACE_MS), AGREEMENT_NONE);
+    answer(2, 1);
+    answer(3, 1);
+    agreement_open(&agreement, 1, *agreement_find(&agreement, EPOCH - 1));
+    assert_false(agreement_answer(&agreement, 2, (struct agreement_digest){EPOCH, 1, 7}));
+    assert_int_equal(judge(3), AGREEMENT_UNDECIDED);
 }
 
-static void test_agreement_new_leadership_forgets_reports(void **state)
+static void test_agreement_old_and_future_epochs_have_no_digest(void **state)
 {
     (void)state;
-    agreement_report(&agreement, 3, 1000, 1, 0);
-    agreement_forget_reports(&agreement);
-    assert_int_equal(judge(nodes_2_and_3, AGREEMENT_GRACE_MS), AGREEMENT_NONE);
+    assert_non_null(agreement_find(&agreement, EPOCH - AGREEMENT_EPOCHS + 1));
+    assert_null(agreement_find(&agreement, EPOCH - AGREEMENT_EPOCHS));
+    assert_null(agreement_find(&agreement, EPOCH + 1));
+    assert_null(agreement_find(&agreement, 0));
 }
 
 #define TEST(name) cmocka_unit_test_setup(name, setup)
@@ -99,13 +101,13 @@ static void test_agreement_new_leadership_forgets_reports(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_agreement_host_that_both_others_contradict_is_wrong),
-        TEST(test_agreement_one_of_two_is_alone),
-        TEST(test_agreement_without_a_third_the_log_is_believed),
-        TEST(test_agreement_same_story_and_forgotten_epochs_are_no_contradiction),
+        TEST(test_agreement_silence_is_no_vote),
+        TEST(test_agreement_majority_with_another_digest_outvotes),
+        TEST(test_agreement_one_equal_answer_confirms_among_three),
+        TEST(test_agreement_three_digests_or_a_spare_decide_nothing),
         TEST(test_agreement_checks_tell_images_apart_whose_digests_are_equal),
-        TEST(test_agreement_reporter_that_is_gone_does_not_count),
-        TEST(test_agreement_new_leadership_forgets_reports),
+        TEST(test_agreement_answers_to_another_poll_are_void),
+        TEST(test_agreement_old_and_future_epochs_have_no_digest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

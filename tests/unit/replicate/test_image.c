@@ -293,6 +293,37 @@ static void test_lost_dirty_bit_is_noticed_and_no_page_stays_hot(void **state)
     assert_int_equal(host->fake.rights[301], PAGE_READ);
 }
 
+static void test_lost_dirty_bits_of_a_page_that_stays_hot_are_noticed(void **state)
+{
+    (void)state;
+    enum { PAGES = 100 };
+    struct image_facts facts = {0};
+    make_hot(PAGES);
+    host->hot_pages = PAGES;
+    for (unsigned epoch = 1; facts.unseen_writes == 0; epoch++) {
+        assert_true(epoch < 1500);
+        for (uint32_t page = 301 + epoch % 3; page < 300 + PAGES; page += 3) {
+            world_write(host, page, 0, 1);
+        }
+        if (epoch % 10 != 0) {
+            world_write(host, 300, 0, (uint8_t)epoch);
+        }
+        host->fake.frames[300][1] = (uint8_t)epoch;
+        close_epoch(host, 0);
+        image_commit(host->image);
+        image_facts(host->image, &facts);
+    }
+}
+
+static void test_flipped_bit_in_a_page_of_zeros_is_found_at_its_first_write(void **state)
+{
+    (void)state;
+    assert_int_equal(image_touch_read(host->image, 300), STATUS_OK);
+    host->fake.frames[300][9] ^= 1;
+    world_write(host, 300, 0, 1);
+    assert_true(image_is_damaged(host->image));
+}
+
 static void test_silent_stores_give_empty_delta(void **state)
 {
     (void)state;
@@ -784,6 +815,8 @@ int main(void)
         TEST(test_hot_pages_past_their_bound_are_frozen),
         TEST(test_kernel_writes_to_hot_pages_are_captured),
         TEST(test_lost_dirty_bit_is_noticed_and_no_page_stays_hot),
+        TEST(test_lost_dirty_bits_of_a_page_that_stays_hot_are_noticed),
+        TEST(test_flipped_bit_in_a_page_of_zeros_is_found_at_its_first_write),
         TEST(test_silent_stores_give_empty_delta),
         TEST(test_page_that_becomes_zero_leaves_digest_as_if_never_touched),
         TEST(test_write_to_frozen_page_captures_it_first),

@@ -210,11 +210,13 @@ static void test_flipped_bit_costs_a_saved_page_only_its_frame(void **state)
     (void)state;
     (void)look(&leader, 0);
     leader.fake.frames[0][0] ^= 4;
-    assert_int_equal(image_scrub_step(leader.image), STATUS_STALE);
+    assert_int_equal(image_scrub_step(leader.image, &(uint32_t){0}), STATUS_OK);
+    assert_false(image_is_damaged(leader.image));
     assert_int_equal(look(&leader, 0)[0], 1);
     change(0, 2);
     leader.fake.frames[0][0] ^= 4;
-    assert_int_equal(image_scrub_step(leader.image), STATUS_CORRUPT);
+    assert_int_equal(image_scrub_step(leader.image, &(uint32_t){0}), STATUS_OK);
+    assert_true(image_is_damaged(leader.image));
     leader.fake.frames[0][0] ^= 4;
 }
 

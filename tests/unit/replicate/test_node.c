@@ -260,28 +260,6 @@ static void test_node_log_that_goes_bad_while_it_runs_is_kept_until_others_do_wi
     assert_int_equal(nodes_raft_id(node), raft_id);
 }
 
-/* ONE-STORY: reports that nobody could hear are not counted, or none would be left for the host that comes. */
-static void test_node_contradiction_without_a_leader_is_reported_to_the_next_one(void **state)
-{
-    (void)state;
-    struct nodes_node *host = nodes_host(nodes), *standby = &nodes->node[host->number % nodes->count + 1];
-    for (unsigned number = 1; number <= nodes->count; number++) {
-        if (number != standby->number) {
-            nodes_power_cut(&nodes->node[number]);
-        }
-    }
-    nodes_run(nodes, 2000, NULL);
-    struct group_facts facts;
-    group_facts(standby->node->group, &facts);
-    assert_int_equal(facts.leader_id, 0);
-    standby->node->contradiction = (struct node_contradiction){.epoch = 1, .digest = 1};
-    for (unsigned i = 0; i < 2 * AGREEMENT_REPORTS_MAX; i++) {
-        standby->node->contradiction_ns = 0;
-        node_agreement_tick(standby->node);
-    }
-    assert_int_equal(standby->node->contradiction_sent, 0);
-}
-
 int main(int argc, char **argv)
 {
     if (argc > 1) {
@@ -294,7 +272,6 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(test_node_checkpoint_behind_a_change_of_members_that_stays_waits, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_node_log_that_does_not_open_is_not_read_again_and_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_node_log_that_goes_bad_while_it_runs_is_kept_until_others_do_without_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_node_contradiction_without_a_leader_is_reported_to_the_next_one, set_up, tear_down),
         cmocka_unit_test_setup_teardown(
             test_node_checkpoint_outlasts_a_world_that_rewrites_its_pages, set_up, tear_down),
     };

@@ -3,13 +3,13 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 #include "include/abi_crashes.h"
 #include "replicate/store/store_private.h"
-#include "replicate/store/store_write_off.h"
 #include "tests/unit/support/node_cluster.h"
 #include "tests/unit/support/store_survey.h"
 
@@ -227,51 +227,269 @@ static void test_reading_a_lost_leaf_does_not_give_it_up(void **state)
     assert_intact(FIRST, END);
 }
 
-static void test_pages_of_lost_leaves_can_be_discarded_and_used_again(void **state)
+/* --- Reads that fail for a time --- */
+
+static void test_page_that_cannot_be_read_for_a_second_only_delays_its_reader(void **state)
 {
     (void)state;
     flip_leaves(LOST);
-    flip_leaves(LOST + STORE_FANOUT);
     restart_all();
-    discard(LOST, LOST + 10);
+    for (unsigned turn = 0; turn < 1000; turn++) {
+        assert_int_equal(image_fetch(world_image(nodes_host(nodes)->node->world), LOST + 1),
+                         STATUS_BUSY);
+        nodes_turn(nodes);
+    }
+    flip_leaves(LOST);
+    assert_intact(FIRST, END);
+}
+
+static void flip_restore_point(struct nodes_node *node, bool record)
+{
+    const struct table_image *image = &node->node->store->past.rows.table.images[0];
+    const uint32_t slot = record ? image->world_record.slot : image->map_root.slot;
+    fake_disk_flip(&node->fake, store_slot_offset(node->node->store, slot), 1);
+    map_cache_clear(node->node->store);
+}
+
+static bool all_hold_the_point(const struct nodes *all)
+{
+    return keeper_holders(all->node[1].node, 1) == all->count;
+}
+
+static bool none_holds_the_point(const struct nodes *all)
+{
+    return keeper_holders(all->node[1].node, 1) == 0;
+}
+
+static void test_unreadable_restore_point_is_kept_and_returns(void **state)
+{
+    (void)state;
+    for (unsigned record = 0; record <= 1; record++) {
+        for (unsigned number = 1; number <= nodes->count; number++) {
+            flip_restore_point(&nodes->node[number], record);
+            repair_scrub_now(nodes->node[number].node);
+        }
+        assert_true(nodes_run(nodes, TURNS, none_holds_the_point));
+        save_all();
+        restart_all();
+        assert_true(nodes_run(nodes, TURNS, none_holds_the_point));
+        const struct node *leader = nodes_host(nodes)->node;
+        assert_true(keeper_is_damaged(leader, 1));
+        assert_false(keeper_is_lost(leader, &leader->keeper.list.moments[0]));
+        for (unsigned number = 1; number <= nodes->count; number++) {
+            flip_restore_point(&nodes->node[number], record);
+        }
+        assert_true(nodes_run(nodes, TURNS, all_hold_the_point));
+        assert_scrub_finds_nothing();
+    }
+}
+
+static bool one_lacks_the_point(const struct nodes *all)
+{
+    return !all_hold_the_point(all);
+}
+
+static void test_unreadable_restore_point_is_replaced_by_a_peer(void **state)
+{
+    (void)state;
+    for (unsigned record = 0; record <= 1; record++) {
+        flip_restore_point(&nodes->node[1], record);
+        repair_scrub_now(nodes->node[1].node);
+        assert_true(nodes_run(nodes, TURNS, one_lacks_the_point));
+        assert_true(nodes_run(nodes, TURNS, all_hold_the_point));
+        settle();
+        assert_int_equal(nodes->node[1].node->store->repairs.count, 0);
+        assert_scrub_finds_nothing();
+    }
+}
+
+static bool has_its_bitmap(const struct nodes *all)
+{
+    return all->node[1].node->store->ledger.state == LEDGER_READY;
+}
+
+static void test_survey_waits_for_the_only_copy_of_a_restore_point(void **state)
+{
+    (void)state;
+    flip_restore_point(&nodes->node[1], false);
+    survey_begin(nodes->node[1].node->store);
+    assert_false(nodes_run(nodes, 4000, has_its_bitmap));
+    flip_restore_point(&nodes->node[1], false);
+    assert_true(nodes_run(nodes, TURNS, has_its_bitmap));
+    assert_true(all_hold_the_point(nodes));
+    assert_scrub_finds_nothing();
+}
+
+/* --- Lost leaves --- */
+
+static char answer[400];
+
+static void keep_first_line(void *context, const char *line)
+{
+    (void)context;
+    if (answer[0] == '\0') {
+        (void)snprintf(answer, sizeof answer, "%s", line);
+    }
+}
+
+/* NULL: none. */
+static struct node *elected(const struct nodes *all)
+{
+    for (unsigned number = 1; number <= all->count; number++) {
+        struct node *node = all->node[number].node;
+        if (node != NULL && node_takes_part(node) && node_leader(node) == number) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+/* Repeats the line, as the command does, until the leader's answer begins with `wanted`. */
+static void request(const char *line, const char *wanted)
+{
+    answer[0] = '\0';
+    for (unsigned turn = 0; strncmp(answer, wanted, strlen(wanted)) != 0; turn++) {
+        if (turn == TURNS) {
+            fail_msg("%s: %s", line, answer);
+        }
+        nodes_turn(nodes);
+        answer[0] = '\0';
+        if (elected(nodes) != NULL) {
+            node_management_line(elected(nodes), line, strlen(line), keep_first_line, NULL);
+        }
+    }
+}
+
+static bool is_blocked(const struct nodes *all)
+{
+    return elected(all) != NULL && node_condition_is_raised(elected(all), CONDITION_WORLD_BLOCKED);
+}
+
+static bool runs(const struct nodes *all)
+{
+    return !is_blocked(all) && nodes_whole(all);
+}
+
+static void block_by_a_discard(void)
+{
+    const uint64_t arguments[4] = {ABI_WORLD_BASE + LOST * ABI_PAGE_BYTES, ABI_PAGE_BYTES};
+    uint64_t result;
+    flip_leaves(LOST);
     restart_all();
-    assert_int_equal(fetch(LOST + 9), STATUS_OK);
-    assert_int_equal(fetch(LOST + 10), STATUS_CORRUPT);
-    discard(LOST + 10, END);
-    reach(LOST, true)[0] = 7;
+    assert_int_equal(fetch(LOST), STATUS_CORRUPT);
+    assert_false(node_world_call(nodes_host(nodes)->node, ABI_CALL_DISCARD, arguments, &result));
+    assert_true(nodes_run(nodes, TURNS, is_blocked));
+}
+
+static void block_the_start(uint32_t page)
+{
+    reach(LOST + 1, true)[9] = 7;
+    commit();
+    flip_leaves(page);
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        nodes_power_cut(&nodes->node[number]);
+        nodes_power_on(&nodes->node[number]);
+    }
+    assert_true(nodes_run(nodes, TURNS, is_blocked));
+}
+
+static void assert_rewound(void)
+{
+    assert_true(nodes_run(nodes, TURNS, runs));
+    assert_int_equal(reach(LOST + 1, true)[0], 0);
     commit();
     assert_scrub_finds_nothing();
     restart_all();
-    assert_intact(FIRST, LOST);
-    assert_int_equal(reach(LOST, false)[0], 7);
 }
 
-static void test_power_failure_during_a_write_off_harms_nothing(void **state)
+static void test_discard_below_a_lost_leaf_waits_until_it_returns(void **state)
 {
     (void)state;
+    block_by_a_discard();
+    save_all();
     flip_leaves(LOST);
-    for (unsigned completions = 0, is_lost = true; is_lost; completions++) {
-        struct nodes_node *node = &nodes->node[1];
-        uint32_t pages;
-        assert_true(completions < 100);
-        restart_all();
-        assert_intact(FIRST, LOST);
-        assert_int_equal(fetch(LOST), STATUS_CORRUPT);
-        settle();
-        is_lost = repairs_list_nodes(node->node->store);
-        const uint64_t end = node->fake.disk.completions + completions;
-        while (node->fake.disk.completions < end &&
-               store_write_off_step(node->node->store, world_image(node->node->world), is_lost,
-                                    &pages) == STATUS_BUSY) {
-            (void)fake_disk_complete(&node->fake, true);
-            node->fake.now_ns += 1000000;
-        }
-    }
-    discard(LOST, LOST + STORE_FANOUT);
-    assert_scrub_finds_nothing();
+    assert_true(nodes_run(nodes, TURNS, runs));
+    discard(LOST, LOST + 2);
+    assert_intact(LOST + 2, END);
 }
 
-static void test_blank_node_joins_although_a_leaf_is_lost(void **state)
+static void test_blocked_world_is_rewound_with_an_undo_point(void **state)
+{
+    (void)state;
+    block_by_a_discard();
+    request("rewind 5 1", "rewound 1 present 2");
+    request("moments drop 2", "dropped 1");
+    assert_rewound();
+}
+
+static void test_log_that_cannot_be_applied_is_discarded_only_on_request(void **state)
+{
+    (void)state;
+    block_the_start(LOST);
+    request("rewind 5 1", "error REFUSED");
+    request("rewind 6 1 discard", "rewound 1 present 0");
+    assert_rewound();
+}
+
+static void test_checkpoint_that_cannot_be_loaded_is_rewound(void **state)
+{
+    (void)state;
+    restart_all(); /* which changes the first leaf, so that the restore point has its own */
+    save_all();
+    block_the_start(0);
+    request("rewind 6 1 discard", "rewound 1 present 0");
+    assert_rewound();
+}
+
+static void test_rewind_that_fails_leaves_the_log(void **state)
+{
+    (void)state;
+    block_the_start(LOST);
+    request("rewind 6 9 discard", "error NOT_FOUND");
+    flip_leaves(LOST);
+    assert_true(nodes_run(nodes, TURNS, runs));
+    assert_int_equal(reach(LOST + 1, false)[9], 7);
+}
+
+static void test_power_failure_during_such_a_rewind_harms_nothing(void **state)
+{
+    (void)state;
+    struct nodes_node *node = &nodes->node[1];
+    block_the_start(LOST);
+    for (unsigned turns = 1; is_blocked(nodes); turns++) {
+        assert_true(turns < 100);
+        for (unsigned turn = 0; turn < turns; turn++) {
+            request("rewind 6 1 discard", "rewound");
+        }
+        nodes_power_cut(node);
+        nodes_power_on(node);
+        (void)nodes_run(nodes, 5000, is_blocked);
+    }
+    assert_rewound();
+}
+
+static void test_present_that_cannot_be_saved_is_rewound(void **state)
+{
+    (void)state;
+    reach(LOST + 1, true)[9] = 7;
+    commit();
+    flip_leaves(LOST);
+    map_cache_clear(nodes->node[1].node->store);
+    repair_scrub_now(nodes->node[1].node);
+    (void)nodes_run(nodes, 4000, NULL);
+    request("rewind 5 1", "error REFUSED");
+    request("rewind 6 1 discard", "rewound 1 present 0");
+    assert_rewound();
+}
+
+static bool third_holds_the_loss(const struct nodes *all)
+{
+    struct store_damage_facts facts;
+    store_damage_facts(all->node[3].node->store, &facts);
+    return facts.checkpoint_lacks && all_hold_the_point(all);
+}
+
+static void test_blank_node_holds_a_leaf_as_lost_until_a_disk_returns_it(void **state)
 {
     (void)state;
     struct nodes_node *blank = &nodes->node[3];
@@ -280,10 +498,13 @@ static void test_blank_node_joins_although_a_leaf_is_lost(void **state)
     memset(blank->fake.disk.current, 0, DISK_LOG_OFFSET);
     memset(blank->fake.disk.durable, 0, DISK_LOG_OFFSET);
     restart_all();
+    assert_true(nodes_run(nodes, TURNS, third_holds_the_loss));
     assert_int_equal(fetch(LOST), STATUS_CORRUPT);
-    discard(LOST, LOST + STORE_FANOUT);
-    assert_scrub_finds_nothing();
     assert_intact(LOST + STORE_FANOUT, END);
+    flip_leaves(LOST);
+    restart_all();
+    assert_scrub_finds_nothing();
+    assert_intact(FIRST, END);
 }
 
 #define OF_ONE(name) cmocka_unit_test_setup_teardown(name, set_up_one, tear_down)
@@ -295,10 +516,24 @@ int main(void)
         OF_THREE(test_bad_superblock_vote_root_record_or_table_costs_no_disk),
         OF_ONE(test_leaf_is_rebuilt_from_the_pages_in_memory),
         OF_ONE(test_reading_a_lost_leaf_does_not_give_it_up),
-        OF_ONE(test_pages_of_lost_leaves_can_be_discarded_and_used_again),
-        OF_THREE(test_pages_of_lost_leaves_can_be_discarded_and_used_again),
-        OF_ONE(test_power_failure_during_a_write_off_harms_nothing),
-        OF_THREE(test_blank_node_joins_although_a_leaf_is_lost),
+        OF_ONE(test_page_that_cannot_be_read_for_a_second_only_delays_its_reader),
+        OF_THREE(test_page_that_cannot_be_read_for_a_second_only_delays_its_reader),
+        OF_ONE(test_unreadable_restore_point_is_kept_and_returns),
+        OF_THREE(test_unreadable_restore_point_is_kept_and_returns),
+        OF_THREE(test_unreadable_restore_point_is_replaced_by_a_peer),
+        OF_ONE(test_survey_waits_for_the_only_copy_of_a_restore_point),
+        OF_ONE(test_discard_below_a_lost_leaf_waits_until_it_returns),
+        OF_THREE(test_discard_below_a_lost_leaf_waits_until_it_returns),
+        OF_ONE(test_blocked_world_is_rewound_with_an_undo_point),
+        OF_THREE(test_blocked_world_is_rewound_with_an_undo_point),
+        OF_ONE(test_log_that_cannot_be_applied_is_discarded_only_on_request),
+        OF_THREE(test_log_that_cannot_be_applied_is_discarded_only_on_request),
+        OF_ONE(test_checkpoint_that_cannot_be_loaded_is_rewound),
+        OF_THREE(test_checkpoint_that_cannot_be_loaded_is_rewound),
+        OF_ONE(test_rewind_that_fails_leaves_the_log),
+        OF_ONE(test_power_failure_during_such_a_rewind_harms_nothing),
+        OF_ONE(test_present_that_cannot_be_saved_is_rewound),
+        OF_THREE(test_blank_node_holds_a_leaf_as_lost_until_a_disk_returns_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

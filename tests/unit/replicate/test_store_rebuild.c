@@ -83,7 +83,7 @@ static bool supply(unsigned turns)
     struct store_damage wanted;
     uint8_t content[PAGE];
     for (unsigned turn = 0; turn < turns; turn++) {
-        if (!store_lists_damage(bench->store)) {
+        if (bench->store->repairs.count == 0) {
             return false;
         }
         if (store_damage_next(bench->store, &wanted)) {

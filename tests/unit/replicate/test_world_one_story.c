@@ -9,6 +9,7 @@
 
 #include "replicate/limits.h"
 #include "replicate/world/world_internal.h"
+#include "replicate/world/image_private.h"
 #include "tests/unit/support/world_sides.h"
 
 static uint32_t resume_kind_of(struct side *side)
@@ -186,12 +187,37 @@ static void flip_host(struct sides *sides)
     heap_frame(host)[100] ^= 1;
 }
 
+static void test_world_leader_whose_memory_flipped_submits_nothing(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = &sides->side[0];
+    sides_born(sides);
+    flip_host(sides);
+    assert_true(side_poke(host, side_heap(host), "abd", 3));
+    sides_pass(sides, RUNNING_DIRTY_AGE_MS);
+    for (unsigned tick = 0; tick < 10; tick++) {
+        world_tick(host->world);
+    }
+    assert_true(image_is_damaged(world_image(host->world)));
+    assert_int_equal(sides->log_count, sides->log_committed);
+}
+
+/* The bit flips between the comparison and the hash of a capture, so the page verifies. */
+static void flip_host_unnoticed(struct sides *sides)
+{
+    struct side *host = &sides->side[0];
+    struct image *image = world_image(host->world);
+    const uint32_t page = (uint32_t)((side_heap(host) - ABI_WORLD_BASE) / 4096);
+    flip_host(sides);
+    image_note_content(image, image_entry(image, page), image_sums_of(page, heap_frame(host)));
+}
+
 static void test_world_host_whose_memory_flipped_is_contradicted_and_the_log_goes_on(void **state)
 {
     struct sides *sides = *state;
     struct side *host = &sides->side[0], *standby = &sides->side[1];
     sides_born(sides);
-    flip_host(sides);
+    flip_host_unnoticed(sides);
     const struct sides_entry *entry = one_epoch(sides, host, "abd");
     assert_int_equal(sides_apply_entry(sides, standby, entry), STATUS_REFUSED);
     world_epoch_committed(host->world, side_facts(host).committed + 1);
@@ -210,7 +236,7 @@ static void test_world_host_is_contradicted_where_only_checks_tell(void **state)
     const uint64_t blinding = 0xc2b2ae3d27d4eb4full;
     sides_born(sides);
     assert_true(side_poke(host, side_heap(host) + 512, &blinding, sizeof blinding));
-    flip_host(sides);
+    flip_host_unnoticed(sides);
     assert_int_equal(sides_apply_entry(sides, standby, one_epoch(sides, host, "abd")),
                      STATUS_REFUSED);
     world_epoch_committed(host->world, side_facts(host).committed + 1);
@@ -411,6 +437,7 @@ int main(void)
         TEST(test_world_clock_goes_on_through_a_takeover),
         TEST(test_world_malformed_delta_changes_nothing),
         TEST(test_world_standby_whose_memory_flipped_applies_nothing_to_it),
+        TEST(test_world_leader_whose_memory_flipped_submits_nothing),
         TEST(test_world_host_whose_memory_flipped_is_contradicted_and_the_log_goes_on),
         TEST(test_world_host_is_contradicted_where_only_checks_tell),
         TEST(test_world_checks_of_an_earlier_epoch_contradict_nobody),

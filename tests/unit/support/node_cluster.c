@@ -180,7 +180,7 @@ static void restart(void *context, const char *why)
 {
     struct fake_machine *fake = context;
     struct nodes_node *node = (struct nodes_node *)(void *)((char *)fake - offsetof(struct nodes_node, fake));
-    (void)why;
+    snprintf(node->last_words, sizeof node->last_words, "%s", why);
     node->restart_asked = true;
 }
 
@@ -196,6 +196,8 @@ void nodes_power_on(struct nodes_node *node)
         fake_machine_power_cut(&node->fake);
         return;
     }
+    node_set_last_words(node->node, node->last_words);
+    node->last_words[0] = '\0';
     node_set_first(node->node, node->nodes->first);
     if (node->nodes->ssh != NULL) {
         node_set_ssh(node->node, node->nodes->ssh);
@@ -290,7 +292,8 @@ static void note_facts(struct nodes_node *node)
     struct nodes *nodes = node->nodes;
     struct world_facts facts;
     world_facts(node->node->world, &facts);
-    if (node->node->filling || node->node->disk != STORE_DISK_OK || facts.committed == 0) {
+    if (node->node->filling || node->node->disk != STORE_DISK_OK || facts.committed == 0 ||
+        node->may_differ) {
         return;
     }
     CHECK(facts.committed < NODES_EPOCHS_MAX);

@@ -36,8 +36,9 @@ static void print_row(const struct cluster *cluster, const struct restore_point 
     if (has_sizes()) {
         (void)snprintf(takes, sizeof takes, "%.1f MiB", mib(point->bytes));
     }
-    if (past.is_measured && point->disks < cluster_quorum(cluster)) {
-        (void)snprintf(disks, sizeof disks, "  (on %u of %u disks)", point->disks,
+    if (point->is_damaged || (past.is_measured && point->disks < cluster_quorum(cluster))) {
+        (void)snprintf(disks, sizeof disks, "  (%son %u of %u disks)",
+                       point->is_damaged ? "damaged; readable " : "", point->disks,
                        cluster_size(cluster));
     }
     printf("%6llu  %-36s  %10s%s%s%s\n", (unsigned long long)point->number,
@@ -98,6 +99,7 @@ static void print_json(void)
         json_put(row, "name", json_text(point->name, point->kind == MOMENT_NAMED));
         json_put(row, "bytes", json_unsigned(point->bytes, has_sizes()));
         json_put(row, "disks", json_unsigned(point->disks, past.is_measured));
+        json_put(row, "damaged", past.is_measured ? json_boolean(point->is_damaged) : json_null());
     }
     json_t *history = json_pack("{so}", "moments", points);
     json_put(history, "bytes", json_unsigned(past.bytes, has_sizes()));

@@ -63,7 +63,7 @@ static bool parse_restore_point(const char *line, struct restore_point *point)
 bool past_parse(struct past *past, const char *answer)
 {
     static const char head[] = "moments ";
-    uint64_t count, format, older, counting, every, keep;
+    uint64_t count, format, older, counting, every, keep, damaged_rows = 0;
     *past = (struct past){.is_measured = true};
     if (strncmp(answer, head, sizeof head - 1) != 0) {
         return false;
@@ -89,6 +89,10 @@ bool past_parse(struct past *past, const char *answer)
             !parse_restore_point(++line, &past->points[past->count++])) {
             return false;
         }
+    }
+    (void)find_number(pairs, "damaged_rows", &damaged_rows); /* older releases have none */
+    for (unsigned row = 0; row < past->count; row++) {
+        past->points[row].is_damaged = (damaged_rows >> row & 1) != 0;
     }
     return past->count == count;
 }

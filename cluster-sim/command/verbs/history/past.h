@@ -18,6 +18,7 @@ struct restore_point {
     enum moment_kind kind;
     unsigned disks;               /* how many nodes are known to have it */
     unsigned nodes;               /* which ones: bit N for node N */
+    bool is_damaged;              /* a disk keeps it, but cannot read it */
     char name[MOMENT_NAME_BYTES]; /* empty but for MOMENT_NAMED */
 };
 

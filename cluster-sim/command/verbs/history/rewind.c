@@ -45,12 +45,18 @@ static bool is_of_first_release(const struct cluster *cluster)
     return strstr(heard, "session's name") != NULL;
 }
 
+/* The leader cannot read enough of it to keep an undo point. */
+static bool discards_present(void)
+{
+    return status_is_blocked(&status) && !status.nodes[status.leader].world_host;
+}
+
 static enum outcome ask_user(const struct cluster *cluster, const struct restore_point *point)
 {
     char which[PAST_TEXT_BYTES];
     progress("the world of %s goes back to %s", cluster->shown, restore_point_text(point, which));
-    progress("files, objects and programs are as they were then, and connections end; the present "
-             "is kept as a restore point first");
+    progress("files, objects and programs are as they were then, and connections end%s",
+             discards_present() ? "" : "; the present is kept as a restore point first");
     return confirm_ask("Rewind?", "not rewound: the world is unchanged");
 }
 
@@ -85,14 +91,14 @@ static enum outcome go_back(const struct cluster *cluster, const struct restore_
 {
     char line[MANAGEMENT_LINE_BYTES_MAX], which[PAST_TEXT_BYTES];
     unsigned present = 0;
-    (void)snprintf(line, sizeof line, "rewind %llu %llu", nodes_generate_token(),
-                   (unsigned long long)point->number);
+    (void)snprintf(line, sizeof line, "rewind %llu %llu%s", nodes_generate_token(),
+                   (unsigned long long)point->number, discards_present() ? " discard" : "");
     enum status result = nodes_change(cluster, line, &call);
     if (result != STATUS_OK) {
         return nodes_fail(cluster, "rewind", result, &call);
     }
     printf("the world is back at %s\n", restore_point_text(point, which));
-    if (sscanf(call.text, "rewound 1 present %u", &present) == 1) {
+    if (sscanf(call.text, "rewound 1 present %u", &present) == 1 && present != 0) {
         printf("to take that back: %s rewind %s %u\n", command_name(), cluster->shown, present);
     }
     (void)fflush(stdout);
@@ -124,6 +130,11 @@ static enum outcome rewind_command(struct cluster *cluster, const struct argumen
     }
     if (placement_of(cluster)->has_local_disks) {
         TRY(files_require_room(cluster, "rewind"));
+    }
+    if (discards_present()) {
+        progress("warning: the present needs a lost block, so this rewind cannot be undone; only a "
+                 "backup keeps what has changed since the newest restore point: %s backup %s FILE",
+                 command_name(), cluster->shown);
     }
     if (!arguments_has(arguments, &yes_option)) {
         TRY(ask_user(cluster, &point));
