@@ -187,7 +187,7 @@ static void check_world(struct sim_node *node, const struct world_facts *world)
     }
     struct image_facts image;
     image_facts(world_image(node->node->world), &image);
-    if (image.unseen_writes > 0 && node->flipped_life != node->life) {
+    if (image.unseen_writes > 0 && node->flipped_life != node->life && node->pool.lossy_page == 0) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR, "NO-TEAR node %u has lost a dirty bit", node->number);
     }
     if (world->in_flight > EPOCHS_IN_FLIGHT_MAX ||
@@ -284,7 +284,7 @@ void sim_check_node(struct sim_node *node)
     }
     bool seen = node->checked_epoch == world.epoch && node->checked_term == group.term;
     /* A deposed host that has not heard of it may run on, behind its gate. */
-    if (world.host && !seen && group.role == GROUP_LEADER && node->node->leading && group.term == sim->term_led && world.committed >= sim->past.epoch) {
+    if (world.host && !seen && node->pool.lossy_page == 0 && group.role == GROUP_LEADER && node->node->leading && group.term == sim->term_led && world.committed >= sim->past.epoch) {
         check_hosted_state(node);
     }
     node->checked_epoch = world.epoch;

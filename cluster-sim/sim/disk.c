@@ -151,11 +151,13 @@ static void *buffer_of(const struct block_request *request)
 
 static void take_content(struct sim *sim, void *context, uint64_t argument)
 {
-    const struct completion *completion = context;
+    struct completion *completion = context;
     const struct block_request *request = completion->request;
-    (void)sim;
+    const struct sim_disk *disk = &completion->node->disk;
     (void)argument;
-    if (completion->node->life == completion->life && !completion->fails) {
+    if (disk->misreads_until_ns > sim->now_ns && sim_chance(sim, disk->misread_percent)) {
+        completion->fails |= sim_chance(sim, 50);
+    } else if (completion->node->life == completion->life && !completion->fails) {
         copy_out(&completion->node->disk, request->offset, buffer_of(request), request->bytes);
     }
 }

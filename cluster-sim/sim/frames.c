@@ -112,7 +112,10 @@ static bool page_take_dirty(void *context, uint32_t page)
     const bool by_world = frame_of(node, page)->is_dirty;
     frame_of(node, page)->is_dirty = false;
     node->pool.needs_flush = true;
-    return (is_in_spaces(node, page) && spaces_take_dirty(node->spaces, page)) || by_world;
+    const bool is_dirty =
+        (is_in_spaces(node, page) && spaces_take_dirty(node->spaces, page)) || by_world;
+    const bool is_lossy = page != 0 && page == node->pool.lossy_page;
+    return is_dirty && (!is_lossy || ++node->pool.lossy_writes % 10 != 0);
 }
 
 static uint8_t *frame_lend(void *context)

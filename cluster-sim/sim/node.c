@@ -167,7 +167,7 @@ static void look_after(struct sim_node *node)
 static void check_restart(struct sim_node *node)
 {
     bool image = strstr(node->restart_why, "digest") != NULL || strstr(node->restart_why, "hash") != NULL || strstr(node->restart_why, "comes next") != NULL;
-    if (!node->damaged && (image || !node->member.is_new) && !node_is_removed(node->node) &&
+    if (!node->damaged && node->flipped_life != node->life && (image || !node->member.is_new) && !node_is_removed(node->node) &&
         !sim_cores_are_stuck(node)) {
         sim_fail(node->sim, SIM_EXIT_INVARIANT + (image ? SIM_ONE_STORY : SIM_DURABLE), "%s node %u, whose disk is whole, starts anew: %s",
                  image ? "ONE-STORY" : "DURABLE", node->number, node->restart_why);
@@ -234,6 +234,7 @@ void sim_boot(struct sim_node *node)
     }
     sim_roster_refresh(node);
     node->life++;
+    const bool has_last_words = node->restart_asked;
     node->restart_asked = false;
     node->holds_address = false;
     node->wake_ns = UINT64_MAX;
@@ -269,6 +270,7 @@ void sim_boot(struct sim_node *node)
     store_discard_set_policy(node->node->store,
                              (struct discard_policy){.period_ms = sim->seed % 2 == 0 ? 1 : 200,
                                                      .run_slots_min = sim->seed % 3 == 0 ? 4 : 1});
+    node_set_last_words(node->node, has_last_words ? node->restart_why : "");
     node_start(node->node);
     if (node->rots_at != 0) {
         sim_disk_flip(node, node->rots_at);

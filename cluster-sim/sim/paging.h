@@ -50,6 +50,8 @@ struct sim_pool {
     uint64_t serial; /* of the frame that was added last */
     uint32_t count, lent_count;
     bool needs_flush;
+    uint32_t lossy_page; /* it loses every tenth of its dirty bits; 0: none does */
+    uint32_t lossy_writes;
 };
 
 void sim_frames_create(struct sim_node *node);
@@ -90,6 +92,8 @@ struct sim_sweep {
 };
 
 void sim_sweep_prepare(struct sim *sim);
+void sim_less_ram_prepare(struct sim *sim);
+void sim_less_ram_run(struct sim *sim);
 bool sim_sweep_is_due(const struct sim *sim, const struct sim_sweep *sweep, uint64_t requests);
 /* False: the world has to wait. */
 bool sim_sweep_step(struct sim_node *node, struct sim_sweep *sweep);
@@ -142,6 +146,7 @@ void sim_full_run(struct sim *sim);
 void sim_cold_rot_run(struct sim *sim);
 void sim_spread_rot_prepare(struct sim *sim);
 void sim_spread_rot_run(struct sim *sim);
+void sim_bad_reads_run(struct sim *sim);
 void sim_sizes_prepare(struct sim *sim);
 void sim_sizes_run(struct sim *sim);
 

@@ -379,6 +379,58 @@ void sim_spread_rot_run(struct sim *sim)
     }
 }
 
+/* --- Read faults that pass --- */
+
+/* On one node or on all, from some time after their start. Another node may be down meanwhile. */
+static void misread_for_a_while(struct sim *sim)
+{
+    const unsigned victim = 1 + (unsigned)sim_below(sim, sim->node_count);
+    const unsigned down = sim_chance(sim, 50) ? victim % sim->node_count + 1 : 0;
+    const bool hits_all = sim_chance(sim, 50);
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        sim_crash(&sim->nodes[i], i == down && i != victim ? 6 * SIM_SECOND : 100 * SIM_MS);
+    }
+    sim_run_until(sim, sim->now_ns + sim_below(sim, sim_chance(sim, 50) ? 150 : 2000) * SIM_MS);
+    const uint64_t until_ns = sim->now_ns + sim_below(sim, 2 * SIM_SECOND);
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        struct sim_node *node = &sim->nodes[i];
+        if (hits_all || i == victim) {
+            node->disk.misread_percent = sim_chance(sim, 50) ? 100 : 20;
+            node->disk.misreads_until_ns = until_ns;
+            node->disk.harmed = true;
+            sim_note(sim, i, "FAULT %u%% of its reads fail", node->disk.misread_percent);
+        }
+        if (sim_serving(node) && sim_chance(sim, 70)) {
+            sim_scrub(node);
+        }
+    }
+    sim_clients_rouse(sim, 100);
+    sim_run_until(sim, until_ns);
+}
+
+/* No node counts as damaged, so none may restart or rejoin. Nor may it drop the restore point. */
+void sim_bad_reads_run(struct sim *sim)
+{
+    run_pass(sim, SIM_VALUE_ONE);
+    keep_restore_point(sim);
+    run_pass(sim, SIM_VALUE_TWO);
+    keep_restore_point(sim);
+    save_all(sim);
+    for (unsigned round = 0; round < 4 && sim->failed == 0; round++) {
+        if (round % 2 == 1) {
+            begin_pass(sim, SIM_VALUE_TWO);
+        }
+        misread_for_a_while(sim);
+        for (unsigned i = 1; i <= sim->node_count; i++) {
+            if (sim_alive(&sim->nodes[i]) && !store_moment_held(sim->nodes[i].node->store, 1)) {
+                sim_fail(sim, SIM_EXIT_INVARIANT + SIM_DURABLE,
+                         "DURABLE node %u has given up a restore point of an intact disk", i);
+            }
+        }
+        await_repairs(sim);
+    }
+}
+
 /* --- What operations cost --- */
 
 static void fail_over(struct sim *sim)

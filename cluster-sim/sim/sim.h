@@ -98,6 +98,8 @@ struct sim_disk {
     uint8_t rotten_byte;             /* what it should be */
     uint64_t unreadable_at;          /* a byte whose sector gives EIO; 0: none */
     bool stays_unreadable;           /* a write does not cure that */
+    uint64_t misreads_until_ns;      /* reads of the page store give EIO or wrong bytes, */
+    unsigned misread_percent;        /* ... so many of them */
     uint8_t *older;                  /* a copy from a former day; NULL: none */
     uint64_t older_boot;             /* boot number when it was taken */
     uint64_t older_id;
@@ -286,6 +288,7 @@ struct sim {
     unsigned pause_ms;               /* between bursts of a client, at most */
     bool heavy;                      /* requests change much memory */
     bool defects;                    /* with `programs`: the world now and then damages itself, and has its open epoch undone */
+    bool has_hot_pages;              /* the world has the ABI that allows them, whatever else it does */
     bool programs;                   /* the world's memory is used through address spaces, as programs beside its own code do */
     bool moments;                    /* moments are kept, and gone back to */
     bool discards;                   /* the disks take discards, and the retention changes */

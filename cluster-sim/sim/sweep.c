@@ -3,9 +3,9 @@
  * those pages, which are writable by now: that makes the largest deltas. */
 #include <string.h>
 
-#include "cluster-sim/sim/sim.h"
+#include "cluster-sim/sim/script.h"
 #include "include/abi_backlog.h"
-#include "replicate/limits.h"
+#include "replicate/node/node_internal.h"
 
 enum { REQUESTS_PER_SWEEP = 8, FILL_ONE_OF = 5, PAGES_MIN = 1200, SMALLEST_POOL_FRAMES = 8192 };
 
@@ -18,6 +18,57 @@ void sim_sweep_prepare(struct sim *sim)
     sim->paging.frames = pools[sim->seed % (sizeof pools / sizeof *pools)];
     sim->paging.swept_pages = PAGES_MIN + (uint32_t)sim_below(sim, EPOCH_PAGES_WIDE);
 }
+
+/* --- The scenario less-ram --- */
+
+void sim_less_ram_prepare(struct sim *sim)
+{
+    const uint32_t least = SMALLEST_POOL_FRAMES;
+    sim_sweep_prepare(sim);
+    sim->paging.frames = EPOCH_WIDE_FRAMES_MIN;
+    sim->paging.swept_pages = least + (uint32_t)sim_below(sim, EPOCH_PAGES_WIDE - least);
+}
+
+static bool writes_a_wide_epoch(struct sim *sim)
+{
+    sim_clients_rouse(sim, 5);
+    return sim_host(sim) != NULL &&
+           image_dirty_pages(world_image(sim_host(sim)->node->world)) > SMALLEST_POOL_FRAMES;
+}
+
+static bool has_committed_all(struct sim *sim)
+{
+    return !writes_a_wide_epoch(sim) && world_pipeline_empty(script_leader(sim)->node->world);
+}
+
+static bool applies_slices(struct sim *sim)
+{
+    bool applies = false;
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        applies |= sim_alive(&sim->nodes[i]) && sim->nodes[i].node->slices_index != 0;
+    }
+    return applies;
+}
+
+/* All nodes restart with too few frames for an epoch in their logs, and may lose power in it. */
+void sim_less_ram_run(struct sim *sim)
+{
+    enum { WAIT_MS = 60000 };
+    for (uint64_t sweeps = 1 + sim_below(sim, 3); sweeps > 0; sweeps--) {
+        script_await(sim, writes_a_wide_epoch, WAIT_MS, "an epoch becomes wide");
+        script_await(sim, has_committed_all, WAIT_MS, "it is committed");
+    }
+    sim->paging.frames = sim_chance(sim, 50) ? SMALLEST_POOL_FRAMES : POOL_FRAMES_ENOUGH;
+    script_cut_all_power(sim);
+    script_await(sim, applies_slices, WAIT_MS, "a node applies an epoch in slices");
+    if (sim_chance(sim, 50)) {
+        script_pass_ms(sim, sim_below(sim, 300));
+        script_cut_all_power(sim);
+    }
+    script_await(sim, script_world_runs, WAIT_MS, "the world runs on the smaller nodes");
+}
+
+/* --- The program --- */
 
 bool sim_sweep_is_due(const struct sim *sim, const struct sim_sweep *sweep, uint64_t requests)
 {

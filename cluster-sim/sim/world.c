@@ -40,8 +40,9 @@ static const uint8_t elf_of_version_2[2 * 4096] = {
 const uint8_t *sim_world_elf(const struct sim *sim)
 {
     const bool has_threads = sim->parallel.thread_pages != 0;
-    return sim->defects || sim->paging.small_pools || has_threads ? elf_of_version_2
-                                                                  : elf_of_version_1;
+    return sim->defects || sim->paging.small_pools || has_threads || sim->has_hot_pages
+               ? elf_of_version_2
+               : elf_of_version_1;
 }
 
 size_t sim_world_elf_bytes(void)

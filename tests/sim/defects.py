@@ -35,6 +35,16 @@ DEFECTS = [
     own("old_host_keeps_address", "replicate/world/world.c", "    world->machine->world_address_hold(world->machine->context, false);\n", "", "one-way", "moves"),
     own("address_is_not_refreshed", "replicate/node/node_arp.c",
         "node->machine->world_address_announce(node->machine->context);", "", "placement"),
+    # -- faults of memory, and reads that fail --
+    own("shadow_is_not_verified", "replicate/world/image_capture.c",
+        "image->is_damaged |= check != entry->check;", "(void)image, (void)check;", "bad-memory"),
+    own("hot_pages_are_not_sampled", "replicate/world/image_capture.c",
+        "distance < HOT_SAMPLE_PAGES", "distance > count", "bad-memory"),
+    own("one_failed_read_is_a_loss", "replicate/store/store_reread.c",
+        "uint32_t needed = STORE_REREADS;", "uint32_t needed = 0;", "bad-reads:1:1"),
+    own("unreadable_restore_point_is_dropped", "replicate/store/store_table.c",
+        "repairs_note_record(store, &image->world_record);",
+        "store_moment_forget(store, store->scrub.moment);", "bad-reads:1:1"),
     # -- undo and resume --
     own("undo_forgotten", "replicate/world/world_cores.c",
         "    image_undo_closed(world->image);\n", "", "one-way"),
@@ -59,7 +69,7 @@ DEFECTS = [
     # The simulator finds neither an unseen write of the kernel to a hot page, nor a world that runs
     # before its hot pages are captured. test_image does.
     own("checkpoint_of_half_a_delta", "replicate/node/node_checkpoint.c",
-        "image_is_torn(world_image(node->world))", "false", "large-epochs:3:20"),
+        "(image_is_torn(image) && !spills)", "false", "large-epochs:3:20"),
     own("frozen_page_written", "replicate/world/image.c", "        image_capture_page(image, entry);",
         "        image->frozen_left--;", "heavy"),
     own("shadow_not_renewed", "replicate/world/image_capture.c",
