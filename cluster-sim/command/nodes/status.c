@@ -69,7 +69,9 @@ static void parse_peer(struct node_status *node, const char *line)
         node->peers[number].link = get_number(line, "link") == 1;
         const uint64_t heard_ms = get_number(line, "heard_ms");
         node->peers[number].silent_ms = heard_ms == UINT32_MAX ? node->uptime_ms : heard_ms;
-        char behind[STATUS_WORD_BYTES];
+        char role[STATUS_WORD_BYTES], behind[STATUS_WORD_BYTES];
+        get_word(line, "role", role);
+        node->peers[number].is_voter = strcmp(role, "voter") == 0;
         get_word(line, "behind_ms", behind);
         node->peers[number].behind_known =
             parse_number(behind, 0, INT64_MAX, &node->peers[number].behind_ms);

@@ -53,6 +53,7 @@ enum { STATUS_WORD_BYTES = 32, STATUS_REASON_BYTES = 320 };
 struct node_peer {
     bool known;
     bool link;
+    bool is_voter;
     bool behind_known;                       /* it leads, and tells how far the peer is behind */
     uint64_t behind_ms;
     uint64_t silent_ms;                      /* since it was heard, or since this node's start */

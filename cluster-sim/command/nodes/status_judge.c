@@ -154,7 +154,8 @@ static void note_lost_links(const struct cluster *cluster, struct cluster_status
         struct node_status *about = &status->nodes[node];
         about->unknown = about->unknown && !peer->known;
         if (about->host_silent && peer->known && peer->link) {
-            about->state = NODE_UP;
+            const bool has_joined = peer->is_voter || (about->is_spare && about->roster.is_ready);
+            about->state = has_joined ? NODE_UP : NODE_JOINING;
             text_copy(about->reason, sizeof about->reason, about->absence);
         }
         if (node != leader && peer->known && !peer->link && about->state == NODE_UP &&

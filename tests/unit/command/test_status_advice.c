@@ -461,6 +461,22 @@ static void test_status_advice_spare_does_not_make_a_disk_dispensable(void **sta
     assert_null(strstr(advise(), "lose-disk"));
 }
 
+static void test_status_node_of_a_silent_host_is_up_only_once_it_votes(void **state)
+{
+    (void)state;
+    for (unsigned votes = 0; votes <= 1; votes++) {
+        set_up(3, true);
+        set(1, &well);
+        set(2, &well);
+        set(3, &(struct node_case){.down = true, .host_silent = true});
+        elect();
+        bench.status.nodes[1].peers[3] =
+            (struct node_peer){.known = true, .link = true, .is_voter = votes == 1};
+        (void)advise();
+        assert_int_equal(bench.status.nodes[3].state, votes == 1 ? NODE_UP : NODE_JOINING);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -481,6 +497,7 @@ int main(void)
         cmocka_unit_test(test_status_advice_replaced_voter_is_a_spare),
         cmocka_unit_test(test_status_advice_unfinished_change_names_its_command),
         cmocka_unit_test(test_status_advice_spare_does_not_make_a_disk_dispensable),
+        cmocka_unit_test(test_status_node_of_a_silent_host_is_up_only_once_it_votes),
     };
     command_name_set("eidolon");
     return cmocka_run_group_tests(tests, NULL, tear_down);
