@@ -132,22 +132,28 @@ static void append_words(struct command_line *line, const char *const words[])
     }
 }
 
-/* The machine of `node`, and of the probe for KVM, which must differ only in `devices`. */
+/* The machine of `node`, and of the probe for KVM, which must differ only in `devices` and has no
+ * `name`. The name comes early, where a shortened line of `ps` still shows it. */
 static void build_command_line(const struct cluster *cluster, unsigned node, const char *qemu,
-                               bool kvm, const char *kernel, const char *const devices[],
-                               struct command_line *line)
+                               const char *name, bool kvm, const char *kernel,
+                               const char *const devices[], struct command_line *line)
 {
     *line = (struct command_line){.count = 0};
     snprintf(line->memory, sizeof line->memory, "%u", cluster_node_memory_mib(cluster, node));
-    const char *const machine[] = {
+    const char *const front[] = {
         qemu,
         "-smp", cores_topology(cluster_node_cores(cluster, node), line->topology),
+        name != NULL ? "-name" : NULL, name,
+        NULL,
+    };
+    const char *const machine[] = {
         "-no-user-config", "-nodefaults",
         "-M", "q35", "-cpu", accel_processor(cluster), "-accel", kvm ? "kvm" : "tcg",
         "-m", line->memory, "-display", "none", "-kernel", kernel,
         has_quick_firmware() ? "-bios" : NULL, QUICK_FIRMWARE,
         NULL,
     };
+    append_words(line, front);
     append_words(line, machine);
     append_words(line, devices);
 }
@@ -157,7 +163,7 @@ static bool choose_kvm(const struct cluster *cluster, unsigned node, const char 
 {
     static const char *const devices[] = {"-no-reboot", "-serial", "stdio", NULL};
     struct command_line probe;
-    build_command_line(cluster, node, qemu, true, kernel, devices, &probe);
+    build_command_line(cluster, node, qemu, NULL, true, kernel, devices, &probe);
     return accel_choose_kvm(cluster, probe.words);
 }
 
@@ -186,7 +192,7 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
     /* The devices keep their event descriptors (ioeventfd): without them an answer takes a tenth
      * less, but the emulated processor does the devices' work itself, and programs wait for it. */
     const char *const devices[] = {
-        "-initrd", node_path(boot, node, "boot.conf"), "-name", name,
+        "-initrd", node_path(boot, node, "boot.conf"),
         "-chardev", log, "-serial", "chardev:log",
         "-chardev", management, "-serial", "chardev:management",
         "-drive", drive, "-device", "virtio-blk-pci,drive=disk,disable-legacy=on",
@@ -194,7 +200,7 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
         NULL,
     };
     struct command_line line;
-    build_command_line(cluster, node, qemu, kvm, kernel, devices, &line);
+    build_command_line(cluster, node, qemu, name, kvm, kernel, devices, &line);
     return process_start(line.words, node_path(pid_path, node, "qemu.pid"),
                          node_path(log_path, node, "qemu.log"));
 }

@@ -2,6 +2,7 @@
 QEMU are stand-ins, in mounts that are private to a process of the test. tests/kvm has real KVM."""
 
 import os
+import re
 import subprocess
 
 import fakes
@@ -159,7 +160,8 @@ class Accel(lab.TestCase):
         self.start("kvm")
         machine = self.read("probes").partition("-no-reboot")[0]
         self.assertIn("+avx2", machine)
-        self.assertEqual(machine, self.read("node").partition("-initrd")[0])
+        unnamed = re.sub(r"-name \S+ ", "", self.read("node"))
+        self.assertEqual(machine, unnamed.partition("-initrd")[0])
 
     def test_real_probe_needs_only_the_firmware_of_the_build(self):
         """Our QEMU runs in its own place, but emulates; SeaBIOS is hidden."""
