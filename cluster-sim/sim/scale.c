@@ -334,8 +334,21 @@ static void rot_own_blocks(struct sim *sim)
     await_repairs(sim);
 }
 
+static bool checkpoints_verify(struct sim *sim)
+{
+    bool all_verify = true;
+    for (struct sim_node *node = sim->nodes + 1; node <= sim->nodes + sim->node_count; node++) {
+        if (node->rotten && sim_serving(node)) {
+            const struct store_holder checkpoint = sim_map_of(store_superblock(node->node->store));
+            node->rotten = !sim_map_verify(node, &checkpoint);
+        }
+        all_verify &= !node->rotten;
+    }
+    return all_verify;
+}
+
 /* Two nodes lose the first leaf, which each epoch changes, so the peers have only other versions.
- * They cannot even apply the log, and must rejoin in turn. */
+ * They cannot even apply the log, and must take the leader's checkpoint, or rejoin in turn. */
 static void rot_hot_leaves(struct sim *sim)
 {
     const unsigned first = (unsigned)sim_below(sim, sim->node_count);
@@ -354,6 +367,7 @@ static void rot_hot_leaves(struct sim *sim)
         sim_power_off(node);
         sim_boot(node);
     }
+    wait_until(sim, checkpoints_verify, "the catch-ups");
     await_repairs(sim);
 }
 

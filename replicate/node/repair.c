@@ -490,7 +490,7 @@ void repair_tick(struct node *node)
         node_await_repair(node, broken);
         return;
     }
-    if (wants_rejoin(node) && !node->blocked.skips) {
+    if (wants_rejoin(node) && !node->blocked.skips && !damage_facts(node).may_return) {
         rejoin_step(node, now_ns);
     }
     if (node->disk != STORE_DISK_OK) {

@@ -249,6 +249,7 @@ void store_damage_facts(const struct store *store, struct store_damage_facts *ou
         if (entry->state == DAMAGE_LOST && entry->in_checkpoint) {
             out->checkpoint_lacks = true;
             out->peers_may_have |= !entry->is_certain;
+            out->may_return |= entry->rereads < STORE_REREADS;
         }
     }
     out->lost = out->lost > repairs->lost_before ? out->lost : repairs->lost_before;

@@ -51,6 +51,7 @@ struct store_damage_facts {
     bool lost_before;      /* some are only counted, until a scrub has found them */
     bool checkpoint_lacks; /* one of them is a map node that the checkpoint needs */
     bool peers_may_have;   /* ... and that loss is not certain */
+    bool may_return;       /* such a node has not been read again often enough */
     uint32_t rebuilt;      /* map nodes, since store_create */
     uint32_t rebuilt_slot; /* of the last one */
 };

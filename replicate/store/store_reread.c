@@ -47,13 +47,21 @@ static enum status reread(struct store *store, const struct damaged_block *entry
                : STATUS_CORRUPT;
 }
 
+/* A rebuild can be cancelled only while it waits for content. */
+static bool is_being_replaced(const struct store *store, const struct damaged_block *entry)
+{
+    struct store_damage wanted;
+    return entry->state == DAMAGE_WRITTEN ||
+           (rebuild_is_of(store, entry->reference.slot) && !rebuild_wants(store, &wanted));
+}
+
 /* NULL: none is due. */
 static struct damaged_block *next_due(struct store *store)
 {
     struct damaged_block *next = NULL;
     for (uint32_t at = 0; at < store->repairs.count; at++) {
         struct damaged_block *entry = &store->repairs.blocks[at];
-        if (entry->state != DAMAGE_WRITTEN && !rebuild_is_of(store, entry->reference.slot) &&
+        if (!is_being_replaced(store, entry) &&
             (next == NULL || entry->reread_ns < next->reread_ns)) {
             next = entry;
         }
@@ -75,6 +83,7 @@ uint32_t store_reread_step(struct store *store)
     }
     const uint32_t slot = entry->reference.slot;
     store->upkeep.commit_wanted |= entry->was_lost; /* the ledger counts those */
+    rebuild_cancel(store, slot);
     repairs_forget(store, slot);
     return slot;
 }
@@ -88,5 +97,5 @@ bool store_damage_lasts(struct store *store, const struct store_damage *damage)
         const struct damaged_block *other = &store->repairs.blocks[at];
         needed = other->was_lost && other->rereads <= STORE_REREADS ? 1 : needed;
     }
-    return entry == NULL || entry->rereads >= needed || rebuild_is_of(store, damage->slot);
+    return entry == NULL || entry->rereads >= needed;
 }

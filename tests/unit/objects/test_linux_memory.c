@@ -159,6 +159,26 @@ bool pause_for_others(void)
     return true;
 }
 
+struct task *tasks_next(const struct task *previous)
+{
+    (void)previous;
+    return NULL;
+}
+
+struct task *task_current(void)
+{
+    return NULL;
+}
+
+void thread_hold(struct thread *thread)
+{
+    fail_msg("there is no thread %p", (void *)thread);
+}
+
+void threads_release(void)
+{
+}
+
 bool inode_lacks_room(const struct inode *inode, uint64_t number)
 {
     (void)inode, (void)number;

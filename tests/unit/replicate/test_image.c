@@ -296,13 +296,13 @@ static void test_lost_dirty_bit_is_noticed_and_no_page_stays_hot(void **state)
 static void test_lost_dirty_bits_of_a_page_that_stays_hot_are_noticed(void **state)
 {
     (void)state;
-    enum { PAGES = 100 };
+    enum { HOT = 100 };
     struct image_facts facts = {0};
-    make_hot(PAGES);
-    host->hot_pages = PAGES;
+    make_hot(HOT);
+    host->hot_pages = HOT;
     for (unsigned epoch = 1; facts.unseen_writes == 0; epoch++) {
         assert_true(epoch < 1500);
-        for (uint32_t page = 301 + epoch % 3; page < 300 + PAGES; page += 3) {
+        for (uint32_t page = 301 + epoch % 3; page < 300 + HOT; page += 3) {
             world_write(host, page, 0, 1);
         }
         if (epoch % 10 != 0) {

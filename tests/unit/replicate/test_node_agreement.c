@@ -199,7 +199,7 @@ static void test_tie_is_led_by_the_log_and_broken_by_the_third_node(void **state
     assert_true_value_is_served();
 
     nodes_power_on(third);
-    settle(0);
+    settle(2 * AGREEMENT_POLL_MS);
     assert_false(has_its_disk(leader));
     assert_true_value_is_served();
 }

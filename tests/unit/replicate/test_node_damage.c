@@ -435,6 +435,7 @@ static void test_checkpoint_that_cannot_be_loaded_is_rewound(void **state)
 {
     (void)state;
     restart_all(); /* which changes the first leaf, so that the restore point has its own */
+    commit();
     save_all();
     block_the_start(0);
     request("rewind 6 1 discard", "rewound 1 present 0");

@@ -189,12 +189,31 @@ static void test_content_is_found_in_any_image(void **state)
     }
 }
 
+/* As a node without peers does. */
+static void find_and_give_up(struct bench *which)
+{
+    struct store_damage damage;
+    which->store->config.awaits_repairs = true;
+    while (!store_damage_next(which->store, &damage)) {
+        assert_int_not_equal(store_scrub_step(which->store, NOW_MS), STATUS_EMPTY);
+        bench_turn(which);
+    }
+    assert_true(store_damage_give_up(which->store, &damage, true));
+}
+
 static void test_scrub_finds_a_damaged_record_of_a_restore_point(void **state)
 {
     (void)state;
-    bench_flip(bench, survey_head(bench->store, STORE_HEAD_RESTORE_POINT, 0));
-    scrub();
+    const uint32_t slot = survey_head(bench->store, STORE_HEAD_RESTORE_POINT, 0);
+    bench_flip(bench, slot);
+    find_and_give_up(bench);
     assert_false(store_moment_held(bench->store, moment));
+    bench_flip(bench, slot);
+    for (unsigned turn = 0; store_reread_step(bench->store) != slot; turn++) {
+        assert_true(turn < BENCH_TURNS_MAX);
+        bench_turn(bench);
+    }
+    assert_true(store_moment_held(bench->store, moment));
     assert_all_verifies();
 }
 
@@ -237,6 +256,9 @@ static void take_again(uint32_t level, bool unreadable)
     bench_reboot(taker);
     bench_settle(taker);
     assert_int_equal(verify_moment(taker), STATUS_CORRUPT);
+    find_and_give_up(taker);
+    assert_true(store_moment_is_stored(taker->store, moment));
+    store_moment_forget(taker->store, moment);
     for (unsigned tries = 0; !store_moment_held(taker->store, moment); tries++) {
         assert_true(tries < 2);
         bench_settle(taker);

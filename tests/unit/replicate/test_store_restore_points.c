@@ -130,7 +130,7 @@ static void test_moment_of_less_memory_is_gone_back_to(void **state)
     bench_assert_filled(bench);
 }
 
-static void test_rotten_map_costs_only_the_moments_that_have_it(void **state)
+static void test_damaged_map_harms_no_other_restore_point_and_is_kept(void **state)
 {
     (void)state;
     uint32_t numbers[3];
@@ -144,10 +144,11 @@ static void test_rotten_map_costs_only_the_moments_that_have_it(void **state)
     fake_disk_flip(&bench->fake, store_slot_offset(bench->store, leaf), 0);
     bench_reboot(bench);
     bench_settle(bench);
-    bench_assert_filled(bench);
-    assert_int_equal(past_read(bench, numbers[0]), STATUS_NOT_FOUND);
-    assert_int_equal(past_read(bench, numbers[1]), STATUS_NOT_FOUND);
     assert_int_equal(past_read(bench, numbers[2]), STATUS_OK);
+    fake_disk_flip(&bench->fake, store_slot_offset(bench->store, leaf), 0);
+    bench_assert_filled(bench);
+    assert_int_equal(past_read(bench, numbers[0]), STATUS_OK);
+    assert_int_equal(past_read(bench, numbers[1]), STATUS_OK);
 }
 
 static void test_checkpoint_that_is_waited_for_outlasts_a_busy_world(void **state)
@@ -195,6 +196,7 @@ static void test_image_that_was_cut_short_or_rots_is_taken_on(void **state)
     assert_int_equal(past_load(taker, first), STATUS_OK);
     BENCH_AWAIT(taker, status, store_moment_verify(taker->store));
     assert_int_equal(status, STATUS_CORRUPT);
+    store_moment_forget(taker->store, first);
     assert_int_equal(pull_image(taker, bench, first, 300), 11);
     assert_int_equal(past_read(taker, first), STATUS_OK);
     bench_destroy(taker);
@@ -308,7 +310,7 @@ int main(void)
         TEST(test_keeping_and_going_back_write_no_page),
         TEST(test_each_moment_takes_what_no_later_one_has_and_gives_it_back),
         TEST(test_moment_of_less_memory_is_gone_back_to),
-        TEST(test_rotten_map_costs_only_the_moments_that_have_it),
+        TEST(test_damaged_map_harms_no_other_restore_point_and_is_kept),
         TEST(test_checkpoint_that_is_waited_for_outlasts_a_busy_world),
         TEST(test_image_that_was_cut_short_or_rots_is_taken_on),
         TEST(test_schedule_keeps_minutes_hours_and_days),

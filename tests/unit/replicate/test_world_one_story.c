@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "replicate/limits.h"
-#include "replicate/world/world_internal.h"
 #include "replicate/world/image_private.h"
+#include "replicate/world/world_internal.h"
 #include "tests/unit/support/world_sides.h"
 
 static uint32_t resume_kind_of(struct side *side)
@@ -195,9 +195,7 @@ static void test_world_leader_whose_memory_flipped_submits_nothing(void **state)
     flip_host(sides);
     assert_true(side_poke(host, side_heap(host), "abd", 3));
     sides_pass(sides, RUNNING_DIRTY_AGE_MS);
-    for (unsigned tick = 0; tick < 10; tick++) {
-        world_tick(host->world);
-    }
+    side_settle(host);
     assert_true(image_is_damaged(world_image(host->world)));
     assert_int_equal(sides->log_count, sides->log_committed);
 }
