@@ -4,10 +4,11 @@ import os
 import struct
 
 import large_files
+import node_disk
 from lab import DEGRADED, OK, Cluster, TestCase, wait_until
-from sets import slow
+from node_disk import BLOCK, newest_superblock
+from sets import release, slow
 
-BLOCK = 4096
 MIB = 40  # of /cold, which no cache holds
 # A clone's disks are equal: the pages in order, then the map. These count back from its root.
 LEAVES, PAGE = (30, 60, 90), 2000
@@ -24,15 +25,11 @@ class Repair(TestCase):
         first.command("history", "keep", "written")
         first.stop()
         self.assertExit(first.try_command("restore", self.clone.directory, "--at", "written"), OK)
-        with open(f"{self.clone.directory}/node1/disk.img", "rb") as disk:
-            store, slot = struct.unpack_from("<Q184xI", disk.read(BLOCK), 80)
-        self.root_offset = store + (slot - 1) * BLOCK
+        self.root_offset = node_disk.root_offset(self.clone, 1)
         return self.clone
 
     def flip(self, node, block):
-        with open(f"{self.clone.directory}/node{node}/disk.img", "r+b") as disk:
-            offset = self.root_offset - block * BLOCK
-            os.pwrite(disk.fileno(), bytes([os.pread(disk.fileno(), 1, offset)[0] ^ 1]), offset)
+        node_disk.flip(self.clone, node, self.root_offset - block * BLOCK)
 
     def counts(self, field):
         return [node[field] for node in self.clone.status()["nodes"]]
@@ -74,18 +71,25 @@ class Repair(TestCase):
         self.assertExit(status, DEGRADED)
         self.assertIn("damaged blocks that it could not repair: 1", status.stdout)
 
-        clone.command("shell", "--", "rm", "/cold")
-        large_files.write(clone, "/new", MIB)
-        large_files.verify(clone, "/new", MIB)
-        self.assertIn("gives up 64 pages", clone.command("events"))
+        self.flip(1, LEAVES[1])
         self.assertExit(clone.try_command("scrub"), OK)
+        large_files.verify(clone, "/cold", MIB)
         self.assertExit(clone.try_command("status"), OK)
 
-
-def newest_superblock(disk):
-    blocks = [os.pread(disk, BLOCK, at * BLOCK) for at in (0, 1)]
-    at = max((0, 1), key=lambda at: struct.unpack_from("<Q", blocks[at], 16))
-    return at * BLOCK, blocks[at]
+    @release
+    def test_blank_node_holds_a_leaf_as_lost_until_a_disk_returns_it(self):
+        clone = self.make_clone(3)
+        self.flip(1, LEAVES[1])
+        self.flip(2, LEAVES[1])
+        clone.lose_disk(3)
+        clone.start()
+        wait_until(lambda: self.counts("state") == ["up"] * 3 and self.counts("damaged_blocks")[2],
+                   "node 3 votes, and knows of the lost leaf", large_files.patience_s(MIB))
+        self.flip(1, LEAVES[1])
+        clone.try_command("scrub")
+        self.assertExit(clone.try_command("scrub"), OK)
+        clone.command("move", 3)
+        large_files.verify(clone, "/cold", MIB)
 
 
 def needed_batches(disk):

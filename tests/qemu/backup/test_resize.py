@@ -80,6 +80,18 @@ class Resize(TestCase):
         cluster.stop()
         self.assertExit(cluster.try_command("resize", "--world-memory", 129), NO_QUORUM, "start")
 
+    def test_memory_changes_without_a_quorum(self):
+        cluster = self.cluster(system="small")
+        cluster.command("shell", "--", "sh", "-c", "echo kept >/file")
+        cluster.kill(2)
+        cluster.kill(3)
+        cluster.wait_state("no-quorum")
+        self.assertExit(cluster.try_command("resize", "--memory", 320), OK)
+        with open(f"/proc/{cluster.node(1)['pid']}/cmdline", "rb") as arguments:
+            self.assertIn(b"-m\x00320", arguments.read())
+        cluster.start()
+        self.assertEqual(cluster.command("shell", "--", "cat", "/file"), "kept\n")
+
     @compat.needs_compat
     def test_a_world_of_an_earlier_release_names_its_own_way(self):
         cluster = self.cluster(1, start=False, environment=compat.older_kernel(self))

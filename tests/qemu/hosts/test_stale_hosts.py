@@ -65,6 +65,13 @@ class OlderCopy(test_hosts.Hosts):
         self.assertExit(self.run_bundle(copy), FAILED, "out of date", words)
         self.assertEqual(self.on_host(), before)
 
+    def test_memory_of_a_stopped_node_changes(self):
+        self.assertExit(self.eidolon("node", "stop", self.directory, "1"), OK)
+        self.assertExit(self.eidolon("resize", self.directory, "--memory", "448"), OK)
+        self.assertIn(b" 448\n", self.on_host()["cluster"])
+        self.assertExit(self.eidolon("node", "start", self.directory, "1"), OK)
+        self.wait_state("ok")
+
     def test_copy_from_before_a_resize_is_refused_until_it_is_updated(self):
         first = self.copy_directory("first")
         self.assertExit(self.eidolon("resize", self.directory, "--size", "1G"), OK)
