@@ -167,7 +167,7 @@ void keeper_trim(const struct node *node, struct moment_list *list);
  * event. False: there is none. */
 bool keeper_sacrifice(struct node *node, enum moment_rank last);
 /* Drop an unreadable image for which checkpoints wait (store_survey_awaits), if a peer has it, the
- * owner has dropped it, or the world would have to stop. */
+ * owner has dropped it, or this node could no longer follow the log. */
 void keeper_release_survey(struct node *node);
 /* Have all nodes reported that they lack it? */
 bool keeper_is_lost(const struct node *node, const struct moment *moment);

@@ -166,7 +166,9 @@ void keeper_release_survey(struct node *node)
     const struct moment *moment = moment_list_find(&node->keeper.list, number);
     const bool is_only_copy = moment != NULL && store_moment_is_stored(node->store, number) &&
                               keeper_holders(node, number) == 0;
-    if (is_only_copy && !node_checkpoint_is_urgent(node)) {
+    const bool stops_node = node_checkpoint_is_urgent(node) || node->keeper.waits ||
+                            catchup_receiving_checkpoint(node->catchup);
+    if (is_only_copy && !stops_node) {
         return;
     }
     if (is_only_copy) {

@@ -227,6 +227,44 @@ static void test_reading_a_lost_leaf_does_not_give_it_up(void **state)
     assert_intact(FIRST, END);
 }
 
+static char answer[400];
+
+static void keep_first_line(void *context, const char *line)
+{
+    (void)context;
+    if (answer[0] == '\0') {
+        (void)snprintf(answer, sizeof answer, "%s", line);
+    }
+}
+
+/* NULL: none. */
+static struct node *elected(const struct nodes *all)
+{
+    for (unsigned number = 1; number <= all->count; number++) {
+        struct node *node = all->node[number].node;
+        if (node != NULL && node_takes_part(node) && node_leader(node) == number) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+/* Repeats the line, as the command does, until the leader's answer begins with `wanted`. */
+static void request(const char *line, const char *wanted)
+{
+    answer[0] = '\0';
+    for (unsigned turn = 0; strncmp(answer, wanted, strlen(wanted)) != 0; turn++) {
+        if (turn == TURNS) {
+            fail_msg("%s: %s", line, answer);
+        }
+        nodes_turn(nodes);
+        answer[0] = '\0';
+        if (elected(nodes) != NULL) {
+            node_management_line(elected(nodes), line, strlen(line), keep_first_line, NULL);
+        }
+    }
+}
+
 /* --- Reads that fail for a time --- */
 
 static void test_page_that_cannot_be_read_for_a_second_only_delays_its_reader(void **state)
@@ -320,45 +358,26 @@ static void test_survey_waits_for_the_only_copy_of_a_restore_point(void **state)
     assert_scrub_finds_nothing();
 }
 
+static void test_survey_does_not_keep_a_node_from_following_the_log(void **state)
+{
+    (void)state;
+    struct nodes_node *follower = &nodes->node[nodes_host(nodes)->number % 3 + 1];
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        flip_restore_point(&nodes->node[number], false);
+        repair_scrub_now(nodes->node[number].node);
+    }
+    assert_true(nodes_run(nodes, TURNS, none_holds_the_point));
+    survey_begin(follower->node->store);
+    commit();
+    save_all();
+    (void)nodes_run(nodes, 4000, NULL);
+    assert_int_equal(store_survey_awaits(follower->node->store), 1);
+    request("moments keep 7 next", "kept 1");
+    commit();
+    assert_int_equal(follower->node->store->ledger.state, LEDGER_READY);
+}
+
 /* --- Lost leaves --- */
-
-static char answer[400];
-
-static void keep_first_line(void *context, const char *line)
-{
-    (void)context;
-    if (answer[0] == '\0') {
-        (void)snprintf(answer, sizeof answer, "%s", line);
-    }
-}
-
-/* NULL: none. */
-static struct node *elected(const struct nodes *all)
-{
-    for (unsigned number = 1; number <= all->count; number++) {
-        struct node *node = all->node[number].node;
-        if (node != NULL && node_takes_part(node) && node_leader(node) == number) {
-            return node;
-        }
-    }
-    return NULL;
-}
-
-/* Repeats the line, as the command does, until the leader's answer begins with `wanted`. */
-static void request(const char *line, const char *wanted)
-{
-    answer[0] = '\0';
-    for (unsigned turn = 0; strncmp(answer, wanted, strlen(wanted)) != 0; turn++) {
-        if (turn == TURNS) {
-            fail_msg("%s: %s", line, answer);
-        }
-        nodes_turn(nodes);
-        answer[0] = '\0';
-        if (elected(nodes) != NULL) {
-            node_management_line(elected(nodes), line, strlen(line), keep_first_line, NULL);
-        }
-    }
-}
 
 static bool is_blocked(const struct nodes *all)
 {
@@ -522,6 +541,7 @@ int main(void)
         OF_ONE(test_unreadable_restore_point_is_kept_and_returns),
         OF_THREE(test_unreadable_restore_point_is_kept_and_returns),
         OF_THREE(test_unreadable_restore_point_is_replaced_by_a_peer),
+        OF_THREE(test_survey_does_not_keep_a_node_from_following_the_log),
         OF_ONE(test_survey_waits_for_the_only_copy_of_a_restore_point),
         OF_ONE(test_discard_below_a_lost_leaf_waits_until_it_returns),
         OF_THREE(test_discard_below_a_lost_leaf_waits_until_it_returns),
