@@ -156,7 +156,7 @@ static void check_boundary(struct sim_node *node, const struct world_facts *fact
     const struct world *world = node->node->world;
     bool moved = node->was_host || node->was_unsettled || node->checked_epoch != facts->epoch;
     node->was_unsettled = !world_is_settled(world);
-    if (node->was_unsettled) {
+    if (node->was_unsettled || node->flipped_life == node->life) {
         return;
     }
     if (!facts->host && moved && facts->committed > 0 && image_digest(world->image) + world_record_hash(&world->record) != facts->digest) {
@@ -284,7 +284,8 @@ void sim_check_node(struct sim_node *node)
     }
     bool seen = node->checked_epoch == world.epoch && node->checked_term == group.term;
     /* A deposed host that has not heard of it may run on, behind its gate. */
-    if (world.host && !seen && node->pool.lossy_page == 0 && group.role == GROUP_LEADER && node->node->leading && group.term == sim->term_led && world.committed >= sim->past.epoch) {
+    if (world.host && !seen && node->pool.lossy_page == 0 && group.role == GROUP_LEADER &&
+        node->node->leading && group.term == sim->term_led && world.committed >= sim->past.epoch) {
         check_hosted_state(node);
     }
     node->checked_epoch = world.epoch;

@@ -431,18 +431,22 @@ static bool older_disk(struct sim *sim, struct sim_node *node)
  * may be in a checkpoint, so it is as good as a damaged disk. */
 static bool flip(struct sim *sim, struct sim_node *node)
 {
-    const struct image *image = world_image(node->node->world);
+    struct image *image = world_image(node->node->world);
     struct abi_info info;
     if (node->node->filling || !sim_page_peek(node, 0, &info, sizeof info) || info.heap_base == 0) {
         return false;
     }
     uint32_t page = (uint32_t)((info.heap_base - ABI_WORLD_BASE) / 4096);
-    const struct page *entry = image_entry(image, page);
+    struct page *entry = image_entry(image, page);
     if (entry == NULL || entry->state != PAGE_CLEAN || entry->hash == 0) {
         return false;
     }
     sim_note(sim, node->number, "FAULT a bit of memory flips, page %u", page);
     node->frames[page][2048 + sim_below(sim, 2048)] ^= (uint8_t)(1u << sim_below(sim, 8));
+    if (sim->node_count > 2 && entry->generation != 0 && sim_chance(sim, 50)) {
+        sim_note(sim, node->number, "FAULT its hash has that bit, so only the peers can tell");
+        image_note_content(image, entry, image_sums_of(page, node->frames[page]));
+    }
     node->flipped_life = node->life;
     node->damaged = node->rotten = true;
     node->damaged_id = node->known_id;

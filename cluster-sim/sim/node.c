@@ -167,8 +167,8 @@ static void look_after(struct sim_node *node)
 static void check_restart(struct sim_node *node)
 {
     bool image = strstr(node->restart_why, "digest") != NULL || strstr(node->restart_why, "hash") != NULL || strstr(node->restart_why, "comes next") != NULL;
-    if (!node->damaged && node->flipped_life != node->life && (image || !node->member.is_new) && !node_is_removed(node->node) &&
-        !sim_cores_are_stuck(node)) {
+    if (!node->damaged && node->flipped_life != node->life && (image || !node->member.is_new) &&
+        !node_is_removed(node->node) && !sim_cores_are_stuck(node)) {
         sim_fail(node->sim, SIM_EXIT_INVARIANT + (image ? SIM_ONE_STORY : SIM_DURABLE), "%s node %u, whose disk is whole, starts anew: %s",
                  image ? "ONE-STORY" : "DURABLE", node->number, node->restart_why);
     }

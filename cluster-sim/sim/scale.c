@@ -167,10 +167,11 @@ void sim_full_run(struct sim *sim)
     run_pass(sim, SIM_VALUE_ZEROS);
 }
 
+/* A scrub that still runs might have passed the next damaged page. */
 static bool all_are_repaired(struct sim *sim)
 {
     for (unsigned i = 1; i <= sim->node_count; i++) {
-        if (!sim_page_rot_is_repaired(&sim->nodes[i])) {
+        if (!sim_page_rot_is_repaired(&sim->nodes[i]) || sim->nodes[i].node->repair.scrubs_fast) {
             return false;
         }
     }
@@ -405,6 +406,13 @@ static void misread_for_a_while(struct sim *sim)
         sim_crash(&sim->nodes[i], i == down && i != victim ? 6 * SIM_SECOND : 100 * SIM_MS);
     }
     sim_run_until(sim, sim->now_ns + sim_below(sim, sim_chance(sim, 50) ? 150 : 2000) * SIM_MS);
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        if (sim_serving(&sim->nodes[i]) && sim_chance(sim, 70)) {
+            sim_scrub(&sim->nodes[i]);
+            /* The faults may then meet it in a restore point. */
+            sim_run_until(sim, sim->now_ns + sim_below(sim, 300 * SIM_MS));
+        }
+    }
     const uint64_t until_ns = sim->now_ns + sim_below(sim, 2 * SIM_SECOND);
     for (unsigned i = 1; i <= sim->node_count; i++) {
         struct sim_node *node = &sim->nodes[i];
@@ -413,9 +421,6 @@ static void misread_for_a_while(struct sim *sim)
             node->disk.misreads_until_ns = until_ns;
             node->disk.harmed = true;
             sim_note(sim, i, "FAULT %u%% of its reads fail", node->disk.misread_percent);
-        }
-        if (sim_serving(node) && sim_chance(sim, 70)) {
-            sim_scrub(node);
         }
     }
     sim_clients_rouse(sim, 100);

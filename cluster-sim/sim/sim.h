@@ -288,7 +288,7 @@ struct sim {
     unsigned pause_ms;               /* between bursts of a client, at most */
     bool heavy;                      /* requests change much memory */
     bool defects;                    /* with `programs`: the world now and then damages itself, and has its open epoch undone */
-    bool has_hot_pages;              /* the world has the ABI that allows them, whatever else it does */
+    bool has_hot_pages;              /* the world has the ABI that allows them */
     bool programs;                   /* the world's memory is used through address spaces, as programs beside its own code do */
     bool moments;                    /* moments are kept, and gone back to */
     bool discards;                   /* the disks take discards, and the retention changes */

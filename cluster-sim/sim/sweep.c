@@ -23,7 +23,7 @@ void sim_sweep_prepare(struct sim *sim)
 
 void sim_less_ram_prepare(struct sim *sim)
 {
-    const uint32_t least = SMALLEST_POOL_FRAMES;
+    const uint32_t least = SMALLEST_POOL_FRAMES + DIRTY_PAGES_MAX; /* so the script sees it */
     sim_sweep_prepare(sim);
     sim->paging.frames = EPOCH_WIDE_FRAMES_MIN;
     sim->paging.swept_pages = least + (uint32_t)sim_below(sim, EPOCH_PAGES_WIDE - least);
@@ -54,6 +54,8 @@ static bool applies_slices(struct sim *sim)
 void sim_less_ram_run(struct sim *sim)
 {
     enum { WAIT_MS = 60000 };
+    script_await_health(sim);
+    script_request(script_leader(sim), "finalize"); /* or epochs stay small */
     for (uint64_t sweeps = 1 + sim_below(sim, 3); sweeps > 0; sweeps--) {
         script_await(sim, writes_a_wide_epoch, WAIT_MS, "an epoch becomes wide");
         script_await(sim, has_committed_all, WAIT_MS, "it is committed");

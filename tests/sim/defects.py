@@ -42,9 +42,11 @@ DEFECTS = [
         "distance < HOT_SAMPLE_PAGES", "distance > count", "bad-memory"),
     own("one_failed_read_is_a_loss", "replicate/store/store_reread.c",
         "uint32_t needed = STORE_REREADS;", "uint32_t needed = 0;", "bad-reads:1:1"),
-    own("unreadable_restore_point_is_dropped", "replicate/store/store_table.c",
-        "repairs_note_record(store, &image->world_record);",
-        "store_moment_forget(store, store->scrub.moment);", "bad-reads:1:1"),
+    own("unreadable_restore_point_is_dropped", "replicate/store/store_scrub.c",
+        "return scrub_visit(store, scope.tree, &visit);",
+        "{ const enum status result = scrub_visit(store, scope.tree, &visit);\n"
+        "if (store->repairs.count > 0) store_moment_forget(store, store->scrub.moment);\n"
+        "return result; }", "bad-reads:1:1"),
     # -- undo and resume --
     own("undo_forgotten", "replicate/world/world_cores.c",
         "    image_undo_closed(world->image);\n", "", "one-way"),
@@ -127,7 +129,8 @@ DEFECTS = [
     own("checkpoint_frees_a_live_slot", "replicate/store/map_merge.c", "    *old = *fresh;",
         "    if (old->slot != 0) {\n        slots_free(&store->slots, old->slot);\n    }\n    *old = *fresh;",
         "aimed", "busy"),
-    own("installed_image_not_filled", "replicate/node/node.c", "slices_index = 0;\n    node_begin_filling(node);\n",
+    own("installed_image_not_filled", "replicate/node/node.c",
+        "slices_index = 0;\n    node_begin_filling(node);\n",
         "slices_index = 0;\n", "lost-disks", "busy"),
     own("epoch_applied_before_its_last_entry", "replicate/node/node_apply.c", "return node->assembly_next == node->assembly_parts ?", "return true ?", "heavy"),
     own("epoch_committed_by_its_first_entry", "replicate/node/node_apply.c", "    } else if (entry->part + 1 == entry->parts) {", "    } else if (entry->part == 0) {", "heavy"),
@@ -177,7 +180,7 @@ DEFECTS = [
         "read->tags[at] == hash64_load(reference->tag)", "true", "paging"),
     # 3. A lack of frames begins a checkpoint.
     own("no_checkpoint_for_frames", "replicate/node/node_checkpoint.c",
-        "pressure >= IMAGE_WANTS_CHECKPOINT;", "node->leading && pressure >= IMAGE_WANTS_CHECKPOINT;", "paging"),
+        "|= pressure_of(node) >=", "|= node->leading && pressure_of(node) >=", "paging"),
     # 4. No read, eviction or hint writes into the world.
     own("sweep_writes_into_the_world", "replicate/node/node_paging.c", "    image_sweep(image);\n",
         "    image_sweep(image);\n"
