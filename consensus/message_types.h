@@ -26,7 +26,7 @@ enum {
     NODE_MESSAGE_REPAIR = 72,
     NODE_MESSAGE_REPAIR_ANSWER = 73,
     NODE_MESSAGE_WARM = 74,
-    /* lane 0, with CAPABILITY_DIGESTS: a struct digest_message (replicate/node/node_agreement.h). */
+    /* lane 0, with CAPABILITY_DIGESTS: struct digest_message (replicate/node/node_agreement.h). */
     NODE_MESSAGE_DIGEST = 75,
     /* lane 0, with CAPABILITY_FEATURES: the sender's processor (replicate/node/node_features.h). */
     NODE_MESSAGE_FEATURES = 80,

@@ -64,8 +64,8 @@
  *                 that is linked and knows no moments; 0: none. counting 1: what they take is not known yet, for some
  *                 seconds after a change. Since release 0.14 the line ends with the retention,
  *                 `every_min N keep_min N`, and format 4 means that earlier releases refuse the
- *                 disk because of it. Since 0.15 `damaged_rows N` follows: a bit for each line below
- *                 whose image a disk keeps, but cannot read. Then for each moment, oldest first:
+ *                 disk because of it. Since 0.15 `damaged_rows N` follows: a bit for each line
+ *                 below whose image a disk keeps, but cannot read. Then for each, oldest first:
  *                   moment NUMBER time_ms N epoch N kind scheduled|named|upgrade|rewind takes N nodes N,N...|- name NAME|-
  *                 kind upgrade, rewind: kept before one. takes: bytes that neither the present nor a later moment has.
  *                 nodes: this one and those linked to it on whose disks it can be read (replicate/store/store_restore_points.h)
@@ -102,9 +102,9 @@
  *                 if it was then); present: the moment that undoes this; epoch: in which it went back. While the host
  *                 reads its image it answers `rewound 0`. `error NOT_FOUND`: no such moment. `error REFUSED`: no node
  *                 that runs has it (while only some do, it waits for most). `error CORRUPT`: the host's disk has it
- *                 damaged. `error NO_SPACE`: the present could not be kept. After an error the world goes on as it was.
- *                 A leader that has the condition `world-blocked` and does not run the world refuses
- *                 it without `discard`; with that it keeps nothing, and present is 0
+ *                 damaged. `error NO_SPACE`: the present could not be kept. After an error the world goes on as it was
+ *                 discard: for a leader that has the condition `world-blocked` and does not run
+ *                 the world, which refuses otherwise. It keeps nothing, and present is 0
  *
  *   roster get OFFSET
  *                 (any node, also a removed one; all `roster` commands since release 0.14) its

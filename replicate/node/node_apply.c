@@ -66,10 +66,12 @@ static void does_not_open(struct node *node)
 static bool open_part(struct node *node, const struct group_entry *entry, const uint8_t *body,
                       size_t offset)
 {
-    struct seal_context context = seal_context_delta(entry->world, entry->epoch, entry->part, entry->parts);
+    struct seal_context context =
+        seal_context_delta(entry->world, entry->epoch, entry->part, entry->parts);
     uint8_t *plain = world_delta_buffer(node->world) + offset;
     uint64_t began_ns = node_now_ns(node);
-    if (seal_open_body(&node->keys, &context, entry->nonce, body, entry->bytes, entry->tag, plain) != STATUS_OK) {
+    if (seal_open_body(&node->keys, &context, entry->nonce, body, entry->bytes, entry->tag,
+                       plain) != STATUS_OK) {
         does_not_open(node);
         return false;
     }
@@ -107,7 +109,7 @@ static enum status apply_slice(struct node *node)
 }
 
 /* An epoch from before this node was added, or had its RAM reduced, may not fit its buffer or its
- * frames. Only now is it known to be complete, so its parts are read again, and applied in slices. */
+ * frames. Only now is it known to be complete, so its parts are read again for slices. */
 static enum status apply_assembled(struct node *node)
 {
     if (node->slices_index != 0) {

@@ -144,8 +144,8 @@ void node_checkpoint_tick(struct node *node)
         node_stand_aside(node, STORE_DISK_FAILED, "a superblock could not be written, or the map not be read: no checkpoint can be made or taken any more");
     } else if (store_checkpointing(node->store)) {
         step_checkpoint(node);
-    } else if (!store_idle(node->store) || catchup_receiving(node->catchup) || keeper_needs_store(node) ||
-               node->agreement.is_in_doubt) {
+    } else if (!store_idle(node->store) || catchup_receiving(node->catchup) ||
+               keeper_needs_store(node) || node->agreement.is_in_doubt) {
         world_hold_freezes(node->world, false);
     } else if (node->checkpoint_wanted && !node->filling && node_now_ns(node) >= node->checkpoint_retry_ns) {
         begin_checkpoint(node);

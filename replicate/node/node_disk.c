@@ -135,7 +135,7 @@ void node_open_disk(struct node *node)
     char why[REASON_BYTES_MAX] = "";
     enum status status = store_open(node->store, &disk, why);
     if (status == STATUS_OK && (disk == STORE_DISK_BLANK || disk == STORE_DISK_CORRUPT)) {
-        status = store_open(node->store, &disk, why); /* one wrong transfer must not cost the disk */
+        status = store_open(node->store, &disk, why); /* one wrong read must not cost the disk */
     }
     if (status == STATUS_OK && node->first != NULL) {
         if (has_no_state(node, disk)) {

@@ -112,8 +112,8 @@ uint64_t store_upkeep_deadline_ns(const struct store *store);
 /* -- making a checkpoint of an image -- */
 /* The captured content of the image now is the checkpoint's. BUSY: one is under way, or an install is. NO_SPACE: too few free slots (a pin holds
  * them: store_unpin). IO_ERROR: the disk failed before. From here on until the end the image's before_change must be forwarded to store_page_changing.
- * With `checkpoint` NULL it is a *spill*: the pages go into the image's source, so that their frames
- * can be evicted, but the checkpoint stays as it is, and a restart forgets them. */
+ * With `checkpoint` NULL it is a *spill*: the pages go into the image's source, so that their
+ * frames can be evicted, but the checkpoint stays, and a restart forgets them. */
 MUST_CHECK enum status store_checkpoint_begin(struct store *store, struct image *image, const struct checkpoint *checkpoint);
 /* Do a bounded amount of work, paced to a share of the time; submits writes. OK: more to do (call again at store_deadline_ns). EMPTY: ended, durable:
  * store_checkpoint() is the new one. Otherwise it has ended and the old checkpoint is intact: IO_ERROR: the disk failed. CORRUPT: memory flipped (each page

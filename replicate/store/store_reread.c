@@ -1,4 +1,4 @@
-/* Reading damaged blocks again. A network disk, a bus or a cable may fail a read of an intact one. */
+/* Reading damaged blocks again. A network, a bus or a cable may fail a read of an intact one. */
 #include "replicate/store/store_private.h"
 #include "replicate/store/substitute.h"
 #include "replicate/world/page_check.h"

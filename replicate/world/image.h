@@ -146,7 +146,7 @@ uint64_t image_checks(const struct image *image);
  * memory. */
 MUST_CHECK enum status image_scrub_page(const struct image *image, uint32_t page);
 /* The same for the frame after *cursor, which begins at 0 and advances. A damaged frame is dropped
- * if the source has its page; otherwise image_is_damaged. EMPTY: the pass is over, and *cursor is 0.
+ * if the source has its page; otherwise image_is_damaged. EMPTY: the pass is over; *cursor is 0.
  * BUSY: a core is late; call again. */
 MUST_CHECK enum status image_scrub_step(struct image *image, uint32_t *cursor);
 /* Has a page failed verification that cannot be read again? Then no further delta may be submitted,

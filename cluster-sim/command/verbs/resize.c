@@ -336,7 +336,7 @@ static bool finds_leader(const struct cluster *cluster)
     return status.leader != 0 || status.world_answers;
 }
 
-/* An interrupted `resize` may have left a disk that must be erased to grow, which needs a quorum. */
+/* The other sizes stay: a disk may have to be erased to grow, which needs a quorum. */
 static enum outcome change_memory_of(struct cluster *cluster, unsigned node)
 {
     static struct cluster own;

@@ -50,13 +50,13 @@ class LostLeaf(TestCase):
             node_disk.flip(self.world, 1, self.leaf)
         self.fail(f"no such leaf was found: {told}")
 
-    def block_by(self, script):
-        program = subprocess.Popen([EIDOLON, "shell", self.world.directory, "--", "sh", "-c", script],
-                                   stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    def block_by_deleting(self):
+        command = [EIDOLON, "shell", self.world.directory, "--", "sh", "-c",
+                   "rm -r /mail; sleep 600"]  # frames are discarded after a while
+        program = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(program.wait)
         self.addCleanup(program.kill)
         self.await_blocked()
-        return program
 
     def await_blocked(self):
         wait_until(lambda: "world-blocked" in json.dumps(self.world.status()), "the world waits")
@@ -98,7 +98,7 @@ class LostLeaf(TestCase):
         self.lose_a_leaf()
         self.world.start()
         shell(self.world, "echo new >/report")
-        self.block_by("rm -r /mail; sleep 600")
+        self.block_by_deleting()
         self.assertIn("to take that back", self.take_all_ways_out().stdout)
 
     @release
@@ -108,7 +108,7 @@ class LostLeaf(TestCase):
         self.lose_a_leaf()
         self.world.start()
         shell(self.world, "echo new >/report")
-        self.block_by("rm -r /mail; sleep 600")
+        self.block_by_deleting()
         self.world.stop()
         self.world.try_command("start")
         self.await_blocked()
@@ -132,7 +132,7 @@ class LostLeaf(TestCase):
         self.world.execute(WRITE.format(count=200, pages=8))
         self.lose_a_leaf()
         self.world.start()
-        self.block_by("rm -r /mail; sleep 600")
+        self.block_by_deleting()
         node_disk.flip(self.world, 1, self.leaf)
         self.world.try_command("scrub")
         self.world.wait_ok()

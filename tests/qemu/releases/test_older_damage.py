@@ -7,7 +7,7 @@ import compat
 import earlier_releases
 import large_files
 import node_disk
-from lab import DEGRADED, OK, ROOT, Cluster, TestCase, eidolon, wait_until
+from lab import DEGRADED, OK, Cluster, TestCase, altered_hardware, eidolon, wait_until
 from sets import release
 
 PAGE = 4096
@@ -84,12 +84,10 @@ class OlderDamage(TestCase):
         place = self.folder()
         cluster = self.older("--accel", "tcg")
         cluster.old.stop()
-        cluster.old.environment = {
-            "EIDOLON_QEMU": os.path.join(ROOT, "tests", "qemu", "support", "altered_qemu"),
-            "EIDOLON_ALTERATIONS": json.dumps([[
-                r"(?s)(-M\nq35)(.*\n-m\n(\d+))",
-                r"\1,memory-backend=ram\2\n-object\n"
-                rf"memory-backend-file,id=ram,share=on,size=\3M,mem-path={place}/ram"]])}
+        cluster.old.environment = altered_hardware((
+            r"(?s)(-M\nq35)(.*\n-m\n(\d+))",
+            r"\1,memory-backend=ram\2\n-object\n"
+            rf"memory-backend-file,id=ram,share=on,size=\3M,mem-path={place}/ram"))
         cluster.old.start()
         cluster.old.execute(OPEN_ACCOUNT + "import time; time.sleep(3)", session="bank")
         cluster.old.command("history", "keep", "opened")
@@ -103,7 +101,8 @@ class OlderDamage(TestCase):
         with open(f"{place}/secret", "w", encoding="ascii") as file:
             file.write("four words of mine\n")
         secret = "--passphrase-file", f"{place}/secret"
-        self.assertExit(cluster.try_command("backup", f"{place}/saved", *secret), OK, "wrong digest")
+        backup = cluster.try_command("backup", f"{place}/saved", *secret)
+        self.assertExit(backup, OK, "wrong digest")
         self.assertExit(eidolon("backup", "--verify", f"{place}/saved", *secret), OK)
         cluster.try_command("start")
         self.assertEqual(cluster.execute("print(account[100], account[2000])", session="bank"),

@@ -30,7 +30,7 @@ struct nodes_node {
     struct node *node;                /* NULL: off */
     bool restart_asked;
     char last_words[NODE_LAST_WORDS_BYTES];
-    bool may_differ;                  /* the test has falsified its image: ONE-STORY is not checked */
+    bool may_differ;                  /* its image is falsified: ONE-STORY is not checked */
     unsigned restarts, restart_in;    /* turns until it boots again */
     char lines[NODES_LINES][400];     /* what it logged last, also in former lives */
     unsigned line_count, errors;      /* errors: lines of LOG_ERROR, in all */
