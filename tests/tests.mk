@@ -41,6 +41,16 @@ $(eval $(call kernel_rule,$(build)/tests/bochs_kernel.elf,$(bochs_objects)))
 $(build)/tests/bochs_kernel.elf: | $(programs_elf) # for its directory
 test-qemu: $(build)/tests/bochs_kernel.elf
 
+# The function and its user are both in joined.o, where --wrap has no effect.
+$(build)/guest/lossy.o: $(build)/guest/joined.o
+	$(quiet)objcopy --weaken-symbol world_memory_page_take_dirty \
+		--add-symbol take_real_dirty=.text.world_memory_page_take_dirty:0,global $< $@
+lossy_objects := $(kernel_objects:%/joined.o=%/lossy.o) \
+	$(call objects_of,guest,tests/qemu/hardware/lossy_dirty_bits.c)
+$(eval $(call kernel_rule,$(build)/tests/lossy_kernel.elf,$(lossy_objects)))
+$(build)/tests/lossy_kernel.elf: | $(programs_elf) # for its directory
+test-qemu: $(build)/tests/lossy_kernel.elf
+
 # For the tests of object links.
 flags_objects/examples/ledger.c.o := -Iobjects/libeidolon
 $(build)/tests/ledger: $(call objects_of,musl,objects/examples/ledger.c) $(musl_libraries)

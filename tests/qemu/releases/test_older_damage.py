@@ -7,18 +7,10 @@ import compat
 import earlier_releases
 import large_files
 import node_disk
-from lab import DEGRADED, OK, Cluster, TestCase, altered_hardware, eidolon, wait_until
+import node_ram
+from lab import DEGRADED, OK, Cluster, TestCase, eidolon, wait_until
 from sets import release
 
-PAGE = 4096
-# The page stays clean, since Python keeps its own data elsewhere.
-OPEN_ACCOUNT = """
-import mmap
-account = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE)
-for at in range(32):
-    account[at] = at * at * 7 % 251
-"""
-ACCOUNT = bytes(at * at * 7 % 251 for at in range(32))
 FILL = """
 import mmap, time
 pages = mmap.mmap(-1, 9000 * 4096, mmap.MAP_PRIVATE)
@@ -49,7 +41,7 @@ class OlderDamage(TestCase):
         clone = Cluster(os.path.join(self.folder(), "c"))
         self.addCleanup(self.remove_cluster, clone)
         first.command("restore", clone.directory, "--at", "written")
-        node_disk.flip(clone, 1, node_disk.root_offset(clone, 1) - 60 * PAGE)
+        node_disk.flip(clone, 1, node_disk.root_offset(clone, 1) - 60 * node_disk.BLOCK)
         clone.program = first.program
         clone.start()
         clone.execute("import ctypes, os; cold = os.open('/cold', os.O_RDWR)\n"
@@ -84,18 +76,11 @@ class OlderDamage(TestCase):
         place = self.folder()
         cluster = self.older("--accel", "tcg")
         cluster.old.stop()
-        cluster.old.environment = altered_hardware((
-            r"(?s)(-M\nq35)(.*\n-m\n(\d+))",
-            r"\1,memory-backend=ram\2\n-object\n"
-            rf"memory-backend-file,id=ram,share=on,size=\3M,mem-path={place}/ram"))
+        cluster.old.environment = node_ram.in_files(place)
         cluster.old.start()
-        cluster.old.execute(OPEN_ACCOUNT + "import time; time.sleep(3)", session="bank")
-        cluster.old.command("history", "keep", "opened")
-        with open(f"{place}/ram", "r+b") as ram:
-            for at in range(0, os.path.getsize(ram.name), PAGE):
-                if os.pread(ram.fileno(), len(ACCOUNT), at) == ACCOUNT:
-                    os.pwrite(ram.fileno(), b"\1", at + 100)
-        cluster.old.execute("account[2000] = 7", session="bank")
+        node_ram.open_account(cluster.old)
+        node_ram.flip_balance(place, 1)
+        self.assertEqual(node_ram.visit(cluster.old), (1, 1))
         cluster.old.stop()
 
         with open(f"{place}/secret", "w", encoding="ascii") as file:
@@ -105,8 +90,7 @@ class OlderDamage(TestCase):
         self.assertExit(backup, OK, "wrong digest")
         self.assertExit(eidolon("backup", "--verify", f"{place}/saved", *secret), OK)
         cluster.try_command("start")
-        self.assertEqual(cluster.execute("print(account[100], account[2000])", session="bank"),
-                         "0 7\n")
+        self.assertEqual(node_ram.visit(cluster), (0, 2))
         self.assertIn("digest-mismatch", json.dumps(cluster.status()))
         self.assertIn("another digest than the log", cluster.command("events"))
         cluster.command("scrub")

@@ -52,10 +52,15 @@ def failing(directory):
     return write(directory, "failing.elf", replace_function("world_memory_init", FAIL))
 
 
-def replace_function(function, code):
+def address_of(symbol):
     symbols = subprocess.run(["nm", KERNEL], capture_output=True, text=True, check=True).stdout
     address, = (int(line.split()[0], 16) for line in symbols.splitlines()
-                if line.endswith(f" {function}"))
+                if line.endswith(f" {symbol}"))
+    return address
+
+
+def replace_function(function, code):
+    address = address_of(function)
     content = bytearray(Path(KERNEL).read_bytes())
     program_headers, = struct.unpack_from("<Q", content, 32)
     text_offset, text_address = struct.unpack_from("<8xQQ", content, program_headers)
