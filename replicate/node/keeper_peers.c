@@ -30,7 +30,7 @@ bool keeper_node_holds(const struct node *node, unsigned number, uint32_t moment
 
 static bool is_damaged_here(const struct node *node, uint32_t point)
 {
-    return store_moment_is_stored(node->store, point) && !store_moment_held(node->store, point);
+    return store_keeps_point(node->store, point) && !store_moment_held(node->store, point);
 }
 
 bool keeper_is_damaged(const struct node *node, uint32_t point)

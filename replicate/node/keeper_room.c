@@ -138,7 +138,7 @@ bool keeper_sacrifice(struct node *node, enum moment_rank last)
         const struct moment *moment = &list->moments[row];
         const enum moment_rank rank = moment_rank(moment, &uses);
         const unsigned worth = worth_of(node, moment, rank);
-        if (rank <= last && store_moment_is_stored(node->store, moment->number) &&
+        if (rank <= last && store_keeps_point(node->store, moment->number) &&
             (least == NULL || worth < least_worth ||
              (worth == least_worth && are_crash_points(least, moment)))) {
             least = moment;
@@ -163,8 +163,8 @@ void keeper_release_survey(struct node *node)
     if (number == 0) {
         return;
     }
-    const struct moment *moment = moment_list_find(&node->keeper.list, number);
-    const bool is_only_copy = moment != NULL && store_moment_is_stored(node->store, number) &&
+    const struct moment *point = moment_list_find(&node->keeper.list, number);
+    const bool is_only_copy = point != NULL && store_keeps_point(node->store, number) &&
                               keeper_holders(node, number) == 0;
     const bool stops_node = node_checkpoint_is_urgent(node) || node->keeper.waits ||
                             catchup_receiving_checkpoint(node->catchup);
@@ -172,7 +172,7 @@ void keeper_release_survey(struct node *node)
         return;
     }
     if (is_only_copy) {
-        keeper_event(node, moment,
+        keeper_event(node, point,
                      "is dropped from a disk: it is damaged, and hides the free space");
     }
     store_moment_forget(node->store, number);

@@ -52,7 +52,7 @@ enum status store_install_begin(struct store *store, const struct checkpoint *ch
 static void choose_nearest(struct store *store)
 {
     const struct moment_list *list = store_moments(store);
-    uint32_t from = (uint32_t)(moment_list_find(list, store->intake.moment) - list->moments);
+    uint32_t from = (uint32_t)(moment_list_find(list, store->intake.point) - list->moments);
     while (from > 0 && table_next_row(store, from) == MOMENTS_MAX) {
         from--;
     }
@@ -77,7 +77,7 @@ enum status store_moment_install(struct store *store, uint32_t number,
     }
     const enum status status = begin(store, JOB_RESTORE_POINT, moment, outlines);
     if (status == STATUS_OK) {
-        store->intake.moment = number;
+        store->intake.point = number;
         choose_nearest(store);
     }
     return status;
@@ -281,8 +281,8 @@ enum status store_install_step(struct store *store)
     }
     if (status == STATUS_INVALID && store->job == JOB_INSTALL) { /* the part may be to blame */
         (void)store_drop_part(store);
-    } else if (status == STATUS_INVALID && !store_moment_is_stored(store, store->intake.moment)) {
-        store_moment_forget(store, store->intake.moment);
+    } else if (status == STATUS_INVALID && !store_keeps_point(store, store->intake.point)) {
+        store_moment_forget(store, store->intake.point);
     }
     store->repairs.lost_before += status == STATUS_EMPTY ? store->intake.lost : 0;
     commit_close(store);

@@ -116,7 +116,7 @@ struct saving {
 
 struct intake {
     struct store_outlines outlines;
-    uint32_t moment; /* JOB_RESTORE_POINT: its number */
+    uint32_t point;  /* JOB_RESTORE_POINT: its number */
     bool loads;      /* the image to build upon */
     uint32_t cursor; /* all pages below are compared */
     uint32_t added;  /* pages of this round that the work lacks altogether */

@@ -25,7 +25,7 @@ const struct moment_list *store_pinned_moments(const struct store *store);
  * restore point with the same epoch and digest. */
 void store_tell_moments(struct store *store, const struct moment_list *list);
 /* Whether the restore point's whole image is durable here. */
-bool store_moment_is_stored(const struct store *store, uint32_t number);
+bool store_keeps_point(const struct store *store, uint32_t number);
 /* ... and not *damaged*: its record is lost, or a map node that cannot be rebuilt, such as its
  * root. A damaged one can be installed again. */
 bool store_moment_held(const struct store *store, uint32_t number);

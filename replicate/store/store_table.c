@@ -44,7 +44,7 @@ uint32_t table_next_row(const struct store *store, uint32_t row)
     return MOMENTS_MAX;
 }
 
-bool store_moment_is_stored(const struct store *store, uint32_t number)
+bool store_keeps_point(const struct store *store, uint32_t number)
 {
     const uint32_t row = table_row(store, number);
     return row < MOMENTS_MAX && store->past.rows.table.images[row].state == TABLE_WHOLE;
@@ -52,7 +52,7 @@ bool store_moment_is_stored(const struct store *store, uint32_t number)
 
 bool store_moment_held(const struct store *store, uint32_t number)
 {
-    return store_moment_is_stored(store, number) &&
+    return store_keeps_point(store, number) &&
            !repairs_need_image(store, &store->past.rows.table.images[table_row(store, number)]);
 }
 
@@ -249,8 +249,8 @@ static uint32_t row_before(const struct store *store, const struct moment *momen
 static bool gets_next(const struct store *store, const struct moment *moment)
 {
     if (!commit_replaces_checkpoint(store)) {
-        return store->job == JOB_RESTORE_POINT && moment->number == store->intake.moment &&
-               !(store->commit.is_part && store_moment_is_stored(store, moment->number));
+        return store->job == JOB_RESTORE_POINT && moment->number == store->intake.point &&
+               !(store->commit.is_part && store_keeps_point(store, moment->number));
     }
     return (row_before(store, moment) == MOMENTS_MAX ||
             !store_moment_held(store, moment->number)) &&

@@ -17,14 +17,14 @@
 enum { CHANGED = 100, OWN = 7, SHARED = 200, NOW_MS = 12345 };
 
 static struct moment_list list;
-static uint32_t moment;
+static uint32_t point;
 
 static int set_up(void **state)
 {
     store_set_up(state);
     moment_list_clear(&list);
     bench_write_pages(bench, 0, PAGES, 1, 1);
-    moment = past_keep(bench, &list);
+    point = past_keep(bench, &list);
     bench_write_pages(bench, 0, CHANGED, 1, 2);
     bench_make_checkpoint(bench);
     bench_settle(bench);
@@ -87,7 +87,7 @@ static void test_repair_after_a_miss_heals_every_image_with_that_page(void **sta
     assert_int_equal(repair(&damage, 1), STATUS_OK);
     assert_all_verifies();
     assert_false(store_repairs(bench->store, SHARED));
-    assert_int_equal(past_read(bench, moment), STATUS_OK);
+    assert_int_equal(past_read(bench, point), STATUS_OK);
 }
 
 static void test_repair_of_a_slot_that_was_reused_is_stale(void **state)
@@ -139,7 +139,7 @@ static void test_damage_that_was_given_up_is_not_offered_again(void **state)
 static void test_scrub_finds_damage_that_only_a_restore_point_has(void **state)
 {
     (void)state;
-    const struct store_damage damage = damage_and_scrub(moment, OWN);
+    const struct store_damage damage = damage_and_scrub(point, OWN);
     assert_int_equal(repair(&damage, 1), STATUS_OK);
     assert_all_verifies();
 }
@@ -207,13 +207,13 @@ static void test_scrub_finds_a_damaged_record_of_a_restore_point(void **state)
     const uint32_t slot = survey_head(bench->store, STORE_HEAD_RESTORE_POINT, 0);
     bench_flip(bench, slot);
     find_and_give_up(bench);
-    assert_false(store_moment_held(bench->store, moment));
+    assert_false(store_moment_held(bench->store, point));
     bench_flip(bench, slot);
     for (unsigned turn = 0; store_reread_step(bench->store) != slot; turn++) {
         assert_true(turn < BENCH_TURNS_MAX);
         bench_turn(bench);
     }
-    assert_true(store_moment_held(bench->store, moment));
+    assert_true(store_moment_held(bench->store, point));
     assert_all_verifies();
 }
 
@@ -222,7 +222,7 @@ static void test_scrub_rebuilds_a_bitmap_that_lacks_a_slot_in_use(void **state)
 {
     (void)state;
     for (uint32_t level = 0; level < 2; level++) {
-        slots_free(&bench->store->slots, survey_slot(bench_survey(bench), moment, level, 1));
+        slots_free(&bench->store->slots, survey_slot(bench_survey(bench), point, level, 1));
         scrub();
         assert_all_verifies();
     }
@@ -230,7 +230,7 @@ static void test_scrub_rebuilds_a_bitmap_that_lacks_a_slot_in_use(void **state)
 
 static enum status verify_moment(struct bench *which)
 {
-    enum status status = past_load(which, moment);
+    enum status status = past_load(which, point);
     assert_int_equal(status, STATUS_OK);
     BENCH_AWAIT(which, status, store_moment_verify(which->store));
     store_moment_unload(which->store, which);
@@ -246,10 +246,10 @@ static void take_again(uint32_t level, bool unreadable)
     store_tell_moments(taker->store, &list);
     bench_make_checkpoint(taker);
     for (unsigned at = 0; at < 2; at++) {
-        assert_int_equal(past_read(bench, at == 0 ? later : moment), STATUS_OK);
-        (void)pull_image(taker, bench, at == 0 ? later : moment, UINT32_MAX);
+        assert_int_equal(past_read(bench, at == 0 ? later : point), STATUS_OK);
+        (void)pull_image(taker, bench, at == 0 ? later : point, UINT32_MAX);
     }
-    const uint32_t slot = survey_slot(bench_survey(taker), moment, level, SHARED >> 6 * level);
+    const uint32_t slot = survey_slot(bench_survey(taker), point, level, SHARED >> 6 * level);
     bench_flip(taker, slot);
     taker->fake.disk.read_error_at =
         unreadable ? store_slot_offset(taker->store, slot) : UINT64_MAX;
@@ -257,12 +257,12 @@ static void take_again(uint32_t level, bool unreadable)
     bench_settle(taker);
     assert_int_equal(verify_moment(taker), STATUS_CORRUPT);
     find_and_give_up(taker);
-    assert_true(store_moment_is_stored(taker->store, moment));
-    store_moment_forget(taker->store, moment);
-    for (unsigned tries = 0; !store_moment_held(taker->store, moment); tries++) {
+    assert_true(store_keeps_point(taker->store, point));
+    store_moment_forget(taker->store, point);
+    for (unsigned tries = 0; !store_moment_held(taker->store, point); tries++) {
         assert_true(tries < 2);
         bench_settle(taker);
-        assert_int_equal(pull_begin(taker, bench, moment), STATUS_OK);
+        assert_int_equal(pull_begin(taker, bench, point), STATUS_OK);
         (void)pull_run(taker, bench, UINT32_MAX);
         taker->fake.disk.read_error_at = UINT64_MAX; /* the next write cures the sector */
     }
