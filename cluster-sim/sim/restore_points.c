@@ -76,8 +76,8 @@ static void note_rewind(struct sim_node *node, const struct moment_list *list)
 {
     struct sim *sim = node->sim;
     struct sim_past *past = &sim->past;
-    const struct moment *moment = moment_list_find(list, list->rewind.number);
-    const struct moment *present = moment_list_find(list, list->rewind.present);
+    const struct moment *moment = restore_point_in(list, list->rewind.number);
+    const struct moment *present = restore_point_in(list, list->rewind.present);
     if (moment == NULL || present == NULL || list->rewind.token == past->token_done) {
         fail(node, SIM_DURABLE, "the world goes back twice, or without a way back");
         return;

@@ -205,7 +205,7 @@ enum status keeper_apply(struct node *node, uint64_t index, uint64_t term,
         bool is_next =
             list->rewind.epoch == entry->epoch + 1 && entry->epoch == node_applied_epoch(node);
         status = is_next ? go_back(node, &place) : STATUS_INVALID;
-    } else if (last != NULL && moment_list_find(&keeper->list, last->number) == NULL) {
+    } else if (last != NULL && restore_point_in(&keeper->list, last->number) == NULL) {
         status = keep(node, &place, last);
     }
     keeper->waits = status == STATUS_BUSY;
@@ -237,7 +237,7 @@ bool keeper_hurries(const struct node *node)
 {
     const struct keeper *keeper = &node->keeper;
     const struct moment *moment =
-        keeper->keeping != 0 ? moment_list_find(&keeper->list, keeper->keeping) : NULL;
+        keeper->keeping != 0 ? restore_point_in(&keeper->list, keeper->keeping) : NULL;
     return keeper->waits || keeper->request.token != 0 ||
            (moment != NULL && moment->kind != MOMENT_SCHEDULED);
 }

@@ -12,7 +12,7 @@
 static void report_replaced(struct node *node)
 {
     struct keeper_crash *crash = &node->keeper.crash;
-    if (crash->replaced != 0 && moment_list_find(&node->keeper.list, crash->replaced) == NULL) {
+    if (crash->replaced != 0 && restore_point_in(&node->keeper.list, crash->replaced) == NULL) {
         node_event(node, LOG_WARNING, EVENT_PYTHON,
                    "restore point %u is replaced by a newer one: at most %d are kept for crashes",
                    (unsigned)crash->replaced, CRASH_POINTS_MAX);

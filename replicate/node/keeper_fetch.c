@@ -16,7 +16,7 @@ enum { DOUBLINGS_MAX = 10 };
 static bool is_missing(const struct node *node, uint32_t moment)
 {
     return !store_moment_held(node->store, moment) &&
-           moment_list_find(&node->keeper.list, moment) != NULL;
+           restore_point_in(&node->keeper.list, moment) != NULL;
 }
 
 /* Returns the number of offers, and the one at `place`. The leader's offer of an image comes last,

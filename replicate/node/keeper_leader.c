@@ -142,7 +142,7 @@ static uint32_t submit_present(struct node *node, struct moment moment)
     moment.time_ms = time_of(node).wall_ns / MS;
     crash_points_admit(&keeper->draft, &moment);
     const struct moment *displaced = moment_list_displaced(&keeper->draft, &uses);
-    displaced = displaced != NULL ? moment_list_find(&keeper->list, displaced->number) : NULL;
+    displaced = displaced != NULL ? restore_point_in(&keeper->list, displaced->number) : NULL;
     uint32_t number = moment_list_add(&keeper->draft, &moment, &uses);
     if (moment.kind == MOMENT_SCHEDULED) {
         retention_thin(&keeper->draft, moment.time_ms, scale_ms(keeper), &uses);
@@ -166,7 +166,7 @@ static void report_drops(const struct node *node)
     const struct keeper *keeper = &node->keeper;
     for (uint32_t row = 0; row < keeper->list.count; row++) {
         const struct moment *moment = &keeper->list.moments[row];
-        if (moment_list_find(&keeper->draft, moment->number) != NULL) {
+        if (restore_point_in(&keeper->draft, moment->number) != NULL) {
             continue;
         }
         if (keeper->request.kind == REQUEST_TRIM) {
@@ -300,7 +300,7 @@ static void back_step(struct node *node)
     keeper->draft.rewind = (struct moment_rewind){
         .epoch = epoch + 1,
         .token = request->token,
-        .time_ms = moment_list_find(&keeper->list, request->number)->time_ms,
+        .time_ms = restore_point_in(&keeper->list, request->number)->time_ms,
         .clock_ns = time.world_ns,
         .wall_clock_ns = time.wall_ns,
         .off_ns = node->blocked.skips ? 0 : world_off_ns(node->world),
@@ -345,7 +345,7 @@ static enum status judge(const struct node *node, const struct keeper_request *r
 {
     const struct moment_list *list = &node->keeper.list;
     bool named = request->kind == REQUEST_KEEP && request->moment.kind == MOMENT_NAMED;
-    if (request->kind == REQUEST_REWIND && moment_list_find(list, request->number) == NULL) {
+    if (request->kind == REQUEST_REWIND && restore_point_in(list, request->number) == NULL) {
         *reason = "there is no such restore point";
         return STATUS_NOT_FOUND;
     }

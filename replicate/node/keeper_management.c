@@ -167,7 +167,7 @@ static void command_keep(struct node *node, const struct node_answer *answer,
     unsigned holders = keeper_holders(node, number);
     if (keeper->list.asked_token != request->token) {
         ask(node, answer, request, "kept 0");
-    } else if (moment_list_find(&keeper->list, number) == NULL) {
+    } else if (restore_point_in(&keeper->list, number) == NULL) {
         node_fail(answer, STATUS_NOT_FOUND, "the restore point was kept, and is dropped already");
     } else if (keeper_most_hold(node, number)) {
         node_say(answer, "kept 1 number %u", (unsigned)number);
@@ -185,7 +185,7 @@ static void command_drop(struct node *node, const struct node_answer *answer,
     struct keeper *keeper = &node->keeper;
     bool all = request->number == 0;
     if (all ? !moment_list_is_blank(&keeper->list)
-            : moment_list_find(&keeper->list, request->number) != NULL) {
+            : restore_point_in(&keeper->list, request->number) != NULL) {
         ask(node, answer, request, "dropped 0");
         return;
     }

@@ -163,7 +163,7 @@ void keeper_release_survey(struct node *node)
     if (number == 0) {
         return;
     }
-    const struct moment *point = moment_list_find(&node->keeper.list, number);
+    const struct moment *point = restore_point_in(&node->keeper.list, number);
     const bool is_only_copy = point != NULL && store_keeps_point(node->store, number) &&
                               keeper_holders(node, number) == 0;
     const bool stops_node = node_checkpoint_is_urgent(node) || node->keeper.waits ||
@@ -185,7 +185,7 @@ bool keeper_is_lost(const struct node *node, const struct moment *moment)
     const struct keeper *keeper = &node->keeper;
     /* Until it is in this node's checkpoint, nodes may still be writing it. */
     if (keeper_holders(node, moment->number) > 0 || keeper_is_damaged(node, moment->number) ||
-        moment_list_find(store_moments(node->store), moment->number) == NULL) {
+        restore_point_in(store_moments(node->store), moment->number) == NULL) {
         return false;
     }
     FOR_EACH_NODE (peer, node_peers(node)) {

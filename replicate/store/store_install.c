@@ -52,7 +52,7 @@ enum status store_install_begin(struct store *store, const struct checkpoint *ch
 static void choose_nearest(struct store *store)
 {
     const struct moment_list *list = store_moments(store);
-    uint32_t from = (uint32_t)(moment_list_find(list, store->intake.point) - list->moments);
+    uint32_t from = (uint32_t)(restore_point_in(list, store->intake.point) - list->moments);
     while (from > 0 && table_next_row(store, from) == MOMENTS_MAX) {
         from--;
     }
@@ -70,7 +70,7 @@ enum status store_moment_install(struct store *store, uint32_t number,
                                  const struct checkpoint *moment,
                                  const struct store_outlines *outlines)
 {
-    const struct moment *row = moment_list_find(store_moments(store), number);
+    const struct moment *row = restore_point_in(store_moments(store), number);
     if (store_idle(store) && (row == NULL || row->epoch != moment->epoch ||
                               row->digest != moment->digest || store_moment_held(store, number))) {
         return STATUS_STALE;

@@ -29,7 +29,7 @@ static bool has_image(const struct rows *rows, uint32_t row)
 uint32_t table_row(const struct store *store, uint32_t number)
 {
     const struct moment_list *list = store_moments(store);
-    const struct moment *moment = moment_list_find(list, number);
+    const struct moment *moment = restore_point_in(list, number);
     const uint32_t row = moment != NULL ? (uint32_t)(moment - list->moments) : MOMENTS_MAX;
     return row < MOMENTS_MAX && has_image(&store->past.rows, row) ? row : MOMENTS_MAX;
 }
@@ -111,7 +111,7 @@ bool store_reclaim(struct store *store)
     for (uint32_t row = 0; (row = table_next_row(store, row)) < MOMENTS_MAX; row++) {
         const uint32_t number = table->list.moments[row].number;
         if (table->images[row].state != TABLE_WHOLE ||
-            moment_list_find(&store->past.told, number) == NULL) {
+            restore_point_in(&store->past.told, number) == NULL) {
             store_moment_forget(store, number);
             return true;
         }
@@ -240,7 +240,7 @@ enum status table_read_record(struct store *store, const struct table_image *ima
 /* The row with the image of `moment`, which may be of a later list; or MOMENTS_MAX. */
 static uint32_t row_before(const struct store *store, const struct moment *moment)
 {
-    const struct moment *known = moment_list_find(store_moments(store), moment->number);
+    const struct moment *known = restore_point_in(store_moments(store), moment->number);
     bool same = known != NULL && known->epoch == moment->epoch && known->digest == moment->digest;
     return same ? table_row(store, moment->number) : MOMENTS_MAX;
 }

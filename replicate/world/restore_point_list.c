@@ -121,7 +121,7 @@ const char *moment_kind_word(enum moment_kind kind)
     return words[kind - MOMENT_SCHEDULED];
 }
 
-const struct moment *moment_list_find(const struct moment_list *list, uint32_t number)
+const struct moment *restore_point_in(const struct moment_list *list, uint32_t number)
 {
     for (uint32_t row = 0; row < list->count; row++) {
         if (list->moments[row].number == number) {
@@ -174,7 +174,7 @@ static void remove_row(struct moment_list *list, uint32_t row)
 
 void moment_list_remove(struct moment_list *list, uint32_t number)
 {
-    const struct moment *moment = moment_list_find(list, number);
+    const struct moment *moment = restore_point_in(list, number);
     if (moment != NULL) {
         remove_row(list, (uint32_t)(moment - list->moments));
     }

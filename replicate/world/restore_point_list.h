@@ -114,7 +114,7 @@ bool moment_name_valid(const char *name);
 const char *moment_kind_word(enum moment_kind kind);
 
 /* Borrowed until the list changes. NULL: there is none. */
-const struct moment *moment_list_find(const struct moment_list *list, uint32_t number);
+const struct moment *restore_point_in(const struct moment_list *list, uint32_t number);
 const struct moment *moment_list_find_name(const struct moment_list *list, const char *name);
 uint32_t moment_list_named(const struct moment_list *list);
 /* The restore point of an unfinished cold reboot. 0: there is none, or the last rewind has

@@ -83,7 +83,7 @@ static enum status pin_restore_point(struct world_source *source, uint32_t numbe
         source->pages.sums = store_file_pinned_sums(source->file);
         source->record = store_pinned(store)->record;
         source->digest = store_pinned(store)->digest;
-        source->restore_point_ms = moment_list_find(store_moments(store), number)->time_ms;
+        source->restore_point_ms = restore_point_in(store_moments(store), number)->time_ms;
     }
     return status;
 }

@@ -124,11 +124,11 @@ static void test_crash_loop_replaces_only_the_newest_crash_point(void **state)
     }
     assert_int_equal(list()->count, CRASH_POINTS_MAX);
     for (uint32_t number = 1; number < CRASH_POINTS_MAX; number++) {
-        assert_non_null(moment_list_find(list(), number));
+        assert_non_null(restore_point_in(list(), number));
     }
     assert_true(nodes_said(nodes_host(nodes), "restore point 8 is replaced by a newer one"));
     assert_int_equal(await_point(next_epoch(), (uint64_t)last), -ABI_ENOSPC);
-    assert_non_null(moment_list_find(list(), (uint32_t)last));
+    assert_non_null(restore_point_in(list(), (uint32_t)last));
 }
 
 static void test_crash_loop_does_not_stop_the_schedule(void **state)

@@ -268,7 +268,7 @@ static void test_rewind_begins_a_history_once_and_no_clock_goes_back(void **stat
     struct abi_info info = info_of(nodes_host(nodes));
     assert_true(info.history != 0 && info.history != network.history);
     assert_int_equal(info.history_from_ns / 1000000,
-                     moment_list_find(&host->keeper.list, moment)->time_ms);
+                     restore_point_in(&host->keeper.list, moment)->time_ms);
     assert_true(store_checkpoint(host->store)->record.clock_ns >= before.clock_ns);
     assert_true(store_checkpoint(host->store)->record.wall_clock_ns >= before.wall_clock_ns);
     nodes_power_cut(nodes_host(nodes));
@@ -698,7 +698,7 @@ static void test_oldest_scheduled_moments_go_for_room_with_an_event(void **state
     settle();
     assert_true(store_moments_slots(node->store) <= store_moments_slots_max(node->store));
     assert_true(is_held(named) && is_held(undo) && is_held(oldest + 1));
-    assert_null(moment_list_find(&node->keeper.list, oldest));
+    assert_null(restore_point_in(&node->keeper.list, oldest));
     assert_event("(scheduled) is dropped: the disks are nearly full", oldest);
     assert_int_not_equal(node->keeper.list.short_ms, 0);
     assert_says(ask(nodes_host(nodes), "status"), " lost 0 oldest 0\n");
@@ -863,10 +863,10 @@ static void test_full_list_drops_scheduled_before_undo_points_with_an_event(void
         (void)keep("-");
     }
     (void)keep("-");
-    assert_non_null(moment_list_find(list, undo));
+    assert_non_null(restore_point_in(list, undo));
     assert_event("(scheduled) is dropped: the list of restore points is full", scheduled);
     (void)go_back(undo);
-    assert_non_null(moment_list_find(list, undo));
+    assert_non_null(restore_point_in(list, undo));
     assert_event("(upgrade) is dropped: the list of restore points is full", scheduled + 1);
 }
 

@@ -223,7 +223,7 @@ static void test_schedule_keeps_minutes_hours_and_days(void **state)
     while (now_ms < 20ull * DAY_MS) {
         keep_at(now_ms += MOMENTS_EVERY_MS, MOMENT_SCHEDULED);
         assert_true(list.count <= 2 + 47);
-        assert_true(moment_list_find(&list, 2) != NULL || now_ms >= 14ull * DAY_MS);
+        assert_true(restore_point_in(&list, 2) != NULL || now_ms >= 14ull * DAY_MS);
     }
     assert_int_equal(list.moments[0].kind, MOMENT_NAMED);
     assert_in_range(now_ms - list.moments[1].time_ms, 14ull * DAY_MS, 15ull * DAY_MS);

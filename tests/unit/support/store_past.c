@@ -56,7 +56,7 @@ enum status past_read(struct bench *bench, uint32_t number)
                          STATUS_OK);
         digest += image_hash_content(page, sealed.cipher);
     }
-    assert_int_equal(digest, moment_list_find(store_moments(bench->store), number)->digest);
+    assert_int_equal(digest, restore_point_in(store_moments(bench->store), number)->digest);
     return STATUS_OK;
 }
 
