@@ -94,7 +94,11 @@ struct clock_span clocks_reported(struct clocks *clocks, unsigned peer,
     clocks->peers[peer].notes++;
     struct clock_span age = {
         .least = lead->least - least, .most = CLOCK_MOST_UNKNOWN, .at_ns = now_ns};
-    age.most = lead->most == CLOCK_MOST_UNKNOWN ? CLOCK_MOST_UNKNOWN : lead->most - least;
+    if (lead->most != CLOCK_MOST_UNKNOWN) {
+        age.most = lead->most - least;
+    } else if (measured) { /* it came sooner than possible, as all do if our counter is too slow */
+        age.most = age.least;
+    }
     int64_t middle_ns = age.least;
     (void)clock_span_middle(&age, &middle_ns);
     clocks_own(clocks, peer, note->real_ns + (uint64_t)middle_ns, (enum clock_source)note->source,

@@ -71,6 +71,15 @@ static void test_a_counter_that_jumped_is_known_again_after_two_notes(void **sta
     assert_int_equal(lead / (int64_t)SECOND, (counter[2] - counter[1]) / SECOND + 299);
 }
 
+static void test_notes_have_a_bounded_age_on_a_counter_that_is_far_too_slow(void **state)
+{
+    (void)state;
+    (void)note(1, 2, 0, 1 * MS);
+    const struct clock_note early = {.sent_ns = counter[2] + 500 * MS,
+                                     .lead_least = clocks[2].peers[1].lead.least};
+    assert_int_equal(clocks_reported(&clocks[1], 2, &early, counter[1] + 485 * MS).most, 0);
+}
+
 static void test_notes_out_of_range_are_refused(void **state)
 {
     (void)state;
@@ -166,6 +175,8 @@ static void test_a_node_that_missed_a_step_does_not_count_the_outage_twice(void 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_notes_have_a_bounded_age_on_a_counter_that_is_far_too_slow,
+                               set_up),
         cmocka_unit_test(test_a_node_that_missed_a_step_does_not_count_the_outage_twice),
         cmocka_unit_test_setup(test_quick_notes_count_and_slow_ones_do_not, set_up),
         cmocka_unit_test_setup(test_a_counter_that_jumped_is_known_again_after_two_notes, set_up),
