@@ -3,7 +3,7 @@
  *   Three nodes: node 1, which is alone for a while every other time, never hosts alone and gives no disk up; with its peers it ends up as a voter
  *   with the image that all have, under a new incarnation if it had to give its own up, and then it has said which part of its disk is broken.
  *   Nothing that was committed is lost, and the cluster goes on.
- *   One node: it goes on with what it had, or it takes no part, says which part of its disk is broken, and keeps the disk.
+ *   One node: it goes on with what it had, or it waits or takes no part, says which part of its disk is broken, and keeps the disk.
  *   With moments on the disks: a world that goes on also goes back to the oldest one, page for page; only one node alone may say that it cannot.
  *
  * EIDOLON_TEST_SECTORS: of how many sectors that were ever written one is tried (1: all, `make test-long`); by default a sample. */
@@ -287,6 +287,11 @@ static void try_with_peers(unsigned part, bool alone_first)
     strangers[part] += !same;
 }
 
+static bool is_blocked(void)
+{
+    return node_condition_is_raised(victim->node, CONDITION_WORLD_BLOCKED);
+}
+
 static void try_without_peers(unsigned part)
 {
     static uint8_t harmed[FRONT];
@@ -295,6 +300,13 @@ static void try_without_peers(unsigned part)
     for (unsigned i = 0; i < WHOLE_MS && victim->node->disk == STORE_DISK_OK && !goes_on(nodes); i++) {
         nodes_turn(nodes);
         assert_false(victim->restart_asked || victim->restart_in > 0);
+    }
+    if (is_blocked()) {
+        assert_false(node_world_runnable(victim->node));
+        assert_true(nodes_said(victim, "the world waits for page"));
+        assert_int_equal(store_superblock(victim->node->store)->incarnation, 101);
+        stopped[part]++;
+        return;
     }
     if (victim->node->disk == STORE_DISK_OK) {
         assert_true(goes_on(nodes));
@@ -359,7 +371,7 @@ static void look_at_all(void)
                 } else {
                     try_with_peers(part, tried[part] % 2 == 0);
                 }
-                if (with_moments && victim->node->disk == STORE_DISK_OK) {
+                if (with_moments && victim->node->disk == STORE_DISK_OK && !is_blocked()) {
                     try_going_back();
                 }
                 stop();
