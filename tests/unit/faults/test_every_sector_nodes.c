@@ -199,7 +199,12 @@ static void restore(void)
 static void stop(void)
 {
     for (unsigned number = 1; number <= nodes->count; number++) {
-        nodes_power_cut(&nodes->node[number]);
+        struct nodes_node *node = &nodes->node[number];
+        /* A trial that waits for a block to be read again writes beyond what is restored. */
+        const uint64_t written = node->node != NULL ? node->node->group->log->head + MARGIN : 0;
+        nodes_power_cut(node);
+        memset(node->fake.disk.current + DISK_LOG_OFFSET, 0, written);
+        memset(node->fake.disk.durable + DISK_LOG_OFFSET, 0, written);
     }
 }
 
