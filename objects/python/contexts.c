@@ -70,3 +70,52 @@ PyObject *contexts_enter(PyObject *module, PyObject *context)
     contexts_load();
     return before;
 }
+
+static PyObject *plain_import;
+
+/* A new reference to the context in which the import must run, or None. C code passes a list as
+ * `fromlist`, and then looks the module up in its thread's `sys.modules`. */
+static PyObject *context_of_import(PyObject *const *arguments, Py_ssize_t count)
+{
+    if (count < 4 || !PyDict_Check(arguments[1]) || PyList_Check(arguments[3]))
+        Py_RETURN_NONE;
+    PyObject *program = PyDict_GetItemString(arguments[1], "__program__");
+    if (program == NULL || program == Py_None)
+        Py_RETURN_NONE;
+    PyObject *modules = PyObject_GetAttrString(program, "modules");
+    if (modules == NULL)
+        return NULL;
+    const int is_own = modules == PyImport_GetModuleDict();
+    Py_DECREF(modules);
+    return is_own ? Py_NewRef(Py_None) : PyObject_GetAttrString(program, "context");
+}
+
+static PyObject *import(PyObject *module, PyObject *const *arguments, Py_ssize_t count,
+                        PyObject *keywords)
+{
+    PyObject *context = context_of_import(arguments, count);
+    if (context == NULL)
+        return NULL;
+    PyObject *before = context == Py_None ? Py_NewRef(Py_None) : contexts_enter(module, context);
+    Py_DECREF(context);
+    if (before == NULL)
+        return NULL;
+    PyObject *result = PyObject_Vectorcall(plain_import, arguments, (size_t)count, keywords);
+    if (before != Py_None)
+        Py_XDECREF(contexts_enter(module, before));
+    Py_DECREF(before);
+    return result;
+}
+
+PyObject *contexts_wrap_import(PyObject *module, PyObject *plain)
+{
+    static PyMethodDef definition = {"__import__", _PyCFunction_CAST(import),
+                                     METH_FASTCALL | METH_KEYWORDS, NULL};
+    (void)module;
+    if (!PyCFunction_Check(plain))
+        return PyErr_Format(PyExc_TypeError, "it replaces the built-in __import__");
+    PyCFunctionObject *theirs = (PyCFunctionObject *)Py_NewRef(plain);
+    plain_import = plain;
+    definition.ml_doc = theirs->m_ml->ml_doc;
+    return PyCFunction_NewEx(&definition, theirs->m_self, theirs->m_module);
+}

@@ -18,6 +18,10 @@ PyObject *contexts_name_slots(PyObject *module, PyObject *pairs);
 /* enter(context) -> previous context: switch the calling thread, which keeps a reference. */
 PyObject *contexts_enter(PyObject *module, PyObject *context);
 
+/* import_in_program(__import__) -> its replacement. If the importing module's `__program__` has
+ * other `modules` than the calling thread, the import runs in that program's `context`. */
+PyObject *contexts_wrap_import(PyObject *module, PyObject *plain);
+
 /* Swap in the calling thread's context. Called right after it takes the GIL. */
 void contexts_load(void);
 

@@ -236,6 +236,7 @@ static PyMethodDef functions[] = {
     {"await_world", ahead_await_world, METH_NOARGS, NULL},
     {"slots", contexts_name_slots, METH_O, NULL},
     {"enter", contexts_enter, METH_O, NULL},
+    {"import_in_program", contexts_wrap_import, METH_O, NULL},
     {"install", interrupts_install, METH_O, NULL},
     {"exposed", _PyCFunction_CAST(interrupts_call_exposed), METH_FASTCALL, NULL},
     {"sheltered", _PyCFunction_CAST(interrupts_call_sheltered), METH_FASTCALL, NULL},

@@ -33,6 +33,7 @@ CODE = (types.FunctionType, types.BuiltinFunctionType, types.ModuleType, type)
 OF_FUNCTION = ("__defaults__", "__kwdefaults__", "__dict__", "__doc__", "__module__",
                "__qualname__", "__annotations__")
 WITH_SINGLETONS = ("dataclasses", "random", "os")  # modules that know objects by their identity
+NOT_OF_CLASS = ("_abc_impl", "__program__")
 HEAP_TYPE = 1 << 9
 
 tokens: weakref.WeakKeyDictionary[type, bytes] = weakref.WeakKeyDictionary()
@@ -136,7 +137,7 @@ def of_class(kind: Any) -> tuple[Any, ...]:
         raise TypeError(f"the class {kind.__name__} has a metaclass")
     token = tokens.setdefault(kind, os.urandom(12))
     classes[token] = kind
-    names = {name: value for name, value in vars(kind).items() if name != "_abc_impl"
+    names = {name: value for name, value in vars(kind).items() if name not in NOT_OF_CLASS
              and not isinstance(value, (types.MemberDescriptorType, types.GetSetDescriptorType))}
     first = {name: names.pop(name) for name in ("__module__", "__slots__", "__orig_bases__")
              if name in names} | {"__qualname__": kind.__qualname__}
@@ -187,7 +188,7 @@ class Packer(_pickle.Pickler):
         if is_library(name) and file.startswith("/usr/"):
             return importlib.import_module, (name,)
         names = {key: value for key, value in list(vars(module).items()) if self.goes(value)
-                 and key not in ("__builtins__", "__warningregistry__")}
+                 and key not in ("__builtins__", "__warningregistry__", "__program__", "__main__")}
         make = importlib.import_module if module is self.modules.get("__main__") else make_module
         return make, (name,), names, None, None, fill_module
 

@@ -23,7 +23,8 @@ if TYPE_CHECKING:
 
 def release_locks(job: session.Job | None) -> None:
     """Those of the interpreter that this thread holds. A half imported module goes, too."""
-    for context in [imports.first_context, *([job.session.context] if job else [])]:
+    own = job.session.context if job else imports.first_context
+    for context in [_world.enter(imports.first_context), imports.first_context, own]:
         _world.enter(context)
         for name, reference in list(imports.bootstrap._module_locks.items()):
             lock = reference()

@@ -121,7 +121,11 @@ def load(name: str, importer: object) -> Any:
             after_import.pop(name)(module)
         return module
     if name in sys.modules or not is_shared(top):
-        return find_and_load(name, importer)
+        module = find_and_load(name, importer)
+        if top not in sys.stdlib_module_names and type(module) is type(sys) and (
+                module is not shared.get(name)):
+            vars(module).setdefault("__program__", shared["_sessions.modules"].current)
+        return module
     context = _world.enter(first_context)
     try:
         if top not in sys.stdlib_module_names:

@@ -12,8 +12,8 @@ import time
 
 import _world
 
-from _sessions import (calls, crashes, folders, former, imports, listing, nodes, process,
-                       programs, prompt, session, threads, tree)
+from _sessions import (calls, crashes, folders, former, imports, listing, modules, nodes,
+                       process, programs, prompt, session, threads, tree)
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -113,9 +113,9 @@ def begin(kind: int, number: int, of_session: int, source_bytes: int, is_own: in
 
 
 def objects_of(own: session.Session) -> list[object]:
-    """Its names, those of its own modules, and itself."""
-    modules = own.context[0] if isinstance(own.context[0], dict) else {}
-    of_modules = [vars(module) for name, module in list(modules.items())
+    """Of one that has ended: its names, those of its own modules, and itself."""
+    own.program.end_session()
+    of_modules = [vars(module) for name, module in list(own.program.modules.items())
                   if type(module) is type(sys) and module is not imports.shared.get(name)]
     return [own.names, *of_modules, own]
 
@@ -172,8 +172,8 @@ def join_others() -> None:
 
 def reseed() -> None:
     """The world lives a second time: it must not draw what it drew in the first."""
-    for modules in (imports.shared, *(one.context[0] for one in list(sessions.values()))):
-        generator = getattr(modules.get("random"), "_inst", None)
+    for one in (imports.shared, *(program.modules for program in list(modules.all_programs))):
+        generator = getattr(one.get("random"), "_inst", None)
         if generator is not None:
             generator.seed()
 
@@ -189,6 +189,7 @@ def install() -> None:
     threads.install()
     former.install()
     calls.install(sessions)
+    modules.install()
     imports.install(_world.slots(session.SLOTS))
     gc.collect()
     gc.freeze()

@@ -141,6 +141,7 @@ def report(error: BaseException | None) -> int:
 def prepare() -> None:
     streams.mend()
     imports.forget_missing_folders()
+    _world.enter(session.current().session.program.context)
 
 
 def notify_control(file: str | None, source: bytes | None) -> None:

@@ -11,7 +11,7 @@ import warnings
 
 import _world
 
-from _sessions import imports, streams
+from _sessions import imports, modules, streams
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -22,13 +22,38 @@ if TYPE_CHECKING:
 INTERPRETER = os.getpid()
 PLANT = 0  # the session that this interpreter serves alone (`plants`); 0: it is the shared one
 BIRTH_NAMES = ("__name__", "__doc__", "__package__", "__loader__", "__spec__", "__builtins__",
-               "__annotations__", "__warningregistry__", "_")
+               "__annotations__", "__warningregistry__", "__program__", "_")
 
 # Each session has its own of these: a copy of a list or a dictionary, else the same at first.
 OF_SYS = ("modules", "path", "argv", "meta_path", "path_hooks", "path_importer_cache", "stdin",
           "stdout", "stderr", "__stdin__", "__stdout__", "__stderr__", "excepthook", "displayhook")
 SLOTS = (*((vars(sys), name) for name in OF_SYS), (vars(warnings), "filters"),
-         (vars(threading), "excepthook"), (vars(imports.bootstrap), "_module_locks"))
+         (vars(threading), "excepthook"), (vars(imports.bootstrap), "_module_locks"),
+         (vars(modules), "current"))
+FOR_IMPORTS = ("modules", "path", "meta_path", "path_hooks", "path_importer_cache",
+               "_module_locks", "current")
+
+
+def new_context(program: modules.Program | None) -> list[object]:
+    before = _world.enter(imports.first_context)
+    try:
+        own: dict[str, Any] = {**streams.make(), "argv": [""], "_module_locks": {},
+                               "path": ["", "/lib", *imports.base_path()], "current": program}
+        values = [own.get(key, names[key]) for names, key in SLOTS[1:]]
+    finally:
+        _world.enter(before)
+    return [program and program.modules,
+            *(value.copy() if isinstance(value, (list, dict)) else value for value in values)]
+
+
+def reset_context(context: list[object]) -> None:
+    """All but what imports need."""
+    values = new_context(None)
+    before = _world.enter(context)
+    for (names, key), value in zip(SLOTS, values):
+        if key not in FOR_IMPORTS:
+            names[key] = value
+    _world.enter(before)
 
 
 class Parted(BaseException):
@@ -36,18 +61,13 @@ class Parted(BaseException):
 
 
 class Session:
-    """Made in a thread that has the first context."""
-
     def __init__(self) -> None:
-        main = type(sys)("__main__")
+        self.program = modules.Program()
+        self.context = self.program._context
+        main = self.program.modules["__main__"] = type(sys)("__main__")
         self.names: dict[str, Any] = vars(main)
-        self.names.update(__builtins__=builtins, root=vars(builtins)["root"])
-        own: dict[str, Any] = {
-            **streams.make(), "modules": {**imports.first_modules, "__main__": main},
-            "argv": [""], "path": ["", "/lib", *imports.base_path()], "_module_locks": {}}
-        values = (own.get(key, names[key]) for names, key in SLOTS)
-        self.context = [value.copy() if isinstance(value, (list, dict)) else value
-                        for value in values]
+        self.names.update(__builtins__=builtins, __program__=self.program,
+                          root=vars(builtins)["root"])
         self.is_new = True
         self.has_crashed = False
         self.last_result: object = None  # of its prompt
