@@ -17,6 +17,8 @@ if TYPE_CHECKING:
 
 def _table(things: Things, name: str) -> dict:
     """root.desktop.NAME, made anew if it is missing or no dict."""
+    if things.refusal():
+        return things.spare_layout.setdefault(name, {})
     root = things.root
     if "desktop" not in root or not things.is_folder(root["desktop"]):
         root["desktop"] = things.folder()

@@ -51,7 +51,7 @@ class Desktop:
         self.programs: dict[str, Any] = {}  # sessions to the paths of what runs in them
         self.editors = texts.Editors()
         self.readings: dict[tuple, texts.Reading] = {}  # by browser and editor
-        self.calls = 0
+        self.calls, self.began_ms = 0, now_ms()
         self.node, self.resumed = eidolon.node(), browser.resumed()[0]
         self.restored = eidolon.restored()
         self.moving: Any = None  # the node that a user chose
@@ -142,6 +142,8 @@ class Desktop:
             return self._sessions()
         if name == "@failures":
             told = [f for f in self.browser.failures() if "\nKeyboardInterrupt" not in f[3]]
+            if refusal := self.things.refusal():
+                told.append(("main", 0, self.began_ms, refusal))
             return [("%s/%s/%s" % f[:3], [f[0], f[2], cut(f[3], 1000)]) for f in told]
         if name == "@undo":
             steps = self.things.undone

@@ -24,7 +24,8 @@ def check(browser: Any) -> None:
 
 def folders(browser: Any, things: Things) -> list:
     check(browser)
-    return [(name, show(things, name, things.find([name]))) for name in browser.system()]
+    names = [] if things.refusal() else browser.system()
+    return [(name, show(things, name, things.find([name]))) for name in names]
 
 
 def _row(name: str, runs: str, used: list) -> list:

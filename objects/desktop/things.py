@@ -49,6 +49,15 @@ class Things:
         # What undo puts back: (what, steps, (old path, new path) or None). A step is (folder, name,
         # value before, state after).
         self.undone: list[Any] = []
+        self.spare_layout: dict[str, Any] = {}  # while `root` is refused
+
+    def refusal(self) -> str:
+        """Why `root` cannot be used, as after a crash of the interpreter; or empty."""
+        try:
+            self.root.__contains__("desktop")
+        except RuntimeError as error:
+            return str(error)
+        return ""
 
     def is_folder(self, value: Any) -> bool:
         return isinstance(value, self.folder)

@@ -262,7 +262,8 @@ static const struct {
     long value;
 } constants[] = {REQUEST(JOB_PROMPT) REQUEST(JOB_PROGRAM) REQUEST(JOB_FORGET) REQUEST(JOB_HISTORY)
                      REQUEST(BEGIN_OWN) REQUEST(BEGIN_BESIDE) REQUEST(BEGIN_WISH)
-                         REQUEST(SIGNAL_END) PYTHON_REQUESTS(REQUEST) PYTHON_FACTS(FACT)};
+                         REQUEST(SIGNAL_END) REQUEST(JOB_LOSS_ENDS) PYTHON_REQUESTS(REQUEST)
+                             PYTHON_FACTS(FACT)};
 
 PyObject *module_make(void)
 {

@@ -361,6 +361,12 @@ def names_without_marks(directory: Directory) -> set[str]:
     return set(filter(has_record, names))
 
 
+def is_safe(number: int) -> bool:
+    """As `outlives`, by what this interpreter knows."""
+    copy = known.get(number)
+    return copy is not None and copy.version != 0 and (copy.owner != 0 or copy.kind == VALUE)
+
+
 def outlives(number: int) -> bool:
     """Does the object of this mark, when the shared interpreter has ended?"""
     record = read_record(f"{nodes.SHARED}{number}")[1]
@@ -395,6 +401,7 @@ def send(hurries: Callable[[Copy], bool], looks_at_held: bool = True) -> bool:
             else:
                 copy.is_used = True
                 channel.put_off()
+    _world.sheltered(folders.announce_objects)
     return has_compared
 
 

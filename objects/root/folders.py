@@ -33,6 +33,27 @@ marks: dict[int, str] = {}  # the name of each
 has_marks = True  # not in a fork, whose objects are copies
 copies: Any = None  # that module, once a plant has had an interpreter of its own
 set_own = object.__setattr__
+has_unmarked = False  # an object has got no mark, or there are alarms
+is_announced: bool | None = None  # nodes.HAS_OBJECTS exists; None: this process does not keep it
+marks_announced = 0
+
+
+def announce_objects(has_others: bool = False) -> None:
+    """Lets the Linux layer know whether a crash would take objects with it."""
+    global has_unmarked, is_announced, marks_announced
+    if is_announced is None:
+        return
+    with changing:
+        has_unmarked, count = has_unmarked or has_others, len(marks)
+        has_any = has_unmarked or count > 0 and not (copies and all(map(copies.is_safe, marks)))
+        try:
+            if has_any != is_announced:
+                nodes.remove(nodes.HAS_OBJECTS)
+                if has_any:
+                    os.symlink("yes", nodes.HAS_OBJECTS)  # it needs no block
+        except OSError:
+            count, has_any = -1, is_announced  # the next change tries again
+        is_announced, marks_announced = has_any, count
 
 
 def change(function: Callable[..., Any], *arguments: Any) -> Any:
@@ -48,6 +69,8 @@ def change(function: Callable[..., Any], *arguments: Any) -> Any:
                 raise
         finally:
             ended = begun if is_first else ended
+            if is_first and len(marks) != marks_announced:
+                _world.sheltered(announce_objects)
     raise MemoryError("the world has no room for it")
 
 
@@ -193,12 +216,13 @@ def set_mark(directory: Directory, name: str, place: str) -> None:
         return
     try:
         if not has_room_for_mark():
+            announce_objects(True)
             return os.setxattr(str(directory._path), nodes.UNLISTED, b"")
         if not marks:
             nodes.loose_place()  # by that folder a later interpreter knows that marks may be left
         os.mknod(place, nodes.MARK, nodes.MARK_DEVICE)
     except OSError:
-        return  # an object needs none
+        return announce_objects(True)  # an object needs none
     note_mark(directory, name, _world.node_of(place))
     if copies is not None:
         copies.note_assigned(directory, name)
@@ -383,22 +407,31 @@ def end(directory: Directory) -> None:
 
 
 def begin_fork() -> None:
-    global has_marks, ended
-    has_marks, ended = False, begun
+    global has_marks, ended, is_announced
+    has_marks, ended, is_announced = False, begun, None
     changing._at_fork_reinit()  # type: ignore[attr-defined]
 
 
-def clear_remains() -> None:
+def clear_marks(spares: bool = False) -> None:
+    """Those of a shared interpreter that has ended. If it `spares` them, only their records go."""
+    for entry in [entry for entry in nodes.of_users() if nodes.is_mark(entry, of_any_release=True)]:
+        if entry.inode() in marks or copies is not None and copies.outlives(entry.inode()):
+            continue
+        if not spares:
+            nodes.remove(entry.path)
+
+
+def clear_remains(spares_marks: bool) -> None:
     """Of a shared interpreter that has ended, and its objects with it. Plants go on."""
+    global is_announced
+    is_announced = False
     if not os.path.isdir(LOOSE):
         return
     for entry in nodes.entries_of(LOOSE):
         if copies is None or not os.path.exists("/proc/" + entry.name.partition("-")[0]):
             nodes.remove(entry.path)
-    for entry in [entry for entry in nodes.of_users() if nodes.is_mark(entry, of_any_release=True)]:
-        if copies is None or not copies.outlives(entry.inode()):
-            nodes.remove(entry.path)
-    if copies is None:
+    clear_marks(spares_marks)
+    if copies is None and not spares_marks:
         nodes.remove(LOOSE[:-1])
 
 

@@ -24,6 +24,8 @@ PIECE = 1 << 16  # letters that are written at once: a long text needs no room f
 # objects/linux/sockets/unix_objects.h
 MARK, MARK_DEVICE = stat.S_IFSOCK | 0o600, 0xe1d0  # of an object's socket
 CALLS_SOCKET, UNLISTED = "/usr/lib/eidolon/objects", "trusted.eidolon.objects"
+# objects/world/python/requests.h
+HAS_OBJECTS, LOST_OBJECTS = "/usr/lib/eidolon/has-objects", "/usr/lib/eidolon/lost-objects"
 # An attribute of a file whose content would be taken for the other kind.
 KIND, TEXT, BYTES = "user.eidolon.kind", b"text", b"bytes"
 NOTHING: Any = object()

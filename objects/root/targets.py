@@ -22,6 +22,11 @@ def gone() -> errors.Refusal:
     return errors.Refusal(errors.GONE, "there is no such object")
 
 
+def require_objects() -> None:
+    if reason := tree.refusal():
+        raise errors.Refusal(errors.GONE, reason)
+
+
 def entry_of(inode: int) -> tuple[tree.Directory, str] | None:
     """Follows a socket that has been renamed, or that a control loop has made."""
     directory = folders.owner_of(inode)
@@ -49,6 +54,7 @@ def find_by_socket(inode: int) -> object:
             raise gone()
         return *entry, object_in(*entry)
 
+    require_objects()
     directory, name, value = folders.change(find)
     if folders.copies is not None:
         value = folders.copies.current(directory, name, value)
@@ -59,6 +65,7 @@ def find_by_socket(inode: int) -> object:
 
 def find_by_name(directory_inode: int, name: str) -> object:
     """An object that has no socket."""
+    require_objects()
     directory = folders.owner_of(directory_inode)
     if directory is not None:
         folders.is_marked(directory, name)
@@ -96,6 +103,7 @@ class Catalog:
     _rest: Iterator[str] = iter(())
 
     def first_page(self, directory: str) -> list[str]:
+        require_objects()
         self._rest = descriptions_below(directory)
         return self.next_page()
 

@@ -8,6 +8,7 @@ one of them, and an object in the others."""
 
 from __future__ import annotations
 
+import _thread
 import _weakref
 import os
 
@@ -26,6 +27,20 @@ if TYPE_CHECKING:
 DEPTH_MAX = 64  # of folders that Directories get; those below hold everything
 
 kept: dict[int, _weakref.ReferenceType[Kept]] = {}  # by the numbers of their nodes
+barred_threads: set[int] = set()  # their uses of `root` raise Barred
+# This interpreter began while a crash had taken the objects. Their marks stay, so that callers get
+# the reason and no server takes their names, until a restore needs the names or the loss ends.
+awaits_restore = has_old_marks = False
+RESTORE_SESSION = "eidolon-restore"
+RECOVERY_SESSIONS = (RESTORE_SESSION, "eidolon-get", "eidolon-import")  # of the command
+
+
+class Barred(BaseException):
+    """A thread of `barred_threads` has used `root`."""
+
+
+class ObjectsLost(RuntimeError):
+    """Neither an AttributeError nor a KeyError, which would pass for a missing name."""
 
 
 class Kept:
@@ -138,11 +153,73 @@ class Directory:
     del Method
 
 
+# --- Refusals
+
+
+def refusal() -> str | None:
+    """Why `root` cannot be used now."""
+    try:
+        point = os.readlink(nodes.LOST_OBJECTS) if awaits_restore else None
+    except FileNotFoundError:
+        return None
+    return point and (
+        "the world's Python has ended, and the objects below root are not back yet. To bring them "
+        f"back: eidolon object restore DIR {'MOMENT' if point == '0' else point}. To continue "
+        "without them: eidolon world acknowledge DIR")
+
+
+def clear_old_marks() -> None:
+    global has_old_marks
+    if has_old_marks:
+        has_old_marks = False
+        folders.clear_marks()
+
+
+def check_loss_ended() -> None:
+    global awaits_restore
+    if awaits_restore and refusal() is None:
+        change(clear_old_marks)
+        awaits_restore = False
+
+
+def session_name() -> str:
+    name = bytearray(nodes.NAME_BYTES_MAX)
+    try:
+        return name[:_world.ask(_world.NAME, 0, name)].decode()
+    except OSError:
+        return ""  # the thread belongs to none
+
+
+def admit(directory: Directory) -> None:
+    if directory._path is None:
+        return
+    if _thread.get_ident() in barred_threads:
+        raise Barred
+    reason = refusal()
+    if reason is None:
+        check_loss_ended()
+    elif (session := session_name()) not in RECOVERY_SESSIONS:
+        raise ObjectsLost(reason)
+    elif session == RESTORE_SESSION and has_old_marks:
+        change(clear_old_marks)
+
+
+def begin(is_shared: bool) -> None:
+    """The interpreter is about to take its first job."""
+    global awaits_restore, has_old_marks
+    awaits_restore = os.path.islink(nodes.LOST_OBJECTS)
+    if is_shared:
+        has_old_marks = awaits_restore
+        folders.clear_remains(has_old_marks)
+
+
 # --- Entries
 
 
 def look(directory: Directory, name: str, reads: bool = True) -> Any:
     """NOTHING: there is no such entry. Unless it `reads`, each file is None."""
+    if barred_threads or awaits_restore:
+        admit(directory)
     value = look_here(directory, name, reads)
     return value if folders.copies is None else folders.copies.current(directory, name, value)
 
@@ -224,6 +301,8 @@ def change_entry(function: Callable[..., Any], directory: Directory, name: str, 
 
 
 def drop(directory: Directory, name: str) -> bool:
+    if barred_threads or awaits_restore:
+        admit(directory)
     if folders.copies is not None and place_of(directory, name) is None:
         look(directory, name, False)  # another interpreter may have it
     return bool(change_entry(drop_entry, directory, name))
@@ -277,6 +356,8 @@ def put(directory: Directory, name: str, value: Any) -> None:
         folders.follow_stray(place)
     if place is None:
         directory._objects[name] = value.value() if isinstance(value, Kept) else value
+        if directory._path is not None:
+            folders.announce_objects(True)
         if folders.copies is not None:
             folders.copies.note_assigned(directory, name)
     elif is_content(value):
@@ -297,6 +378,8 @@ def put(directory: Directory, name: str, value: Any) -> None:
 
 
 def store(directory: Directory, name: str, value: Any) -> None:
+    if barred_threads or awaits_restore:
+        admit(directory)
     is_object = type(value) is not Directory and not is_content(value)
     copies = folders.copies
     if is_object and copies is not None and name not in directory._objects:
@@ -329,6 +412,8 @@ def list_names(directory: Directory) -> list[str]:
 
 
 def names_in(directory: Directory) -> list[str]:
+    if barred_threads or awaits_restore:
+        admit(directory)
     names: list[str] = change(list_names, directory)
     return names
 

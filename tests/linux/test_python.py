@@ -120,7 +120,7 @@ class Processes(PythonTest):
 
     def test_an_interpreter_that_has_ended_is_told_of_and_starts_anew(self):
         prompt = self.world.session("other")
-        self.run_source("root.note = 'stays'; root.number = 5")
+        self.run_source("root.note = 'stays'; root.number = 5; del root.number; variable = 1")
         self.raises("has ended with status 3", "import ctypes; ctypes.CDLL(None)._exit(3)")
         prompt.expect("has ended with status 3")
         prompt.send("root.keys()\n")

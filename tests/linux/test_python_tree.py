@@ -242,5 +242,6 @@ class Ends(PythonTest):
     def test_files_outlive_the_interpreter_and_objects_leave_their_names_free(self):
         self.value("root.d = Directory(); root.d.n, root.d.t = 5, b'text'")
         self.raises("has ended", "__import__('ctypes').CDLL(None)._exit(3)")
-        self.prints("open('/d/n', 'w').write('new'); print(root.d.items())",
+        self.world.connect(first=b"set acknowledged\n").read_to_end()
+        self.prints("len(root); open('/d/n', 'w').write('new'); print(root.d.items())",
                     "[('n', 'new'), ('t', b'text')]")

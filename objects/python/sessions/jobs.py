@@ -162,10 +162,10 @@ def join_others() -> None:
     session.PLANT = session.fact(_world.FACT_PLANT)
     if os.path.isdir(nodes.SHARED):
         imports.own_part("copies").install()
+    tree.begin(not session.PLANT)
     if session.PLANT:
         sessions[session.PLANT] = imports.own_part("plants").arrive()
     else:
-        folders.clear_remains()
         _world.contain_crashes(recover)
         calls.listen()
 
@@ -208,6 +208,8 @@ def take_jobs() -> None:
                 forget(of_session)
             elif kind == _world.JOB_HISTORY:
                 reseed()
+            elif kind == _world.JOB_LOSS_ENDS:
+                tree.check_loss_ended()
             else:
                 begin(kind, number, of_session, source_bytes, is_own)
         except (OSError, MemoryError):

@@ -9,13 +9,12 @@
 
 static enum { AHEAD_NOT, AHEAD_TO_START, AHEAD_STARTS, AHEAD_WAITS } ahead;
 
-static void ahead_thread(void *argument)
+static void ahead_thread(void *is_restart)
 {
-    (void)argument;
-    if (ahead == AHEAD_TO_START) {
+    if (ahead == AHEAD_TO_START)
         ahead = AHEAD_STARTS;
+    if (ahead == AHEAD_STARTS || is_restart != NULL)
         jobs_start_shared();
-    }
 }
 
 GATE(169, ahead_thread);
@@ -24,6 +23,11 @@ void python_start_ahead(void)
 {
     if (python_is_there() && thread_create(THREAD_EXEC, gate_ahead_thread, NULL, NULL) != NULL)
         ahead = AHEAD_TO_START;
+}
+
+void ahead_restart(void)
+{
+    (void)thread_create(THREAD_EXEC, gate_ahead_thread, &ahead, NULL); /* or the next job does it */
 }
 
 bool python_is_ahead(void)

@@ -207,10 +207,13 @@ bool jobs_have_interpreter(void)
 
 static void bury(struct process *process)
 {
+    const bool was_used = loss_is_used();
     jobs_lose_interpreter(process);
     python->process = 0;
     process_reap(process, false);
     memset(python->forgotten, 0, sizeof python->forgotten);
+    if (was_used && loss_bars_root())
+        ahead_restart(); /* so that callers of the objects learn what has happened */
 }
 
 void jobs_note_news(void)
@@ -274,6 +277,10 @@ static bool take_news(struct python_job *news)
     if (python->has_new_history) {
         python->has_new_history = false;
         *news = (struct python_job){.kind = PYTHON_JOB_HISTORY};
+        return true;
+    }
+    if (loss_take_news()) {
+        *news = (struct python_job){.kind = PYTHON_JOB_LOSS_ENDS};
         return true;
     }
     for (uint32_t *ended = python->forgotten; ended < python->forgotten + SESSIONS_MAX; ended++) {
@@ -566,8 +573,10 @@ void python_look_for_interpreter(void)
         return;
     budget_add_session_stacks();
     python = calloc(1, sizeof *python);
-    if (python != NULL)
-        sessions_init(&language_python);
+    if (python == NULL)
+        return;
+    sessions_init(&language_python);
+    loss_note_arrival();
 }
 
 /* Jobs of then must not begin in a copy that is only read. */

@@ -32,6 +32,8 @@ int64_t ahead_answer(bool waits); /* ahead.c */
 
 /* Tries to start the shared interpreter without a job. Call only from a thread. */
 void jobs_start_shared(void);
+/* The same in a new thread, so also from the scheduler. */
+void ahead_restart(void);
 bool jobs_have_interpreter(void);
 
 /* Starts an interpreter for plants.c. NULL: see `reason`, of PYTHON_SENTENCE_BYTES. */

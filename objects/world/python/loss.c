@@ -1,7 +1,9 @@
 #include "objects/world/python/loss.h"
 
 #include <asm-generic/errno.h>
+#include <linux/stat.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "include/abi_crashes.h"
@@ -10,6 +12,7 @@
 #include "objects/core/console.h"
 #include "objects/core/history.h"
 #include "objects/core/state.h"
+#include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
@@ -20,6 +23,7 @@
 #include "objects/world/python/plants.h"
 #include "objects/world/python/revival.h"
 #include "objects/world/python/seats.h"
+#include "objects/world/services/own_text.h"
 
 #define NS_PER_MS 1000000ull
 
@@ -42,6 +46,7 @@ struct loss {
     uint32_t point;    /* 0: none was kept */
     uint64_t lost_ms;  /* since 1970; 0: there is no such loss */
     bool is_upgrading; /* that loss is planned; before `lost_ms` is set, the end under way is */
+    bool has_news;     /* for loss_take_news */
     uint64_t reserved[3];
 };
 
@@ -58,6 +63,11 @@ void loss_note_use(void)
 {
     if (LOSS->is_unused)
         LOSS->is_unused = false;
+}
+
+bool loss_is_used(void)
+{
+    return !LOSS->is_unused;
 }
 
 /* --- Before the end --------------------------------------------------------------------------- */
@@ -189,9 +199,52 @@ static const char *obstacle_of(int64_t result)
     }
 }
 
+static void begin_loss(uint32_t point)
+{
+    set_notice((uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0) / NS_PER_MS, point);
+}
+
+bool loss_bars_root(void)
+{
+    return own_inode(PYTHON_LOST_OBJECTS, false) != NULL;
+}
+
+/* The interpreter is gone. A loss of objects replaces an earlier one of variables alone. */
+static void record_loss(uint32_t point)
+{
+    char number[12];
+    const bool had_objects = own_inode(PYTHON_HAS_OBJECTS, false) != NULL && !is_planned();
+    own_remove(PYTHON_HAS_OBJECTS);
+    if (LOSS->lost_ms != 0 && loss_bars_root())
+        return;
+    if (had_objects || LOSS->lost_ms == 0 || (LOSS->point == 0 && point != 0))
+        begin_loss(point);
+    (void)snprintf(number, sizeof number, "%u", point);
+    if (had_objects)
+        own_link(PYTHON_LOST_OBJECTS, number);
+}
+
+void loss_note_arrival(void)
+{
+    const struct inode *link = own_inode(PYTHON_LOST_OBJECTS, false);
+    if (link != NULL)
+        begin_loss(S_ISLNK(link->mode) ? (uint32_t)strtoull(link->target, NULL, 10) : 0);
+    if (own_inode(PYTHON_HAS_OBJECTS, false) != NULL)
+        record_loss(0);
+}
+
+bool loss_take_news(void)
+{
+    const bool has_news = LOSS->has_news;
+    if (has_news)
+        LOSS->has_news = false;
+    return has_news;
+}
+
 static void describe_loss(const char *how, char *sentence, size_t bytes)
 {
-    const int64_t result = LOSS->stage == LOSS_DECIDED ? LOSS->result : 0;
+    const int64_t own_result = LOSS->stage == LOSS_DECIDED ? LOSS->result : 0;
+    const int64_t result = loss_bars_root() && LOSS->point != 0 ? LOSS->point : own_result;
     const int used = snprintf(sentence, bytes,
                               "The world's Python has ended %s. Its objects are gone, files stay, "
                               "and it restarts on next use. ",
@@ -207,9 +260,7 @@ static void describe_loss(const char *how, char *sentence, size_t bytes)
         (void)snprintf(sentence, bytes,
                        "The world's Python has stopped for `eidolon object upgrade`. Its programs "
                        "have ended, and its objects move to the new one.");
-    if (LOSS->lost_ms == 0 || (LOSS->point == 0 && result > 0))
-        set_notice((uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0) / NS_PER_MS,
-                   result > 0 ? (uint32_t)result : 0);
+    record_loss(result > 0 ? (uint32_t)result : 0);
 }
 
 void loss_report(const struct process *process, char *sentence, size_t bytes)
@@ -261,6 +312,11 @@ void loss_acknowledge(void)
 {
     loss_finish_upgrade();
     set_notice(0, 0);
+    if (!loss_bars_root())
+        return;
+    own_remove(PYTHON_LOST_OBJECTS);
+    LOSS->has_news = true;
+    jobs_note_news();
 }
 
 void loss_note_restored(uint64_t number)

@@ -4,6 +4,7 @@
  * - Whatever ends it, its tasks and its memory stay until the cluster has a crash point
  *   (include/abi_crashes.h), has refused one, or has been asked for PYTHON_CRASH_POINT_WAIT_MS.
  * - The end is an event, and a notice until the objects are restored or the owner acknowledges it.
+ * - If it had objects below `root`, PYTHON_LOST_OBJECTS exists for as long as that notice.
  * - The first crash point since then is not replaced.
  * - A world that starts from a crash point has its interpreter back (revival.h).
  * - An upgrade ends it only with a crash point. Until that is finished or acknowledged, only
@@ -23,6 +24,7 @@ struct session;
 /* A shared interpreter starts. Until loss_note_use it has nothing to lose. */
 void loss_note_start(void);
 void loss_note_use(void);
+bool loss_is_used(void);
 
 /* The hooks `ending` and `survives` of objects/linux/entry/hooks.h. */
 void loss_begin(struct process *process);
@@ -47,6 +49,13 @@ void loss_finish_upgrade(void);
 bool loss_is_upgrading(void);
 /* Why `session` cannot start a job now, as a line; or NULL. */
 const char *loss_refusal_for(const struct session *session);
+
+/* Whether PYTHON_LOST_OBJECTS exists. */
+bool loss_bars_root(void);
+/* The files have just arrived, as in a cold reboot. Objects that they mention are lost. */
+void loss_note_arrival(void);
+/* True once after PYTHON_LOST_OBJECTS has been removed. */
+bool loss_take_news(void);
 
 /* The owner has seen the loss. */
 void loss_acknowledge(void);

@@ -19,6 +19,11 @@
 #define PYTHON_SERVES "--serve-sessions" /* its only argument when the world starts it */
 /* The name of threads that have no seat, but run users' methods for other processes. */
 #define PYTHON_CALLS_THREAD "object calls"
+/* A symbolic link that the shared interpreter keeps while it has objects below `root`. */
+#define PYTHON_HAS_OBJECTS "/usr/lib/eidolon/has-objects"
+/* Replaces that from its end until they are restored or the loss is acknowledged. The target is the
+ * number of the crash point, or 0. Both outlive a cold reboot. */
+#define PYTHON_LOST_OBJECTS "/usr/lib/eidolon/lost-objects"
 
 /* Thread-directed signals: Ctrl-C once, and Ctrl-C at every step until the program ends. */
 #define PYTHON_SIGNAL_INTERRUPT 62
@@ -104,12 +109,13 @@ enum python_job_kind {
     PYTHON_JOB_PROMPT,
     PYTHON_JOB_PROGRAM,
     PYTHON_JOB_FORGET,
-    PYTHON_JOB_HISTORY
+    PYTHON_JOB_HISTORY,
+    PYTHON_JOB_LOSS_ENDS /* PYTHON_LOST_OBJECTS has been removed */
 };
 
 struct python_job {
     uint32_t kind;
-    uint32_t number;  /* for JOIN; the last two kinds are not joined */
+    uint32_t number;  /* for JOIN; only the first two kinds are joined */
     uint32_t session; /* as the fact SESSION */
     uint32_t source_bytes;
     uint32_t is_own; /* the session was made for this program */

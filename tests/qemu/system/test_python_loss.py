@@ -56,7 +56,7 @@ def check_objects_come_back(test, cluster, source, words):
     """OBJECTS has run. `source` ends the interpreter."""
     assert_says(test, cluster.try_command("exec", source), FAILED, words)
     assert_says(test, cluster.try_command("status"), DEGRADED, "object restore")
-    cluster.execute("root.note = 'new'")
+    cluster.execute("open('/note', 'w').write('new')")
     test.assertExit(run_advice(cluster), OK, "root.etc.setting['link']")
     test.assertEqual(
         cluster.execute("root.second.text(), root.second is root.bank.first is mine, root.note, "
@@ -91,14 +91,16 @@ class PythonLoss(TestCase):
         self.assertEqual([moment["kind"] for moment in cluster.moments()],
                          [moment["kind"] for moment in history] + ["crash"] * 6)
         first = cluster.status()["worlds"][0]["objects_restore_point"]
-        cluster.execute("root.second = 'taken'")
+        assert_says(self, cluster.try_command("exec", "root.second = 1"), FAILED,
+                    f"object restore DIR {first}. ")
+        cluster.command("shell", "--", "sh", "-c", "rm /second; printf taken >/second")
         assert_says(self, cluster.try_command("object", "restore", first), FAILED,
                     "root.bad is not restored")
+        self.assertExit(cluster.try_command("status"), DEGRADED)
+        cluster.command("world", "acknowledge")
         self.assertEqual(
             cluster.execute(f"root.second, root.second_at_{first} is root.bank.first").strip(),
             "('taken', True)")
-        self.assertExit(cluster.try_command("status"), DEGRADED)
-        cluster.command("world", "acknowledge")
         self.assertExit(cluster.try_command("status"), OK)
 
         cluster.command("rewind", first, "--yes")

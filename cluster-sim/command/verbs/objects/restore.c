@@ -109,7 +109,7 @@ static enum outcome conclude(const struct restoring *restoring)
     if (script->copy.has_loss) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "the objects may be damaged: the restore point has zeros in place of "
-                            "the pages named above; check them, then: %s world acknowledge %s",
+                            "the pages named above; to check and use them: %s world acknowledge %s",
                             command_name(), cluster->shown);
     }
     return outcome_fail(OUTCOME_FAILED,
