@@ -14,7 +14,7 @@ import time
 
 import _world
 
-from _sessions import folders, imports, nodes, session, threads
+from _sessions import folders, imports, modules, nodes, session, threads
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -59,9 +59,13 @@ def run_method(function: Callable[[], Any]) -> Any:
             pass  # there is no desktop
 
 
-def adapt_scheduler(scheduler: Any, sessions: dict[int, session.Session]) -> None:
-    context = sessions.setdefault(SESSION_KEY, session.Session()).context
-    scheduler.start_thread = lambda function: start_thread(function, context)
+def adapt_turns(turns: Any, sessions: dict[int, session.Session]) -> None:
+    usual = sessions.setdefault(SESSION_KEY, session.Session()).program
+    vars(turns).update(
+        turn_of=modules.turn_of, program_of=modules.program_of, declare=modules.declare,
+        enter=lambda program: _world.enter((program or usual).context), run_method=run_method,
+        is_lasting=lambda: session.is_interpreter() and not session.PLANT,
+        start_thread=lambda function: start_thread(function, usual.context))
 
 
 def await_first_call(listener: _socket.socket) -> None:
@@ -78,8 +82,7 @@ def await_first_call(listener: _socket.socket) -> None:
 def install(sessions: dict[int, session.Session]) -> None:
     """In every interpreter, since each can give out references."""
     imports.after_import.update({
-        "_rpc.scheduler": lambda scheduler: adapt_scheduler(scheduler, sessions),
-        "_rpc.requests": lambda requests: setattr(requests, "run_method", run_method),
+        "_rpc.turns": lambda turns: adapt_turns(turns, sessions),
         "_rpc.access": lambda access: imports.own_part("interfaces")})
 
 
@@ -99,11 +102,9 @@ def listen() -> None:
 
 def interrupt(target: object) -> None:
     scheduler = imports.shared.get("_rpc.scheduler")
-    found = scheduler.threads_in(target) if scheduler else []
-    if not found:
+    if not scheduler or not scheduler.interrupt(
+            target, lambda thread: _world.send(thread, _signal.SIGINT)):
         raise ValueError("no call runs on this object")
-    for thread in found:
-        _world.send(thread, _signal.SIGINT)
 
 
 def recover(number: int) -> None:

@@ -153,7 +153,34 @@ def resolver(address: str | None = None) -> str | None:
     return None
 
 
-# --- Classes
+# --- Applications
+
+
+def application() -> None:
+    """Give the calling package, project or session one turn, a lasting event loop, and records."""
+    names = _sys._getframe(1).f_globals
+    if hasattr(_sys.modules["builtins"], "Directory"):
+        _sessions_part("modules").declare(names)
+    else:
+        __import__("_rpc.turns").turns.declare(names)
+
+
+def _alarms() -> Any:
+    if not hasattr(_sys.modules["builtins"], "Directory"):
+        return __import__("_rpc.api").api  # which refuses
+    return _sessions_part("imports").own_part("alarms")
+
+
+def call_at(when: object, target: object, /, *arguments: object) -> Any:
+    """call_at(when, object, "method", *arguments) or call_at(when, function, *arguments).
+
+    Call it once, at a datetime or at that time.time(). Returns an Alarm, which can be cancelled."""
+    return _alarms().call_at(when, target, *arguments)
+
+
+def alarms(object: Any = None) -> Any:
+    """The pending alarms, of one object or of all, in the order in which they will fire."""
+    return _alarms().alarms(object)
 
 
 def update(cls: type) -> type:

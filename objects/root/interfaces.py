@@ -134,6 +134,7 @@ class DirectoryInterface(access.Interface):
         subclass = access.Interface(self.directory)
         description["class"] = subclass.kind.__name__
         description["methods"] += filter(permits, subclass.class_names()[0])
+        description["parameters"].update(subclass.permitted_parameters(permits))
         return description
 
 
@@ -147,7 +148,8 @@ class RemoteInterface(access.Interface):
     def describe(self, permits: Callable[[str], bool]) -> dict[str, Any]:
         whole = self.method("rpc.describe")()
         return {"class": whole["class"], "methods": list(filter(permits, whole["methods"])),
-                "values": {name: value for name, value in whole["values"].items() if permits(name)}}
+                **{member: {name: value for name, value in whole[member].items() if permits(name)}
+                   for member in ("parameters", "values")}}
 
 
 access.special.update({"_sessions.tree.Directory": DirectoryInterface,

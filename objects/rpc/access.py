@@ -15,12 +15,15 @@ import sys
 import types
 from importlib.machinery import PathFinder
 
-from _rpc import codec, errors, limits
+from _rpc import codec, errors, limits, signatures
+from _rpc.records import hashable
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
     from typing import Any
+
+    ClassNames = tuple[list[str], list[str], dict[str, list[str]]]
 
 UNREACHABLE = (type, types.ModuleType, types.FrameType, types.TracebackType, types.CodeType,
                types.CellType, types.GeneratorType, types.CoroutineType, types.AsyncGeneratorType,
@@ -65,7 +68,7 @@ def preview(value: object) -> Any:
 class Interface:
     def __init__(self, target: Any) -> None:
         self.target, self.kind = target, type(target)
-        self.known_classes: dict[type, tuple[list[str], list[str]]] = {}  # a listing shares it
+        self.known_classes: dict[type, ClassNames] = {}  # a listing shares it
 
     def check_reachable(self) -> None:
         if issubclass(self.kind, UNREACHABLE):
@@ -104,7 +107,7 @@ class Interface:
 
     def method(self, name: str) -> Any:
         if name in ITEM_METHODS:
-            return lambda key, *value: ITEM_METHODS[name](self.target, codec.hashable(key), *value)
+            return lambda key, *value: ITEM_METHODS[name](self.target, hashable(key), *value)
         if name == "rpc.call" and callable(self.target):
             return self.target
         if name in ("rpc.get", "rpc.set", "rpc.len", "rpc.iter"):
@@ -133,15 +136,32 @@ class Interface:
         """One item too many makes the result fail, also for an endless iterator."""
         return [item for _, item in zip(range(limits.VALUES + 1), self.target)]
 
-    def class_names(self) -> tuple[list[str], list[str]]:
-        """Its public methods, and its public attributes."""
+    def parameters(self, name: str) -> list[str] | None:
+        definer, member = self.member(name)
+        if definer.__module__ == "builtins":
+            return None
+        return signatures.Signature(member, type(member) is not staticmethod).texts()
+
+    def class_names(self) -> ClassNames:
+        """Its public methods, its public attributes, and the methods' parameters where known."""
         if self.kind not in self.known_classes:
             names = sorted({name for base in self.kind.__mro__ for name in vars(base)
                             if is_public(name)})
-            self.known_classes[self.kind] = list(filter(self.may_call, names)), [
+            methods = list(filter(self.may_call, names))
+            self.known_classes[self.kind] = methods, [
                 name for name in names
-                if not self.is_method(name) and self.member(name)[0].__module__ != "builtins"]
+                if not self.is_method(name) and self.member(name)[0].__module__ != "builtins"], {
+                name: texts for name in methods if (texts := self.parameters(name)) is not None}
         return self.known_classes[self.kind]
+
+    def permitted_parameters(self, permits: Callable[[str], bool]) -> dict[str, list[str]]:
+        found = dict(self.class_names()[2])
+        if self.kind in (types.FunctionType, types.MethodType):
+            texts = signatures.Signature(self.target, hasattr(self.target, "__self__")).texts()
+        else:
+            texts = self.parameters("__call__")
+        found.update({} if texts is None else {"rpc.call": texts})
+        return {name: texts for name, texts in found.items() if permits(name)}
 
     def attribute_names(self) -> Iterable[str]:
         return dict.fromkeys([*self.own_attributes(), *self.class_names()[1]])
@@ -162,6 +182,7 @@ class Interface:
         description: dict[str, Any] = {
             "class": self.kind.__name__,
             "methods": list(filter(permits, self.class_names()[0])),
+            "parameters": self.permitted_parameters(permits),
             "values": {name: self.shown(name) for name in names[:limits.DESCRIBED_NAMES]}}
         if len(names) > limits.DESCRIBED_NAMES:
             description["omitted"] = len(names) - limits.DESCRIBED_NAMES

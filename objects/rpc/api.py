@@ -5,8 +5,9 @@ from __future__ import annotations
 import contextlib
 import os
 import stat
+import sys
 
-from _rpc import access, client, codec, errors, references, sockets
+from _rpc import access, client, codec, errors, references, sockets, turns
 from _rpc.errors import CallError, Lost
 
 TYPE_CHECKING = False
@@ -14,7 +15,22 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
     from typing import Any
 
-__all__ = ["CallError", "Lost", "connect", "grant", "revoke", "root", "serve", "token"]
+__all__ = ["CallError", "Lost", "alarms", "application", "call_at", "connect", "grant", "revoke",
+           "root", "serve", "token"]
+
+
+def application() -> None:
+    """Give the calling package or project one turn, a lasting event loop, and records by value."""
+    turns.declare(sys._getframe(1).f_globals)
+
+
+def call_at(*arguments: object) -> Any:
+    """Alarms exist only in the process that all sessions share."""
+    raise RuntimeError("alarms exist only in sessions, and this program has a process of its own; "
+                       "call a method of an object below root that sets or lists them")
+
+
+alarms = call_at
 
 
 def connect(address: str | os.PathLike[str], timeout: float | None = None) -> Any:

@@ -5,16 +5,22 @@ from __future__ import annotations
 import _socket
 import collections
 import os
+import sys
 import time
 
-from _rpc import access, codec, errors, limits, references, scheduler, sockets
+from _rpc import access, codec, errors, limits, records, references, scheduler, sockets, turns
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from typing import Any
 
+    # Whether each name is a method; None: it has no `rpc.describe`, so all are. And whether it
+    # takes records; None: its server does not say.
+    Description = tuple[dict[str, bool] | None, bool | None]
+
 RECEIVE_BYTES = 64 << 10
+READS = ("rpc.get", "rpc.getitem", "rpc.iter")
 
 
 class Proxy:
@@ -48,14 +54,14 @@ class Proxy:
         return True
 
     def __dir__(self) -> list[str]:
-        return list(learn_names(self) or ())
+        return list(describe(self)[0] or ())
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
             raise AttributeError(f"{name!r} is private")
-        names = known_names.get(identity_of(self._address), {})
+        names = described.get(identity_of(self._address), ({}, None))[0]
         if names is not None and name not in names:
-            names = learn_names(self)
+            names = describe(self)[0]
         if names is None or names.get(name):
             return bound(self, name)
         return invoke(self, "rpc.get", [name])
@@ -85,8 +91,7 @@ class Proxy:
         return iter(invoke(self, "rpc.iter", []))
 
 
-# For each object, whether a name is a method. None: it has no `rpc.describe`, so all are.
-known_names: dict[object, dict[str, bool] | None] = {}
+described: dict[object, Description] = {}
 idle: collections.deque[Connection] = collections.deque(maxlen=limits.IDLE_CONNECTIONS)
 os.register_at_fork(after_in_child=idle.clear)
 
@@ -104,8 +109,8 @@ def identity_of(address: str) -> object:
     return address, status and (status.st_ino, status.st_ctime_ns)
 
 
-def learn_names(proxy: Proxy) -> dict[str, bool] | None:
-    names, identity = None, identity_of(proxy._address)
+def describe(proxy: Proxy) -> Description:
+    names, takes_records, identity = None, None, identity_of(proxy._address)
     try:
         description = call(proxy, "rpc.describe", [])
     except errors.CallError as error:
@@ -115,10 +120,12 @@ def learn_names(proxy: Proxy) -> dict[str, bool] | None:
     if type(description) is dict and type(description.get("methods")) is list:
         names = {**dict.fromkeys(description.get("values", ()), False),
                  **dict.fromkeys(description["methods"], True)}
-    if len(known_names) >= limits.KNOWN_OBJECTS:
-        known_names.clear()
-    known_names[identity] = names
-    return names
+        if type(description.get("records")) is bool:
+            takes_records = description["records"]
+    if len(described) >= limits.KNOWN_OBJECTS:
+        described.clear()
+    described[identity] = names, takes_records
+    return names, takes_records
 
 
 def bound(proxy: Proxy, name: str) -> Callable[..., Any]:
@@ -165,37 +172,81 @@ def token_in(result: Any) -> str:
     return token
 
 
-def as_argument(value: object, proxy: Proxy) -> dict[str, str]:
+def check_lasting(value: Any, proxy: Proxy) -> None:
+    """An application may store its arguments, so none may end with this process unnoticed."""
+    if type(value) is Proxy:
+        reference = references.table.get(value._address)
+        if reference is None or reference.is_grant:
+            return
+        value = reference.target
+    is_own_server = proxy._address in references.served or proxy._address in references.table
+    if not (turns.is_lasting() or is_own_server
+            or any(value is one for one in list(references.served.values()))):
+        raise TypeError(f"this {type(value).__name__} would go by reference, and end with this "
+                        "process while the application keeps it. Pass a frozen dataclass or plain "
+                        "values, or eidolon.grant(...) of it if the application is to call it")
+
+
+def as_argument(value: object, proxy: Proxy, takes_records: bool | None) -> dict[str, str]:
     """A callback gets no more of an object than the grant through which it was registered."""
     grant = references.table.get(proxy._grant)
     if grant is not None and grant.target is value:
         return {"$ref": grant.token}
     if grant is None and proxy._grant:
         raise errors.exception_for(errors.GONE, "this callback's grant has been revoked")
+    if takes_records:
+        check_lasting(value, proxy)
     try:
         return {"$ref": token_of(value, user_of(proxy._address))}
     except errors.Refusal as refusal:
         raise errors.exception_for(refusal.code, str(refusal)) from None
 
 
+def of_record(record: records.Record, proxy: Proxy) -> object:
+    """A stranger does not choose which of this process's classes are constructed."""
+    if record._name.partition(":")[0] in sys.modules and limits.is_owner(user_of(proxy._address)):
+        from _rpc import building
+
+        return building.of_result(record)
+    return records.plain(record)
+
+
 def invoke(proxy: Proxy, method: str, params: Any) -> Any:
     """As `call`, but with Python's values."""
-    encoder = codec.Encoder(lambda value: as_argument(value, proxy))
-    result = call(proxy, method, encoder.encode(params, codec.ENVELOPE_LEVELS - 1))
+    def send() -> Any:
+        encoder = codec.Encoder(lambda value: as_argument(value, proxy, takes_records),
+                                has_records=bool(takes_records), names_classes=bool(takes_records))
+        return call(proxy, method, encoder.encode(params, codec.ENVELOPE_LEVELS - 1),
+                    takes_records=takes_records)
+
+    takes_records = (described.get(identity_of(proxy._address)) or describe(proxy))[1]
     try:
-        return codec.decode(
-            result, lambda token: of_token(token, user_of(proxy._address), proxy._grant))
+        result = send()
+    except TypeError as error:  # a deployment may have changed whether it takes records
+        has_run = getattr(error, "code", errors.PARAMETERS) != errors.PARAMETERS
+        if has_run or takes_records is None or describe(proxy)[1] == takes_records:
+            raise
+        takes_records = not takes_records
+        result = send()
+    try:
+        result = codec.decode(
+            result, lambda token: of_token(token, user_of(proxy._address), proxy._grant),
+            lambda record: of_record(record, proxy))
     except ValueError as error:
         message = f"{method} has run, but its result has an {error}"
         raise errors.exception_for(errors.UNSENDABLE, message) from None
+    return records.read_only(result) if takes_records and method in READS else result
 
 
 # --- Connections
 
 
-def request_line(method: str, params: object) -> bytes:
+def request_line(method: str, params: object, takes_records: bool | None = None) -> bytes:
     """A connection carries one request at a time, and is closed unless that is answered."""
-    return codec.serialize({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}) + b"\n"
+    request = {"jsonrpc": "2.0", "id": 1, "method": method, "params": params}
+    if takes_records is not None:
+        request["records"] = takes_records
+    return codec.serialize(request) + b"\n"
 
 
 def seconds_until(deadline: float | None) -> float | None:
@@ -294,9 +345,10 @@ def deliver(address: str, line: bytes, deadline: float | None) -> Any:
             connection.socket.close()
 
 
-def call(proxy: Proxy, method: str, params: object, timeout: float | None = None) -> Any:
+def call(proxy: Proxy, method: str, params: object, timeout: float | None = None,
+         takes_records: bool | None = None) -> Any:
     """Takes and returns plain JSON. Raises CallError, TimeoutError, or the OSError of connect."""
-    line = request_line(method, params)
+    line = request_line(method, params, takes_records)
     timeout = proxy._timeout if timeout is None else timeout
     stranger = None
     if scheduler.current() is not None and not limits.is_owner(user := user_of(proxy._address)):

@@ -10,22 +10,27 @@ import math
 import os
 import re
 
-from _rpc import limits
+from _rpc import limits, records
+from _rpc.records import hashable
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any
 
+    OfRecord = Callable[[records.Record], object]
+
 TOKEN = re.compile(r"(0|[1-9][0-9]{0,9})-[0-9a-f]{16}\.[0-9a-f]{32}")
 STRUCTURE = re.compile(rb'"[^"]*"|([\[{])|([\]}])|(,)')
 OPENING, CLOSING, COMMA = 1, 2, 3  # its groups
 SURROGATE = re.compile("[\ud800-\udfff]")  # strict parsers refuse these, and NUL in a key
-MAPPINGS = (dict, collections.OrderedDict, collections.defaultdict, collections.Counter)
+MAPPINGS = (dict, collections.OrderedDict, collections.defaultdict, collections.Counter,
+            records.DictCopy)
 SEQUENCES = (list, tuple, set, frozenset, range, collections.deque, collections.abc.MappingView)
 # By name, since importing these modules would cost every world memory.
 TAG_OF_CLASS = {"decimal.Decimal": "$decimal", "datetime.date": "$date",
                 "datetime.datetime": "$datetime"}
+TAG_OF_RECORD = {"datetime.time": "$time", "datetime.timedelta": "$timedelta"}
 ENVELOPE_LEVELS = 3  # a batch, a message, its parameters
 
 
@@ -72,17 +77,26 @@ def is_tagged(mapping: dict[str, Any]) -> bool:
 # --- From JSON. These recurse as deep as `parse` allows.
 
 
-def decode(value: Any, of_token: Callable[[str], object]) -> Any:
+def decode(value: Any, of_token: Callable[[str], object], of_record: OfRecord | None = None) -> Any:
+    """Without `of_record`, the tags of applications are refused."""
     if type(value) is list:
-        return [decode(item, of_token) for item in value]
+        return [decode(item, of_token, of_record) for item in value]
     if type(value) is not dict:
         return value
     if not is_tagged(value):
-        return {key: decode(item, of_token) for key, item in value.items()}
+        return {key: decode(item, of_token, of_record) for key, item in value.items()}
     (tag, content), = value.items()
     try:
+        if tag in ("$record", "$enum", "$set", *TAG_OF_RECORD.values()):
+            if of_record is None:
+                raise ValueError("the object's code has not called eidolon.application()")
+            if type(content) is list and tag not in TAG_OF_RECORD.values():
+                parts = decode(content, of_token, of_record)
+                if tag == "$set":
+                    return set(as_keys(parts))
+                return of_record(decode_record(tag, parts))
         if tag == "$map" and type(content) is list:
-            return decode_map(decode(content, of_token))
+            return decode_map(decode(content, of_token, of_record))
         if type(content) is not str:
             raise ValueError("its content has the wrong type")
         if tag == "$ref" and TOKEN.fullmatch(content):
@@ -92,17 +106,32 @@ def decode(value: Any, of_token: Callable[[str], object]) -> Any:
         raise ValueError(f"invalid {tag[:20]}: {error}") from None
 
 
-def hashable(key: object) -> object:
-    return tuple(map(hashable, key)) if type(key) is list else key
+def decode_record(tag: str, parts: list[Any]) -> records.Record:
+    if len(parts) != 2 or type(parts[0]) is not str:
+        raise ValueError("it must be an array of a class's name and its content")
+    if tag == "$enum":
+        return records.Member(parts[0], {"value": parts[1]})
+    if type(parts[1]) is not dict or not all(
+            type(name) is str and not name.startswith("_") for name in parts[1]):
+        raise ValueError("its fields must be an object with public names")
+    return records.Record(*parts)
+
+
+def as_keys(values: list[Any]) -> list[object]:
+    keys = list(map(hashable, values))
+    by_hash: dict[int, list[object]] = {}
+    for key in keys:
+        same = by_hash.setdefault(hash(key), [])
+        same += [key] * (key not in same)
+        if len(same) > limits.KEYS_PER_HASH:
+            raise ValueError("too many keys have the same hash")
+    return keys
 
 
 def decode_map(pairs: list[Any]) -> dict[object, object]:
     if not all(type(pair) is list and len(pair) == 2 for pair in pairs):
         raise ValueError("it must be an array of pairs")
-    keys = [hashable(key) for key, _ in pairs]
-    if max(collections.Counter(map(hash, keys)).values(), default=0) > limits.KEYS_PER_HASH:
-        raise ValueError("too many keys have the same hash")
-    return {key: pair[1] for key, pair in zip(keys, pairs)}
+    return {key: pair[1] for key, pair in zip(as_keys([key for key, _ in pairs]), pairs)}
 
 
 def decode_scalar(tag: str, text: str) -> object:
@@ -115,9 +144,12 @@ def decode_scalar(tag: str, text: str) -> object:
         raise ValueError(f"it has more than {limits.DIGITS} characters")
     if tag in ("$int", "$float"):
         return int(text) if tag == "$int" else float(text)
-    if tag in ("$date", "$datetime"):
+    if tag in ("$date", "$datetime", "$time", "$timedelta"):
         import datetime
 
+        if tag == "$timedelta":
+            seconds: Any = decode_scalar("$decimal", text)
+            return datetime.timedelta(microseconds=round(seconds * 1_000_000))
         return getattr(datetime, tag[1:]).fromisoformat(text)
     if tag == "$decimal":
         import decimal
@@ -138,16 +170,26 @@ def is_plain_key(key: object) -> bool:
 
 def is_sequence(kind: type) -> bool:
     """A user's subclass has methods and state of its own, unless it is a tuple."""
-    return issubclass(kind, tuple) or (
+    return issubclass(kind, (tuple, records.ListCopy, records.SetCopy)) or (
         issubclass(kind, SEQUENCES) and kind.__module__.startswith(("builtins", "collections")))
 
 
-class Encoder:
-    """`of_object` gives the JSON for what does not go by value, or raises TypeError."""
+def time_as_text(value: Any) -> str:
+    """A time as ISO 8601, and a timedelta as exact seconds."""
+    if not hasattr(value, "days"):
+        return str(value)
+    seconds, rest = divmod(abs(value) // value.resolution, 1_000_000)
+    return f"{'-' * (value.days < 0)}{seconds}.{rest:06}".rstrip("0").rstrip(".")
 
-    def __init__(self, of_object: Callable[[Any], object],
-                 bytes_max: int = limits.MESSAGE_BYTES) -> None:
-        self.of_object = of_object
+
+class Encoder:
+    """`of_object` gives the JSON for what does not go by value, or raises TypeError.
+
+    `has_records` is for an application's values. `names_classes` is for a Python peer of one."""
+
+    def __init__(self, of_object: Callable[[Any], object], bytes_max: int = limits.MESSAGE_BYTES,
+                 has_records: bool = False, names_classes: bool = False) -> None:
+        self.of_object, self.has_records, self.names_classes = of_object, has_records, names_classes
         self.bytes_left, self.values_left = bytes_max, limits.VALUES
 
     def spend(self, characters: int, values: int = 0) -> None:
@@ -165,7 +207,7 @@ class Encoder:
         if depth >= limits.NESTING:
             raise ValueError(f"it contains itself, or has more than {limits.NESTING} levels")
         if issubclass(kind, enum.Enum):
-            return self.encode(value.value, depth + 1)
+            return self.named("$enum", value, value.value, depth)
         if issubclass(kind, str):
             if not value.isascii() and SURROGATE.search(value):
                 return {"$text": self.encode(value.encode("utf-8", "surrogatepass"))["$bytes"]}
@@ -182,13 +224,24 @@ class Encoder:
             return self.encode_mapping(value, depth)
         if is_sequence(kind):
             self.spend(0, len(value))
+            if self.names_classes and issubclass(kind, (set, frozenset)):
+                return {"$set": [self.encode(item, depth + 2) for item in list(value)]}
             return [self.encode(item, depth + 1) for item in list(value)]
         name = f"{kind.__module__}.{kind.__name__}"
         if name in TAG_OF_CLASS:
             return self.tagged(TAG_OF_CLASS[name], str(value).replace(" ", "T"))
         if name == "uuid.UUID" or name.startswith("pathlib.") and issubclass(kind, os.PathLike):
             return self.encode(str(value), depth)
+        if self.has_records and name in TAG_OF_RECORD:
+            return self.tagged(TAG_OF_RECORD[name], time_as_text(value))
+        if self.has_records and (kind is records.Record or records.is_frozen(kind)):
+            return self.named("$record", value, records.fields_of(value), depth)
         return self.of_object(value)
+
+    def named(self, tag: str, value: object, content: object, depth: int) -> Any:
+        if not self.names_classes:
+            return self.encode(content, depth + 1)
+        return {tag: self.encode([records.name_of(value), content], depth + 1)}
 
     def tagged(self, tag: str, text: str) -> dict[str, str]:
         self.spend(len(text))

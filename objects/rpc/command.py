@@ -13,6 +13,7 @@ from typing import Any
 from _sessions import nodes
 
 from _rpc import api, client, errors
+from _rpc.failures import printable
 
 LIST_TIMEOUT_S, SHOW_TIMEOUT_S = 5, 30
 VALUE_COLUMNS = 60
@@ -93,11 +94,6 @@ def text_of(value: Any) -> str:
     return "{%s}" % ", ".join(f"{text_of(key)}: {text_of(item)}" for key, item in value.items())
 
 
-def printable(text: str) -> str:
-    return text if text.isprintable() else "".join(
-        letter if letter.isprintable() else ascii(letter)[1:-1] for letter in text)
-
-
 def row_of(one: Description) -> str:
     if "class" not in one:
         return f"{one['path']:<23} {'?':<15} {one['error']}"
@@ -124,6 +120,9 @@ def show_object(address: str, as_json: bool) -> None:
         address = client.token_in(json.loads(address))
     one = describe(address, SHOW_TIMEOUT_S)
     lines = [f"class: {one['class']}", f"methods: {' '.join(map(str, one['methods'])) or '(none)'}"]
+    if type(one.get("parameters")) is dict:
+        lines += [f"  {name}({', '.join(map(str, texts))})"
+                  for name, texts in one["parameters"].items() if type(texts) is list]
     if "value" in one:
         lines.append(f"value: {text_of(one['value'])}")
     lines += [f"{name} = {text_of(value)}" for name, value in one["values"].items()]

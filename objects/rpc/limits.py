@@ -14,6 +14,7 @@ NAMES_BYTES = 2048  # of all names that a limited reference permits
 
 DESCRIBED_NAMES = 200
 DESCRIBED_BYTES = 2048  # of each value
+ANNOTATION_CHARACTERS = 200
 
 CONNECTIONS = 768  # of all users: below the usual RLIMIT_NOFILE
 IDLE_CONNECTIONS = 8  # that a client keeps
@@ -29,6 +30,10 @@ LOCK_LOOK_S, LOCK_LOOK_MAX_S = 0.002, 1.0  # between looks at a call that anothe
 PAUSE_S = 10  # for running methods to return
 HANDOVER_S = 30
 
+LOGGED_FAILURES, LOGGED_PERIOD_S = 20, 60  # of each user's calls, and of alarms and tasks
+LOGGED_FRAMES, LOGGED_LINES, LOGGED_COLUMNS = 20, 80, 200  # of each
+UNAWAITED_S = 0.2  # after which a task's failure counts as unhandled
+
 
 class Quota:
     """What one user may hold at a server."""
@@ -38,6 +43,7 @@ class Quota:
         self.references, self.connections, self.threads = references, connections, threads
         self.buffered_bytes, self.values = buffered_bytes, values
         self.queued_calls = connections * 3 // 4  # at one object: a stuck one leaves the rest
+        self.awaiting_calls = connections - 8  # the rest is for the calls that they wait for
 
 
 OF_OWNER = Quota(200_000, connections=512, threads=THREADS, buffered_bytes=32 << 20, values=VALUES)

@@ -35,12 +35,13 @@ by_holder: dict[tuple[int, int], Reference] = {}  # by user and id() of the obje
 children: dict[str, set[str]] = {}
 counts: collections.Counter[int] = collections.Counter()
 server_names: list[str] = []  # more than one after `restore`
+served: dict[str, object] = {}  # by path: the objects of `eidolon.serve`
 
 
 def forget_in_child() -> None:
     global lock
     lock = _thread.RLock()
-    for collection in (table, by_holder, children, counts, server_names):
+    for collection in (table, by_holder, children, counts, server_names, served):
         collection.clear()  # type: ignore[attr-defined]
 
 
@@ -69,7 +70,10 @@ def add(reference: Reference) -> Reference:
     limit = limits.quota_of(reference.user).references
     if counts[reference.user] >= limit:
         raise errors.Refusal(errors.LIMIT, f"user {reference.user} has {limit} references at this "
-                             "server; release some")
+                             "server. End some with eidolon.revoke(), or all with "
+                             f"eidolon.revoke(user={reference.user}) in the server. For results "
+                             "that need none, return frozen dataclasses from code that has called "
+                             "eidolon.application()")
     table[reference.token] = reference
     counts[reference.user] += 1
     if not reference.is_grant:

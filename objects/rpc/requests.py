@@ -5,16 +5,17 @@ from __future__ import annotations
 import math
 import types
 
-from _rpc import access, client, codec, errors, limits, references
+from _rpc import access, client, codec, errors, failures, limits, references, scheduler, turns
 from _rpc.errors import Refusal
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Coroutine, Generator
     from typing import Any
 
 ALWAYS_PERMITTED = ("rpc.describe", "rpc.reference", "rpc.grant", "rpc.release")
 FOR_OWNERS = ("rpc.revoke", "rpc.handover", "rpc.retire")
+CO_COROUTINE = 0x80
 
 
 class Caller:
@@ -39,13 +40,6 @@ class Caller:
         raise Refusal(errors.NO_METHOD, "this object has no server to replace; use eidolon.update")
 
 
-def run_plainly(function: Callable[[], Any]) -> Any:
-    return function()
-
-
-run_method = run_plainly  # the interpreter of sessions replaces it
-
-
 def result_line(identifier: object, result: object, bytes_max: int = limits.MESSAGE_BYTES) -> bytes:
     return codec.serialize({"jsonrpc": "2.0", "id": identifier, "result": result}, bytes_max)
 
@@ -65,11 +59,12 @@ def is_request(message: Any) -> bool:
             and type(message.get("params", [])) in (list, dict))
 
 
-def answer(caller: Caller, target: object, line: bytes,
-           bytes_max: int = limits.MESSAGE_BYTES) -> bytes:
+async def answer(caller: Caller, target: object, line: bytes, bytes_max: int,
+                 admit: Callable[[], None]) -> bytes:
     """Returns the reply without its newline; it is empty for notifications.
 
-    `target` is the caller's object, or the Refusal that each request gets."""
+    `target` is the caller's object, or the Refusal that each request gets. `admit` is called
+    before a method goes to a loop, and may raise Refusal. Run this by `start`."""
     try:
         message = codec.parse(line, limits.quota_of(caller.user).values)
     except ValueError as error:
@@ -77,12 +72,13 @@ def answer(caller: Caller, target: object, line: bytes,
     except MemoryError:
         return error_line(None, Refusal(errors.LIMIT, "the server has no memory for this request"))
     if type(message) is not list:
-        return Request(caller, target, message, bytes_max).answer()
+        return await Request(caller, target, message, bytes_max, admit).answer()
     if not 0 < len(message) <= limits.BATCH:
         return error_line(None, Refusal(errors.INVALID, f"a batch has 1 to {limits.BATCH} calls"))
     replies = []
     for one in message:
-        replies.append(Request(caller, target, one, bytes_max - 2, in_batch=True).answer())
+        request = Request(caller, target, one, bytes_max - 2, admit, in_batch=True)
+        replies.append(await request.answer())
         bytes_max -= len(replies[-1]) + 1
     return b"[%s]" % b",".join(filter(None, replies)) if any(replies) else b""
 
@@ -92,44 +88,88 @@ def apply(function: Callable[..., Any], params: Any) -> Any:
     if type(params) is dict and not all(map(access.is_public, params)):
         raise Refusal(errors.PARAMETERS, "a parameter's name cannot begin with _")
     try:
-        result = function(**params) if type(params) is dict else function(*params)
+        return function(**params) if type(params) is dict else function(*params)
     except TypeError as error:
         is_python = isinstance(getattr(function, "__func__", function), types.FunctionType)
         if is_python and error.__traceback__ and error.__traceback__.tb_next is None:
             raise Refusal(errors.PARAMETERS, str(error)) from None
         raise
-    if isinstance(result, types.CoroutineType):
-        import asyncio
 
-        return asyncio.run(result) if asyncio.iscoroutinefunction(function) else result
-    return result
+
+# --- Async methods
+
+
+def start(coroutine: Coroutine[Any, None, None]) -> None:
+    """Runs it in this call's thread. From a `switch_to` on, it continues on that loop."""
+    try:
+        loop = coroutine.send(None)
+    except StopIteration:
+        return
+    loop.adopt(coroutine, scheduler.current())
+
+
+@types.coroutine
+def switch_to(turn: turns.Turn) -> Generator[object, None, None]:
+    from _rpc import loops
+
+    loop = loops.loop_of(turn)
+    if scheduler.current() is not loop.call:
+        yield loop
+
+
+def is_async(function: object) -> bool:
+    function = getattr(function, "__func__", function)
+    flags = function.__code__.co_flags if isinstance(function, types.FunctionType) else 0
+    return bool(flags & CO_COROUTINE)
+
+
+async def complete(coroutine: Coroutine[Any, Any, Any], turn: turns.Turn | None,
+                   admit: Callable[[], None] = lambda: None) -> Any:
+    try:
+        if turn is None:
+            import asyncio
+
+            return turns.run_method(lambda: asyncio.run(coroutine))
+        admit()
+        await switch_to(turn)
+        return await coroutine
+    finally:
+        coroutine.close()  # if it has not started
 
 
 class Request:
     def __init__(self, caller: Caller, target: Any, message: Any, bytes_max: int,
-                 in_batch: bool = False) -> None:
+                 admit: Callable[[], None], in_batch: bool = False) -> None:
         self.caller, self.target, self.message = caller, target, message
-        self.bytes_max, self.in_batch = bytes_max, in_batch
+        self.bytes_max, self.admit, self.in_batch = bytes_max, admit, in_batch
         self.reference: references.Reference | None = None
         self.new_tokens: list[str] = []
+        self.turn = turns.turn_of(target)
+        self.takes_records: bool | None = None  # what a Python caller believes
 
-    def answer(self) -> bytes:
+    async def answer(self) -> bytes:
         message = self.message
         if not is_request(message):
             given = message.get("id") if type(message) is dict else None
             return error_line(given if is_identifier(given) else None, Refusal(
                 errors.INVALID, 'a request has "jsonrpc": "2.0", a "method", and optionally an '
                 '"id" and an array or object of "params"'))
+        if type(message.get("records")) is bool:
+            self.takes_records = message["records"]
         try:
-            result, is_json = self.perform(message["method"], message.get("params", []))
+            result, is_json = await self.perform(message["method"], message.get("params", []))
         except BaseException as error:
+            if not isinstance(error, Refusal):
+                failures.log(failures.name_of(self.target, message["method"]), error,
+                             self.caller.user)
             return error_line(message["id"], error) if "id" in message else b""
         return self.reply(result, is_json) if "id" in message else b""
 
     def reply(self, result: object, is_json: bool) -> bytes:
         try:
             if not is_json:
-                result = codec.Encoder(self.reference_to, self.bytes_max).encode(result)
+                result = codec.Encoder(self.reference_to, self.bytes_max, self.turn is not None,
+                                       bool(self.takes_records)).encode(result)
             return result_line(self.message["id"], result, self.bytes_max)
         except Exception as error:
             references.release(self.new_tokens)
@@ -163,7 +203,7 @@ class Request:
             raise Refusal(errors.DENIED,
                           f"this reference does not permit {params[0] if reads else method!r}")
 
-    def perform(self, method: str, params: Any) -> tuple[Any, bool]:
+    async def perform(self, method: str, params: Any) -> tuple[Any, bool]:
         """Returns the result, and whether that is JSON already."""
         if self.in_batch and method in ("rpc.open", "rpc.handover"):
             raise Refusal(errors.INVALID, f"{method} cannot be part of a batch")
@@ -175,27 +215,45 @@ class Request:
         if method in (*ALWAYS_PERMITTED, *FOR_OWNERS):
             return apply(getattr(self, method.replace(".", "_")), params), True
         if type(self.target) is client.Proxy:
-            return run_method(lambda: self.forward(method, params)), True
+            return turns.run_method(lambda: self.forward(method, params)), True
         function = interface.method(method)
-        params = self.decode(params, interface.is_users_method(method))
-        return run_method(lambda: apply(function, params)), False
+        is_users = interface.is_users_method(method)
+        if self.takes_records not in (None, self.turn is not None):
+            raise Refusal(errors.PARAMETERS, '"records" differs from that of rpc.describe')
+        params = self.decode(params, is_users)
+        if self.turn is not None and params:
+            params = turns.run_method(lambda: self.build(method, params))
+        result = turns.run_method(lambda: apply(function, params))
+        if isinstance(result, types.CoroutineType) and (is_users or is_async(function)):
+            result = await complete(result, self.turn, self.admit)
+        return result, False
 
     def decode(self, params: Any, for_users_code: bool) -> Any:
         def of_token(token: str) -> object:
             return client.of_token(token, self.caller.user, grant, for_users_code)
 
         grant = self.reference.token if self.reference and self.reference.is_grant else ""
+        of_record = None if self.turn is None else lambda record: record
         try:
             if type(params) is dict:
-                return {name: codec.decode(value, of_token) for name, value in params.items()}
-            return codec.decode(params, of_token)
+                return {name: codec.decode(value, of_token, of_record)
+                        for name, value in params.items()}
+            return codec.decode(params, of_token, of_record)
         except ValueError as error:
+            raise Refusal(errors.PARAMETERS, str(error)) from None
+
+    def build(self, method: str, params: Any) -> Any:
+        from _rpc import building
+
+        try:
+            return building.arguments(self.target, method, params)
+        except building.Mismatch as error:
             raise Refusal(errors.PARAMETERS, str(error)) from None
 
     def forward(self, method: str, params: object) -> Any:
         """The object is a proxy that has been given a name."""
         try:
-            return client.call(self.target, method, params)
+            return client.call(self.target, method, params, takes_records=self.takes_records)
         except errors.CallError as error:
             raise error if error.code == errors.FAILED else Refusal(error.code, str(error))
 
@@ -209,7 +267,8 @@ class Request:
     def rpc_describe(self) -> Any:
         if type(self.target) is client.Proxy:
             return self.forward("rpc.describe", [])
-        return access.interface_of(self.target).describe(self.permits)
+        return {**access.interface_of(self.target).describe(self.permits),
+                "records": self.turn is not None}
 
     def rpc_reference(self) -> dict[str, str]:
         return {"$ref": (self.reference or references.shared(self.target, self.caller.user)).token}

@@ -1,23 +1,26 @@
-"""Runs calls on a bounded pool of threads, one at a time for each object.
+"""Runs calls on a bounded pool of threads, one at a time for each application or other object.
 
 1. A call is *running* unless it waits for a call of its own (`suspended`). No call starts beside a
-   running one of its object, so cycles cannot deadlock.
+   running one with its key, so cycles cannot deadlock.
 2. A suspended call resumes before any new one starts. It waits for the running one, unless that
    waits for a lock, which the suspended call may hold.
-3. A call that waits for its object holds no thread."""
+3. A call that waits for its turn holds no thread.
+4. An event loop (`loops`) is a call that never ends, on a thread outside the pool. It resumes only
+   when no other call with its key runs, and after those that have asked before it."""
 
 from __future__ import annotations
 
 import _queue
 import _thread
 import contextlib
+import itertools
 import opcode
 import os
 import sys
 import threading
 import time
 
-from _rpc import errors, limits
+from _rpc import errors, limits, turns
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -31,11 +34,32 @@ class Call:
     def __init__(self, user: int, run: Callable[[], None],
                  refuse: Callable[[errors.Refusal], None]) -> None:
         self.user, self.run, self.refuse = user, run, refuse
-        self.key = 0  # the id() of its object, once that is known
+        self.target_id = 0  # once its object is known
+        self.key = 0  # the id() of its application's Turn, or else of its object
+        self.programs: tuple[object, ...] = (None,)  # of its object, and of the Turn
         self.native_thread = 0
-        self.is_running = self.is_resuming = self.is_deferred = False
+        self.is_running = self.is_deferred = self.is_loop = False
+        self.is_stepping = False  # a loop that runs its callbacks
+        self.is_idle = False  # a loop that is between its steps, and owes no caller a reply
+        self.ticket = 0  # its place in line while it waits to resume
         self.callee: int | None = None  # the user, if no owner, whose reference it is calling
         self.deadline = 0.0  # set while it waits for a thread
+
+    def aim(self, target: object) -> None:
+        turn = turns.turn_of(target)
+        self.target_id, self.key = id(target), id(turn or target)
+        self.programs = turns.program_of(target), turn and turn.program
+
+
+class Pause:
+    def __init__(self, drains: bool, program: object) -> None:
+        self.thread, self.drains, self.program = _thread.get_ident(), drains, program
+
+    def covers(self, call: Call) -> bool:
+        return self.program is None or self.program in call.programs
+
+    def waits_for(self, call: Call) -> bool:
+        return self.covers(call) and (call.is_running or self.drains and not call.is_idle)
 
 
 class Pool:
@@ -47,15 +71,11 @@ class Pool:
         self.handed: Any = _queue.SimpleQueue()
         self.idle_threads = 0
         self.has_timer = False
-        self.pauses: dict[int, bool] = {}  # by thread: whether suspended calls may resume
-
-
-def start_plain_thread(function: Callable[[], object]) -> None:
-    _thread.start_new_thread(function, ())
+        self.pauses: list[Pause] = []
+        self.tickets = itertools.count(1)
 
 
 pool = Pool()
-start_thread = start_plain_thread  # the interpreter of sessions replaces it
 os.register_at_fork(after_in_child=lambda: globals().update(pool=Pool()))
 
 
@@ -70,29 +90,28 @@ def submit(call: Call) -> None:
     refuse_all(refused)
 
 
-def claim(target: object) -> bool:
-    """False: the object is busy. The caller returns, and is run again when it is free."""
+def claim(target: object, is_limited: bool = True) -> bool:
+    """False: it is busy; the caller returns, and is run again when it is free. True: this thread
+    has the turn, and the modules of the object's program."""
     with pool.changed:
         call = pool.by_thread[_thread.get_ident()]
-        if call.key == id(target):
-            return True
-        call.is_running, call.key = is_free(id(target)), id(target)
-        if call.is_running:
-            return True
-        limit = limits.quota_of(call.user).queued_calls
-        if sum((other.key, other.user) == (call.key, call.user) for other in pool.waiting) >= limit:
-            raise errors.Refusal(errors.LIMIT, f"{limit} calls of yours wait for this object")
-        call.is_deferred = True
-        return False
+        before = call.key, call.programs
+        call.aim(target)
+        if before != (call.key, call.programs):
+            call.is_running = False
+            call.is_running = is_free(call)
+        if not call.is_running:
+            limit = limits.quota_of(call.user).queued_calls
+            if is_limited and limit <= sum(
+                    (other.key, other.user) == (call.key, call.user) for other in pool.waiting):
+                raise errors.Refusal(errors.LIMIT, f"{limit} calls of yours wait for this object")
+            call.is_deferred = True
+            return False
+    turns.enter(call.programs[0])
+    return True
 
 
-@contextlib.contextmanager
-def suspended(callee: int | None) -> Iterator[None]:
-    """Lets other calls run on this thread's object meanwhile."""
-    call = current()
-    if call is None or not call.is_running or _thread.get_ident() in pool.pauses:
-        yield
-        return
+def suspend(call: Call, callee: int | None = None) -> None:
     with pool.changed:
         limit = limits.OF_OTHER.threads
         if callee is not None and sum(other.callee == callee for other in pool.started) >= limit:
@@ -100,47 +119,91 @@ def suspended(callee: int | None) -> Iterator[None]:
         call.is_running, call.callee = False, callee
         refused = dispatch()
     refuse_all(refused)
-    try:
-        yield
-    finally:
-        with pool.changed:
-            resume(call)
 
 
 @contextlib.contextmanager
-def paused(drains: bool = False) -> Iterator[None]:
-    """No other method runs meanwhile. With `drains`, none is suspended either.
+def suspended(callee: int | None) -> Iterator[None]:
+    """Lets other calls have this thread's turn meanwhile."""
+    call = current()
+    if call is None or not call.is_running or any(
+            pause.thread == _thread.get_ident() for pause in list(pool.pauses)):
+        yield
+        return
+    suspend(call, callee)
+    try:
+        yield
+    finally:
+        resume(call)
+
+
+@contextlib.contextmanager
+def paused(drains: bool = False, program: object = None) -> Iterator[None]:
+    """No other method, alarm or loop runs meanwhile; with `program`, none of that program. With
+    `drains`, no call is suspended or awaits either.
 
     Raises TimeoutError if one does not return."""
     def is_quiet() -> bool:
-        return all(call is own for call in pool.started if drains or call.is_running)
+        return not any(pause.waits_for(call) for call in pool.started if call is not own)
 
-    own = current()
+    own, pause = current(), Pause(drains, program)
     try:
         with pool.changed:
-            pool.pauses[_thread.get_ident()] = drains
-            if not pool.changed.wait_for(is_quiet, limits.PAUSE_S):
+            pool.pauses.append(pause)
+            if own is not None and own.is_running and drains and pause.covers(own):
+                own.is_running = False  # the calls that must end need its turn
+                pool.changed.notify_all()
+                try:
+                    pool.changed.wait_for(is_quiet, limits.PAUSE_S)
+                finally:
+                    own.is_running = True
+            else:
+                pool.changed.wait_for(is_quiet, limits.PAUSE_S)
+            if not is_quiet():
                 raise TimeoutError(f"a method has not returned within {limits.PAUSE_S} seconds")
         yield
     finally:
-        end_pause()
+        end_pauses(lambda other: other is pause)
 
 
-def end_pause() -> None:
+def end_pauses(matches: Callable[[Pause], bool]) -> None:
     with pool.changed:
-        pool.pauses.pop(_thread.get_ident(), None)
+        pool.pauses = [pause for pause in pool.pauses if not matches(pause)]
         refused = dispatch()
     refuse_all(refused)
 
 
-def threads_in(target: object) -> list[int]:
-    """The native IDs of the threads that run a call to this object."""
-    return [call.native_thread for call in list(pool.by_thread.values()) if call.key == id(target)]
+def interrupt(target: object, signal: Callable[[int], object]) -> bool:
+    """Ends the calls to this object, or else the one that has its turn. Returns whether there were
+    any. `signal` gets the native ID of each thread that is to raise an exception."""
+    turn, calls = turns.turn_of(target), list(pool.by_thread.values())
+    found = [call for call in calls if call.target_id == id(target)]
+    has_cancelled = bool(turn and turn.loop and turn.loop.interrupt(target, signal))
+    if not found and not has_cancelled:
+        found = [call for call in calls if call.key == id(turn) and (
+            call.is_running or call.is_loop and call.is_stepping)]
+    for call in found:
+        signal(call.native_thread)
+    return bool(found) or has_cancelled
+
+
+def start_loop(call: Call) -> bool:
+    """Gives it a thread of its own, unless it has one. False: there is none."""
+    def run() -> None:
+        pool.by_thread[_thread.get_ident()] = call
+        call.native_thread = _thread.get_native_id()
+        call.run()
+        finish(may_idle=False)
+
+    with pool.changed:
+        if call not in pool.started and try_start(run):
+            call.is_loop, call.is_running = True, False
+            pool.started.add(call)
+        return call in pool.started
 
 
 def abandon(reason: str) -> None:
     """This thread has crashed, and runs no `finally` clause."""
-    end_pause()
+    end_pauses(lambda pause: pause.thread == _thread.get_ident())
     call = current()
     if call is not None:
         finish(may_idle=False)
@@ -169,6 +232,7 @@ def work() -> None:
         call.native_thread = native_thread
         try:
             call.run()
+            turns.enter(None)
         except BaseException:
             finish(may_idle=False)
             raise
@@ -197,9 +261,9 @@ def refuse_all(calls: list[Call]) -> None:
 # --- With the pool's lock
 
 
-def is_free(key: int) -> bool:
-    return not pool.pauses and not any(
-        call.key == key and (call.is_running or call.is_resuming) for call in pool.started)
+def is_free(call: Call) -> bool:
+    return not any(pause.covers(call) for pause in pool.pauses) and not any(
+        other.key == call.key and (other.is_running or other.ticket) for other in pool.started)
 
 
 def lock_wait_of(call: Call) -> object:
@@ -217,22 +281,29 @@ def lock_wait_of(call: Call) -> object:
 
 
 def resume(call: Call) -> None:
-    call.is_resuming, call.callee = True, None
+    """Takes the pool's lock itself."""
     before: list[object] = []
     seconds = limits.LOCK_LOOK_S
-    while True:
-        waits = [lock_wait_of(other) for other in pool.started
-                 if other.key == call.key and other.is_running]
-        if all(pool.pauses.values()) and (not waits or all(waits) and waits == before):
-            break
-        pool.changed.wait(seconds)
-        before, seconds = waits, min(2 * seconds, limits.LOCK_LOOK_MAX_S)
-    call.is_resuming, call.is_running = False, True
+    with pool.changed:
+        call.ticket, call.callee = next(pool.tickets), None
+        try:
+            while True:
+                rivals = [other for other in pool.started if other.key == call.key and (
+                    other.is_running or call.is_loop and 0 < other.ticket < call.ticket)]
+                waits = [not call.is_loop and lock_wait_of(other) for other in rivals]
+                if (not waits or all(waits) and waits == before) and all(
+                        pause.waits_for(call) for pause in pool.pauses if pause.covers(call)):
+                    break
+                pool.changed.wait(None if call.is_loop else seconds)
+                before, seconds = waits, min(2 * seconds, limits.LOCK_LOOK_MAX_S)
+            call.is_running = True
+        finally:
+            call.ticket = 0
 
 
 def try_start(function: Callable[[], None]) -> bool:
     try:
-        start_thread(function)
+        turns.start_thread(function)
     except (RuntimeError, MemoryError):
         return False
     return True
@@ -240,8 +311,8 @@ def try_start(function: Callable[[], None]) -> bool:
 
 def take_thread(user: int) -> bool:
     limit = limits.THREADS if limits.is_owner(user) else limits.THREADS_FOR_OTHERS
-    if len(pool.started) >= limit or (
-            sum(call.user == user for call in pool.started) >= limits.quota_of(user).threads):
+    users = [call.user for call in pool.started if not call.is_loop]
+    if len(users) >= limit or users.count(user) >= limits.quota_of(user).threads:
         return False
     if pool.idle_threads == 0:
         return try_start(work)
@@ -255,7 +326,7 @@ def dispatch() -> list[Call]:
     refused = []
     busy = set()
     for call in list(pool.waiting):
-        if call.key in busy or not is_free(call.key):
+        if call.key in busy or not is_free(call):
             busy.add(call.key)
             call.deadline = 0
         elif take_thread(call.user):

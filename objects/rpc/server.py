@@ -12,7 +12,7 @@ import select
 import threading
 import time
 
-from _rpc import errors, limits, requests, scheduler, sockets
+from _rpc import errors, limits, requests, scheduler, sockets, turns
 from _rpc.errors import Refusal
 
 TYPE_CHECKING = False
@@ -33,7 +33,7 @@ class Connection:
         self.user = sockets.peer_user(socket)
         self.input, self.output = bytearray(), memoryview(b"")
         self.line = b""  # of the call
-        self.is_busy = self.has_ended = False
+        self.is_busy = self.is_awaiting = self.has_ended = False
         self.used = time.monotonic()
         self.caller = greet(self)
 
@@ -112,16 +112,41 @@ class Connection:
         self.answer(target)
 
     def answer(self, target: object) -> None:
+        requests.start(self.reply(target))
+
+    async def reply(self, target: object) -> None:
         try:
-            reply = requests.answer(self.caller, target, self.line, self.room_bytes())
+            reply = await requests.answer(self.caller, target, self.line, self.room_bytes(),
+                                          self.admit)
             with self.server.changed:
                 self.output = memoryview(reply and reply + b"\n")
-                self.line, self.is_busy = b"", False
-                self.flush()
-                self.wait()
+                self.line, self.is_busy, self.is_awaiting = b"", False, False
+                if self.socket.fileno() >= 0:
+                    self.flush()
+                    self.wait()
         except BaseException:
             self.close()
             raise
+
+    def is_abandoned(self) -> bool:
+        poll = select.poll()
+        poll.register(self.descriptor, select.POLLHUP)
+        return bool(poll.poll(0)) and not self.receive() and not self.input
+
+    def admit(self) -> None:
+        """Lets its call await. Calls whose callers have gone continue, but no longer count."""
+        limit = limits.quota_of(self.user).awaiting_calls
+        with self.server.changed:
+            others = [other for other in self.server.connections.values()
+                      if other.is_awaiting and other.user == self.user and other is not self]
+            if len(others) >= limit:
+                abandoned = list(filter(Connection.is_abandoned, others))
+                if not abandoned:
+                    raise Refusal(errors.LIMIT, f"{limit} async calls of yours are in progress; "
+                                  "repeat this one when one of them has returned")
+                for other in abandoned:
+                    other.close()
+            self.is_awaiting = True
 
     def reject(self, reason: str) -> None:
         self.output = memoryview(requests.error_line(None, Refusal(errors.LIMIT, reason)) + b"\n")
@@ -156,7 +181,7 @@ class Server:
         self.listeners: dict[int, tuple[Any, Greeter]] = {}
         self.connections: dict[int, Connection] = {}
         self.large: set[Connection] = set()  # those that count towards their users' quotas
-        scheduler.start_thread(self.run)
+        turns.start_thread(self.run)
 
     def add_listener(self, listener: _socket.socket, greet: Greeter) -> None:
         with self.changed:

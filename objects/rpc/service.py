@@ -135,9 +135,12 @@ def serve(path: str, target: object, mode: int, upgrade: Callable[[Any], object]
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(temporary)
         running.add_listener(listener, lambda connection: Caller(service, connection))
+        references.served[path] = target
         try:
             service.ended.wait()
         finally:
+            if references.served.get(path) is target:
+                references.served.pop(path, None)
             service.end()
             with contextlib.suppress(FileNotFoundError):
                 if os.path.samestat(own, os.lstat(path)):

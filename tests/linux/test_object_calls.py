@@ -134,7 +134,9 @@ class Interpreter(ObjectsTest):
                                     ["/d/a\\x1b", "list", "[1, <Account>]"]])
         self.assertEqual(json.loads(self.finish(self.command("show", "-o", "json", "/acct"))), {
             "class": "Account", "methods": ["deposit", "echo", "itself", "spawn"],
-            "values": {"balance": 0}})
+            "parameters": {"deposit": ["amount"], "echo": ["value"], "itself": [],
+                           "spawn": ["count"]},
+            "values": {"balance": 0}, "records": False})
         self.assertEqual(self.command("show", "/no").end(),
                          ("", "eidolon: /no: No such file or directory\n", 1))
 

@@ -71,6 +71,7 @@ class Decoder(unittest.TestCase):
         self.enterContext(mock.patch.dict(sys.modules, _rpc=package))
         requests = importlib.import_module("_rpc.requests")
         references = requests.references
+        requests.failures.write = lambda text: None
         references.server_names.append("0-" + "0" * 16)  # so that it listens nowhere
         choose, outcomes = random.Random(seed := seeds.seed()), set()
         for run in range(RUNS):
@@ -80,7 +81,9 @@ class Decoder(unittest.TestCase):
                 caller = requests.Caller(os.geteuid() + run // 20 % 2, lambda: target)
             line = random_line(choose, list(references.table)) if run else FIRST_LINE
             context = f"EIDOLON_SEED={seed}: {line[:400]}"
-            reply = requests.answer(caller, target, line).decode()
+            with self.assertRaises(StopIteration) as stop:
+                requests.answer(caller, target, line, 1 << 20, self.fail).send(None)
+            reply = stop.exception.value.decode()
             self.assertFalse(SECRET in reply or "\n" in reply, f"{context}\n{reply}")
             self.assertEqual(list(vars(target).items())[0], ("_secret", SECRET), context)
             self.assertLessEqual({type(one.target) for one in references.table.values()}, {Target})

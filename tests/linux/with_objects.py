@@ -1,8 +1,10 @@
 """A world with an account object, and processes of other users that call it."""
 
 import textwrap
+from pathlib import Path
 
 from port_client import Run
+from waiting import wait_until
 from with_python import PythonTest
 
 PYTHON = "/usr/lib/eidolon/python/bin/python3"
@@ -79,6 +81,11 @@ class ObjectsTest(PythonTest):
 
     def until(self, condition):
         self.value(f"while not ({condition}): time.sleep(0.005)")
+
+    def logged(self, text):
+        """The node's log, once it has this text."""
+        wait_until(lambda: text in Path(self.world.log_path).read_text(), f"{text} is logged")
+        return Path(self.world.log_path).read_text()
 
     def command(self, *arguments):
         return Run(self.world, PYTHON, "-Im", "_rpc.command", *arguments)
