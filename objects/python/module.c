@@ -5,6 +5,7 @@
 #include <sys/inotify.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/timerfd.h>
 
 #include "objects/python/ahead.h"
 #include "objects/python/ask.h"
@@ -16,6 +17,7 @@
 #include "objects/python/lock.h"
 
 #define GATHERED_BYTES_MAX 1024 /* of a line */
+#define NS_PER_S 1000000000
 
 /* -1: an exception is set. */
 static long ask_waiting(enum python_request request, uint64_t number, void *buffer, size_t bytes)
@@ -215,6 +217,22 @@ static PyObject *watch(PyObject *module, PyObject *arguments)
     return PyLong_FromLong(file);
 }
 
+/* set_timer(file, time_ns) -> file: a timerfd that becomes readable at that time of the wall clock;
+ * with 0, never. A negative `file`: a new one. */
+static PyObject *set_timer(PyObject *module, PyObject *arguments)
+{
+    int file;
+    long long time_ns;
+    (void)module;
+    if (!PyArg_ParseTuple(arguments, "iL", &file, &time_ns))
+        return NULL;
+    const struct itimerspec setting = {.it_value = {time_ns / NS_PER_S, time_ns % NS_PER_S}};
+    file = file < 0 ? timerfd_create(CLOCK_REALTIME, TFD_CLOEXEC) : file;
+    if (file < 0 || timerfd_settime(file, TFD_TIMER_ABSTIME, &setting, NULL) != 0)
+        return PyErr_SetFromErrno(PyExc_OSError);
+    return PyLong_FromLong(file);
+}
+
 static PyObject *name_calls_thread(PyObject *module, PyObject *none)
 {
     (void)module, (void)none;
@@ -232,6 +250,7 @@ static PyMethodDef functions[] = {
     {"number_of", number_of, METH_O, NULL},
     {"node_of", node_of, METH_O, NULL},
     {"watch", watch, METH_VARARGS, NULL},
+    {"set_timer", set_timer, METH_VARARGS, NULL},
     {"name_calls_thread", name_calls_thread, METH_NOARGS, NULL},
     {"await_world", ahead_await_world, METH_NOARGS, NULL},
     {"slots", contexts_name_slots, METH_O, NULL},
