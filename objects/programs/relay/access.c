@@ -43,15 +43,23 @@ json_t *access_check(const json_t *names, const char *method, const json_t *para
 
 json_t *access_describe(const json_t *names, const json_t *description)
 {
-    json_t *methods = json_array(), *values = json_object();
+    json_t *methods = json_array(), *values = json_object(), *parameters = json_object();
     for (size_t i = 0; i < json_array_size(names); i++) {
         const char *name = message_string(json_array_get(names, i));
         json_t *value = json_object_get(json_object_get(description, "values"), name);
+        json_t *texts = json_object_get(json_object_get(description, "parameters"), name);
+        if (texts != NULL)
+            json_object_set(parameters, name, texts);
         if (has(json_object_get(description, "methods"), name))
             json_array_append_new(methods, json_string(name));
         if (value != NULL)
             json_object_set(values, name, value);
     }
-    return json_pack("{sssoso}", "class", message_text(description, "class"), "methods", methods,
-                     "values", values);
+    if (json_object_size(parameters) == 0) {
+        json_decref(parameters);
+        parameters = NULL;
+    }
+    return json_pack("{sssososo*sO*}", "class", message_text(description, "class"), "methods",
+                     methods, "values", values, "parameters", parameters, "records",
+                     json_object_get(description, "records"));
 }
