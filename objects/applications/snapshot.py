@@ -98,11 +98,17 @@ class Snapshot:
                 self.slots += obj, tuple(flatten((one, heap.read_slot(obj, one)) for one in slots))
                 waiting += self.slots[-1][1::2]
             if base is not None:
-                records = self.tables if issubclass(base, (dict, set)) else self.sequences
-                records += obj, content_of(obj, base)
-                waiting += () if base is bytearray else records[-1]
+                content = self.add_content(obj)
+                waiting += () if base is bytearray else content
             elif issubclass(cls, (tuple, frozenset)):
                 waiting += content_of(obj, tuple if issubclass(cls, tuple) else frozenset)
+
+    def add_content(self, container: Any) -> Any:
+        """Record and return the items of a built-in container, but not what they reach."""
+        base = heap.container_type(type(container))
+        records = self.tables if issubclass(base, (dict, set)) else self.sequences
+        records += container, content_of(container, base)
+        return records[-1]
 
     def restore(self) -> None:
         """Hash tables come last, when their keys have their old hashes. It frees memory as it goes,

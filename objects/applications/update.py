@@ -1,7 +1,7 @@
 """`eidolon.update`: moves the instances of earlier classes to a new one (docs/object-updates.md).
 
-1. `Update.attempt` does all that can fail, and records how to undo it. Ctrl-C reaches it.
-2. `Update.undo` or `Update.finish` follows, with signals deferred.
+1. A `Transaction` does all that can fail, and records how to undo it. Ctrl-C reaches it.
+2. Its `undo` or `finish` follows, with signals deferred.
 
 It also runs in a `python3` process without sessions, so it imports none of their modules."""
 
@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import _thread
 import abc
+import bisect
 import collections
 import contextlib
 import dis
@@ -21,7 +22,7 @@ import sys
 import threading
 import time
 import weakref
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from types import CellType, CodeType, CoroutineType, FunctionType, GeneratorType, MethodType
 from typing import Any
 
@@ -34,6 +35,7 @@ IMMUTABLE_TYPE = 1 << 8
 WAIT_S = 30  # for another update, and for the answer of another interpreter
 UNDO_RESERVE_BYTES = 1 << 20
 KEY_DEPTH_MAX = 8  # of an instance within a key of a dict or set
+FILLERS = ("NOP", "PUSH_NULL", "EXTENDED_ARG")
 
 set_class = vars(object)["__class__"].__set__
 set_bases = vars(type)["__bases__"].__set__
@@ -49,22 +51,25 @@ def update(cls: Any) -> None:
         raise TypeError(f"update() takes a class that is written in Python, not {cls!r:.80}")
     if cls in retired:
         raise refusal(cls, "this version was replaced. Run its definition again to return to it")
+    program: Any = getattr(sys.modules.get(cls.__module__), "__program__", None)
+    if program is not None and program.is_deploying():
+        return  # the deployment does it
+    with exclusive():
+        transaction = Transaction(f"{cls.__qualname__} was not updated.")
+        check_other_interpreters(cls)
+        transaction.records += read_records(cls)
+        if len(versions(cls.__module__, cls.__qualname__)) > 1:
+            transaction.run(lambda: transaction.replace_versions(cls))
+        else:
+            write_records(transaction.records)
+
+
+@contextlib.contextmanager
+def exclusive() -> Iterator[None]:
     if not updating.acquire(timeout=WAIT_S):
         raise TimeoutError("another update has not ended: see eidolon.threads()")
     try:
-        copies = shared.get("_sessions.copies")
-        if copies is not None:
-            check_other_interpreters(cls, copies)
-        records = [] if copies is None else read_records(cls, copies)
-        if len(versions(cls.__module__, cls.__qualname__)) > 1:
-            gc.unfreeze()
-            gc.collect()  # garbage must be neither converted nor a reason to fail
-            server = shared.get("_rpc.scheduler")
-            try:
-                with contextlib.nullcontext() if server is None else server.paused():
-                    _world.sheltered(Update(cls).run)
-            finally:  # also after an undo: another thread may have written a record meanwhile
-                write_records(records, copies)
+        yield
     finally:
         updating.release()
 
@@ -95,11 +100,25 @@ def code_of(value: Any) -> list[CodeType]:
     return codes
 
 
+def instructions_of(code: CodeType) -> list[Any]:
+    """Without what depends on line breaks, a docstring, or the imports of its module."""
+    steps = [one for one in dis.get_instructions(code) if one.opname not in FILLERS]
+    offsets = [one.offset for one in steps]
+
+    def argument_of(step: dis.Instruction) -> object:
+        if step.opcode in dis.hasconst:
+            constant = code.co_consts[step.arg or 0]
+            return None if type(constant) is CodeType else (type(constant).__name__, constant)
+        if step.opcode in dis.hasjrel:
+            return bisect.bisect_left(offsets, step.argval)
+        return step.argval if step.opcode in dis.hasname else step.arg
+
+    return [(one.opname.replace("LOAD_METHOD", "LOAD_ATTR"), argument_of(one)) for one in steps]
+
+
 def fingerprint(value: object) -> list[Any]:
     """Equal for equal code, wherever it is in its file."""
-    return [(code.co_code, code.co_names,
-             [one for one in code.co_consts if type(one) is not CodeType])
-            for code in code_of(value)]
+    return list(map(instructions_of, code_of(value)))
 
 
 def class_fingerprint(cls: type) -> dict[str, Any]:
@@ -155,6 +174,52 @@ def fields_of(cls: type) -> dict[str, Any]:
     if not hasattr(cls, "__dataclass_fields__"):
         return {}
     return {field.name: field for field in shared["dataclasses"].fields(cls)}
+
+
+def version_of(cls: type) -> int | None:
+    version = vars(cls).get("__version__")
+    return version if type(version) is int else None
+
+
+def check_version(old: type, new: type) -> None:
+    before, after = version_of(old), version_of(new)
+    if before is not None and (after is None or after < before):
+        raise refusal(new, f"its objects have __version__ {before}, which cannot go back. Use that "
+                      "or a higher one, or return to a restore point with `eidolon rewind`")
+
+
+def conversion_for(cls: type, old: type, new: type) -> Callable[[Any], Any] | None:
+    """Return what converts the instances of `cls`, which is or derives from `old`."""
+    definer = next((base for base in new.__mro__ if "__upgrade__" in vars(base)), None)
+    before, after = version_of(old), version_of(new)
+    if definer is None:
+        return None
+    upgrade = getattr(new, "__upgrade__")
+    if before is None:
+        code = fingerprint(upgrade)
+        if code and any(fingerprint(vars(base).get("__upgrade__")) == code for base in cls.__mro__):
+            return None
+    elif after is None or after <= before or (
+            definer is not new and version_of(definer) is not None):
+        return None
+    takes_version = type(upgrade) is FunctionType and (
+        upgrade.__code__.co_argcount - len(upgrade.__defaults__ or ()) == 2)
+    return (lambda obj: upgrade(obj, before or 0)) if takes_version else upgrade
+
+
+def fields_to_store(cls: type, new: type) -> dict[str, Any]:
+    """Return the dataclass fields that instances of `cls` may lack, or read from their class,
+    each with what gives its value: the old default if the field is not new."""
+    before = fields_of(cls)
+    return {name: before.get(name, field) for name, field in fields_of(new).items()
+            if name not in before or before[name].default is not shared["dataclasses"].MISSING
+            and not is_equal(before[name].default, field.default)}
+
+
+def is_equal(one: object, other: object) -> bool:
+    """Only hashable values are compared: others have a state or an identity of their own."""
+    return one is other or type(one) is type(other) and None not in map(hash_of, (one, other)) and (
+        (one == other) is True)
 
 
 def check_compatible(old: Any, new: Any) -> None:
@@ -253,80 +318,157 @@ def reserved(cls: Any) -> Iterator[None]:
         ended.set()
 
 
-class Update:
-    def __init__(self, new: Any) -> None:
-        self.new = new
-        self.converts = hasattr(new, "__upgrade__")
-        self.old = Private(cls for cls in versions(new.__module__, new.__qualname__)
-                           if cls not in new.__mro__)
-        self.old_ids = set(map(id, self.old))
-        self.family = heap.subclasses(self.old)
-        # Parallel lists: the instances, and the classes and hashes that they had.
-        self.objects, self.classes, self.hashes = Private(), Private(), Private()
-        self.saved = snapshot.Snapshot()
-        self.swaps = Private()
-        self.old_bases = Private()
-        self.reserve = bytearray(UNDO_RESERVE_BYTES)
+class Transaction:
+    """Updates that take effect together or not at all."""
 
-    def run(self) -> None:
+    def __init__(self, note: str) -> None:
+        """`note` is added to the exception of a failure."""
+        self.note = note
+        self.updates: list[Update] = []
+        self.records: list[Any] = []  # of the objects that control loops share
+        self.saved = snapshot.Snapshot()
+        self.swaps, self.tables = Private(), Private()
+        self.has_collected = False
+
+    def run(self, work: Callable[[], object], program: object = None) -> None:
+        """`work` adds the updates. Calls wait meanwhile: those of `program`, or else all."""
+        server = shared.get("_rpc.scheduler")
+        alarms = shared.get("_sessions.alarms")
         try:
-            tables = _world.exposed(self.attempt)
+            with contextlib.ExitStack() as stack:
+                if server is not None:
+                    stack.enter_context(server.paused(program=program))
+                if alarms is not None:
+                    stack.enter_context(alarms.undoable())
+                _world.sheltered(self.run_paused, work)
+        finally:  # also after an undo: another thread may have written a record meanwhile
+            write_records(self.records)
+            vars(self).clear()  # a traceback may outlive the instances
+
+    def run_paused(self, work: Callable[[], object]) -> None:
+        reserve = bytearray(UNDO_RESERVE_BYTES)
+        try:
+            _world.exposed(work)
+            _world.exposed(self.convert)
         except BaseException as error:
-            del self.reserve
+            del reserve
             while True:
                 with contextlib.suppress(KeyboardInterrupt):  # only sessions can defer it
                     self.undo()
                     break
-            error.add_note(f"{self.new.__qualname__} was not updated.")
+            error.add_note(self.note)
             raise
         else:
-            self.finish(tables)
+            del reserve, self.saved
+            self.finish()
         finally:
             reservation.close()
-            vars(self).clear()  # a traceback may outlive the instances
-
-    def attempt(self) -> Private:
-        new = self.new
-        if heap.instances([cls for cls in versions(new.__module__, new.__qualname__)
-                           if cls in new.__mro__[1:]]):
-            raise refusal(new, "it derives from its earlier version. Define the whole class again")
-        if not self.old:
-            return Private()
-        upgrade = fingerprint(getattr(new, "__upgrade__", None))
-        converted = {id(cls) for cls in self.family for base in cls.__mro__
-                     if upgrade and fingerprint(vars(base).get("__upgrade__")) == upgrade}
-        self.add(heap.instances(self.family))
-        main = self.main_version()
-        self.keep_state(main)
-        plan = heap.plan_replacement(*self.replacements(main))
-        if self.converts or fields_of(new):
-            reservation.enter_context(reserved(new))
-        self.switch(plan)
-        for step in plan:
-            self.swap(*step)
-        if late := heap.instances(self.old):  # other threads have created these since the search
-            self.add(late)
-            self.switch(Private())
-        for obj, cls in zip(self.objects, self.classes) if self.converts else ():
-            if id(cls) not in converted:
-                if isinstance(new.__upgrade__(obj), (CoroutineType, GeneratorType)):
-                    raise refusal(new, "__upgrade__ must be neither async nor a generator")
-        self.add_fields()
-        return self.tables_to_rehash()
-
-    def add(self, objects: Private) -> None:
-        for cls in set(map(type, objects)):
-            if id(cls) in self.old_ids:
-                check_compatible(cls, self.new)
-        if self.converts or issubclass(self.new, enum.Enum):
-            self.saved.add(objects)
-        self.hashes += map(hash_of, objects)
-        self.classes += map(type, objects)
-        self.objects += objects
+            for one in self.updates:
+                vars(one).clear()
 
     def swap(self, function: Any, *arguments: object) -> None:
         self.swaps.append((function, *arguments))
         function(*arguments)
+
+    def collect(self) -> None:
+        """Garbage must be neither converted nor a reason to fail."""
+        if not self.has_collected:
+            self.has_collected = True
+            gc.unfreeze()
+            gc.collect()
+
+    def replace_versions(self, new: type) -> None:
+        self.collect()
+        found = versions(new.__module__, new.__qualname__)
+        if heap.instances([cls for cls in found if cls in new.__mro__[1:]]):
+            raise refusal(new, "it derives from its earlier version. Define the whole class again")
+        if old := Private(cls for cls in found if cls not in new.__mro__):
+            Update(self, new, old).replace()
+
+    def convert(self) -> None:
+        bases_first = sorted(self.updates, key=lambda one: len(one.new.__mro__))
+        for one in bases_first:
+            one.convert()
+        for one in reversed(bases_first):  # a subclass may override a default
+            one.store_fields()
+        for one in self.updates:
+            self.tables += one.tables_to_rehash()
+
+    def undo(self) -> None:
+        self.saved.seen.clear()
+        for one in reversed(self.updates):
+            one.switch_back()
+        for function, holder, key, old, new in reversed(self.swaps):
+            function(holder, key, new, old)
+        self.saved.restore()
+
+    def finish(self) -> None:
+        for table in self.tables:
+            heap.refill(table, list(dict.items(table) if isinstance(table, dict) else table))
+        reservation.close()  # its method is no part of the class
+        for one in self.updates:
+            one.finish()
+
+
+class Update:
+    """The classes `old` give way to `new`."""
+
+    def __init__(self, transaction: Transaction, new: Any, old: Private) -> None:
+        self.transaction, self.swap = transaction, transaction.swap
+        self.new, self.old = new, old
+        self.old_ids = set(map(id, old))
+        self.family = heap.subclasses(old)
+        # Parallel lists: the instances, and the classes and hashes that they had.
+        self.objects, self.classes, self.hashes = Private(), Private(), Private()
+        # By the id of a class in the family.
+        self.conversions: dict[int, Callable[[Any], Any]] = {}
+        self.fields: dict[int, dict[str, Any]] = {}
+        self.reversals = Private()  # the calls that undo `switch`
+        self.lasting_bases = [base for base in new.__mro__[1:]
+                              if all(base in cls.__mro__ for cls in old)]
+        self.converted_count = 0
+        transaction.updates.append(self)
+
+    def plan(self, definition: type) -> None:
+        for cls in self.family:
+            old = next((base for base in cls.__mro__ if id(base) in self.old_ids), self.old[0])
+            if conversion := conversion_for(cls, old, definition):
+                self.conversions[id(cls)] = conversion
+            if fields := fields_to_store(cls, definition):
+                self.fields[id(cls)] = fields
+
+    def replace(self, more_state: Callable[[type], list[str]] = lambda main: []) -> None:
+        """`more_state` names further attributes to keep of the version whose state counts."""
+        self.plan(self.new)
+        self.add(heap.instances(self.family), self.new)
+        in_use = set().union(*(cls.__mro__ for cls in set(self.classes)))
+        for cls in self.old:
+            if cls in in_use or cls in installed and cls not in retired:
+                check_version(cls, self.new)
+        main = self.main_version()
+        self.keep_state(main, {*state_names(main, self.new), *more_state(main)})
+        plan = heap.plan_replacement(*self.replacements(main))
+        self.reserve()
+        self.switch(plan)
+        for step in plan:
+            self.swap(*step)
+        if late := heap.instances(self.old):  # other threads have created these since the search
+            self.add(late, self.new)
+            self.switch(Private())
+
+    def reserve(self) -> None:
+        if self.objects and (self.conversions or self.fields):
+            reservation.enter_context(reserved(self.new))
+
+    def add(self, objects: Private, definition: type) -> None:
+        for cls in set(map(type, objects)):
+            if id(cls) in self.old_ids:
+                check_compatible(cls, definition)
+        if self.conversions or issubclass(self.new, enum.Enum):
+            self.transaction.saved.add(objects)
+        self.hashes += map(hash_of, objects)
+        self.classes += map(type, objects)
+        self.objects += objects
 
     def main_version(self) -> Any:
         """Return the version whose state counts: the last update's, or the one most in use."""
@@ -336,10 +478,10 @@ class Update:
             cls not in retired, cls in installed,
             sum(map(self.classes.count, heap.subclasses([cls])))))
 
-    def keep_state(self, main: type) -> None:
-        for name in state_names(main, self.new):
+    def keep_state(self, main: type, names: set[str]) -> None:
+        for name in names:
             value = vars(main)[name]
-            self.saved.add([value] if self.converts else [])
+            self.transaction.saved.add([value] if self.conversions else [])
             self.swap(heap.swap_class_attribute, self.new, name,
                       vars(self.new).get(name, MISSING), value)
 
@@ -386,11 +528,11 @@ class Update:
         for cls in self.family:
             bases = Private(self.new if id(one) in self.old_ids else one for one in cls.__bases__)
             if id(cls) not in self.old_ids and tuple(bases) != cls.__bases__:
-                self.old_bases.append((set_bases, cls, cls.__bases__))
+                self.reversals.append((set_bases, cls, cls.__bases__))
                 steps.append((set_bases, cls, tuple(bases)))
         for function, cell, slot, old, new in plan:
             if type(cell) is CellType and new is self.new:
-                self.swaps.append((function, cell, slot, old, new))
+                self.reversals.append((slot.__set__, cell, old))
                 steps.append((slot.__set__, cell, new))
         direct = [obj for obj in self.objects if id(type(obj)) in self.old_ids]
         try:
@@ -404,19 +546,40 @@ class Update:
             raise refusal(self.new, f"existing instances or subclasses do not fit it ({error}). "
                           "Keep its __slots__ and built-in base, or use a new class name") from None
 
-    def add_fields(self) -> None:
-        """Give a dataclass's new fields their defaults."""
-        fields = fields_of(self.new)
-        added = {id(cls): fields.keys() - fields_of(cls).keys() for cls in self.family}
-        for obj, cls in zip(self.objects, self.classes) if fields else ():
-            for name in added[id(cls)]:
-                if hasattr(obj, name):
+    def switch_back(self) -> None:
+        any(itertools.chain(map(set_class, self.objects, self.classes),
+                            itertools.starmap(operator.call, self.reversals)))
+
+    def convert(self) -> None:
+        """A base's `__upgrade__` has had its turn, so `super().__upgrade__()` does nothing."""
+        if not self.conversions:
+            return
+        masks = [(base, "__upgrade__", vars(base)["__upgrade__"], lambda *arguments: None)
+                 for base in self.lasting_bases if "__upgrade__" in vars(base)]
+        for mask in masks:
+            self.swap(heap.swap_class_attribute, *mask)
+        for obj, cls in zip(self.objects, self.classes):
+            if (conversion := self.conversions.get(id(cls))) is not None:
+                self.converted_count += 1
+                if isinstance(conversion(obj), (CoroutineType, GeneratorType)):
+                    raise refusal(self.new, "__upgrade__ must be neither async nor a generator")
+        for base, name, own, nothing in masks:
+            self.swap(heap.swap_class_attribute, base, name, nothing, own)
+
+    def store_fields(self) -> None:
+        """Each instance gets its own default, so that a later one does not change it."""
+        for obj, cls in zip(self.objects, self.classes) if self.fields else ():
+            for name, field in self.fields.get(id(cls), {}).items():
+                is_managed = hasattr(type(getattr(type(obj), name, None)), "__get__")
+                if hasattr(obj, name) if is_managed else name in heap.attributes(obj):
                     continue
-                if not callable(fields[name].default_factory):
+                has_default = field.default is not shared["dataclasses"].MISSING
+                if not has_default and not callable(field.default_factory):
                     raise refusal(self.new, f"existing instances lack the field {name}. "
                                   "Give it a default, or set it in __upgrade__")
-                self.saved.add([obj])
-                object.__setattr__(obj, name, fields[name].default_factory())
+                self.transaction.saved.add([obj])
+                object.__setattr__(obj, name,
+                                   field.default if has_default else field.default_factory())
 
     def tables_to_rehash(self) -> Private:
         """Return the dicts and sets with keys whose hashes have changed, having checked those."""
@@ -451,21 +614,7 @@ class Update:
         raise refusal(self.new, f"instances that are keys of a {type(table).__name__} {problem}. "
                       "Keep __eq__ and __hash__, or remove these keys first")
 
-    def undo(self) -> None:
-        self.saved.seen.clear()
-        cells = [(slot.__set__, cell, old) for _, cell, slot, old, new in self.swaps
-                 if type(cell) is CellType and new is self.new]
-        any(itertools.chain(map(set_class, self.objects, self.classes),
-                            itertools.starmap(operator.call, self.old_bases + cells)))
-        for function, holder, key, old, new in reversed(self.swaps):
-            function(holder, key, new, old)
-        self.saved.restore()
-
-    def finish(self, tables: Private) -> None:
-        del self.reserve, self.saved
-        for table in tables:
-            heap.refill(table, list(dict.items(table) if isinstance(table, dict) else table))
-        reservation.close()  # its method is no part of the class
+    def finish(self) -> None:
         for cls in self.old:
             retire(cls, self.new)
         copy_registrations(self.old, self.new)
@@ -489,9 +638,10 @@ def uses_other_version(module: str, name: str, wanted: dict[str, Any]) -> bool:
     return is_used()
 
 
-def check_other_interpreters(cls: type, copies: Any) -> None:
+def check_other_interpreters(cls: type) -> None:
     """Two heaps cannot change in one step, and a merge of two versions would lose changes."""
-    for name in os.listdir(copies.nodes.SHARED) if copies.folders.has_marks else ():
+    copies: Any = shared.get("_sessions.copies")
+    for name in os.listdir(copies.nodes.SHARED) if copies and copies.folders.has_marks else ():
         prefix, _, number = name.partition("-")
         if prefix != "python" or int(number) == copies.session.PLANT:
             continue
@@ -512,8 +662,11 @@ def await_end_without_session(number: int, channel: Any) -> None:
         time.sleep(channel.PUT_OFF_S)
 
 
-def read_records(cls: type, copies: Any) -> list[Any]:
+def read_records(cls: type) -> list[Any]:
     """Load the shared objects that mention the class, since some exist only as files so far."""
+    copies: Any = shared.get("_sessions.copies")
+    if copies is None:
+        return []
     nodes = copies.nodes
     keys: list[Any] = []
     for name in os.listdir(nodes.SHARED):
@@ -528,7 +681,8 @@ def read_records(cls: type, copies: Any) -> list[Any]:
     return list(filter(None, map(copies.known.get, keys)))
 
 
-def write_records(records: list[Any], copies: Any) -> None:
+def write_records(records: list[Any]) -> None:
     for copy in records:
+        copies = shared["_sessions.copies"]
         copy.is_assigned = copy.is_assigned or copies.values.is_fixed(copy.value())
         copies.exchange(copy)

@@ -23,7 +23,7 @@ from types import BuiltinFunctionType, CoroutineType, FunctionType, MethodType, 
 import _world
 from _rpc import errors, failures, limits, requests, scheduler, turns
 
-from _sessions import session
+from _sessions import session, tree
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -85,6 +85,8 @@ local = _thread._local()  # `journal`: what the thread has done within `undoable
 
 
 def check_process() -> None:
+    if _thread.get_ident() in tree.barred_threads:
+        raise tree.Barred
     if session.PLANT or not session.is_interpreter():
         where = "a control loop's own process" if session.is_interpreter() else "a fork"
         raise RuntimeError(f"alarms exist only in the process that sessions share, and this is "

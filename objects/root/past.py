@@ -13,7 +13,6 @@ import _pickle
 import _thread
 import binascii
 import collections
-import copyreg
 import gc
 import io
 import os
@@ -24,7 +23,8 @@ import types
 
 import _world
 
-from _sessions import folders, former, jobs, nodes, remote, tree, values
+from _sessions import arrival, folders, former, jobs, nodes, packing, tree, values
+from _sessions import remote  # noqa: F401 (the command's scripts use it)
 from _sessions.nodes import NOTHING
 from _sessions.tree import Directory, root
 
@@ -38,8 +38,6 @@ LISTED_MAX = 10
 WORDS_MAX = 200  # of a place, and of a reason
 STACK_BYTES_MIN, STACK_BYTES_MAX = 1 << 20, 256 << 20  # for objects that hang in a long chain
 LEVEL_BYTES = 256  # of the stack, for each level that pickle counts
-LOCKS: dict[type, Any] = {_thread.LockType: _thread.allocate_lock, type(threading.RLock()):
-                          threading.RLock}
 STAGED = "thing"  # its name while it stands aside
 
 
@@ -84,23 +82,11 @@ def find(path: str, means_folder: bool) -> tuple[Any, str | None]:
     return (thing if place is None else None), place
 
 
-def is_users_own(kind: type) -> bool:
-    """Nothing of a library ends with its instances."""
-    ending = [one for one in kind.__mro__ if "__del__" in vars(one)]
-    return bool(ending) and not any(values.is_library(one.__module__) for one in ending)
-
-
-class Packer(values.Packer):
-    """What cannot go is None."""
-
+class Packer(packing.Packer):  # type: ignore[misc]
     def __init__(self, file: Any, top: str | None, sessions: list[str]) -> None:
-        super().__init__(file, self.place_of)
-        self.modules.clear()  # they are of the session that packs
+        super().__init__(file, {id(names): (name, names) for name, names
+                                in names_of_sessions().items() if name in sessions})
         self.top = top
-        self.sessions = {id(names): name for name, names in names_of_sessions().items()
-                         if name in sessions}
-        self.left_out: dict[int, tuple[object, str]] = {}
-        self.classes: set[type] = set()  # that can go
 
     def place_of(self, thing: Any) -> object:
         if type(thing) is dict:
@@ -110,56 +96,6 @@ class Packer(values.Packer):
         path = folders.path_of(thing) if type(thing) is Directory and self.top else None
         is_inside = path and path.startswith(f"{self.top}/")
         return ("folder", str(path).removeprefix(str(self.top))) if is_inside else None
-
-    def reducer_override(self, thing: Any) -> Any:
-        try:
-            return self.checked(thing)
-        except (MemoryError, RecursionError):
-            raise
-        except Exception as error:
-            self.left_out[id(thing)] = thing, str(error)
-            return type(None), ()
-
-    def checked(self, thing: Any) -> Any:
-        """Raises what pickle would raise later, or the present when it makes the thing."""
-        kind = thing if isinstance(thing, type) else type(thing)
-        for one in () if kind in self.classes else kind.__mro__:
-            if one.__flags__ & values.HEAP_TYPE:
-                super().reducer_override(one)
-        self.classes.add(kind)
-        if isinstance(thing, (types.MethodType, types.BuiltinMethodType)) and type(
-                thing.__self__) not in (*values.PLAIN, list, dict, set, tuple, bytearray):
-            self.checked(thing.__self__)
-        made = super().reducer_override(thing)
-        if made is NotImplemented and not isinstance(thing, (type, types.FunctionType)):
-            reduce: Any = copyreg.dispatch_table.get(kind)
-            made = reduce(thing) if reduce else thing.__reduce_ex__(5)
-        if made is NotImplemented or isinstance(made, str):  # it goes by its name
-            _pickle.dumps(thing, 5)
-        return made
-
-    def of_function(self, function: Any) -> tuple[Any, ...]:
-        if id(function.__globals__) not in self.sessions:
-            return super().of_function(function)
-        state: Any = [getattr(function, name) for name in values.OF_FUNCTION], {}
-        parts = function.__code__, function.__globals__, function.__name__, function.__closure__
-        return values.make_function, parts, state, None, None, values.fill_function
-
-    def of_instance(self, thing: Any) -> Any:
-        kind = type(thing)
-        if issubclass(kind, remote.Remote):
-            raise TypeError("it cannot be copied from or to a control process")
-        if issubclass(kind, threading.Thread):
-            raise TypeError(f"a {kind.__name__} belongs to its process")
-        if issubclass(kind, BaseException) and isinstance(kind.__init__, types.FunctionType) and (
-                not isinstance(kind.__reduce__, types.FunctionType)):  # `args` may not fit that
-            told = ("args", "errno", "strerror") if issubclass(kind, OSError) else ("args",)
-            return make_bare, (kind,), {**vars(thing), **{one: getattr(thing, one) for one in told}}
-        if kind in LOCKS:
-            return LOCKS[kind], ()
-        if kind is Directory or hasattr(kind, "__del__") and is_users_own(kind):
-            return NotImplemented
-        return super().of_instance(thing)
 
 
 def parts_of(thing: Any) -> Iterator[tuple[str, object]]:
@@ -316,6 +252,7 @@ class Coming:
         self.aside = folders.bind(Directory(), aside + "/")
         self.top = f"{aside}/{STAGED}"
         self.pieces = Pieces()
+        self.arrived: list[Any] = []
         self.sessions = names_of_sessions()
         del self.sessions[__import__("eidolon").session()]
         print(digits_of(self.top[1:]), *self.sessions)
@@ -337,7 +274,7 @@ class Coming:
 
     def make(self) -> Any:
         """NOTHING: it is the file that stands aside."""
-        made = values.read(io.BufferedReader(self.pieces), self.at_place)
+        made = values.read(io.BufferedReader(self.pieces), self.at_place, self.arrived)
         if not os.path.lexists(self.top):
             return made
         objects, kinds = made
@@ -359,6 +296,8 @@ class Coming:
         if not is_free(folder, names[0]):
             raise FileExistsError("something else has that name")
         _world.sheltered(self.name, folder, names, thing)
+        for note in arrival.settle(self.arrived, False):
+            print(note)
 
     def name(self, top: Directory, names: list[str], thing: Any) -> None:
         """The first of `names` is free in `top`."""

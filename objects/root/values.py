@@ -36,8 +36,9 @@ WITH_SINGLETONS = ("dataclasses", "random", "os")  # modules that know objects b
 NOT_OF_CLASS = ("_abc_impl", "__program__")
 HEAP_TYPE = 1 << 9
 
-tokens: weakref.WeakKeyDictionary[type, bytes] = weakref.WeakKeyDictionary()
-classes: weakref.WeakValueDictionary[bytes, type] = weakref.WeakValueDictionary()
+# Of classes, and of the programs that have arrived.
+tokens: weakref.WeakKeyDictionary[Any, bytes] = weakref.WeakKeyDictionary()
+classes: weakref.WeakValueDictionary[bytes, Any] = weakref.WeakValueDictionary()
 unfilled: weakref.WeakSet[type] = weakref.WeakSet()
 # Of modules that each session has for itself: a thread without a session cannot import them.
 found: weakref.WeakValueDictionary[tuple[str, str], Any] = weakref.WeakValueDictionary()
@@ -175,9 +176,15 @@ class Packer(_pickle.Pickler):
             return NotImplemented
         is_own = module not in imports.shared or str(module).partition(".")[0] in imports.OWN
         if is_own and "<" not in name and is_library(module):
-            found.setdefault((module, name), thing)
-            return find, (module, name)
-        return of_class(thing) if isinstance(thing, type) else self.of_function(thing)
+            return self.of_library(thing)
+        return self.of_class(thing) if isinstance(thing, type) else self.of_function(thing)
+
+    def of_library(self, thing: Any) -> tuple[Any, ...]:
+        found.setdefault((thing.__module__, thing.__qualname__), thing)
+        return find, (thing.__module__, thing.__qualname__)
+
+    def of_class(self, kind: Any) -> tuple[Any, ...]:
+        return of_class(kind)
 
     def goes(self, value: object) -> bool:
         return not self.is_lean or is_fixed(value)
@@ -269,8 +276,36 @@ def unpack(content: bytes) -> Any:
     return _pickle.loads(content)
 
 
-def read(file: Any, at_place: Callable[[Any], Any]) -> Any:
-    """What a Packer with `place_of` has written."""
-    reader = _pickle.Unpickler(file)
-    setattr(reader, "persistent_load", at_place)
-    return reader.load()
+class Reader(_pickle.Unpickler):
+    def __init__(self, file: Any, at_place: Callable[[Any], Any],
+                 check_byte_code: Callable[[], None]) -> None:
+        super().__init__(file)
+        setattr(self, "persistent_load",
+                lambda place: at_place(place) if type(place) is tuple else place)
+        self.check_byte_code = check_byte_code
+
+    def find_class(self, module: str, name: str) -> Any:
+        if (module, name) == ("marshal", "loads"):
+            self.check_byte_code()
+        return super().find_class(module, name)
+
+
+def read(file: Any, at_place: Callable[[Any], Any], arrived: list[Any] | None = None,
+         check_byte_code: Callable[[], None] = lambda: None) -> Any:
+    """What a Packer with `place_of` has written, and the steps that `past.Packer` appends.
+
+    `arrived` gets the programs and alarms, for `arrival.settle`."""
+    reader = Reader(file, at_place, check_byte_code)
+    value, steps = reader.load(), []
+    try:
+        while (more := reader.load()) is not None:
+            steps += more
+    except EOFError:
+        pass  # another Packer, or an earlier release, appends nothing
+    del reader
+    for step in steps:
+        if step[0] is not None:
+            step[0](*step[1:])
+        elif arrived is not None:
+            arrived += step[1:]
+    return value

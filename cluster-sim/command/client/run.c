@@ -25,6 +25,7 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/run_directory.h"
 #include "cluster-sim/command/client/run_linux.h"
+#include "cluster-sim/command/client/run_undo.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/transfer.h"
@@ -144,19 +145,25 @@ static void write_literal(FILE *source, const char *text)
     fputc('\'', source);
 }
 
+static void write_path(FILE *source, const struct program *program)
+{
+    char path[sizeof program->place + NAME_MAX + 8];
+    (void)snprintf(path, sizeof path, "/%s%s/%s", as_command(program) ? RUN_LINUX_HOME : "",
+                   program->place, program->name);
+    write_literal(source, path);
+}
+
 /* What runs the program, as Python; to be freed. NULL: no memory. */
 static char *write_source(const struct program *program)
 {
-    char *text = NULL, path[sizeof program->place + NAME_MAX + 8];
+    char *text = NULL;
     size_t bytes = 0;
     FILE *source = open_memstream(&text, &bytes);
     if (source == NULL) {
         return NULL;
     }
-    (void)snprintf(path, sizeof path, "/%s%s/%s", as_command(program) ? RUN_LINUX_HOME : "",
-                   program->place, program->name);
     fprintf(source, "__import__('eidolon').%s(", program->alone ? "run_alone" : "run");
-    write_literal(source, path);
+    write_path(source, program);
     for (int at = 0; at < program->argument_count; at++) {
         fputs(", ", source);
         write_literal(source, program->arguments[at]);
@@ -250,10 +257,39 @@ static enum outcome execute(const struct program *program)
 
 /* --- Once, or again and again --- */
 
+/* Only then is the world asked, which takes a session. */
+static bool may_deploy(const struct program *program)
+{
+    struct run_extent extent = {.filter = run_is_source, .seeks_application = true};
+    if (!has_system(program) || program->is_linux || program->alone) {
+        return false;
+    }
+    run_measure(&extent, program->directory, 1);
+    return !extent.seeks_application || run_may_be_application(program->file);
+}
+
+/* One for each command, so that `--watch` does not displace the other restore points. */
+static enum outcome keep_undo(const struct program *program, bool *has_undo)
+{
+    char literal[8 * NAME_MAX + sizeof program->place] = "";
+    if (*has_undo || !may_deploy(program)) {
+        return OUTCOME_OK;
+    }
+    FILE *source = fmemopen(literal, sizeof literal, "w");
+    if (source == NULL) {
+        return outcome_fail(OUTCOME_FAILED, "run failed: no memory");
+    }
+    write_path(source, program);
+    (void)fclose(source);
+    return run_undo_prepare(program->cluster, literal, has_undo);
+}
+
 static enum outcome run_once(const struct program *program)
 {
-    enum outcome outcome = bring(program); /* says it if the world knows no files */
-    return outcome == OUTCOME_OK ? execute(program) : outcome;
+    bool has_undo = false;
+    TRY(bring(program)); /* says it if the world knows no files */
+    TRY(keep_undo(program, &has_undo));
+    return execute(program);
 }
 
 static volatile sig_atomic_t interrupted;
@@ -334,13 +370,14 @@ static enum outcome run_and_watch(const struct program *program)
 {
     enum outcome outcome = OUTCOME_OK;
     struct sigaction action = {.sa_handler = on_interrupt};
-    bool begun = false;
+    bool begun = false, has_undo = false;
     for (bool again = true; again;) {
         uint64_t mark = mark_of(program);
         outcome = bring(program);
         if (outcome > OUTCOME_FAILED || (outcome != OUTCOME_OK && !begun)) {
             return outcome;
         }
+        TRY(keep_undo(program, &has_undo));
         begun = true;
         fflush(stdout);
         pid_t child = fork();
@@ -473,7 +510,8 @@ const struct command cmd_run = {
     .summary = "copy a program into the world and run it",
     .details = "The files in the directory of FILE are copied, too. The program gets a session of "
                "its own and keeps running if its terminal closes. Options go before FILE: all that "
-               "follows FILE is passed to the program.",
+               "follows FILE is passed to the program. If the directory is an application whose "
+               "files have changed, this takes a restore point, and deploys all of them or none.",
     .options = {&watch_option, &alone_option},
     .example = "run demo --watch server.py --port 8080",
     .with = run_program,

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -30,6 +31,24 @@ bool run_is_source(const char *path, const char *name, bool directory)
            access(initial, F_OK) == 0;
 }
 
+bool run_may_be_application(const char *path)
+{
+    FILE *file = fopen(path, "re");
+    char *line = NULL;
+    size_t room = 0;
+    bool has_module = false, has_name = false;
+    while (file != NULL && !(has_module && has_name) && ftello(file) < RUN_BYTES_MAX &&
+           getline(&line, &room, file) > 0) {
+        has_module = has_module || strstr(line, "eidolon") != NULL;
+        has_name = has_name || strstr(line, "update") != NULL || strstr(line, "application") != NULL;
+    }
+    free(line);
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    return has_module && has_name;
+}
+
 uint64_t run_mix(uint64_t mark, uint64_t value)
 {
     return (mark ^ value) * 0x100000001b3; /* FNV-1a */
@@ -51,6 +70,10 @@ void run_measure(struct run_extent *extent, const char *path, unsigned depth)
         if (S_ISDIR(facts.st_mode)) {
             run_measure(extent, inside, depth + 1);
             continue;
+        }
+        if (extent->seeks_application && S_ISREG(facts.st_mode) &&
+            run_is_source(inside, entry->d_name, false)) {
+            extent->seeks_application = !run_may_be_application(inside);
         }
         uint64_t own = 0xcbf29ce484222325;
         for (const char *at = inside; *at != 0; at++) {

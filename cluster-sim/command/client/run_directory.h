@@ -22,8 +22,12 @@ bool run_is_source(const char *path, const char *name, bool directory);
 struct run_extent {
     transfer_filter *filter;
     uint64_t files, bytes;
-    uint64_t mark; /* a hash that changes when a file does */
+    uint64_t mark;          /* a hash that changes when a file does */
+    bool seeks_application; /* until run_may_be_application holds for a Python file */
 };
+
+/* Whether the file may use `eidolon.application` or `eidolon.update`. */
+bool run_may_be_application(const char *path);
 
 /* Add the directory `path`, at nesting level `depth`. Stops soon after RUN_FILES_MAX. */
 void run_measure(struct run_extent *extent, const char *path, unsigned depth);

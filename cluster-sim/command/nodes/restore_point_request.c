@@ -1,5 +1,6 @@
 #include "cluster-sim/command/nodes/restore_point_request.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -58,4 +59,22 @@ enum status nodes_change(const struct cluster *cluster, const char *line,
     text_copy(call->sentence, sizeof call->sentence,
               leader == 0 ? "no node leads a majority" : "the nodes have not finished it");
     return STATUS_TIMED_OUT;
+}
+
+enum status nodes_keep_undo(const struct cluster *cluster, struct background_call *call,
+                            unsigned *number)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX];
+    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_generate_token());
+    const enum status status = nodes_change(cluster, line, call);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    return sscanf(call->text, "kept 1 number %9u", number) == 1 ? STATUS_OK : STATUS_INVALID;
+}
+
+const char *nodes_reason(const struct background_call *call)
+{
+    const char *reason = strstr(call->sentence, "reason ");
+    return reason != NULL ? reason + strlen("reason ") : call->sentence;
 }

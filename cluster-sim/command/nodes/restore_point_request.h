@@ -18,4 +18,12 @@ unsigned long long nodes_generate_token(void);
 MUST_CHECK enum status nodes_change(const struct cluster *cluster, const char *line,
                                     struct background_call *call);
 
+/* Keep an unnamed restore point, as before a change. Returns as nodes_change; INVALID also if the
+ * nodes' release has none. */
+MUST_CHECK enum status nodes_keep_undo(const struct cluster *cluster, struct background_call *call,
+                                       unsigned *number);
+
+/* Why the request in `call` has failed. */
+const char *nodes_reason(const struct background_call *call);
+
 #endif

@@ -7,6 +7,7 @@ module, whichever thread runs it (contexts.h)."""
 
 from __future__ import annotations
 
+import _thread
 import _weakref
 import os
 import sys
@@ -53,6 +54,8 @@ class Program:
         self.main: Callable[[], ModuleType | None] = lambda: self.modules.get("__main__")
         self.application: Any = None  # the one whose file its session runs
         self.plain_projects: set[str] = set()  # known to be no applications
+        self.deployment: Any = None  # in progress; it runs the modules that its thread imports
+        self.errors: list[tuple[str, str]] = []  # by module, as it was recreated (`arrival`)
         all_programs.add(self)
 
     @property
@@ -74,12 +77,25 @@ class Program:
         finally:
             _world.enter(before)
 
+    def use_path(self, path: list[str]) -> None:
+        self.call(setattr, sys, "path", [entry for entry in path if entry])
+        self.call(imports.make_way)
+
+    def is_deploying(self) -> bool:
+        return getattr(self.deployment, "thread", None) == _thread.get_ident()
+
     def execute(self, module: ModuleType, loader: Loader) -> None:
         """Import or reload a module."""
         names = vars(module)
         names["__program__"] = self
-        external.SourceFileLoader.exec_module(loader, module)
-        loader.is_complete = True
+        if self.is_deploying():
+            self.sources.setdefault(loader.name, (loader.path, loader.text))
+            self.deployment.load(module)
+        else:
+            external.SourceFileLoader.exec_module(loader, module)
+            self.finish_import(names)
+
+    def finish_import(self, names: dict[str, Any]) -> None:
         mark_classes(names)
 
     def end_session(self) -> None:
@@ -153,6 +169,17 @@ def turn_of(target: object) -> Turn | None:
     return None
 
 
+def source_of(names: dict[str, Any]) -> Source | None:
+    """Of the module with these globals. None: it is a prompt's, or a library's, or byte code."""
+    program, loader = names.get("__program__"), names.get("__loader__")
+    if program is None:
+        return None
+    if names.get("__name__") == "__main__":
+        return program.script  # type: ignore[no-any-return]
+    loaded = (loader.path, loader.text) if isinstance(loader, Loader) else None
+    return loaded and program.sources.get(names.get("__name__"), loaded)
+
+
 def declare(names: dict[str, Any]) -> None:
     """`eidolon.application()`, called by code with these globals."""
     program = names.get("__program__") or current
@@ -182,6 +209,19 @@ def project_of(name: str, file: str) -> str:
     directory = directory_of(name, file)
     is_alone = directory in COLLECTIONS
     return os.path.join(directory, "") + name.partition(".")[0] if is_alone else directory
+
+
+def project_of_script(file: str) -> str:
+    return project_of(os.path.basename(file).removesuffix(".py").replace(".", "_"), file)
+
+
+def is_same_place(one: str, other: str) -> bool:
+    """Also if `eidolon run` has copied them from two directories with the same name. It names its
+    copy after that, and a hash of the path."""
+    import re
+
+    copied = re.compile(r"(?<=/programs/)(\w*)-[0-9a-f]{4}(?=/|$)")
+    return copied.sub(r"\1", one) == copied.sub(r"\1", other)
 
 
 def read_project(project: str) -> dict[str, Source]:
@@ -233,10 +273,9 @@ def application_of(project: str, text: bytes) -> Any:
 
 
 class Loader(external.SourceFileLoader):  # type: ignore[misc]
-    def __init__(self, name: str, path: str, text: bytes | None = None) -> None:
+    def __init__(self, name: str, path: str, text: Any = None) -> None:
         super().__init__(name, path)
         self.text, self.is_stored = text, text is not None
-        self.is_complete = False  # the module has run to its end
 
     def __reduce__(self) -> tuple[Any, ...]:
         return external.SourceFileLoader, (self.name, self.path)
@@ -253,8 +292,12 @@ class Loader(external.SourceFileLoader):  # type: ignore[misc]
         if not self.is_stored:
             self.text = super().get_data(self.path)
         if current is None:
-            return external.SourceFileLoader.exec_module(self, module)  # type: ignore[no-any-return]
-        return current.execute(module, self)
+            super().exec_module(module)
+        elif self.name in current.sources or sys.modules.get(self.name) is not module:
+            current.execute(module, self)
+        else:
+            project = project_of(self.name, self.path)
+            (application_of(project, self.get_data(self.path)) or current).execute(module, self)
 
 
 def stored_spec(name: str, sources: dict[str, Source]) -> Any:
@@ -275,7 +318,7 @@ class Finder:
         if spec is None and any(one.startswith(name + ".") for one in current.sources):
             return imports.bootstrap.ModuleSpec(name, None, is_package=True)
         if spec is None and (applications := imports.shared.get("_sessions.applications")):
-            return applications.spec_of(name)
+            return stored_spec(name, applications.sources_with(name))
         if spec and type(spec.loader) is external.SourceFileLoader and is_users_file(spec.origin):
             spec.loader = Loader(name, spec.origin)
         return spec

@@ -10,7 +10,7 @@ import traceback
 
 import _world
 
-from _sessions import folders, imports, session, streams, wishes
+from _sessions import folders, imports, modules, session, streams, wishes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -183,7 +183,9 @@ def run_file(path: str, arguments: tuple[Any, ...]) -> None:
     """As `python3 PATH` would, but in the session's names, and in the program's folder."""
     path = os.path.abspath(path)
     with open(path, "rb") as file:
-        code = compile(decoded(file.read()), path, "exec", dont_inherit=True)
+        text = file.read()
+    text = wide.encode() if isinstance(wide := decoded(text), str) else text
+    code = compile(text, path, "exec", dont_inherit=True)
     folder, name = os.path.split(path)
     os.chdir(folder)
     sys.path[:1] = [folder]
@@ -192,6 +194,9 @@ def run_file(path: str, arguments: tuple[Any, ...]) -> None:
     names = session.current().session.names
     names.update(__file__=path, __doc__=None)
     say_runs(" ".join([name, *map(str, arguments)]))
+    session.current().session.program.script = path, text
+    if application := modules.application_of(modules.project_of_script(path), text):
+        code = application.run(path, text, names) or code
     notify_control(None, None)
     exec(code, names)
     notify_control(path, None)

@@ -7,7 +7,7 @@ import threading
 
 import _world
 
-from _sessions import imports, programs, session
+from _sessions import imports, programs, session, tree
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -69,6 +69,8 @@ def run(job: session.Job, function: Callable[..., object], arguments: tuple[Any,
 def start(function: Callable[..., object], arguments: tuple[Any, ...],
           keywords: dict[str, Any] | None = None, /) -> int:
     """Start a thread, as `_thread.start_new_thread` does."""
+    if _thread.get_ident() in tree.barred_threads:
+        raise tree.Barred
     job = session.jobs.get(_thread.get_ident())
     if job is None or not callable(function) or not isinstance(arguments, tuple):
         return start_plain(function, arguments, keywords or {})

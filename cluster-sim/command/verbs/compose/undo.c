@@ -20,12 +20,10 @@ static const char *mark_of(const struct cluster *cluster, unsigned number,
 static enum outcome keep(const struct cluster *cluster, const char *what, unsigned *number)
 {
     static struct background_call call;
-    char line[MANAGEMENT_LINE_BYTES_MAX];
-    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_generate_token());
-    const enum status status = nodes_change(cluster, line, &call);
-    if (status != STATUS_OK || sscanf(call.text, "kept 1 number %9u", number) != 1) {
+    const enum status status = nodes_keep_undo(cluster, &call, number);
+    if (status != STATUS_OK) {
         progress("no service is changed without a restore point");
-        return nodes_fail(cluster, what, status == STATUS_OK ? STATUS_INVALID : status, &call);
+        return nodes_fail(cluster, what, status, &call);
     }
     progress("kept restore point %u", *number);
     return OUTCOME_OK;

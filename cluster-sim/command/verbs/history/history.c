@@ -182,19 +182,15 @@ void history_begin(const struct cluster *cluster)
 
 unsigned history_keep_undo(const struct cluster *cluster, const char *what)
 {
-    char line[MANAGEMENT_LINE_BYTES_MAX];
     unsigned number = 0;
-    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_generate_token());
-    const enum status result = nodes_change(cluster, line, &call);
-    if (result == STATUS_OK && sscanf(call.text, "kept 1 number %9u", &number) == 1) {
+    const enum status result = nodes_keep_undo(cluster, &call, &number);
+    if (result == STATUS_OK) {
         progress("the world as it is now is kept as restore point %u", number);
         return number;
     }
-    const char *reason = strstr(call.sentence, "reason ");
     progress("no restore point is kept before this %s, so `rewind` cannot undo it: %s", what,
              result == STATUS_INVALID ? "the nodes' release has no restore points"
-             : reason != NULL         ? reason + strlen("reason ")
-                                      : call.sentence);
+                                      : nodes_reason(&call));
     return 0;
 }
 

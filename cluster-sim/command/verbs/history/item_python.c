@@ -170,6 +170,9 @@ static enum outcome make_now(struct passage *passage)
     format_hex((const uint8_t *)passage->transfer->to, strlen(passage->transfer->to), to);
     (void)snprintf(passage->source, sizeof passage->source, "coming.finish('%s')", to);
     TRY(run_now(passage, &said));
+    if (*said != 0) {
+        progress("%s", said);
+    }
     if (fseeko(passage->lines, 0, SEEK_SET) != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot read what is None: %s", strerror(errno));
     }

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 if TYPE_CHECKING:
     from restore import (BYTE_CODE, Entry, Export, directories_to, nodes, notes,
                          objects_in_tree, past, path_in_tree, print_pieces, printable,
-                         read_other_interpreters, read_permissions, require_byte_code, tree, values)
+                         read_objects, read_other_interpreters, settle, tree, values)
     from trial import Trial
 
 
@@ -116,14 +116,16 @@ def write_archive(digits: str) -> None:
         pickle.dump((BYTE_CODE, top, is_object), output, 5)
         files = 0 if is_object else write_files(output, files_of(top, entries))
         pickle.dump(None, output, 5)
-    export = Export(entries, [], locate, {})
+    export = Export(entries, [], locate, {}, takes_all=not top)
     trial = Trial(export)
     if is_object and (failure := trial.failed.get(0) or export.left_out.get(id(entries[0][2]))):
         sys.exit(f"{printable(top)} cannot be copied: {printable(failure[-1])}")
     print_pieces(trial.pieces)
-    export.print_notes()
+    if top and getattr(export.packer, "alarms_left", 0):
+        notes.append(f"{export.packer.alarms_left} alarms of other objects are not exported")
+    is_lossy = export.print_notes()
     print(f"- exported {len(entries) - len(trial.failed)} objects and {files} files")
-    if trial.failed:
+    if trial.failed and not is_lossy:
         print("! incomplete")
 
 
@@ -154,6 +156,7 @@ class ArchiveImport:
         self.aside = past.folders.bind(tree.Directory(), aside + "/")  # removed with this object
         self.staged = f"{aside}/{past.STAGED}"
         self.top = ""
+        self.arrived: list[Any] = []
         self.directories: dict[str, Any] = {}
 
     def take(self, piece: str) -> None:
@@ -255,8 +258,7 @@ class ArchiveImport:
     def read_objects(self, file: Any) -> Any:
         known = set(values.classes)
         try:
-            read_permissions(file)
-            return values.read(file, self.at_place)
+            return read_objects(file, self.at_place, pickle.load(file)[0], self.arrived)
         except MemoryError:
             raise
         except Exception as error:
@@ -267,8 +269,7 @@ class ArchiveImport:
 
     def finish(self) -> None:
         file = io.BufferedReader(self.pieces)
-        byte_code, self.top, is_object = pickle.load(file)
-        require_byte_code(*byte_code)
+        _, self.top, is_object = pickle.load(file)
         parent, name = os.path.split(self.target)
         if is_object and (not name or name in values.directory_at(parent)):
             refuse(f"{self.target or '/'} exists, so choose another path")
@@ -277,5 +278,7 @@ class ArchiveImport:
                    else (self.directory_for(place), own_name, value)
                    for place, own_name, value in self.read_objects(file)]
         past.folders.change(self.commit, objects)
+        for note in settle(self.arrived, False):
+            print(note)
         print(f"imported {len(objects)} objects and {files} files at",
               printable(self.target or "/"))

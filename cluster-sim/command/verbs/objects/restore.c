@@ -34,9 +34,10 @@ static const char *python_bool(bool value)
 static enum outcome begin_import(struct restoring *restoring)
 {
     struct script *script = &restoring->script;
-    TRY(script_run(script, script->cluster, "%s\ncoming = Import(%" PRIu64 ", %" PRIu64 ", %s)",
+    TRY(script_run(script, script->cluster, "%s\ncoming = Import(%" PRIu64 ", %" PRIu64 ", %s, %s)",
                    script_restore, script->point.number, script->point.time_ms,
-                   python_bool(restoring->occasion == FOR_UPGRADE)));
+                   python_bool(restoring->occasion == FOR_UPGRADE),
+                   python_bool(restoring->is_last_state)));
     const char *sessions = script_after(script, "sessions");
     text_copy(restoring->sessions, sizeof restoring->sessions, sessions != NULL ? sessions : "");
     return OUTCOME_OK;
@@ -75,8 +76,9 @@ static enum outcome carry(void *context)
     if (restoring->occasion == AFTER_COLD_REBOOT) {
         TRY(create_sessions(restoring));
     }
-    TRY(script_collect(script, "export = export_all('%s'.split(), %s)", restoring->sessions,
-                       python_bool(restoring->is_last_state)));
+    TRY(script_run(script, script->cluster, "print(coming.only)"));
+    TRY(script_collect(script, "export = export_all('%s'.split(), %s, %s)", restoring->sessions,
+                       python_bool(restoring->is_last_state), script->last));
     const char *plan = "[]";
     for (unsigned pass = 0; plan != NULL && pass < PASSES_MAX; pass++) {
         text_copy(restoring->plan, sizeof restoring->plan, plan);
@@ -84,8 +86,12 @@ static enum outcome carry(void *context)
         for (const char *piece; (piece = script_next_line(script, 'p')) != NULL;) {
             TRY(script_run(script, script->cluster, "coming.take('%s')", piece));
         }
-        TRY(script_run(script, script->cluster, "coming.finish(%s, %s)", restoring->plan,
-                       python_bool(pass == 0)));
+        bool is_lossy = false;
+        while (script_next_line(script, '!') != NULL) {
+            is_lossy = true;
+        }
+        TRY(script_run(script, script->cluster, "coming.finish(%s, %s, %s)", restoring->plan,
+                       python_bool(pass == 0), python_bool(is_lossy)));
         plan = script_after(script, "again");
     }
     script_print_notes(script, stderr);

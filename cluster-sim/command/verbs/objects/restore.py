@@ -11,6 +11,7 @@ from __future__ import annotations
 import _thread
 import binascii
 import collections
+import gc
 import io
 import os
 import pickle
@@ -28,6 +29,7 @@ world: Any = __import__("_world")
 eidolon: Any = __import__("eidolon")
 folders, jobs, nodes, tree, values = past.folders, past.jobs, past.nodes, past.tree, past.values
 calls: Any = sessions_package.imports.shared.get("_sessions.calls")  # since release 0.12
+arrival: Any = getattr(past, "arrival", None)  # since release 0.16: objects move with their source
 
 # The version of the byte code, and that of Python for messages.
 BYTE_CODE = (int.from_bytes(__import__("_frozen_importlib_external").MAGIC_NUMBER, "little"),
@@ -59,10 +61,23 @@ def printable(text: str) -> str:
     return text if text.isprintable() else "".join(c if c.isprintable() else "?" for c in text)
 
 
-def require_byte_code(magic: int, version: str) -> None:
-    if magic != BYTE_CODE[0]:
-        sys.exit(f"these objects are from Python {version}, whose byte code this world's Python "
-                 f"{BYTE_CODE[1]} cannot run; use a world with that version")
+def read_objects(file: Any, at_place: Callable[[Any], Any], byte_code: tuple[int, str],
+                 arrived: list[Any]) -> Any:
+    """`byte_code`: as the exporting Python had it. `arrived`: for `settle`."""
+    def check() -> None:
+        if byte_code[0] != BYTE_CODE[0]:
+            sys.exit(f"these objects have byte code of Python {byte_code[1]}, which this world's "
+                     f"Python {BYTE_CODE[1]} cannot run; use a world with that version")
+
+    if arrival is not None:
+        return values.read(file, at_place, arrived, check)
+    check()
+    return values.read(file, at_place)
+
+
+def settle(arrived: list[Any], replaces: bool) -> list[str]:
+    """Their applications and alarms take effect. Returns notes for the user."""
+    return [] if arrival is None else list(map(printable, arrival.settle(arrived, replaces)))
 
 
 def acl_of(path: str) -> bytes | None:
@@ -163,11 +178,14 @@ def locate_in_tree(directory: Any) -> object:
     return None if path is None else ("directory", path)
 
 
-def export_all(sessions: list[str], with_references: bool) -> Export:
-    """`sessions`: those that the present has."""
+def export_all(sessions: list[str], with_references: bool, only: Plan = None) -> Export:
+    """`sessions`: those that the present has. `only`: indexes of objects below `root`."""
     folders.changing._at_fork_reinit()
     sessions = [name for name in sessions if name != eidolon.session()]
     entries = list(objects_in_tree())
+    if only is not None:
+        return Export([entries[index] for index in only], sessions, locate_in_tree,
+                      permissions_in_tree())
     for session, names in past.names_of_sessions().items():
         if session in sessions:
             entries += [(session, *variable) for variable in variables_of(names)]
@@ -178,7 +196,7 @@ def export_all(sessions: list[str], with_references: bool) -> Export:
         entries.append((REFERENCES, "", references))
     elif references is not None:
         notes.append("references of that time are not restored: they may have been revoked since")
-    return Export(entries, sessions, locate_in_tree, permissions_in_tree())
+    return Export(entries, sessions, locate_in_tree, permissions_in_tree(), takes_all=True)
 
 
 def is_plain(kind: type) -> bool:
@@ -208,10 +226,20 @@ class Packer(past.Packer):  # type: ignore[misc]
         return reduced
 
     def of_function(self, function: Any) -> Any:
-        """It keeps sharing its globals with a module that has a name."""
+        """As byte code, it keeps sharing its globals with their module."""
         module = self.named_modules.get(id(function.__globals__))
         self.modules = {} if module is None else {module.__name__: module}
         return super().of_function(function)
+
+
+def modules_in_use(entries: list[Entry]) -> dict[int, Any]:
+    """By the id of their globals: those that an entry or a user's module has imported."""
+    holders = [one for one in gc.get_objects() if type(one) is dict and "__builtins__" in one
+               and not values.is_library(one.get("__name__"))] if arrival is None else []
+    found = [*(value for _, _, value in entries),
+             *(value for names in holders for value in list(names.values()))]
+    return {id(vars(value)): value for value in found
+            if type(value) is type(sys) and value.__name__ != "__main__"}
 
 
 def print_pieces(pieces: Iterable[bytes]) -> None:
@@ -221,13 +249,14 @@ def print_pieces(pieces: Iterable[bytes]) -> None:
 
 class Export:
     def __init__(self, entries: list[Entry], sessions: list[str], locate: Callable[[Any], object],
-                 permissions: dict[str, Permissions]) -> None:
-        """`locate` gives the persistent ID of a Directory, or None if that goes by value."""
+                 permissions: dict[str, Permissions], takes_all: bool = False) -> None:
+        """`locate` gives the persistent ID of a Directory, or None if that goes by value.
+        `takes_all`: also the applications and alarms that no entry leads to."""
         values.tokens.clear()
         self.entries, self.sessions, self.locate = entries, sessions, locate
-        self.permissions = permissions
-        self.modules = {id(vars(value)): value for _, _, value in entries
-                        if type(value) is type(sys) and value.__name__ != "__main__"}
+        self.permissions, self.takes_all = permissions, takes_all
+        self.modules = modules_in_use(entries)
+        self.packer: Any = None  # of the last pickle of all entries
         self.pieces: queue.Queue[bytes | None] = queue.Queue(1)
         self.left_out: dict[int, tuple[object, str]] = {}
         self.error: BaseException | None = None  # that has ended the last pickle
@@ -254,7 +283,8 @@ class Export:
                 pickle.dump(None, self, 5)
             else:
                 packer, skipped = Packer(self, self), set(plan)
-                self.left_out = packer.left_out
+                packer.takes_all = self.takes_all and self.packer is None  # an alarm may fail
+                self.packer, self.left_out = packer, packer.left_out
                 pickle.dump((BYTE_CODE, self.permissions), self, 5)
                 packer.dump([one for at, one in enumerate(self.entries) if at not in skipped])
         except BaseException as error:
@@ -275,13 +305,36 @@ class Export:
             sys.exit("pickling makes no progress; a __getstate__ may be waiting for a lock")
 
     def send(self, plan: Plan) -> None:
-        """Prints lines `p PIECE` for `Import.take`, and `- TEXT` for the user."""
+        """Prints lines `p PIECE` for `Import.take`, and those of `print_notes`."""
         print_pieces(self.pieces_of(plan))
+        if isinstance(self.error, MemoryError):
+            raise self.error
         self.print_notes()
 
-    def print_notes(self) -> None:
-        for note in (*notes, *self.notes_on_left_out()):
+    def print_notes(self) -> bool:
+        """Prints lines `- TEXT` for the user. Then `! incomplete`, if that is the result."""
+        losses = list(self.losses())
+        for note in (*notes, *getattr(self.packer, "notes", ()), *self.notes_on_left_out(), *losses):
             print("-", note)
+        if losses:
+            print("! incomplete")
+        return bool(losses)
+
+    def places_of(self, keys: Iterable[int], entries: Iterable[Entry]) -> Any:
+        top = types.SimpleNamespace(**{title_of(*one[:2]): one[2] for one in entries})
+        return past.places_of(set(keys), top, "")
+
+    def losses(self) -> Iterator[str]:
+        """An instance of a user's class counts, unless only variables of sessions have it."""
+        lost = {key for key, (thing, _) in self.left_out.items() if not isinstance(thing, type)
+                and not values.is_library(type(thing).__module__)}
+        if lost:
+            in_tree = self.places_of(lost, [one for one in self.entries if one[0][:1] == "/"])
+            lost -= self.places_of(lost, self.entries).keys() - in_tree.keys()
+        if names := sorted({type(self.left_out[key][0]).__qualname__ for key in lost}):
+            yield printable(f"{len(lost)} instances of your classes are lost: {', '.join(names)}")
+        if self.takes_all and getattr(self.packer, "alarms_left", 0):
+            yield f"{self.packer.alarms_left} alarms are lost: their objects have not come back"
 
     def notes_on_left_out(self) -> Iterator[str]:
         """By reason, so that many sockets do not hide one database."""
@@ -291,8 +344,7 @@ class Export:
         for key, (_, reason) in self.left_out.items():
             by_reason[reason].append(key)
         listed = [key for keys in [*by_reason.values()][:LISTED_MAX] for key in keys[:LISTED_MAX]]
-        top = types.SimpleNamespace(**{title_of(*one[:2]): one[2] for one in self.entries})
-        places = past.places_of(set(listed), top, "")
+        places = self.places_of(listed, self.entries)
         yield f"what cannot leave its interpreter becomes None ({len(self.left_out)} in all):"
         for key in listed:
             yield "  " + printable(f"{places.get(key, '....')[1:]}: {self.left_out[key][1]}")
@@ -307,21 +359,16 @@ def is_directory(above: Any, name: str) -> bool:
     return type(tree.look(above, name, False)) is tree.Directory
 
 
-def read_permissions(file: Any) -> Any:
-    """They come before the entries."""
-    byte_code, permissions = pickle.load(file)
-    require_byte_code(*byte_code)
-    return permissions
-
-
-def try_each(file: Any, at_place: Callable[[Any], Any]) -> dict[int, Entry]:
+def try_each(file: Any, at_place: Callable[[Any], Any], byte_code: Any) -> dict[int, Entry]:
     """Returns the entries that fail, by index, each with the reason as its value."""
     failed = {}
     entries: Iterator[Any] = iter(lambda: pickle.load(file), None)
     for index, (place, name, reason, content) in enumerate(entries):
         try:
             if not reason:
-                values.read(io.BytesIO(content), at_place)
+                read_objects(io.BytesIO(content), at_place, byte_code, [])
+        except MemoryError:
+            raise
         except Exception as error:
             reason = repr(error)
         if reason:
@@ -384,24 +431,37 @@ def remove_old_names(permissions: dict[str, Permissions]) -> None:
 
 
 class Import:
-    """Its last line of output is `sessions NAME...`, `again PLAN`, `complete` or `incomplete`."""
+    """Its last line of output is `sessions NAME...`, `again PLAN`, `complete` or `incomplete`.
 
-    def __init__(self, number: int, time_ms: int, is_upgrade: bool) -> None:
+    The interpreter remembers what has come back, so that the next command brings only the rest."""
+
+    def __init__(self, number: int, time_ms: int, is_upgrade: bool, is_last_state: bool) -> None:
         self.number, self.time_ms, self.is_upgrade = number, time_ms, is_upgrade
         self.pieces = past.Pieces()
         self.sessions: dict[str, int] = eidolon._numbers_of_sessions()
         self.directories: dict[str, Any] = {}
-        self.outcomes: dict[int, str] = vars(jobs).setdefault("restore_outcomes", {})
+        self.byte_code = BYTE_CODE
+        # For each restore point: the outcome, and the indexes of the objects that are missing.
+        self.results: dict[int, Any] = vars(jobs).setdefault("restore_results", {})
+        if vars(jobs).get("restore_outcomes", {}).get(number) == "complete":  # an older command's
+            self.results[number] = "complete", []
+        outcome, self.only = self.results.get(number, ("", None))
         # Loaded objects outlive this session, so that the next command gives the rest their names.
         self.unfinished: dict[int, Any] = vars(jobs).setdefault("unfinished_restores", {})
         self.work = self.unfinished.get(number) or types.SimpleNamespace(
             entries=collections.deque(), permissions={}, created={}, messages=[],
             counts=collections.Counter(), outcome="complete")
-        if number in self.outcomes:
-            print(f"the objects of restore point {number} are already back; nothing was changed")
-            print(self.outcomes[number])
-        elif number in self.unfinished:
+        for name, value in dict(missing=[], arrived=[], is_lossy=outcome == "lossy",
+                                replaces=is_last_state and not outcome).items():
+            vars(self.work).setdefault(name, value)
+        if number in self.unfinished:
             self.put_all()
+        elif outcome == "complete":
+            print(f"the objects of restore point {number} are already back; nothing was changed")
+            print("complete")
+        elif outcome and not self.only:
+            print(f"all that can come back from restore point {number} is back; nothing was changed")
+            print("incomplete")
         else:
             print("sessions", *self.sessions)
 
@@ -501,33 +561,40 @@ class Import:
             folders.change(self.put_batch)
         for session in () if self.is_upgrade else work.counts.keys() - {"/"}:
             self.announce(session)
-        self.outcomes[self.number] = work.outcome
+        work.messages += settle(work.arrived, work.replaces)
+        is_lossy = work.is_lossy or work.outcome != "complete"
+        outcome = "lossy" if is_lossy else "partial" if work.missing else "complete"
+        self.results[self.number] = outcome, work.missing
         del self.unfinished[self.number]
         objects = work.counts.pop("/", 0)
         amount = f"{objects} objects below root, and {work.counts.total()} variables of sessions"
         print(f"moved {amount}" if self.is_upgrade else
               f"restored from restore point {self.number}: {amount}; files are unchanged")
-        print(*work.messages, work.outcome, sep="\n")
+        print(*work.messages, "complete" if outcome == "complete" else "incomplete", sep="\n")
 
-    def finish(self, plan: Plan, is_first: bool) -> None:
+    def finish(self, plan: Plan, is_first: bool, is_lossy: bool) -> None:
+        """`is_lossy`: the copy has said `! incomplete`."""
         file, self.pieces = io.BufferedReader(self.pieces), past.Pieces()
         if plan is None:
-            failed = try_each(file, self.at_place)
-            for place, name, reason in failed.values():
+            failed = try_each(file, self.at_place, self.byte_code)
+            for index, (place, name, reason) in failed.items():
                 self.work.messages.append(f"{title_of(place, name)} is not restored: {reason}")
-                if place not in self.sessions:
-                    self.work.outcome = "incomplete"
+                if place.startswith("/"):
+                    self.work.missing.append(self.only[index] if self.only else index)
+                self.work.is_lossy |= place == REFERENCES
             print("again", list(failed))
             return
         try:
-            self.work.permissions = read_permissions(file)
-            if self.is_upgrade and is_first:
+            self.byte_code, self.work.permissions = pickle.load(file)
+            if self.is_upgrade and is_first and not self.only:
                 remove_old_names(self.work.permissions)
-            self.work.entries = collections.deque(values.read(file, self.at_place))
+            self.work.entries = collections.deque(
+                read_objects(file, self.at_place, self.byte_code, self.work.arrived))
         except Exception as error:
-            if not is_first or self.is_upgrade and isinstance(error, MemoryError):
+            if not is_first or isinstance(error, MemoryError):
                 raise
             print("again None")
             return
+        self.work.is_lossy |= is_lossy
         self.unfinished[self.number] = self.work
         self.put_all()

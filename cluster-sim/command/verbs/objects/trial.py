@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from restore import (BYTE_CODE, Export, calls, eidolon, export_all, jobs, nodes, notes, past,
-                         printable, read_other_interpreters, read_permissions, title_of, try_each,
+                         printable, read_other_interpreters, title_of, try_each,
                          values)
 
 INTERPRETER_BYTES = 12 << 20  # without objects, while it runs restore.py
@@ -27,7 +27,9 @@ def reader_of(pieces: Iterable[bytes]) -> Any:
     return io.BufferedReader(file)
 
 
-def at_own_place(place: tuple[str, str]) -> Any:
+def at_own_place(place: Any) -> Any:
+    if type(place) is not tuple:
+        return place  # a dict or set that has been its own persistent ID
     kind, name = place
     return past.names_of_sessions()[name] if kind == "session" else values.directory_at(name)
 
@@ -43,7 +45,7 @@ class Trial:
         except Exception:
             file = reader_of(export.pieces_of(None))
             values.classes.clear()
-            self.failed = try_each(file, at_own_place)
+            self.failed = try_each(file, at_own_place, BYTE_CODE)
             self.load(list(self.failed))
         notes.extend(f"{title_of(place, name)} cannot be copied: {reason}"
                      for place, name, reason in self.failed.values())
@@ -58,7 +60,9 @@ class Trial:
         free_bytes, blocks = past.former.free_bytes(), sys.getallocatedblocks()
         reader = pickle.Unpickler(file)
         setattr(reader, "persistent_load", at_own_place)
-        self.loaded = read_permissions(file), reader.load()
+        self.loaded = [pickle.load(file)]
+        while file.peek(1):
+            self.loaded.append(reader.load())
         self.peak_bytes = sum(map(len, self.pieces)) + max(
             free_bytes - past.former.free_bytes(),
             (sys.getallocatedblocks() - blocks) * BLOCK_BYTES)  # the heap may have had room
@@ -106,9 +110,6 @@ def print_files() -> None:
 
 def try_upgrade(magic: int) -> None:
     """Prints notes, files, `c SESSION` for each one to end, and `m OLD_MIB NEW_MIB PROCESSES`."""
-    if magic != BYTE_CODE[0]:
-        sys.exit(f"this release's Python cannot run the byte code of the world's Python "
-                 f"{BYTE_CODE[1]}, so classes and functions cannot move; nothing was changed")
     with open("/proc/self/status") as file:
         old_kib = next(int(line.split()[1]) for line in file if line.startswith("RssAnon:"))
     loops, others = list(sessions_with_loops()), list(other_processes())
@@ -119,6 +120,9 @@ def try_upgrade(magic: int) -> None:
     read_other_interpreters()
     export = export_all([name for name in eidolon.sessions() if name not in loops], True)
     new_bytes = INTERPRETER_BYTES + Trial(export).peak_bytes + len(export.entries) * NAME_BYTES
+    if magic != BYTE_CODE[0] and getattr(export.packer, "has_byte_code", True):
+        sys.exit(f"this release's Python cannot run the byte code of the world's Python "
+                 f"{BYTE_CODE[1]}, which some classes or functions need; nothing was changed")
     opened = [path for path, (user, _, mode, _, _) in export.permissions.items()
               if calls is None and not path.endswith("/") and (user or (mode or 0) & 0o022)]
     if opened:

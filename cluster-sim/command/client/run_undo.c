@@ -1,0 +1,53 @@
+#include "cluster-sim/command/client/run_undo.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/exec.h"
+#include "cluster-sim/command/nodes/restore_point_request.h"
+
+/* An earlier Python has no applications. If the question raises, so will the program. */
+static enum outcome ask_is_due(const struct cluster *cluster, const char *literal, bool *is_due)
+{
+    char source[8 * PATH_MAX], *answer = NULL;
+    size_t bytes = 0;
+    (void)snprintf(source, sizeof source,
+                   "hasattr(s := __import__('_sessions'), 'modules') and "
+                   "s.imports.own_part('applications').is_due(%s)",
+                   literal);
+    struct exec_request request = {.cluster = cluster,
+                                   .what = "run",
+                                   .target = "/run/deploy",
+                                   .greeting = "run 1",
+                                   .source = source,
+                                   .bytes = strlen(source)};
+    const enum outcome outcome = exec_ask(&request, &answer, &bytes);
+    const bool has_answered = request.unknown || bytes > 0;
+    *is_due = outcome == OUTCOME_OK && bytes > 0 && strncmp(answer, "True", strlen("True")) == 0;
+    free(answer);
+    return has_answered ? OUTCOME_OK : outcome;
+}
+
+enum outcome run_undo_prepare(const struct cluster *cluster, const char *literal, bool *is_kept)
+{
+    static struct background_call call;
+    unsigned number;
+    bool is_due;
+    const enum outcome outcome = ask_is_due(cluster, literal, &is_due);
+    if (outcome != OUTCOME_OK || !is_due) {
+        return outcome;
+    }
+    if (nodes_keep_undo(cluster, &call, &number) != STATUS_OK) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "run failed: nothing is deployed without a restore point, and the "
+                            "cluster keeps none: %s; look at: %s history %s",
+                            nodes_reason(&call), command_name(), cluster->shown);
+    }
+    progress("to undo this deployment, and all that is written after it: %s rewind %s %u",
+             command_name(), cluster->shown, number);
+    *is_kept = true;
+    return OUTCOME_OK;
+}

@@ -1,0 +1,195 @@
+"""Recreates programs from the sources that have come with their objects (`departure`).
+
+Pickles name the functions of the first part, so their names and parameters never change.
+
+A module's statements run again, one at a time. One that uses `root`, starts a thread or sets an
+alarm stops there, since its effect arrives with the objects. One that raises is skipped, too: its
+variables arrive as values, and `require` fails if anything is missing."""
+
+from __future__ import annotations
+
+import _thread
+import ast
+import sys
+from collections.abc import Iterator
+from types import ModuleType
+from typing import Any
+
+from _sessions import applications, heap, imports, modules, revision, snapshot, statements, tree
+from _sessions import values
+from _sessions.heap import MISSING, Private
+from _sessions.statements import File
+
+DECLARATIONS = (ast.Import, ast.ImportFrom, ast.Assign, ast.AnnAssign, ast.Pass, ast.ClassDef,
+                *statements.FUNCTIONS)
+HOLDERS_OF_STEP = 3  # of an argument: the step, the parameter, and sys.getrefcount
+
+
+# --- In pickles
+
+
+def make_program(token: bytes, description: dict[str, Any]) -> Any:
+    program = values.classes.get(token)
+    if program is None:
+        program = values.classes[token] = Rebuild(description, sys.modules).program
+        values.tokens[program] = token
+        applications.lend(program.modules, sys.modules, applications.is_library)
+    return program
+
+
+def find(program: Any, module: str, qualified_name: str = "") -> Any:
+    thing = program.modules.get(module)
+    for part in filter(None, qualified_name.split(".")):
+        thing = revision.member_of(thing, part)
+    if thing is None:
+        raise missing(program, module, qualified_name)
+    return thing
+
+
+def find_library(module: str, qualified_name: str) -> Any:
+    """In the copy of a package that the arriving programs share with this thread."""
+    __import__(module)
+    if (thing := values.below(sys.modules[module], qualified_name)) is None:
+        raise ImportError(f"{module} has no {qualified_name}")
+    return thing
+
+
+def require(program: Any, module: str, names: list[str]) -> None:
+    for name in set(names) - vars(find(program, module)).keys():
+        raise missing(program, module, name)
+
+
+def assign(holder: Any, variables: dict[str, Any]) -> None:
+    """Also where the module's statements have put the fresh values, as in default arguments."""
+    old, new = Private(), Private()
+    for name, value in variables.items():
+        fresh = vars(holder).get(name, MISSING)
+        (type if isinstance(holder, type) else object).__setattr__(holder, name, value)
+        has_identity = fresh is not MISSING and not isinstance(
+            fresh, (*snapshot.SCALARS, *values.CODE, tuple, frozenset)) and (
+                type(fresh).__hash__ in (None, object.__hash__))
+        if has_identity and fresh is not value and sys.getrefcount(fresh) > 2 and (
+                type(fresh) is type(value)):
+            old.append(fresh)
+            new.append(value)
+    for function, *arguments in heap.plan_replacement(old, new) if old else ():
+        function(*arguments)
+
+
+def fill_table(table: Any, record: list[Any]) -> None:
+    """A key in a cycle may have no attributes yet. `refill_table` completes the work."""
+    try:
+        heap.refill(table, record[0])
+        record.append(hashes_of(table, record[0]))
+    except (AttributeError, KeyError, TypeError):
+        record.append(None)
+
+
+def refill_table(table: Any, record: list[Any]) -> None:
+    items, hashes = record
+    if hashes is None and sys.getrefcount(table) <= HOLDERS_OF_STEP:
+        raise ValueError("an object has copied a dict or set before its keys had their attributes")
+    if hashes != hashes_of(table, items):
+        heap.refill(table, items)
+
+
+# --- Helpers
+
+
+def hashes_of(table: Any, items: list[Any]) -> int:
+    return hash(tuple(items if type(table) is set else (key for key, _ in items)))
+
+
+def missing(program: Any, module: str, name: str) -> ImportError:
+    causes = [text for where, text in program.errors if where == module] or [
+        text for _, text in program.errors] or ["its source does not define that"]
+    return ImportError(f"{module}.{name} cannot be recreated: {causes[0]}")
+
+
+def declarations(file: File) -> list[Any]:
+    """What the classes and functions of a program's file need. The program does not run again."""
+    def is_declaration(node: Any) -> bool:
+        return type(node) in (*DECLARATIONS, ast.If, ast.Try, ast.With) and all(
+            type(one) in (*DECLARATIONS, ast.If, ast.Try, ast.With)
+            for one in statements.evaluated(node, enters_classes=False)
+            if isinstance(one, ast.stmt)) or type(node) is ast.Expr
+
+    nodes = [one for node in file.nodes
+             for one in (node.body if statements.is_main_guard(node) else [node])
+             if is_declaration(one)]
+    needed = file.needed_by_classes(nodes)[0]
+    return [node for node in nodes if node in needed or type(node) in revision.IMPORTS
+            or isinstance(node, statements.FUNCTIONS) and not node.decorator_list]
+
+
+class Rebuild:
+    """It takes the place of the new program's deployment, so `eidolon.update` does nothing."""
+
+    def __init__(self, description: dict[str, Any], libraries: dict[str, Any]) -> None:
+        """`libraries`: the `sys.modules` whose installed packages the program shares."""
+        self.description, self.thread = description, _thread.get_ident()
+        project, sources = description["project"], dict(description["sources"])
+        program = applications.Application(project, sources) if project else modules.Program()
+        self.program = program
+        vars(program).update(description["attributes"], sources=sources, errors=[])
+        program.modules.update(description["borrowed"])
+        program.turns = {package: modules.Turn(program) for package in description["turns"]}
+        program.use_path(description["path"])
+        applications.lend(libraries, program.modules, applications.is_library)
+        was_barred = self.thread in tree.barred_threads
+        program.deployment = self
+        tree.barred_threads.add(self.thread)
+        try:
+            program.call(self.import_all)
+        finally:
+            program.deployment = None
+            tree.barred_threads -= set() if was_barred else {self.thread}
+
+    def import_all(self) -> None:
+        for name in self.description["variables"]:
+            if name == "__main__":
+                main = sys.modules[name] = ModuleType(name)
+                vars(main).update(__program__=self.program, __file__=self.program.script[0])
+                self.load(main)
+            else:
+                self.attempt(name, 0, __import__, name)
+
+    def load(self, module: ModuleType) -> None:
+        names, name = vars(module), module.__name__
+        file = File(*(self.program.script if name == "__main__" else self.program.sources[name]))
+        is_program = name == "__main__" or name in self.description["unfinished"]
+        scalars = self.description["variables"].get(name, {})
+        names.update(scalars)
+        revision.forget_validators()
+        for node in declarations(file) if is_program else file.nodes:
+            bound = statements.assigned_by([node])
+            if not bound or bound - scalars.keys() or not any(
+                    type(one) in (ast.Call, ast.Attribute, ast.Subscript) for one in ast.walk(node)):
+                self.attempt(name, node.lineno, file.run, [node], names)
+        self.program.finish_import(names)
+
+    def attempt(self, module: str, line: int, function: Any, *arguments: object) -> None:
+        try:
+            function(*arguments)
+        except tree.Barred:
+            pass
+        except MemoryError:
+            raise
+        except (Exception, SystemExit) as error:
+            self.program.errors.append((module, f"line {line} of {module} raises {error!r}"))
+
+
+def settle(arrived: list[Any], replaces: bool) -> Iterator[str]:
+    """The objects have their names: their applications and alarms take effect. Yields notes.
+
+    `replaces`: they continue an interpreter's last state, so their applications are the ones."""
+    for one in arrived:
+        if not isinstance(one, modules.Program):
+            continue
+        applications.lend(sys.modules, one.modules, applications.is_library)
+        yield from (f"skipped: {text}" for _, text in one.errors)
+        if isinstance(one, applications.Application) and not applications.register(one, replaces):
+            yield (f"these objects have their own copy of the application in {one.project}; "
+                   "`eidolon run` moves them to the deployed code")
+    if due := [one for one in arrived if not isinstance(one, modules.Program)]:
+        imports.own_part("alarms").schedule(due)

@@ -1,0 +1,163 @@
+"""Decides how a program leaves its interpreter: its classes and functions by name, with their
+sources, and its variables and class attributes as values.
+
+It runs in a temporary copy of the world, and first recreates the program there (`arrival`). What
+that trial does not reproduce goes as byte code, like the code of a prompt."""
+
+from __future__ import annotations
+
+import contextlib
+import enum
+import io
+import os
+import sys
+from collections.abc import Callable, Iterator
+from types import FunctionType, ModuleType
+from typing import Any
+
+from _sessions import applications, arrival, modules, redefinition, revision, snapshot, statements
+from _sessions import update, values
+from _sessions.heap import MISSING
+from _sessions.statements import File
+
+CanGo = Callable[[Any, str], bool]  # of a value, and its name for the user
+
+
+def member_at(holder: Any, qualified_name: str) -> Any:
+    for part in qualified_name.split("."):
+        holder = revision.member_of(holder, part)
+    return holder
+
+
+def own_modules(program: Any) -> dict[str, ModuleType]:
+    """Those that have a source, in the order of their imports' ends."""
+    found = {name: module for name, module in list(program.modules.items())
+             if type(module) is ModuleType and vars(module).get("__program__") is program
+             and module.__name__ == name != "__main__" and modules.source_of(vars(module))}
+    main = program.main() if program.script else None
+    return found | ({"__main__": main} if type(main) is ModuleType else {})
+
+
+def program_with(thing: Any, module: str, qualified_name: str) -> Any:
+    """The one in which this name leads to it, or None."""
+    for program in list(modules.all_programs):
+        holder = program.main() if module == "__main__" else program.modules.get(module)
+        if getattr(holder, "__program__", None) is program and (
+                member_at(holder, qualified_name) is thing):
+            return program
+    program = vars(thing).get("__program__") if isinstance(thing, type) else None
+    return program if module == "__main__" and program and program.main() is None else None
+
+
+def is_alike(live: Any, fresh: Any) -> bool:
+    """Whether the source gives the same thing, but for attributes that can be assigned."""
+    if not isinstance(live, type) or not isinstance(fresh, type):
+        return type(live).__qualname__ == type(fresh).__qualname__ and (
+            update.fingerprint(live) == update.fingerprint(fresh))
+    return all(first == second for first, second in zip(*(
+        ([base.__qualname__ for base in (type(cls), *cls.__mro__)], vars(cls).get("__slots__"),
+         list(vars(cls).get("__annotations__", ())), vars(cls).get("_member_names_"))
+        for cls in (live, fresh))))
+
+
+def sources_for(program: Any, loaded: dict[str, ModuleType]) -> dict[str, Any]:
+    """Those of the loaded modules, and of the modules that their functions may import."""
+    sources = {name: modules.source_of(vars(module)) for name, module in loaded.items()}
+    others = {}
+    if not program.sources:
+        for project in {modules.project_of(name, path) for name, (path, _) in sources.items()}:
+            others.update(modules.read_project(project))
+    others = {**others, **program.sources}
+    while more := {name: source for name, source in others.items() if name not in sources and (
+            name.partition(".")[0] in sources
+            or applications.may_import([text for _, text in sources.values()], name))}:
+        sources.update(more)
+    sources.pop("__main__", None)
+    return sources
+
+
+class Departure:
+    def __init__(self, program: Any) -> None:
+        self.program, self.live = program, own_modules(program)
+        self.token = os.urandom(12)
+        variables = {name: {key: value for key, value in list(vars(module).items())
+                            if type(value) in snapshot.SCALARS and key[:2] != "__"}
+                     for name, module in self.live.items()}
+        self.script_names: set[str] = set()  # that the classes of the program's file use
+        if program.script:
+            file = File(*program.script)
+            self.script_names = file.needed_by_classes(arrival.declarations(file))[1]
+            variables["__main__"] = {key: value for key, value in variables.get(
+                "__main__", {}).items() if key in self.script_names}
+        self.description = {
+            "project": getattr(program, "project", ""), "sources": sources_for(program, self.live),
+            "path": program.call(lambda: [one for one in sys.path if type(one) is str]),
+            "turns": list(program.turns), "variables": variables,
+            "unfinished": [name for name, module in self.live.items()
+                           if getattr(module.__spec__, "_initializing", False)],
+            "attributes": {name: vars(program)[name] for name in (
+                "script", "application", "scripts", "is_run") if name in vars(program)},
+            "borrowed": {name: module for name, module in list(program.modules.items())
+                         if getattr(module, "__program__", program) not in (program, None)
+                         and isinstance(module.__program__, applications.Application)
+                         and modules.source_of(vars(module))
+                         and not module.__program__.modules.keys() & self.live.keys()}}
+        with contextlib.redirect_stdout(io.StringIO()):
+            self.trial = arrival.Rebuild(self.description, program.modules).program
+        modules.all_programs.discard(self.trial)
+
+    def has(self, module: str, qualified_name: str, thing: Any) -> bool:
+        """Whether it goes by this name."""
+        if not is_alike(thing, member_at(self.trial.modules.get(module), qualified_name)):
+            return False
+        return not isinstance(thing, type) or all(
+            self.has(base.__module__, base.__qualname__, base) for base in thing.__bases__
+            if base.__module__ in self.live and "<" not in base.__qualname__)
+
+    def has_module(self, names: dict[str, Any]) -> bool:
+        name = names.get("__name__")
+        return name in self.live and vars(self.live[name]) is names and name in self.trial.modules
+
+    def steps(self, can_go: CanGo) -> Iterator[tuple[Any, ...]]:
+        """The calls that give the recreated program its present state."""
+        for name, module in self.live.items():
+            if name in self.trial.modules:
+                wanted = self.script_names if name == "__main__" else set(vars(module))
+                yield from self.steps_for(name, wanted, can_go)
+
+    def steps_for(self, module: str, wanted: set[str],
+                  can_go: CanGo) -> Iterator[tuple[Any, ...]]:
+        """A variable that cannot go keeps what its statement gives, such as a new connection."""
+        live, fresh = vars(self.live[module]), vars(self.trial.modules[module])
+        names = [name for name in list(live) if name in wanted and not name[:2] == name[-2:] == "__"]
+        recreated = [name for name in names if name in fresh and (
+            live[name] is fresh[name] or not can_go(live[name], f"{module}.{name}"))]
+        yield arrival.require, self.program, module, recreated
+        yield arrival.assign, self.live[module], {name: live[name] for name in names
+                                                  if name not in recreated}
+
+    def attributes_of(self, cls: type, can_go: CanGo) -> dict[str, Any]:
+        """What a library's metaclass has made stays as that makes it again."""
+        fresh = vars(member_at(self.trial.modules[cls.__module__], cls.__qualname__))
+        own = None
+        if values.is_library(type(cls).__module__) and type(cls).__module__ not in ("builtins",
+                                                                                    "abc"):
+            file = File(*self.description["sources"].get(cls.__module__, self.program.script))
+            own = statements.assigned_by(statements.class_body(file.nodes, cls.__qualname__))
+
+        def differs(name: str, value: Any) -> bool:
+            other = fresh.get(name, MISSING)
+            if name[:1] == name[-1:] == "_" and not (
+                    type(value) is FunctionType and value.__module__ != "dataclasses"
+                    and own is None) or name == "_abc_impl":
+                return False
+            if other is MISSING or revision.is_defined_at(value, cls.__module__,
+                                                          f"{cls.__qualname__}.{name}"):
+                return True
+            if not redefinition.is_data(value):
+                return own is None and not is_alike(value, other)
+            return value is not other and (own is None or name in own) and not (
+                isinstance(value, enum.Enum) and type(value) is cls) and can_go(
+                    value, f"{cls.__qualname__}.{name}")
+
+        return {name: value for name, value in list(vars(cls).items()) if differs(name, value)}

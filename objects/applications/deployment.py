@@ -1,0 +1,108 @@
+"""Brings the modules of a running application to new sources, all of them or none.
+
+A module comes after those that it imports (`revision`). Instances are converted last, when all
+code is new."""
+
+from __future__ import annotations
+
+import _thread
+import collections
+from types import ModuleType
+from typing import Any
+
+from _sessions import heap, imports, modules, redefinition, revision, update
+from _sessions.heap import Private
+from _sessions.statements import File
+
+TABLE_ITEMS_MAX = 10_000  # of a variable whose items an undo restores
+
+
+def swap_names(names: dict[str, Any], _: None, old: dict[str, Any], new: dict[str, Any]) -> None:
+    """The variables are never missing, since other threads may read them."""
+    names.update(new)
+    for name in names.keys() - new.keys():
+        del names[name]
+
+
+class Deployment(update.Transaction):  # type: ignore[misc]
+    def __init__(self, application: Any, sources: dict[str, Any]) -> None:
+        super().__init__("Nothing was deployed: the application has its previous code.")
+        self.application, self.old_sources, self.sources = application, application.sources, sources
+        self.thread = _thread.get_ident()
+        self.waiting = application.loaded()
+        self.known = {id(cls): cls for name, module in self.waiting.items()
+                      for cls in modules.classes_in(vars(module), name)}
+        self.fresh: dict[str, Any] = {}  # modules that it has imported
+        self.changed: set[tuple[int, str]] = set()  # by the id of a class, or of globals
+        self.redefined: set[int] = set()  # ids of functions and classes
+        self.removed = Private()  # classes
+        self.containers: list[Any] = []  # in variables, where decorators may register things
+        self.report: dict[str, list[str]] = collections.defaultdict(list)  # by module
+
+    def work(self) -> None:
+        application = self.application
+        redefinition.assign(self, application, "sources", self.sources)
+        redefinition.assign(self, application, "turns", dict(application.turns))
+        for module in self.waiting.values():
+            self.save(module)
+        while self.waiting:
+            self.visit(next(iter(self.waiting)))
+
+    def save(self, module: ModuleType) -> None:
+        names = vars(module)
+        self.swaps.append((swap_names, names, None, dict(names), {}))
+        for value in revision.values_of(names, names):
+            if type(value) in (list, dict, set, collections.defaultdict) and (
+                    len(value) <= TABLE_ITEMS_MAX):
+                self.containers.append(value)
+                self.saved.add_content(value)
+
+    def visit(self, name: str) -> None:
+        """Recurses as deep as imports do."""
+        if (module := self.waiting.pop(name, None)) is not None:
+            if self.sources[name] != self.old_sources[name]:
+                spec = modules.stored_spec(name, self.sources)
+                imports.bootstrap._init_module_attrs(spec, module, override=True)
+                self.report[name] = []
+            revision.Revision(self, vars(module), File(*self.old_sources[name])).apply()
+
+    def load(self, module: ModuleType) -> None:
+        """Its first import."""
+        self.fresh[module.__name__] = module
+        revision.Revision(self, vars(module), File("", b"")).apply()
+
+    def convert(self) -> None:
+        super().convert()
+        for one in self.updates:
+            if one.converted_count:
+                self.report[one.new.__module__].append(
+                    f"{one.new.__qualname__}: {one.converted_count} converted")
+        if self.removed:
+            self.has_collected = False
+            self.collect()
+        for cls in self.removed:
+            if cls not in update.retired and heap.instances(heap.subclasses([cls])):
+                raise update.refusal(cls, f"{cls.__module__} no longer defines it, but it has "
+                                     f"instances. To rename it, write `{cls.__name__} = NEW_NAME`")
+        for cls in self.revised_classes():
+            update.check_other_interpreters(cls)
+            self.records += update.read_records(cls)
+
+    def revised_classes(self) -> list[type]:
+        return [cls for name, module in self.application.loaded().items() if name in self.report
+                for cls in modules.classes_in(vars(module), name)]
+
+    def undo(self) -> None:
+        super().undo()
+        for name, module in self.fresh.items():
+            update.retired |= modules.classes_in(vars(module), name)
+            self.application.modules.pop(name, None)
+
+    def finish(self) -> None:
+        super().finish()
+        update.retired |= self.removed
+        for module in self.application.loaded().values():
+            modules.mark_classes(vars(module))
+        values = imports.shared.get("_sessions.values")
+        for cls in self.revised_classes() if values else ():  # control loops must read them again
+            values.classes.pop(values.tokens.pop(cls, None), None)

@@ -1,0 +1,189 @@
+"""Gives a function or a class the code of its new definition, in place.
+
+No reference to it changes, so the heap is searched only if instances must be converted, or if
+something has kept a reference to the definition."""
+
+from __future__ import annotations
+
+import abc
+import enum
+import gc
+import sys
+import types
+from collections.abc import Callable
+from types import FunctionType
+from typing import Any
+
+from _sessions import heap, statements, update
+from _sessions.heap import MISSING, Private
+
+OF_FUNCTION = ("__defaults__", "__kwdefaults__", "__doc__", "__annotations__", "__dict__",
+               "__name__", "__qualname__")
+OF_LAYOUT = ("__basicsize__", "__itemsize__", "__dictoffset__", "__weakrefoffset__", "__slots__",
+             "__class__")
+LAYOUT_DESCRIPTORS = (types.MemberDescriptorType, types.GetSetDescriptorType)
+NEVER_COPIED = ("_abc_impl", "__program__", "__getattribute__", "__abstractmethods__")
+PARTS_MAX = 100  # of one decorated function
+
+
+def swap_attribute(holder: object, name: str, old: object, new: object) -> None:
+    (type if isinstance(holder, type) else object).__setattr__(holder, name, new)
+
+
+def assign(transaction: Any, holder: object, name: str, value: object) -> None:
+    transaction.swap(swap_attribute, holder, name, getattr(holder, name), value)
+
+
+def functions_behind(value: object) -> list[Any]:
+    """It, if it is a function, and those that decorators have wrapped in it."""
+    parts: list[Any] = [value]
+    for part in parts:
+        if type(part) is FunctionType:
+            more = [*gc.get_referents(*part.__closure__ or ()), *vars(part).values()]
+        elif not isinstance(part, type) and (callable(part) or hasattr(type(part), "__get__")):
+            more = [*gc.get_referents(part), *heap.attributes(part).values()]
+        else:
+            continue
+        parts += [one for one in more[:PARTS_MAX - len(parts)]
+                  if not any(one is known for known in parts)]
+    return [part for part in parts if type(part) is FunctionType]
+
+
+def forwarder(*arguments: object, _successor_: Any, **keywords: object) -> Any:
+    return _successor_(*arguments, **keywords)
+
+
+def succeed(transaction: Any, old: Any, new: Any) -> bool:
+    """The function `old` acts as `new` from now on. False: only by calling that."""
+    variables = old.__code__.co_freevars
+    fits = old.__globals__ is new.__globals__ and variables == new.__code__.co_freevars and (
+        variables in ((), ("__class__",)))
+    assign(transaction, old, "__code__",
+           new.__code__ if fits else forwarder.__code__.replace(co_freevars=variables))
+    for name in OF_FUNCTION if fits else ():
+        assign(transaction, old, name, getattr(new, name))
+    if not fits:
+        assign(transaction, old, "__defaults__", None)
+        assign(transaction, old, "__kwdefaults__", {"_successor_": new})
+    return fits
+
+
+def merged(transaction: Any, old: Any, new: Any, qualified_name: str) -> Any:
+    """Return the value for a name that had `old`, and whose statement gives `new`."""
+    if type(old) is type(new) and type(old) in (classmethod, staticmethod):
+        is_same = merged(transaction, old.__func__, new.__func__, qualified_name) is old.__func__
+        return old if is_same else new
+    is_own = type(old) is type(new) is FunctionType and old is not new and (
+        old.__code__.co_qualname == qualified_name and new.__name__ == old.__name__)
+    return old if is_own and succeed(transaction, old, new) else new
+
+
+def is_data(value: object) -> bool:
+    return not hasattr(type(value), "__get__") and not isinstance(value, type)
+
+
+def has_same_layout(cls: type, definition: type) -> bool:
+    return all(getattr(cls, name, None) == getattr(definition, name, None) for name in OF_LAYOUT
+               ) and "__getattribute__" not in (*vars(cls), *vars(definition)) and (
+                   cls not in definition.__mro__)
+
+
+def kept_names(cls: type, definition: type, unchanged: set[str], body: list[Any]) -> set[str]:
+    """The attributes that keep their values. `unchanged`: those whose statements need not run."""
+    by_rule = set(update.state_names(cls, definition))
+    if "__keep__" in vars(definition):
+        return by_rule
+    kept = {name for name in unchanged & vars(cls).keys()
+            if is_data(vars(cls)[name]) and is_data(vars(definition).get(name, cls))}
+    kept |= by_rule.difference(*map(statements.bound_by, body))
+    kept |= by_rule & update.assigned_names(cls)
+    return kept - {"__slots__", *getattr(definition, "_member_names_", ())}
+
+
+class Redefinition(update.Update):  # type: ignore[misc]
+    def __init__(self, transaction: Any, cls: Any, definition: Any) -> None:
+        """Changes nothing yet, but raises if the definition is refused."""
+        update.check_version(cls, definition)
+        transaction.records += update.read_records(cls)
+        super().__init__(transaction, cls, Private([cls]))
+        self.family += heap.subclasses([definition])[1:]  # those that took it for their base
+        self.plan(definition)
+        is_hashed_alike = all(update.fingerprint(getattr(cls, name)) == update.fingerprint(
+            getattr(definition, name)) for name in ("__hash__", "__eq__"))
+        if (self.conversions or self.fields or not is_hashed_alike or issubclass(cls, enum.Enum)
+                or getattr(definition, "__abstractmethods__", None) and not getattr(
+                    cls, "__abstractmethods__", None)
+                or getattr(cls, "_fields", ()) != getattr(definition, "_fields", ())):
+            transaction.collect()
+            self.add(heap.instances(self.family), definition)
+
+    def take_bases(self, definition: type) -> bool:
+        """False: Python cannot change them, and this update is withdrawn."""
+        bases = self.new.__bases__
+        try:
+            if bases != definition.__bases__:
+                update.set_bases(self.new, definition.__bases__)
+                self.reversals.append((update.set_bases, self.new, bases))
+        except TypeError:
+            self.transaction.updates.remove(self)
+            return False
+        return True
+
+    def take(self, definition: Any, kept: set[str], old_body: list[Any],
+             merge: Callable[[Any, Any, str], Any]) -> None:
+        """Copy the attributes. `merge` decides on each as `merged` does."""
+        cls, members = self.new, dict(getattr(self.new, "_value2member_map_", {}))
+        was_bound = set().union(*map(statements.bound_by, old_body))
+        values = {name: value for name, value in vars(cls).items()  # set from outside its body
+                  if name[:2] != "__" and name not in was_bound and not is_data(value)}
+        values |= vars(definition)
+        self.reserve()
+        for name in sorted((vars(cls).keys() | values.keys()) - {*NEVER_COPIED, *kept}):
+            old, new = vars(cls).get(name, MISSING), values.get(name, MISSING)
+            if isinstance(old, LAYOUT_DESCRIPTORS) or isinstance(new, LAYOUT_DESCRIPTORS):
+                continue
+            for function in functions_behind(new):
+                for cell in function.__closure__ or ():
+                    if any(content is definition for content in gc.get_referents(cell)):
+                        cell.cell_contents = cls
+            new = merge(old, new, name)
+            if new is not old:
+                self.swap(heap.swap_class_attribute, cls, name, old, new)
+        if hasattr(definition, "__abstractmethods__"):
+            assign(self.transaction, cls, "__abstractmethods__", definition.__abstractmethods__)
+        for name in "__name__", "__qualname__":
+            assign(self.transaction, cls, name, getattr(definition, name))
+        if members:
+            self.keep_members(members)
+
+    def keep_members(self, members: dict[Any, Any]) -> None:
+        """An enum's members are compared by identity, so the old ones stay in use."""
+        table, old, new = self.new._value2member_map_, Private(), Private()
+        for value, member in members.items():
+            vars(member).pop("_inverted_", None)  # a flag's cache
+            if (fresh := table.setdefault(value, member)) is not member:
+                vars(member).update(vars(fresh))
+                old.append(fresh)
+                new.append(member)
+        for step in heap.plan_replacement(old, new):
+            self.swap(*step)
+
+    def finish(self) -> None:
+        for cls in heap.subclasses([self.new]):
+            abc.update_abstractmethods(cls)
+        update.installed.add(self.new)
+
+
+def absorb(transaction: Any, cls: type, definition: Private) -> None:
+    """Replace what still refers to a definition, whose only known holder is that list."""
+    update.retired.add(definition[0])
+    parts = [definition[0].__mro__, *vars(definition[0]).values()]
+    own_count = list(map(id, gc.get_referents(*parts))).count(id(definition[0]))
+    if sys.getrefcount(definition[0]) <= own_count + 2:  # the list, and the argument
+        return
+    change = update.Update(transaction, cls, definition)
+    change.add(heap.instances(change.family), cls)
+    plan = heap.plan_replacement(definition, Private([cls]))
+    change.switch(plan)
+    for step in plan:
+        transaction.swap(*step)
