@@ -215,7 +215,7 @@ def set_mark(directory: Directory, name: str, place: str) -> None:
     if not has_marks:
         return
     try:
-        if not has_room_for_mark():
+        if directory._marks and not has_room_for_mark():  # one keeps mv from copying the directory
             announce_objects(True)
             return os.setxattr(str(directory._path), nodes.UNLISTED, b"")
         if not marks:

@@ -8,6 +8,8 @@ import itertools
 import os
 import stat
 
+import _world
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator
@@ -20,6 +22,7 @@ SYSTEM_LIBRARIES = ("/lib/x86_64-linux-gnu", "/lib/apk")  # else `lib` is for a 
 LOOSE = "/usr/lib/eidolon/loose/"  # what was taken out of the tree, and lives on
 SHARED = "/usr/lib/eidolon/shared/"  # what interpreters have for one another (`copies`)
 NAME_BYTES_MAX = 255
+REMOVED_BYTES = 256 * 8  # REMOVED_INODES_MAX of objects/linux/files/limits.h
 PIECE = 1 << 16  # letters that are written at once: a long text needs no room for a copy
 # objects/linux/sockets/unix_objects.h
 MARK, MARK_DEVICE = stat.S_IFSOCK | 0o600, 0xe1d0  # of an object's socket
@@ -117,10 +120,29 @@ def of_users() -> Iterator[os.DirEntry[str]]:
         yield from below("/" + top)
 
 
+def of_system() -> Iterator[os.DirEntry[str]]:
+    """What `of_users` leaves out."""
+    for entry in entries_of("/", ("proc", "sys")):
+        if is_of_system(entry.name):
+            yield entry
+            if entry.name not in INHABITED and entry.is_dir(follow_symlinks=False):
+                yield from below(entry.path)
+
+
+def recently_removed() -> set[int]:
+    numbers = bytearray(REMOVED_BYTES)
+    try:
+        _world.ask(_world.REMOVED, 0, numbers)
+    except OSError:
+        pass  # the Linux layer is older
+    return set(memoryview(numbers).cast("Q"))
+
+
 def find(numbers: set[int]) -> dict[int, str]:
     """The paths of those nodes that are there."""
     found: dict[int, str] = {}
-    for entry in of_users():
+    numbers = numbers - recently_removed()
+    for entry in itertools.chain(of_users(), of_system()) if numbers else ():
         if entry.inode() in numbers:
             found[entry.inode()] = entry.path
             if len(found) == len(numbers):

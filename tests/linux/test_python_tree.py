@@ -137,6 +137,26 @@ class Shells(PythonTest):
         self.shell("mv /home/ann/b b; ln -s b link")
         self.prints("root.link is root.b, root.b.m", "(True, 2)")
 
+    def test_objects_follow_into_system_directories_and_back(self):
+        self.value("a = root.a; root.one = [3]")
+        self.shell("mkdir -p /usr/local /usr/share; mv a /usr/local; mv one /usr/share")
+        self.prints("list(root), root['/usr'].local.a is a, root['/usr'].share.one",
+                    "([], True, [3])")
+        self.shell("mv /usr/local/a /boot; mv /usr/share/one /usr/local")
+        self.prints("list(root), root['/boot'].b.m, root['/usr'].local.one", "([], 2, [3])")
+        self.shell("mv /boot a; mv /usr/local/one .")
+        self.prints("root.a is a, a.n, root.one", "(True, [1], [3])")
+
+    def test_a_move_to_another_mount_fails_and_loses_nothing(self):
+        self.assertIn("cross-device", self.shell("! mv a/n /dev/shm 2>&1; ! mv a /dev/shm 2>&1"))
+        self.shell("rm -r /dev/shm/a")
+        self.prints("root.a.n, root.a.b.m", "([1], 2)")
+
+    def test_a_removal_needs_no_search(self):
+        self.value("from unittest import mock; nodes = __import__('_sessions').nodes")
+        self.shell("rm a/n; rm -r a/b")
+        self.prints("with mock.patch.object(nodes, 'below', None): print(list(root.a))", "[]")
+
     def test_a_folder_goes_into_the_one_that_was_in_it(self):
         self.shell("mv a old; mkdir a; mv old/b a/b; mv old a/b/old")
         self.prints("root.a.b.old.n, root.a.b.m, list(root.a.b.old)", "([1], 2, ['n'])")

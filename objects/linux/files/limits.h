@@ -45,4 +45,7 @@
 #define KMSG_TEXT_BYTES 244
 #define KMSG_WRITE_BYTES_MAX 992 /* as on Linux */
 
+/* Of tree_removed_inodes. Deleting more objects at once costs one search of all directories. */
+#define REMOVED_INODES_MAX 256u
+
 #endif

@@ -5,6 +5,7 @@
 #include <linux/stat.h>
 #include <string.h>
 
+#include "objects/core/state.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/calls.h"
 #include "objects/linux/files/inode_operations.h"
@@ -12,12 +13,34 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/process/credentials.h"
+#include "objects/linux/process/process.h"
+
+STATE_VARIABLE(uint64_t[REMOVED_INODES_MAX], removed_inodes); /* a ring */
+STATE_VARIABLE(uint64_t, removed_count);
 
 /* --- Going ------------------------------------------------------------------------------------ */
+
+static bool may_hold_objects(const struct inode *inode)
+{
+    return S_ISDIR(inode->mode) || (S_ISSOCK(inode->mode) && inode->rdev == OBJECT_SOCKET_DEVICE);
+}
+
+/* `inode` is as it was before it lost the name. */
+static void note_removal(const struct inode *inode)
+{
+    if (may_hold_objects(inode) && (S_ISDIR(inode->mode) || inode->nlink == 1))
+        STATE(removed_inodes)[STATE(removed_count)++ % REMOVED_INODES_MAX] = inode->ino;
+}
+
+const uint64_t *tree_removed_inodes(void)
+{
+    return STATE(removed_inodes);
+}
 
 static void take_away(struct path_lookup *lookup)
 {
     struct inode *inode = lookup->inode;
+    note_removal(inode);
     inode->open_count++;
     mounts_forget_point(inode);
     tree_unlink(lookup);
@@ -150,6 +173,8 @@ int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsi
         error = path_resolve_name(to, new_path, &new);
     if (error == 0)
         error = check_move(&old, &new, flags);
+    if (error == -EXDEV && old.inode != NULL && may_hold_objects(old.inode))
+        process_current()->moves_by_copy = true;
     if (error == 0 && old.inode == new.inode)
         return 0;
     if (error == 0)
@@ -164,8 +189,11 @@ int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsi
         error = may_replace(&old, &new);
     if (error == 0 && new.inode != NULL)
         mounts_forget_point(new.inode);
+    const struct inode replaced = new.inode != NULL ? *new.inode : (struct inode){0};
     if (error == 0)
         error = tree_move(&old, &new);
+    if (error == 0)
+        note_removal(&replaced);
     if (error == 0)
         notify_move(&old, &new, old.inode);
     return error;

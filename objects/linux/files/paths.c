@@ -281,6 +281,10 @@ int64_t linux_mknodat(int from, uint64_t path, uint32_t mode, uint32_t device)
     if (type != S_IFREG && type != S_IFIFO && type != S_IFSOCK && type != S_IFCHR &&
         type != S_IFBLK)
         return -EINVAL;
+    const struct process *process = process_current();
+    if (type == S_IFSOCK && device == OBJECT_SOCKET_DEVICE && process->moves_by_copy &&
+        !process->is_builtin)
+        return -EXDEV; /* or mv would go on to delete the object */
     int64_t error = find_new(from, path, &lookup);
     if (error == 0 && (type == S_IFCHR || type == S_IFBLK) &&
         !credentials_capable(credentials_current(), CAP_MKNOD))

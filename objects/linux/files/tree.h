@@ -136,6 +136,12 @@ size_t inode_path(const struct inode *inode, char *path, size_t bytes_max);
 bool path_is_within(struct path location, struct path top);
 bool inode_is_within(const struct inode *inode, const struct inode *top);
 
+/* -- names.c -- */
+
+/* REMOVED_INODES_MAX numbers, in any order: the directories and objects' sockets that were deleted
+ * last. So the interpreter need not search the file system for those. */
+const uint64_t *tree_removed_inodes(void);
+
 /* -- directory.c: the dentries of one directory, with lookup in logarithmic time -- */
 
 /* The caller owns the result. NULL: out of memory. */

@@ -131,6 +131,7 @@ static void set_image(struct process *process, struct path image)
     if (image.inode != NULL)
         image.inode->exec_count++;
     path_set(&process->exe, image);
+    process->moves_by_copy = false;
     process->exec_id = PROGRAMS_FIRST | (COUNTER_START + ++STATE(programs_begun));
 }
 

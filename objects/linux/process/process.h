@@ -62,6 +62,7 @@ struct process {
     struct context *context;   /* namespaces/context.h; may replace `fdtable`, `root` and others */
     struct pid_namespace *pid_namespace; /* namespaces/pid_namespace.h; NULL: the first */
     bool awaits_members; /* a PID namespace's init: its exit is reported after all others */
+    bool moves_by_copy;  /* rename(2) of a directory or an object has given this program EXDEV */
     uint64_t reserved[2];
     uint32_t outage_limit_ms; /* outage.h; 0: none */
     uint32_t last_cpu;        /* the highest CPU number that it sees (cpus.h) */

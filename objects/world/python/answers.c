@@ -4,6 +4,7 @@
 
 #include "include/release.h"
 #include "objects/core/abi_calls.h"
+#include "objects/linux/files/tree.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/realtime.h"
@@ -312,6 +313,8 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
     case PYTHON_FAILURE:
     case PYTHON_NAME:
         return answer_seated(&asked);
+    case PYTHON_REMOVED:
+        return give(&asked, tree_removed_inodes(), REMOVED_INODES_MAX * sizeof(uint64_t));
     case PYTHON_FACT:
         return report(number);
     case PYTHON_SESSIONS:

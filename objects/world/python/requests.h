@@ -78,7 +78,8 @@
     X(PLANT)      /* ... go to a new interpreter, its own too. Waits; ECHILD: that has ended */   \
     X(STAY)       /* ... or go where they went before */                                          \
     X(AHEAD)      /* returns 1 if prestarted; with `number` 1, waits until it may continue */     \
-    X(CRASHED) /* the caller has survived the signal `number`, at the place that the text names */
+    X(CRASHED)    /* the caller has survived the signal `number`, at the place in the text */     \
+    X(REMOVED)    /* tree_removed_inodes (objects/linux/files/tree.h) */
 
 #define PYTHON_FACTS(X)                                                          \
     X(THREAD)  /* the caller's number, as `eidolon session` shows it */          \
