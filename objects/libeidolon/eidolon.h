@@ -6,7 +6,11 @@
  * failure too. A returned json_t belongs to the caller. `error` is never NULL.
  *
  * A proxy may be used by one thread at a time. A process has one server, and all functions for
- * serving belong to the thread that runs it. The library starts no thread and raises no signal. */
+ * serving belong to the thread that runs it. The library starts no thread.
+ *
+ * In a world, a server's objects outlive its process. eidolon_run saves them when it returns, at
+ * exit(3), and at fatal signals that have their default action, for which it installs handlers.
+ * The next server of the same user and path starts with them. */
 #ifndef EIDOLON_H
 #define EIDOLON_H
 
@@ -97,7 +101,8 @@ struct eidolon_method {
 struct eidolon_class {
     const char *name;
     const struct eidolon_method *methods; /* ends with a NULL name */
-    /* Optional. Returns the new state for one of a replaced server, or NULL with `error` set. */
+    /* Optional. Returns the new state for one of a replaced server, or one that another
+     * executable has saved; or NULL with `error` set. */
     json_t *(*upgrade)(json_t *state, struct eidolon_error *error);
 };
 
@@ -110,20 +115,24 @@ struct eidolon_server {
     /* If a server of this user runs at `path`, take over its permissions, objects and references,
      * and ignore `state` and `mode`. If that fails, it continues unchanged. */
     bool replace;
-    /* For `replace`: the classes of further objects, ending with NULL. */
+    /* For `replace` and a saved state: the classes of further objects, ending with NULL. */
     const struct eidolon_class *const *other_types;
+    /* Save nothing, and always start with `state`. */
+    bool transient;
 };
 
 /* eidolon_listen and eidolon_run, for main(): prints any error, and returns an exit status. */
 int eidolon_serve(const struct eidolon_server *server);
 
-/* Creates the socket. One that a dead server has left is replaced; any other file is an error. */
+/* Creates the socket. One that a dead server has left is replaced; any other file is an error.
+ * So is a saved state that is lost, or that this program cannot use. */
 bool eidolon_listen(const struct eidolon_server *server, struct eidolon_error *error);
 
-/* Serves until the server is replaced or stopped, then frees all objects. */
+/* Serves until the server is replaced or stopped, then saves and frees all objects. */
 bool eidolon_run(struct eidolon_error *error);
 
-/* For a method: removes the sockets, and lets eidolon_run return once the replies are sent. */
+/* For a method or a signal handler: removes the sockets, and lets eidolon_run return once the
+ * replies are sent. */
 void eidolon_stop(void);
 
 /* json_unpack of the parameters, which allows none to be left over. Sets request->error. */

@@ -29,6 +29,12 @@
 #define DESCRIBED_VALUES_MAX 1000u
 /* Servers that one call follows, since a hostile one can claim for ever to be replaced. */
 #define ATTEMPTS_MAX 16u
+/* For a method to return after SIGTERM. A reboot sends SIGKILL after 10. */
+#define STOP_SECONDS 5
+/* For saving in a signal handler, which may wait for a lock that its own thread holds. */
+#define SAVE_SECONDS_MAX 60u
+/* Jansson recurses for each level of a state. */
+#define SIGNAL_STACK_BYTES ((size_t)512 << 10)
 /* Of one read. The other connections get a turn before the next. */
 #define READ_BYTES_MAX ((size_t)65536)
 /* An empty buffer keeps this much. */

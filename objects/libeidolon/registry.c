@@ -385,16 +385,16 @@ json_t *registry_export(void)
 }
 
 static struct object *adopt(eidolon_id id, const struct eidolon_class *type, json_t *state,
-                            struct eidolon_error *error)
+                            bool upgrades, struct eidolon_error *error)
 {
-    if (type->upgrade == NULL)
+    if (type->upgrade == NULL || !upgrades)
         return add_object(id, type, json_incref(state), error);
     eidolon_fail(error, EIDOLON_FAILED, "the upgrade of a %s failed", type->name);
     json_t *upgraded = type->upgrade(state, error);
     return upgraded == NULL ? NULL : add_object(id, type, upgraded, error);
 }
 
-static bool import_object(json_t *row, const struct eidolon_server *server,
+static bool import_object(json_t *row, const struct eidolon_server *server, bool upgrades,
                           struct eidolon_error *error)
 {
     eidolon_id id;
@@ -410,7 +410,7 @@ static bool import_object(json_t *row, const struct eidolon_server *server,
     if (type == NULL)
         return FAIL(error, EIDOLON_FAILED, "it has objects of class %s; add that to other_types",
                     name);
-    struct object *object = adopt(id, type, state, error);
+    struct object *object = adopt(id, type, state, upgrades, error);
     if (object != NULL)
         object->is_transient = is_transient;
     return object != NULL;
@@ -434,7 +434,7 @@ static bool import_reference(json_t *row, struct eidolon_error *error)
     return FAIL(error, EIDOLON_FAILED, "the old server sent an invalid reference");
 }
 
-bool registry_import(json_t *handover, const struct eidolon_server *server,
+bool registry_import(json_t *handover, const struct eidolon_server *server, bool upgrades,
                      struct eidolon_error *error)
 {
     json_t *state, *rows = NULL, *references = NULL;
@@ -445,9 +445,9 @@ bool registry_import(json_t *handover, const struct eidolon_server *server,
         return FAIL(error, EIDOLON_FAILED, "the old server sent no state");
     if (strcmp(name, server->type->name) != 0)
         return FAIL(error, EIDOLON_FAILED, "its class is %s, not %s", name, server->type->name);
-    bool ok = adopt(EIDOLON_MAIN, server->type, state, error) != NULL;
+    bool ok = adopt(EIDOLON_MAIN, server->type, state, upgrades, error) != NULL;
     for (size_t at = 0; ok && at < json_array_size(rows); at++)
-        ok = import_object(json_array_get(rows, at), server, error);
+        ok = import_object(json_array_get(rows, at), server, upgrades, error);
     for (size_t at = 0; ok && at < json_array_size(references); at++)
         ok = import_reference(json_array_get(references, at), error);
     return ok;

@@ -58,8 +58,9 @@ void reference_release(struct reference *reference);
 /* The result of rpc.handover, without `server`. NULL if memory is short. */
 json_t *registry_export(void);
 
-/* Fills an empty registry from that. Call registry_clear after a failure. */
-bool registry_import(json_t *handover, const struct eidolon_server *server,
+/* Fills an empty registry from that. `upgrades`: by the classes' functions. Call registry_clear
+ * after a failure. */
+bool registry_import(json_t *handover, const struct eidolon_server *server, bool upgrades,
                      struct eidolon_error *error);
 
 void registry_clear(void);

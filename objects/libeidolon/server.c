@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -21,10 +22,12 @@
 #include "objects/libeidolon/limits.h"
 #include "objects/libeidolon/listener.h"
 #include "objects/libeidolon/sockets.h"
+#include "objects/libeidolon/state_file.h"
 
-static enum { CLOSED, SERVING, HANDING_OVER, RETIRED, STOPPED } phase;
+static volatile enum { CLOSED, SERVING, HANDING_OVER, RETIRED, STOPPED } phase;
 static int epoll_fd = -1;
 static int spare_fd = -1; /* makes room to refuse a connection */
+static int stop_fd = -1;  /* readable after SIGTERM */
 static struct listener by_path, by_token;
 static char name[SERVER_NAME_BYTES]; /* empty while by_token is closed */
 static struct connection *connections;
@@ -98,6 +101,8 @@ static void close_all(void)
     close(spare_fd);
     name[0] = '\0';
     phase = CLOSED;
+    state_file_close();
+    close(stop_fd);
 }
 
 /* --- Starting --- */
@@ -123,10 +128,11 @@ static bool take_over(struct eidolon_proxy *old, const struct eidolon_server *se
     old->reply_bytes_max = HANDOVER_BYTES_MAX;
     json_t *handover =
         client_exchange(old, "rpc.handover", NULL, deadline_after(old->timeout_ms), error);
-    const bool is_ready = handover != NULL && registry_import(handover, server, error) &&
+    const bool is_ready = handover != NULL && registry_import(handover, server, true, error) &&
                           adopt_name(decode_name(json_object_get(handover, "server")), error) &&
                           open_listener(&by_path, server->path, 0600, error) &&
-                          listener_inherit(&by_path, error);
+                          listener_inherit(&by_path, error) &&
+                          (server->transient || state_file_open(by_path.path, error));
     json_decref(handover);
     if (!is_ready)
         return false;
@@ -138,11 +144,30 @@ static bool take_over(struct eidolon_proxy *old, const struct eidolon_server *se
     return listener_has_name(&by_path);
 }
 
+/* A program's own state needs no upgrade, which might convert it a second time. */
+static bool load_state(const struct eidolon_server *server, struct eidolon_error *error)
+{
+    json_t *saved = NULL;
+    bool is_of_this_program = false;
+    if (!server->transient && (!state_file_open(by_path.path, error) ||
+                               !state_file_read(&saved, &is_of_this_program, error)))
+        return false;
+    if (saved == NULL)
+        return eidolon_new(server->type, json_incref(server->state), error) != 0;
+    const bool ok = registry_import(saved, server, !is_of_this_program, error) &&
+                    adopt_name(decode_name(json_object_get(saved, "server")), error) &&
+                    (name[0] == '\0' || listener_publish(&by_token, error));
+    json_decref(saved);
+    return ok || state_file_reject(error);
+}
+
 static bool start(const struct eidolon_server *server, struct eidolon_error *error)
 {
     epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     spare_fd = open("/", O_PATH | O_CLOEXEC);
-    if (epoll_fd < 0 || spare_fd < 0)
+    stop_fd = eventfd(0, EFD_CLOEXEC);
+    struct epoll_event stop = {.events = EPOLLIN, .data.ptr = &stop_fd};
+    if (spare_fd < 0 || epoll_ctl(epoll_fd, EPOLL_CTL_ADD, stop_fd, &stop) != 0)
         return FAIL_ERRNO(error, "listen on", server->path);
     if (server->replace) {
         struct eidolon_proxy *old = eidolon_connect(server->path, HANDOVER_TIMEOUT_MS, error);
@@ -153,9 +178,8 @@ static bool start(const struct eidolon_server *server, struct eidolon_error *err
                               server->path, error->message);
         }
     }
-    return eidolon_new(server->type, json_incref(server->state), error) != 0 &&
-           open_listener(&by_path, server->path, server->mode == 0 ? 0600 : server->mode, error) &&
-           listener_publish(&by_path, error);
+    return open_listener(&by_path, server->path, server->mode == 0 ? 0600 : server->mode, error) &&
+           load_state(server, error) && listener_publish(&by_path, error);
 }
 
 bool eidolon_listen(const struct eidolon_server *server, struct eidolon_error *error)
@@ -218,6 +242,7 @@ bool server_retire(const char *path, const char *references_path, struct eidolon
             (void)listener_exchange(&by_token, references_path, error);
         return false;
     }
+    state_file_disarm(0);
     unlink(path);
     if (has_references)
         unlink(references_path);
@@ -255,10 +280,14 @@ static bool step(int timeout_ms)
     const int count = epoll_wait(epoll_fd, &event, 1, timeout_ms);
     if (count <= 0)
         return count == 0 || errno == EINTR;
-    if (event.data.ptr == &by_path || event.data.ptr == &by_token)
+    if (event.data.ptr == &stop_fd) {
+        epoll_ctl(epoll_fd, EPOLL_CTL_DEL, stop_fd, NULL);
+        eidolon_stop();
+    } else if (event.data.ptr == &by_path || event.data.ptr == &by_token) {
         accept_one(event.data.ptr);
-    else
+    } else {
         serve(event.data.ptr);
+    }
     return true;
 }
 
@@ -323,17 +352,18 @@ bool eidolon_run(struct eidolon_error *error)
 {
     if (phase == CLOSED || client_wait != NULL)
         return FAIL(error, EIDOLON_FAILED, "call eidolon_run once, after eidolon_listen");
-    bool ok = true;
+    bool ok = state_file_arm(stop_fd, error);
     client_wait = serve_while_waiting;
     while (ok && phase == SERVING) {
         ok = step(-1) || FAIL_ERRNO(error, "wait for", "requests");
         resume_deferred();
     }
     client_wait = NULL;
+    const bool is_saved = state_file_save(error);
     if (ok)
         drain();
     close_all();
-    return ok;
+    return ok && is_saved;
 }
 
 void eidolon_stop(void)

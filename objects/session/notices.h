@@ -23,12 +23,13 @@ struct session;
 void notice_put(const struct session *session, unsigned key, uint64_t until_ns, const char *text,
                 size_t bytes);
 
-enum world_notice { NOTICE_OBJECTS = 1, NOTICE_CRASH_LOOPS, NOTICE_FULL };
+enum world_notice { NOTICE_OBJECTS = 1, NOTICE_CRASH_LOOPS, NOTICE_FULL, NOTICE_SERVERS };
 
 /* Set a notice of the world itself, evicting a session's if necessary:
  *
  *   - objects lost_ms N point N    when Python ended, since 1970; the restore point before, or 0.
  *                                  `upgrade 1` follows during `object upgrade`
+ *   - servers lost_ms N point N    the same for a server that has not saved its objects
  *   - crash-loop NAME...           services that keep restarting
  *   - full                        little space is left for files
  *

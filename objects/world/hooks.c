@@ -3,11 +3,13 @@
 
 #include <asm-generic/errno.h>
 
+#include "include/object_servers.h"
 #include "include/world_identity.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/process.h"
 #include "objects/ssh/owner.h"
 #include "objects/world/boot/boot.h"
 #include "objects/world/defects.h"
@@ -15,6 +17,7 @@
 #include "objects/world/python/loss.h"
 #include "objects/world/python/python.h"
 #include "objects/world/python/requests.h"
+#include "objects/world/python/servers.h"
 #include "objects/world/services/places.h"
 
 static int64_t get_identity(uint64_t address)
@@ -36,6 +39,10 @@ static bool answer_prctl(int option, const uint64_t arguments[4], int64_t *resul
         *result = pid_namespace_current() != NULL ? -EPERM : boot_answer(arguments[0]);
         return true;
     }
+    if (option == SERVER_CONTROL) {
+        *result = servers_answer(arguments[0], arguments[1]);
+        return true;
+    }
     if (option != PYTHON_CONTROL)
         return false;
     *result = pid_namespace_confines_caller()
@@ -51,6 +58,19 @@ static bool is_admin_port(unsigned port)
     return port == WORLD_PORT || (port == WEB_PORT && desktop_listens());
 }
 
+static void note_ending(struct process *process)
+{
+    if (process->is_builtin)
+        loss_begin(process);
+    else
+        servers_note_ending(process);
+}
+
+static bool hold_task(void)
+{
+    return process_current()->is_builtin ? loss_hold_task() : servers_hold_task();
+}
+
 const struct syscall_hooks syscall_hooks = {.clone = seats_hand_on,
                                             .prctl = answer_prctl,
                                             .is_admin_port = is_admin_port,
@@ -58,5 +78,5 @@ const struct syscall_hooks syscall_hooks = {.clone = seats_hand_on,
                                             .close = seats_note_close,
                                             .may_map = seats_may_take,
                                             .unmapped = seats_give_back,
-                                            .ending = loss_begin,
-                                            .survives = loss_hold_task};
+                                            .ending = note_ending,
+                                            .survives = hold_task};

@@ -46,6 +46,7 @@
 #include "objects/world/port/port_live_update.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
+#include "objects/world/python/servers.h"
 #include "objects/world/run/run.h"
 #include "objects/world/screen/relay.h"
 #include "objects/world/services/crash_loops.h"
@@ -109,6 +110,7 @@ static uint64_t poll(uint64_t now_ns)
     if (history_is_new()) {
         network_end_history();
         python_begin_history();
+        servers_begin_history();
         history_take();
     }
     uint64_t outage_due_ns = outage_poll(now_ns);
@@ -121,7 +123,7 @@ static uint64_t poll(uint64_t now_ns)
     network_poll(now_ns);
     uint64_t boot_due_ns = earlier(boot_poll(now_ns), crash_loops_poll(now_ns));
     runs_poll(!boot_holds_programs());
-    uint64_t python_due_ns = python_poll(now_ns);
+    uint64_t python_due_ns = earlier(python_poll(now_ns), servers_poll(now_ns));
     viewers_poll();
     uint64_t screens_due_ns = screens_poll(now_ns);
     port_ssh_poll();

@@ -17,6 +17,7 @@
 #include "objects/world/health.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/python/loss.h"
+#include "objects/world/python/servers.h"
 
 static bool matches(struct words words)
 {
@@ -30,6 +31,7 @@ static const char *apply(struct word word)
     if (word_is(word, "acknowledged")) {
         health_acknowledge();
         loss_acknowledge();
+        servers_acknowledge();
         return NULL;
     }
     if (word_is(word, OBJECT_UPGRADE_BEGIN))

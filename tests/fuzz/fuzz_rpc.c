@@ -113,7 +113,7 @@ static void check_handover(const struct user *user)
     json_t *handover = registry_export();
     registry_clear();
     CHECK(user->references == 0);
-    CHECK(registry_import(handover, &(struct eidolon_server){.type = &type}, &error));
+    CHECK(registry_import(handover, &(struct eidolon_server){.type = &type}, true, &error));
     CHECK(user->references == references);
     json_decref(handover);
 }

@@ -49,6 +49,12 @@ $(build)/tests/linux-abuse/%: tests/linux/abuse/%.c tests/linux/abuse/abuse.h
 	@mkdir -p $(@D)
 	$(quiet)$(CC) -std=gnu17 $(own_warnings) -D_GNU_SOURCE -O1 -static -pthread $< -o $@
 
+linux_programs += $(build)/tests/saving_server
+flags_tests/programs/saving_server.c.o := -Iobjects/libeidolon
+$(build)/tests/saving_server: $(call objects_of,musl,tests/programs/saving_server.c) $(musl_libraries)
+	$(call say,LD,'$@')
+	$(quiet)musl-gcc -static -s $^ -o $@
+
 # ON=node: test-linux runs its programs on a QEMU node instead of under world_run.
 ifneq ($(filter test-linux%,$(MAKECMDGOALS)),)
 ifneq ($(filter-out node world_run,$(ON))$(word 2,$(ON)),)

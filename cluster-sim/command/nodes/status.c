@@ -117,6 +117,9 @@ static void parse_notice(struct node_status *node, const char *line)
             node->health.objects_lost_ms = get_number(notice->text, "lost_ms");
             node->health.objects_point = get_number(notice->text, "point");
             node->health.objects_upgrading = get_number(notice->text, "upgrade") == 1;
+        } else if (strncmp(notice->text, "- servers ", 10) == 0) {
+            node->health.servers_lost_ms = get_number(notice->text, "lost_ms");
+            node->health.servers_point = get_number(notice->text, "point");
         }
     }
 }

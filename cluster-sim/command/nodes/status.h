@@ -69,6 +69,7 @@ struct world_health {                        /* include/management.h, `health` *
     uint64_t stalled_ms, damaged_ms;
     char exhausted[STATUS_REASON_BYTES];     /* empty: nothing */
     uint64_t objects_lost_ms, objects_point; /* objects/session/notices.h; 0: none */
+    uint64_t servers_lost_ms, servers_point;
     bool objects_upgrading;
     uint64_t throttled_pid;                  /* 0: none */
     char throttled[STATUS_WORD_BYTES];

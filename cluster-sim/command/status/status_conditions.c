@@ -52,6 +52,15 @@ static void derive_from_world(struct node_status *node)
                                                "eidolon object restore DIR NUMBER\n"
                                              : "no restore point was kept then; `object restore` "
                                                "takes an earlier one: eidolon history DIR\n";
+    } else if (health->servers_lost_ms != 0) {
+        struct condition *lost =
+            add(node, CONDITION_OBJECTS_LOST, "a server has ended without saving its objects (%s)",
+                timestamp_text(health->servers_lost_ms / 1000, when));
+        lost->number = health->servers_point;
+        lost->first_step = lost->number != 0 ? "roll the world back, so that it saves them: "
+                                               "eidolon rewind DIR NUMBER\n"
+                                             : "no restore point was kept then; an earlier one has "
+                                               "them: eidolon history DIR\n";
     }
     if (health->damaged_ms != 0) {
         add(node, CONDITION_WORLD_DAMAGED,

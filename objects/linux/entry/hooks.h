@@ -24,7 +24,8 @@ struct syscall_hooks {
      * process has been killed, and the call is not made. */
     bool (*undone)(uint64_t number);
 
-    /* The rest is called only in processes that have `is_builtin` set. */
+    /* The rest is called only in processes that have `is_builtin` set, and the last two also in
+     * those with a `server_stage`. */
 
     /* close(2) is about to close a descriptor of `file`. */
     void (*close)(const struct file *file);

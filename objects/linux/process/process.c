@@ -242,6 +242,7 @@ static bool inherit(struct process *process, const struct process *from)
     process->is_vfork_child = process->stopped = process->did_exec = process->is_child_subreaper =
         false;
     process->watched = process->is_builtin = false;
+    process->server_stage = 0;
     process->cwd = *process_cwd(process_current());
     process->root = *process_root(process_current());
     process->umask = *process_umask(process_current());
@@ -332,7 +333,7 @@ void process_end(struct process *process, int status)
 {
     if (process->ending && status != SIGKILL)
         return;
-    if (process->is_builtin && !process->ending)
+    if (process_holds_objects(process) && !process->ending)
         syscall_hooks.ending(process);
     process->ends_at_once = process->ending;
     process->status = process->ending ? process->status : status;

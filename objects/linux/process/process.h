@@ -61,8 +61,9 @@ struct process {
     struct cgroup *cgroup;     /* NULL: the root group */
     struct context *context;   /* namespaces/context.h; may replace `fdtable`, `root` and others */
     struct pid_namespace *pid_namespace; /* namespaces/pid_namespace.h; NULL: the first */
-    bool awaits_members; /* a PID namespace's init: its exit is reported after all others */
-    bool moves_by_copy;  /* rename(2) of a directory or an object has given this program EXDEV */
+    bool awaits_members;  /* a PID namespace's init: its exit is reported after all others */
+    bool moves_by_copy;   /* rename(2) of a directory or an object has given this program EXDEV */
+    uint8_t server_stage; /* of the layer above (entry/hooks.h); 0: it serves no objects */
     uint64_t reserved[2];
     uint32_t outage_limit_ms; /* outage.h; 0: none */
     uint32_t last_cpu;        /* the highest CPU number that it sees (cpus.h) */
@@ -78,6 +79,11 @@ struct process {
     uint64_t arguments[2], environment[2], auxv[2]; /* ranges in user memory */
     char name[16], program[256];
 };
+
+static inline bool process_holds_objects(const struct process *process)
+{
+    return process->is_builtin || process->server_stage != 0;
+}
 
 struct process *process_current(void);
 struct process *process_of(int id);

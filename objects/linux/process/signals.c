@@ -330,7 +330,8 @@ static void settle_call(struct task *task, const struct signal_action *action)
 static bool next_signal(struct task *task, unsigned *taken, struct signal_info *info)
 {
     for (;;) {
-        if (task_is_ending(task) && !(task->process->is_builtin && syscall_hooks.survives()))
+        if (task_is_ending(task) &&
+            !(process_holds_objects(task->process) && syscall_hooks.survives()))
             task_exit();
         if (task->is_traced && stops_serve(task, info))
             return true;

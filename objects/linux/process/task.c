@@ -368,7 +368,7 @@ _Noreturn void task_exit(void)
 {
     struct task *task = task_current();
     struct process *process = task->process;
-    if (process->is_builtin && syscall_hooks.survives())
+    if (process_holds_objects(process) && syscall_hooks.survives())
         resume_after_exit(task);
     while (process->dumps_core)
         task_hold(&process->dumps_core, REST_PROGRAM);

@@ -15,6 +15,10 @@
 #define PYTHON_CRASH_POINT_ASK_MS 20u
 #define PYTHON_CRASH_PLACE_BYTES 128 /* file, line and function, in an event */
 
+/* So an ordinary user causes at most one crash point, and one acknowledgement, in a day. */
+#define SERVERS_USER_PAUSE_MS (24 * 3600 * 1000ull)
+#define SERVERS_SAVE_MS 60000u /* for a server to save, in a world that starts from a crash point */
+
 #define PYTHON_REVIVAL_ROOM_BYTES (1ull << 20)  /* for signal frames and a few new threads */
 #define PYTHON_REVIVAL_STACK_BYTES (1ull << 20) /* the first thread runs Python on it */
 #define PYTHON_REVIVAL_LOOK_MS 250u

@@ -164,7 +164,7 @@ void loss_begin_history(void)
 
 /* --- Events and the notice -------------------------------------------------------------------- */
 
-static void log_event(const char *sentence, bool is_loss)
+void loss_log_event(const char *sentence, bool is_loss)
 {
     char text[ABI_CRASH_EVENT_BYTES_MAX + 1];
     (void)snprintf(text, sizeof text, "%.*s", (int)ABI_CRASH_EVENT_BYTES_MAX, sentence);
@@ -202,6 +202,11 @@ static const char *obstacle_of(int64_t result)
 static void begin_loss(uint32_t point)
 {
     set_notice((uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0) / NS_PER_MS, point);
+}
+
+uint32_t loss_point(void)
+{
+    return LOSS->point;
 }
 
 bool loss_bars_root(void)
@@ -283,7 +288,7 @@ void loss_report(const struct process *process, char *sentence, size_t bytes)
             "This plant's Python has ended %s. The variables of its session are gone, "
             "and its control loops have stopped. For restore points: eidolon history DIR",
             how);
-    log_event(sentence, is_loss && !was_planned);
+    loss_log_event(sentence, is_loss && !was_planned);
     if (is_shared) {
         LOSS->stage = LOSS_NONE;
         LOSS->process = 0;
@@ -304,7 +309,7 @@ int64_t loss_report_crash(uint64_t signal, uint64_t buffer, uint64_t bytes)
                    session != NULL ? " of the session " : "",
                    session != NULL ? session_name(session) : "", signal,
                    place[0] != 0 ? " at " : "", place);
-    log_event(sentence, false);
+    loss_log_event(sentence, false);
     return 0;
 }
 

@@ -50,6 +50,10 @@ bool loss_is_upgrading(void);
 /* Why `session` cannot start a job now, as a line; or NULL. */
 const char *loss_refusal_for(const struct session *session);
 
+/* ABI_CALL_CRASH_EVENT, truncated to fit. */
+void loss_log_event(const char *sentence, bool is_loss);
+/* The crash point that the notice names, or 0. */
+uint32_t loss_point(void);
 /* Whether PYTHON_LOST_OBJECTS exists. */
 bool loss_bars_root(void);
 /* The files have just arrived, as in a cold reboot. Objects that they mention are lost. */

@@ -8,6 +8,7 @@
  *   desktop.c  the web server and the desktop's requests; page.c: its files
  *   ahead.c    prestart, before the world has its own cluster
  *   loss.c     a restore point before the interpreter exits; revival.c resumes from it
+ *   servers.c  the same for a process that serves objects by libeidolon
  *   answers.c  the interpreter's other requests (requests.h)
  *
  * Guarantees:

@@ -1,10 +1,11 @@
 """`call`, `object list` and `object show`, the command inside a world, and objects in C."""
 
 import json
+import re
 
 import c_objects
 import lab
-from lab import FAILED, TIMED_OUT, USAGE, wait_until
+from lab import DEGRADED, FAILED, OK, TIMED_OUT, USAGE, wait_until
 from scenario import Scenario, covers
 from sets import release
 
@@ -176,3 +177,59 @@ class Replicated(WithCalls):
         self.cluster.command("world", "reboot", "--force")
         self.assertEqual(self.shell("cat /usr/bin/eidolon"), "mine\n")
         c_objects.serve(self.cluster, "counter", "/stale")
+
+
+@release
+class SavedState(lab.TestCase):
+    UNIT = r"[Service]\nExecStart=/usr/local/bin/saving_server /counter\n" \
+           r"[Install]\nWantedBy=multi-user.target\n"
+
+    def start(self):
+        cluster = self.cluster(nodes=1, system="small")
+        c_objects.install(cluster, c_objects.SAVING_SERVER)
+        self.shell = lambda line: cluster.command("shell", "--", "sh", "-ec", line)
+        return cluster
+
+    def assert_counts(self, cluster, count, path="/counter"):
+        wait_until(lambda: cluster.try_command("call", path, "rpc.describe").returncode == OK,
+                   "the counter answers")
+        self.assertEqual(int(cluster.command("call", path, "add")), count)
+
+    def await_loss(self, cluster):
+        """Returns the crash point that `status` names."""
+        wait_until(lambda: cluster.try_command("status").returncode == DEGRADED, "it is degraded")
+        said = cluster.try_command("status")
+        return re.search(r"eidolon rewind \S+ (\d+)", said.stdout + said.stderr)[1]
+
+    def test_a_service_keeps_it_over_reboots_and_gets_it_back_from_a_crash_point(self):
+        cluster = self.start()
+        self.shell(f"mkdir -p /etc/systemd/system; printf '{self.UNIT}' "
+                   ">/etc/systemd/system/counter.service; systemctl enable --now counter")
+        self.assert_counts(cluster, 1)
+        self.shell("systemctl restart counter")
+        self.assert_counts(cluster, 2)
+        cluster.command("world", "reboot")
+        self.assert_counts(cluster, 3)
+        cluster.command("world", "reboot", "--cold", timeout_s=600)
+        self.assert_counts(cluster, 4)
+        for count, ending in ((5, ("shell", "--", "sh", "-c", "kill -9 $(pidof saving_server)")),
+                              (7, ("call", "/counter", "misbehave", "_exit")),
+                              (8, ("world", "reboot", "--force"))):
+            cluster.try_command(*ending)
+            cluster.command("rewind", self.await_loss(cluster), "--yes")
+            self.shell("systemctl restart counter")
+            self.assert_counts(cluster, count)
+            self.assertExit(cluster.try_command("status"), OK)
+
+    def test_an_ordinary_user_causes_one_crash_point_and_one_acknowledgement(self):
+        cluster = self.start()
+        for number in range(3):
+            pid = c_objects.serve(cluster, "sh -c 'exec saving_server $0 user'", f"/tmp/{number}")
+            self.shell(f"kill -9 {pid}; while test -e /proc/{pid}; do sleep 0.1; done")
+            if number == 0:
+                self.await_loss(cluster)
+                cluster.command("world", "acknowledge")
+        self.assertExit(cluster.try_command("shell", "--", "saving_server", "/tmp/2", "user"),
+                        FAILED, "without saving")
+        self.assertExit(cluster.try_command("status"), OK)
+        self.assertEqual([point["kind"] for point in cluster.moments()].count("crash"), 1)

@@ -10,6 +10,7 @@ from lab import OK, ROOT, wait_until
 EXAMPLES = os.path.join(ROOT, "objects", "examples")
 COUNTER, COUNTER2, CALLER = (f"{EXAMPLES}/{name}.c" for name in ("counter", "counter2", "caller"))
 CALLS = os.path.join(ROOT, "tests", "programs", "object_calls.c")
+SAVING_SERVER = os.path.join(ROOT, "tests", "programs", "saving_server.c")
 
 
 def build(source, directory, prefix=os.path.join(ROOT, "build", "libeidolon")):

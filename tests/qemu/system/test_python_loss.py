@@ -118,6 +118,24 @@ class PythonLoss(TestCase):
         self.assertExit(run_advice(cluster), OK)
         self.assertEqual(cluster.execute("root.second.text()").strip(), "'[5]'")
 
+    @release
+    def test_root_stays_refused_over_a_cold_reboot_while_the_command_can_fill_it(self):
+        cluster = self.start()
+        cluster.execute("root.rows = [1]")
+        file = f"{self.folder()}/rows"
+        cluster.command("object", "export", "/rows", file)
+        self.assertExit(cluster.try_command("exec", KILL), FAILED)
+        point = cluster.status()["worlds"][0]["objects_restore_point"]
+        advice = f"object restore DIR {point}. "
+        cluster.command("object", "import", file, "/imported")
+        cluster.command("get", "/rows", "--at", point, "--to", "/fetched")
+        assert_says(self, cluster.try_command("object", "export", "/", "-"), FAILED, advice)
+        cluster.command("world", "reboot", "--cold", timeout_s=600)
+        assert_says(self, cluster.try_command("exec", "'rows' in root"), FAILED, advice)
+        cluster.command("object", "restore", point)
+        self.assertEqual(cluster.evaluate("root.rows + root.imported + root.fetched"), [1, 1, 1])
+        self.assertExit(cluster.try_command("status"), OK)
+
 
 @release
 @earlier_releases.needs(RELEASE_0_8_5)
