@@ -15,7 +15,7 @@ import typing
 from collections import abc
 from typing import Any
 
-from _rpc import access, client, codec, records, signatures
+from _rpc import access, client, codec, limits, records, signatures
 from _rpc.records import Member, Record
 
 Names = dict[str, Any]  # in which an annotation that is a string is evaluated
@@ -77,8 +77,10 @@ def names_of(cls: type, outer: Any = None) -> Any:
 
 
 def hints_of(cls: type) -> dict[str, tuple[Any, Names]]:
+    import inspect
+
     return {name: (hint, names) for base in reversed(cls.__mro__)
-            if isinstance(own := vars(base).get("__annotations__"), dict)
+            if (own := inspect.get_annotations(base))
             for names in [names_of(base)] for name, hint in own.items()}
 
 
@@ -114,10 +116,13 @@ class Builder:
     """For one call, since a deployment changes classes in place."""
 
     def __init__(self, is_result: bool = False) -> None:
-        self.is_result = is_result
+        self.is_result, self.steps_left = is_result, limits.BUILDING_STEPS
         self.known: dict[type, dict[str, tuple[Any, Names]]] = {}
 
     def build(self, value: Any, hint: Any, names: Names, place: str) -> Any:
+        self.steps_left -= 1
+        if self.steps_left < 0:
+            raise Mismatch(place, "too many alternatives of unions have been tried")
         hint = resolve(hint, names)
         origin, parts = typing.get_origin(hint) or hint, typing.get_args(hint)
         if origin in (typing.Union, types.UnionType):

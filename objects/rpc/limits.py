@@ -6,6 +6,7 @@ MESSAGE_BYTES = 4 << 20  # a small world has 32 MiB free, and holds a message ab
 UNOPENED_BYTES = 512  # every user can connect to the socket of references
 NESTING = 64
 VALUES = 500_000  # in a message: each takes up to 30 times the memory of its text
+BUILDING_STEPS = 2 * VALUES  # for a request: nested unions can take exponential time
 BATCH = 1000
 DIGITS = 4300  # of a number; conversion takes quadratic time
 KEYS_PER_HASH = 8  # in a mapping, for the same reason

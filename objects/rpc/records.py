@@ -99,6 +99,9 @@ def read_only(value: Any) -> Any:
     if type(value) is dict:
         return DictCopy(zip(value, map(read_only, value.values())))
     if type(value) is Record or is_frozen(type(value)) and not hasattr(value, "_value_"):
+        import copy
+
+        value = copy.copy(value)  # a reference can lead to one of this process
         for name, field in list(fields_of(value).items()):
             object.__setattr__(value, name, read_only(field))
     return SetCopy(value) if type(value) is set else value

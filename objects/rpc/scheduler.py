@@ -5,8 +5,8 @@
 2. A suspended call resumes before any new one starts. It waits for the running one, unless that
    waits for a lock, which the suspended call may hold.
 3. A call that waits for its turn holds no thread.
-4. An event loop (`loops`) is a call that never ends, on a thread outside the pool. It resumes only
-   when no other call with its key runs, and after those that have asked before it."""
+4. An event loop (`loops`) is a call that never ends, on a thread outside the pool. It never runs beside
+   another call with its key, and resumes after those that have asked before it."""
 
 from __future__ import annotations
 
@@ -277,7 +277,8 @@ def lock_wait_of(call: Call) -> object:
         "acquire" in code.co_names or "__enter__" in code.co_names)
     user = frame.f_back if frame.f_globals is vars(threading) and frame.f_back else frame
     is_ours = user.f_globals.get("__package__") in ("_rpc", "_sessions", "importlib")
-    return (frame, frame.f_lasti) if takes_lock and not is_ours else None
+    polls_child = frame.f_globals.get("__name__") == "subprocess"  # it only tries its lock
+    return (frame, frame.f_lasti) if takes_lock and not is_ours and not polls_child else None
 
 
 def resume(call: Call) -> None:
@@ -290,7 +291,8 @@ def resume(call: Call) -> None:
             while True:
                 rivals = [other for other in pool.started if other.key == call.key and (
                     other.is_running or call.is_loop and 0 < other.ticket < call.ticket)]
-                waits = [not call.is_loop and lock_wait_of(other) for other in rivals]
+                waits = [not (call.is_loop or other.is_loop) and lock_wait_of(other)
+                         for other in rivals]
                 if (not waits or all(waits) and waits == before) and all(
                         pause.waits_for(call) for pause in pool.pauses if pause.covers(call)):
                     break

@@ -1,5 +1,7 @@
 """Mutated requests against objects/rpc, in this process. EIDOLON_FUZZ_RUNS sets their number."""
 
+import dataclasses
+import datetime
 import importlib
 import json
 import os
@@ -7,6 +9,7 @@ import random
 import sys
 import types
 import unittest
+from http import HTTPStatus
 from pathlib import Path
 from unittest import mock
 
@@ -14,15 +17,22 @@ import seeds
 
 RUNS = int(os.environ.get("EIDOLON_FUZZ_RUNS", 5000))
 SECRET = "the private value"
-METHODS = ("echo itself _hidden __class__ rpc.get rpc.set rpc.getitem rpc.setitem rpc.iter rpc.len "
+METHODS = ("echo typed itself _hidden __class__ rpc.get rpc.set rpc.getitem rpc.setitem rpc.iter rpc.len "
            "rpc.call rpc.describe rpc.grant rpc.reference rpc.open rpc.release rpc.revoke "
            "rpc.handover rpc.retire").split()
-KEYS = "$ref $bytes $text $int $float $decimal $date $datetime $map $ value _key".split()
+KEYS = ("$ref $bytes $text $int $float $decimal $date $datetime $map $ value _key $record $enum "
+        "$set $time $timedelta").split()
 SCALARS = [None, True, 0, -1, 2**64, 1e308, "", "AAE=", "nan", "sNaN", "1e99999", "2027-01-31",
            "\ud800", "\0", '\\"[', "_secret", "__dict__", "frame", "child", "public", "echo"]
 PIECES = [b"[" * 70, b'{"a":' * 70, b'"', b"\\", b"\xff", b"NaN", b"1e999", b"9" * 5000, b"]", b","]
 # Its result cannot be sent. Random lines reach that error too rarely for every seed to do so.
 FIRST_LINE = b'{"jsonrpc": "2.0", "id": 1, "method": "rpc.get", "params": ["frame"]}'
+
+
+@dataclasses.dataclass(frozen=True)
+class Record:
+    value: HTTPStatus | set[int] | dict[int, datetime.timedelta] | list["Record"] | None = None
+    _key: str = SECRET
 
 
 class Target:
@@ -33,6 +43,9 @@ class Target:
         return SECRET
 
     def echo(self, value):
+        return value
+
+    def typed(self, value: Record | list[Record] | datetime.time = Record()):
         return value
 
     def itself(self):
@@ -77,6 +90,9 @@ class Decoder(unittest.TestCase):
         for run in range(RUNS):
             if run % 20 == 0:
                 references.revoke(lambda reference: True)
+                requests.turns.declared.clear()
+                if run % 80 >= 40:
+                    requests.turns.declare(globals())
                 target = Target(Target())
                 caller = requests.Caller(os.geteuid() + run // 20 % 2, lambda: target)
             line = random_line(choose, list(references.table)) if run else FIRST_LINE

@@ -79,6 +79,18 @@ class Turn(WithHotel):
             root.room.approve()
             print(root.room.count - root.room.steps, root.room.steps > 0)""", "30 True")
 
+    def test_a_method_does_not_resume_while_another_waits_for_a_child_process(self):
+        self.prints("""
+            import subprocess
+            def run(self):
+                self.waiting = 1; subprocess.run(["sleep", "0.3"], timeout=99); self.waiting = 2
+            def watch():
+                threading.Thread(target=room.run).start()
+                while not root.room.waiting: time.sleep(0.005)
+            Room.run, Room.out = run, lambda self: (eidolon.connect("/callback")(), self.waiting)
+            root.callback = functools.partial(watch)  # so it is no part of the application
+            print(room.out())""", "[None, 2]")
+
     def test_a_pause_holds_only_its_program_and_may_be_made_by_a_call(self):
         self.world.value("class Other:\n    def echo(self, value): return value\n"
                          "root.other = Other()")
