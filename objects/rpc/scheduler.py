@@ -5,8 +5,8 @@
 2. A suspended call resumes before any new one starts. It waits for the running one, unless that
    waits for a lock, which the suspended call may hold.
 3. A call that waits for its turn holds no thread.
-4. An event loop (`loops`) is a call that never ends, on a thread outside the pool. It never runs beside
-   another call with its key, and resumes after those that have asked before it."""
+4. An event loop (`loops`) is a call that never ends, on a thread outside the pool. It never runs
+   beside another call with its key, and resumes after those that have asked before it."""
 
 from __future__ import annotations
 

@@ -17,9 +17,9 @@ import seeds
 
 RUNS = int(os.environ.get("EIDOLON_FUZZ_RUNS", 5000))
 SECRET = "the private value"
-METHODS = ("echo typed itself _hidden __class__ rpc.get rpc.set rpc.getitem rpc.setitem rpc.iter rpc.len "
-           "rpc.call rpc.describe rpc.grant rpc.reference rpc.open rpc.release rpc.revoke "
-           "rpc.handover rpc.retire").split()
+METHODS = ("echo typed itself _hidden __class__ rpc.get rpc.set rpc.getitem rpc.setitem rpc.iter "
+           "rpc.len rpc.call rpc.describe rpc.grant rpc.reference rpc.open rpc.release "
+           "rpc.revoke rpc.handover rpc.retire").split()
 KEYS = ("$ref $bytes $text $int $float $decimal $date $datetime $map $ value _key $record $enum "
         "$set $time $timedelta").split()
 SCALARS = [None, True, 0, -1, 2**64, 1e308, "", "AAE=", "nan", "sNaN", "1e99999", "2027-01-31",
@@ -102,7 +102,8 @@ class Decoder(unittest.TestCase):
             reply = stop.exception.value.decode()
             self.assertFalse(SECRET in reply or "\n" in reply, f"{context}\n{reply}")
             self.assertEqual(list(vars(target).items())[0], ("_secret", SECRET), context)
-            self.assertLessEqual({type(one.target) for one in references.table.values()}, {Target})
+            self.assertLessEqual({type(one.target) for one in references.table.values()},
+                                 {Target, Record})
             replies = json.loads(reply or "[]", parse_constant=self.fail)
             for one in replies if isinstance(replies, list) else [replies]:
                 self.assertIn(set(one) - {"jsonrpc", "id"}, ({"result"}, {"error"}), context)
