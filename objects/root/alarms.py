@@ -23,7 +23,7 @@ from types import BuiltinFunctionType, CoroutineType, FunctionType, MethodType, 
 import _world
 from _rpc import errors, failures, limits, requests, scheduler, turns
 
-from _sessions import session, tree
+from _sessions import folders, session, tree, tree
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -130,6 +130,7 @@ def call_at(when: object, target: Any, *arguments: Any) -> Alarm:
     if not callable(getattr(target, method)):
         raise TypeError(f"{failures.name_of(target, method)} is not a method")
     alarm = Alarm(seconds_of(when), target, method, arguments)
+    folders.announce_objects(True)
     with lock:
         if len(active) >= ALARMS_MAX:
             raise RuntimeError(f"{ALARMS_MAX} alarms are pending, which is the limit; cancel some")
@@ -153,6 +154,7 @@ def schedule(loaded: Iterable[Alarm]) -> None:
     """Activates unpickled alarms, except those that are pending, have fired or were cancelled."""
     check_process()
     for alarm in sorted(loaded, key=lambda alarm: alarm._order):
+        folders.announce_objects(True)
         with lock:
             if not alarm._is_over and alarm not in active:
                 alarm._order = next(orders)
@@ -235,6 +237,8 @@ def move_due_alarm() -> Attempt | None:
 
 
 def watch() -> None:
+    while tree.refusal():  # restored alarms would fail at their first use of `root`
+        time.sleep(SHORTAGE_S)
     while True:
         try:
             with lock:

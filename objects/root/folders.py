@@ -41,7 +41,7 @@ marks_announced = 0
 def announce_objects(has_others: bool = False) -> None:
     """Lets the Linux layer know whether a crash would take objects with it."""
     global has_unmarked, is_announced, marks_announced
-    if is_announced is None:
+    if is_announced is None or has_others and has_unmarked and is_announced:
         return
     with changing:
         has_unmarked, count = has_unmarked or has_others, len(marks)

@@ -61,6 +61,15 @@ class Loss(unittest.TestCase):
         self.crash()
         self.raises(REFUSAL, "'a/b' in root")
 
+    def test_an_alarm_counts_and_none_fires_meanwhile(self):
+        self.value("import eidolon, time; eidolon.call_at(time.time() + 1e6, print)")
+        self.crash()
+        self.raises(REFUSAL, "list(root)")
+        self.value("import eidolon; eidolon.call_at(0, lambda: setattr(root, 'fired', 1))")
+        self.world.rest()
+        self.acknowledge()
+        self.world.pass_time(lambda: self.value("'fired' in root") == "True", "it has fired")
+
     def test_the_desktop_runs_and_has_the_reason(self):
         self.value("root.seats = [1]")
         self.crash()

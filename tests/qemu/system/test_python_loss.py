@@ -133,7 +133,7 @@ class PythonLoss(TestCase):
         cluster.command("world", "reboot", "--cold", timeout_s=600)
         assert_says(self, cluster.try_command("exec", "'rows' in root"), FAILED, advice)
         cluster.command("object", "restore", point)
-        self.assertEqual(cluster.evaluate("root.rows + root.imported + root.fetched"), [1, 1, 1])
+        cluster.execute("assert root.rows == root.imported == root.fetched == [1]")
         self.assertExit(cluster.try_command("status"), OK)
 
 

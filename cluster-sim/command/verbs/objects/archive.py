@@ -89,6 +89,8 @@ def copy_bytes(source: Any, target: Any, size: int) -> None:
 
 def select_entries(digits: str) -> tuple[str, bool, list[Entry]]:
     """Returns `top`, whether that is an object, and the objects."""
+    if reason := getattr(tree, "refusal", str)():  # since release 0.16
+        sys.exit(reason)
     top, entries = clean_path(digits), list(objects_in_tree())
     value, path = past.find(top[1:], past.path_from(digits).endswith("/")) if top else (None, "")
     if value is nodes.NOTHING or path and not os.path.lexists(path):
