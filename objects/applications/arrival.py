@@ -22,7 +22,7 @@ from _sessions.statements import File
 
 DECLARATIONS = (ast.Import, ast.ImportFrom, ast.Assign, ast.AnnAssign, ast.Pass, ast.ClassDef,
                 *statements.FUNCTIONS)
-HOLDERS_OF_STEP = 3  # of an argument: the step, the parameter, and sys.getrefcount
+HOLDERS_OF_STEP = 4  # of an argument: the step, its slice, the parameter, and sys.getrefcount
 
 
 # --- In pickles

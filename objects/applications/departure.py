@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import contextlib
 import enum
+import functools
 import io
-import os
 import sys
 from collections.abc import Callable, Iterator
 from types import FunctionType, ModuleType
@@ -49,6 +49,14 @@ def program_with(thing: Any, module: str, qualified_name: str) -> Any:
     return program if module == "__main__" and program and program.main() is None else None
 
 
+@functools.cache
+def sentinels() -> dict[int, tuple[str, str]]:
+    """The name and module of each plain `object()` in a variable, by its id."""
+    return {id(value): (name, module_name) for program in list(modules.all_programs)
+            for module_name, module in own_modules(program).items()
+            for name, value in list(vars(module).items()) if type(value) is object}
+
+
 def is_alike(live: Any, fresh: Any) -> bool:
     """Whether the source gives the same thing, but for attributes that can be assigned."""
     if not isinstance(live, type) or not isinstance(fresh, type):
@@ -79,7 +87,6 @@ def sources_for(program: Any, loaded: dict[str, ModuleType]) -> dict[str, Any]:
 class Departure:
     def __init__(self, program: Any) -> None:
         self.program, self.live = program, own_modules(program)
-        self.token = os.urandom(12)
         variables = {name: {key: value for key, value in list(vars(module).items())
                             if type(value) in snapshot.SCALARS and key[:2] != "__"}
                      for name, module in self.live.items()}

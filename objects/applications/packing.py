@@ -12,6 +12,7 @@ import collections
 import copyreg
 import dis
 import io
+import os
 import threading
 import types
 from collections.abc import Callable, Iterator
@@ -164,8 +165,8 @@ class Packer(values.Packer):  # type: ignore[misc]
             departures[program] = departure.Departure(program)
         return departures[program]
 
-    def by_name(self, thing: Any, name: str) -> tuple[Any, ...] | None:
-        module = str(getattr(thing, "__module__", ""))
+    def by_name(self, thing: Any, name: str, module: str = "") -> tuple[Any, ...] | None:
+        module = module or str(getattr(thing, "__module__", ""))
         program = departure.program_with(thing, module, name)
         if program is None or module == "__main__" and not program.script or (
                 not self.departure_of(program).has(module, name, thing)):
@@ -176,7 +177,8 @@ class Packer(values.Packer):  # type: ignore[misc]
         leaving = self.departure_of(program)
         self.steps += (None, program), *leaving.steps(self.can_go)
         self.seen.update((program, name) for name in leaving.script_names)
-        return arrival.make_program, (leaving.token, leaving.description)
+        return arrival.make_program, (values.tokens.setdefault(program, os.urandom(12)),
+                                      leaving.description)
 
     def can_go(self, value: Any, name: str) -> bool:
         """False: it is a library's object, such as a connection, that is better made again."""
@@ -184,7 +186,7 @@ class Packer(values.Packer):  # type: ignore[misc]
                 is_users(value) or hasattr(value, "__next__") and not hasattr(value, "fileno")):
             return True
         file, others = io.BytesIO(), {}
-        trial = Probe(file, value, others)
+        trial = Probe(file, others)
         try:
             values.Packer.dump(trial, value)
             values.read(io.BytesIO(file.getvalue()), lambda place: others[place[0]])
@@ -250,6 +252,8 @@ class Packer(values.Packer):  # type: ignore[misc]
     def of_instance(self, thing: Any) -> Any:
         kind = type(thing)
         self.has_byte_code |= kind is types.CodeType
+        if kind is object and id(thing) in (places := departure.sentinels()):
+            return self.by_name(thing, *places[id(thing)]) or NotImplemented
         if kind is Table:
             return self.of_table(thing.table)
         if kind in (collections.defaultdict, collections.OrderedDict, collections.Counter) and (
@@ -286,14 +290,15 @@ def without_waiters(primitive: Any) -> dict[str, Any]:
 class Probe(Packer):
     """Packs a library's object without the users' things in it, which stand in `others`."""
 
-    def __init__(self, file: Any, top: object, others: dict[int, object]) -> None:
-        self.top, self.others = top, others
+    def __init__(self, file: Any, others: dict[int, object]) -> None:
+        self.others = others
         super().__init__(file, {})
 
     def identify(self, thing: Any) -> object:
         is_code = isinstance(thing, values.CODE) and not values.is_library(
             getattr(thing, "__module__", None) or getattr(thing, "__name__", ""))
-        if type(thing) in PLAIN or not (is_code or is_users(thing) or type(thing) is tree.Directory):
+        is_ours = issubclass(type(thing), (tree.Directory, modules.Program))
+        if type(thing) in PLAIN or not (is_code or is_ours or is_users(thing)):
             return None
         self.others[id(thing)] = thing
         return (id(thing),)

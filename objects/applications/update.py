@@ -188,8 +188,9 @@ def check_version(old: type, new: type) -> None:
                       "or a higher one, or return to a restore point with `eidolon rewind`")
 
 
-def conversion_for(cls: type, old: type, new: type) -> Callable[[Any], Any] | None:
-    """Return what converts the instances of `cls`, which is or derives from `old`."""
+def conversion_for(cls: type, old: type, new: type) -> tuple[Any, ...] | None:
+    """Return the function that converts the instances of `cls`, which is or derives from `old`;
+    and its further arguments."""
     definer = next((base for base in new.__mro__ if "__upgrade__" in vars(base)), None)
     before, after = version_of(old), version_of(new)
     if definer is None:
@@ -204,7 +205,7 @@ def conversion_for(cls: type, old: type, new: type) -> Callable[[Any], Any] | No
         return None
     takes_version = type(upgrade) is FunctionType and (
         upgrade.__code__.co_argcount - len(upgrade.__defaults__ or ()) == 2)
-    return (lambda obj: upgrade(obj, before or 0)) if takes_version else upgrade
+    return (upgrade, before or 0) if takes_version else (upgrade,)
 
 
 def fields_to_store(cls: type, new: type) -> dict[str, Any]:
@@ -328,6 +329,7 @@ class Transaction:
         self.records: list[Any] = []  # of the objects that control loops share
         self.saved = snapshot.Snapshot()
         self.swaps, self.tables = Private(), Private()
+        self.conversions: set[tuple[int, Any]] = set()  # ids of classes, with the functions
         self.has_collected = False
 
     def run(self, work: Callable[[], object], program: object = None) -> None:
@@ -421,7 +423,7 @@ class Update:
         # Parallel lists: the instances, and the classes and hashes that they had.
         self.objects, self.classes, self.hashes = Private(), Private(), Private()
         # By the id of a class in the family.
-        self.conversions: dict[int, Callable[[Any], Any]] = {}
+        self.conversions: dict[int, tuple[Any, ...]] = {}
         self.fields: dict[int, dict[str, Any]] = {}
         self.reversals = Private()  # the calls that undo `switch`
         self.lasting_bases = [base for base in new.__mro__[1:]
@@ -552,16 +554,19 @@ class Update:
 
     def convert(self) -> None:
         """A base's `__upgrade__` has had its turn, so `super().__upgrade__()` does nothing."""
-        if not self.conversions:
+        done = self.transaction.conversions  # a subclass may have taken the same one from a base
+        due = {key: one for key, one in self.conversions.items() if (key, one[0]) not in done}
+        done.update((key, one[0]) for key, one in due.items())
+        if not due:
             return
         masks = [(base, "__upgrade__", vars(base)["__upgrade__"], lambda *arguments: None)
                  for base in self.lasting_bases if "__upgrade__" in vars(base)]
         for mask in masks:
             self.swap(heap.swap_class_attribute, *mask)
         for obj, cls in zip(self.objects, self.classes):
-            if (conversion := self.conversions.get(id(cls))) is not None:
+            if (conversion := due.get(id(cls))) is not None:
                 self.converted_count += 1
-                if isinstance(conversion(obj), (CoroutineType, GeneratorType)):
+                if isinstance(conversion[0](obj, *conversion[1:]), (CoroutineType, GeneratorType)):
                     raise refusal(self.new, "__upgrade__ must be neither async nor a generator")
         for base, name, own, nothing in masks:
             self.swap(heap.swap_class_attribute, base, name, nothing, own)

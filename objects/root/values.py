@@ -306,6 +306,6 @@ def read(file: Any, at_place: Callable[[Any], Any], arrived: list[Any] | None = 
     for step in steps:
         if step[0] is not None:
             step[0](*step[1:])
-        elif arrived is not None:
-            arrived += step[1:]
+    if arrived is not None:
+        arrived += [one for step in steps if step[0] is None for one in step[1:]]
     return value

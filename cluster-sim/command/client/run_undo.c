@@ -12,7 +12,7 @@
 /* An earlier Python has no applications. If the question raises, so will the program. */
 static enum outcome ask_is_due(const struct cluster *cluster, const char *literal, bool *is_due)
 {
-    char source[8 * PATH_MAX], *answer = NULL;
+    char source[8 * PATH_MAX], session[COMMAND_SESSION_NAME_BYTES_MAX + 1], *answer = NULL;
     size_t bytes = 0;
     (void)snprintf(source, sizeof source,
                    "hasattr(s := __import__('_sessions'), 'modules') and "
@@ -23,7 +23,8 @@ static enum outcome ask_is_due(const struct cluster *cluster, const char *litera
                                    .target = "/run/deploy",
                                    .greeting = "run 1",
                                    .source = source,
-                                   .bytes = strlen(source)};
+                                   .bytes = strlen(source),
+                                   .session = session};
     const enum outcome outcome = exec_ask(&request, &answer, &bytes);
     const bool has_answered = request.unknown || bytes > 0;
     *is_due = outcome == OUTCOME_OK && bytes > 0 && strncmp(answer, "True", strlen("True")) == 0;

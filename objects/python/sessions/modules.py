@@ -328,5 +328,5 @@ def install() -> None:
     sys.meta_path.insert(sys.meta_path.index(external.PathFinder), Finder)
     names = vars(sys.modules["builtins"])
     names["__import__"] = _world.import_in_program(names["__import__"])
-    for function in Loader.exec_module, Program.execute, Program.call:
+    for function in Loader.exec_module, Program.execute:  # tracebacks leave these out
         function.__code__ = function.__code__.replace(co_filename="<frozen importlib._bootstrap>")

@@ -1,0 +1,52 @@
+"""A world in which the files of a project are run, as by `eidolon run`."""
+
+import itertools
+import textwrap
+
+from world import WorldTest
+
+PROJECT = "/programs/shop-1a2b"
+APPLICATION = "import eidolon\neidolon.application()\n"
+WRITE = """
+import os
+for path, text in %r.items():
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with open(path, "w") as file:
+        file.write(text)
+"""
+numbers = itertools.count()
+
+
+class ProjectTest(WorldTest):
+    def write(self, files, project=PROJECT):
+        self.run_source(WRITE % {f"{project}/{name}": textwrap.dedent(text)
+                                 for name, text in files.items()}, "files")
+
+    def try_run(self, files, main="main.py", project=PROJECT):
+        """Returns the output, and whether it has failed. Its session has ended then."""
+        self.write(files, project)
+        name = f"run{next(numbers)}"
+        result = self.world.exec(f"__import__('eidolon').run('{project}/{main}')", name)
+        self.run_source(f"__import__('eidolon').stop('{name}')", "files")
+        return result
+
+    def deploy(self, files, **options):
+        output, has_failed = self.try_run(files, **options)
+        self.assertFalse(has_failed, output)
+        return output
+
+    def refused(self, files, words):
+        output, has_failed = self.try_run(files)
+        self.assertTrue(has_failed, output)
+        self.assertIn(words, output)
+
+    def check(self, expression, expected=True):
+        self.assertEqual(self.world.value(expression), repr(expected))
+
+    def call(self, path, method, *arguments):
+        """As another process would."""
+        return self.world.value(f"__import__('eidolon').connect({path!r}).{method}(*{arguments})")
+
+
+def application(source):
+    return APPLICATION + textwrap.dedent(source)

@@ -1,0 +1,272 @@
+"""An application's code exists once, and `eidolon run` deploys all changed files or none."""
+
+import textwrap
+
+from projects import PROJECT, ProjectTest, application
+
+MAIN = "import shop\nif 'shop' not in root: root.shop = shop.Shop()\n"
+COUNT_SEARCHES = """
+import sys
+searches = []
+sys.addaudithook(lambda event, _: event.startswith("gc.get_") and event != "gc.get_referents"
+                 and searches.append(event))
+"""
+SHOP = application("""
+    import enum, itertools
+    numbers = itertools.count(1)
+    total = 0
+    TAX = 19
+    class State(enum.Enum):
+        OPEN = 1
+    class Shop:
+        rates = {"tea": 80}
+        def __init__(self):
+            self.orders, self.callback = {}, self.name
+        def order(self):
+            global total
+            total += 1
+            self.orders[next(numbers)] = State.OPEN
+            return len(self.orders), total, self.rates["tea"], TAX
+        def name(self):
+            return "old"
+    """)
+WALLET = application("""
+    class Shop:
+        __version__ = %d
+        def __init__(self):
+            self.amount = 5
+    """)
+CONVERSION = "    def __upgrade__(self):\n        self.amount *= 100\n"
+
+
+class SharingTest(ProjectTest):
+    def test_importing_unchanged_files_changes_nothing(self):
+        self.deploy({"shop.py": SHOP, "main.py": MAIN})
+        self.run_source("root.shop.order(); root.shop.rates['tea'] = 95")
+        self.assertEqual(self.deploy({"report.py": "import shop\nprint(shop.total)"},
+                                     main="report.py"), "1\n")
+        self.run_source("import pickle, shop")
+        self.check("root.shop.order(), pickle.loads(pickle.dumps(root.shop)).orders[1] is "
+                   "shop.State.OPEN", ((2, 2, 95, 19), True))
+
+    def test_method_imports_the_modules_of_its_own_program(self):
+        source = "class Inn:\n def price(self):\n  from . import prices\n  return prices.SINGLE\n"
+        for number in 1, 2:
+            self.deploy({"inn/__init__.py": "", "inn/prices.py": "SINGLE = 0", "inn/a.py": source,
+                         "main.py": f"import inn.a, inn.prices\ninn.prices.SINGLE = {number}\n"
+                                    f"root.inn{number} = inn.a.Inn()"}, project=f"/p{number}")
+        self.check("root.inn1.price(), root.inn2.price()", (1, 2))
+        self.assertEqual((self.call("/inn1", "price"), self.call("/inn2", "price")), ("1", "2"))
+
+    def test_classes_of_a_program_keep_none_of_its_variables(self):
+        self.deploy({"shop.py": "class Shop:\n def f(self): pass", "main.py": MAIN + textwrap.dedent("""
+            import socket
+            class Note: pass
+            root.note, server = Note(), socket.create_server(("", 8001))""")})
+        self.wait_value("':1F41 ' in open('/proc/net/tcp').read()", "False")
+
+    def test_project_becomes_an_application_with_the_state_of_its_copies(self):
+        plain = SHOP.replace("eidolon.application()", "").replace("import eidolon", "")
+        self.deploy({"shop.py": plain, "main.py": MAIN})
+        self.deploy({"other.py": "import shop\nroot.other = shop.Shop()"}, main="other.py")
+        self.run_source("root.shop.order(); root.shop.rates['tea'] = 95\n"
+                        "root.more = type(root.shop)()")
+        output = self.deploy({"shop.py": SHOP.replace("old", "new").replace("19", "21")})
+        self.assertIn("Shop: 3 taken over", output)
+        self.run_source("import shop")
+        self.check("root.shop.order(), root.shop.callback(), type(root.other) is shop.Shop, "
+                   "root.shop.orders[1] is shop.State.OPEN", ((2, 2, 95, 21), "new", True, True))
+        self.assertEqual(self.deploy({}), "")
+
+    def test_second_checkout_deploys_to_the_same_application(self):
+        self.deploy({"shop.py": SHOP, "main.py": MAIN})
+        self.run_source("root.shop.order()")
+        files = {"shop.py": SHOP.replace("old", "new"), "main.py": MAIN}
+        self.deploy(files, project="/programs/unrelated-3c4d")
+        self.check("root.shop.name()", "old")
+        self.deploy(files, project="/programs/shop-5e6f")
+        self.check("root.shop.name(), root.shop.order()[0]", ("new", 2))
+
+    def test_classes_in_the_file_of_the_program(self):
+        source = SHOP + "if 'shop' not in root: root.shop = Shop()\nprint(root.shop.order())\n"
+        self.assertEqual(self.deploy({"main.py": source}), "(1, 1, 80, 19)\n")
+        self.assertEqual(self.deploy({}), "(2, 2, 80, 19)\n")
+        self.assertEqual(self.deploy({"main.py": source.replace("19", "21")}),
+                         "deployed main.py: TAX assigned again\n(3, 3, 80, 21)\n")
+
+    def test_reload_deploys(self):
+        self.write({"shop.py": SHOP}, "/lib")
+        self.run_source("import eidolon, importlib, shop; a = shop.Shop(); a.order()")
+        self.write({"shop.py": SHOP.replace("old", "new")}, "/lib")
+        self.check("eidolon.update(importlib.reload(shop).Shop) is type(a), a.name(), a.order()[0]",
+                   (True, "new", 2))
+
+
+class DeploymentTest(ProjectTest):
+    def test_new_methods_keep_state_and_identity_without_a_search_of_the_heap(self):
+        self.deploy({"shop.py": SHOP, "main.py": MAIN})
+        self.run_source("root.shop.order(); root.shop.rates['tea'] = 95\n"
+                        "hidden = frozenset([type(root.shop)])\n" + COUNT_SEARCHES)
+        changed = "\n\n" + SHOP.replace("old", "new").replace("19", "21")
+        self.assertEqual(self.deploy({"shop.py": changed}),
+                         "deployed shop.py: TAX assigned again, Shop.name changed\n")
+        added = changed.replace('"new"', 'super().__eq__(self)') + "    def more(self): return 7\n"
+        self.assertEqual(self.deploy({"shop.py": added}),
+                         "deployed shop.py: Shop.name changed, Shop.more added\n")
+        self.check("root.shop.order(), root.shop.callback(), root.shop.more(), searches, "
+                   "hidden == {type(root.shop)}", ((2, 2, 95, 21), True, 7, [], True))
+
+    def test_changed_variables_reach_the_modules_that_read_them(self):
+        shop = application("""
+            import functools, settings
+            from settings import RATE
+            DOUBLE, cache = 2 * settings.RATE, []
+            kept = [RATE]
+            log = []
+            __keep__ = ("kept",)
+            @functools.cache
+            def price(rate=RATE): return rate + 0
+            class Shop:
+                rate, seen = RATE, 0
+                log = []
+                def all(self): return RATE, DOUBLE, self.rate, price(), kept, log, self.log
+            """)
+        self.deploy({"settings.py": "RATE = 1", "shop.py": shop, "main.py": MAIN})
+        self.run_source("import shop; shop.log.append(1); shop.Shop.log.append(2); shop.price()")
+        self.deploy({"settings.py": "RATE = 5", "shop.py": shop.replace("log = []", "log: list = []")})
+        self.check("root.shop.all()", (5, 10, 5, 5, [1], [1], [2]))
+        self.deploy({"shop.py": shop.replace("+ 0", "+ 1")})
+        self.check("shop.price()", 6)
+
+    def test_conversion_runs_once_for_each_rise_of_the_version(self):
+        self.deploy({"shop.py": WALLET % 1, "main.py": MAIN})
+        self.assertIn("Shop: 1 converted", self.deploy({"shop.py": WALLET % 2 + CONVERSION}))
+        self.assertIn("does not run until __version__ rises",
+                      self.deploy({"shop.py": WALLET % 2 + CONVERSION.replace("100", "1000")}))
+        self.refused({"shop.py": WALLET % 1}, "cannot go back")
+        self.deploy({"shop.py": WALLET % 2 + CONVERSION})
+        self.check("root.shop.amount", 500)
+        self.deploy({"shop.py": WALLET % 5 + "    def __upgrade__(self, old): self.amount += old"})
+        self.check("root.shop.amount", 502)
+
+    def test_without_a_version_only_other_code_converts_again(self):
+        plain = "import eidolon, math\n@eidolon.update\nclass Shop:\n    amount = 0\n"
+        conversion = "    def __upgrade__(self):\n        %s\n        self.n = math.floor(self.n * 10)\n"
+        self.deploy({"shop.py": plain, "main.py": MAIN + "vars(root.shop).setdefault('n', 1)"})
+        for first_line in "pass", "'A docstring.'", "# a comment":
+            self.deploy({"shop.py": plain + conversion % first_line})
+        self.check("root.shop.n", 10)
+        self.deploy({"shop.py": plain + conversion % "self.n += 1"})
+        self.check("root.shop.n", 110)
+
+    def test_base_and_subclass_convert_once_each(self):
+        source = application("""
+            import dataclasses
+            @dataclasses.dataclass
+            class Base:
+                __version__ = %d
+                n: int = 1
+                %s
+                def __upgrade__(self): self.n *= 10
+            @dataclasses.dataclass
+            class Shop(Base):
+                __version__ = %d
+                def __upgrade__(self):
+                    super().__upgrade__()
+                    self.n += 1
+            """)
+        self.deploy({"shop.py": source % (1, "", 1), "main.py": MAIN})
+        self.deploy({"shop.py": source % (2, "tax: int = 19", 2)})
+        self.deploy({"shop.py": source % (2, "tax: int = 21", 2)})
+        self.check("root.shop.n, root.shop.tax, type(root.shop)(1, 2).tax", (11, 19, 2))
+
+    def test_failure_undoes_every_file(self):
+        other = "import shop\nlog = []\nclass Other:\n def f(self):\n  import lazy\n  return lazy.X"
+        self.deploy({"shop.py": SHOP, "other.py": other, "lazy.py": "X = 1",
+                     "main.py": MAIN + "import other\nroot.other = other.Other()"})
+        self.run_source("root.shop.order()")
+        shop = SHOP.replace("old", "new").replace("19", "21") + textwrap.indent(textwrap.dedent("""
+            __version__ = 1
+            def __upgrade__(self):
+                self.orders.clear()
+                eidolon.call_at(4e9, self.name)
+                %s
+            """), "    ")
+        for files, words in (
+                ({"shop.py": shop % "1 / 0", "lazy.py": "X = 2"}, "ZeroDivisionError"),
+                ({"shop.py": shop % "", "other.py": other + "\nlog.append(1)\nimport absent"}, "absent"),
+                ({"other.py": other, "lazy.py": "X = ("}, "SyntaxError"),
+                ({"lazy.py": "X = 2", "other.py": other + "\n __slots__ = ()"}, "__slots__"),
+                ({"other.py": "import shop"}, "Other = NEW_NAME")):
+            self.refused(files, words)
+            self.check("root.shop.name(), len(root.shop.orders), __import__('shop').TAX, "
+                       "__import__('other').log, __import__('eidolon').alarms()",
+                       ("old", 1, 19, [], []))
+        self.check("root.other.f()", 1)
+        self.assertIn("Shop: 1 converted", self.deploy({"other.py": other}))
+
+    def test_class_is_renamed_and_moved(self):
+        self.deploy({"shop.py": WALLET % 1 + "class Stall(Shop): pass", "main.py": MAIN})
+        self.run_source("import shop; root.stall, old = shop.Stall(), frozenset([shop.Shop])")
+        store = (WALLET % 2 + CONVERSION).replace("Shop", "Store") + "class Stall(Store): pass\n"
+        self.assertIn("Shop is now shop.Store", self.deploy({"shop.py": store + "Shop = Store"}))
+        self.deploy({"shop.py": "from stores import Store, Stall", "stores.py": store,
+                     "main.py": "import shop"})
+        self.check("repr(type(root.shop)), old == {shop.Store}, root.shop.amount, root.stall.amount,"
+                   "isinstance(root.stall, __import__('stores').Store)",
+                   ("<class 'stores.Store'>", True, 500, 500, True))
+
+    def test_enums_bases_and_keys(self):
+        source = application("""
+            import dataclasses, enum
+            class Kind(enum.Flag):
+                A, B = 1, 2
+                #member
+            @dataclasses.dataclass(frozen=True, slots=True)
+            class Slotted:
+                x: int
+                #method
+            @dataclasses.dataclass(frozen=True)
+            class Key:
+                x: int
+                #field
+            class Shop:
+                def __init__(self):
+                    self.kinds, self.table = ((Kind.A | Kind.B,),), {Key(1): Slotted(2)}
+            """)
+        self.deploy({"shop.py": source, "main.py": MAIN})
+        self.run_source("import shop; kind = frozenset([shop.Kind])")
+        self.deploy({"shop.py": source.replace("#member", "C = 4").replace("#field", "y: int = 0")
+                    .replace("#method", "def f(self): return self.x")
+                    .replace("class Shop:", "class Base: pass\nclass Shop(Base):")})
+        self.check("root.shop.kinds[0][0] is shop.Kind.A | shop.Kind(2), kind == {type(shop.Kind.C)},"
+                   "root.shop.table[shop.Key(1)].f(), type(root.shop) is shop.Shop",
+                   (True, True, 2, True))
+        self.refused({"shop.py": source}, "member C")
+
+    def test_decorators_register_nothing_twice(self):
+        source = application("""
+            handlers, plugins = [], {}
+            def handler(function):
+                handlers.append(function)
+                return function
+            @handler
+            def greet(%s): return %r
+            class Plugin:
+                def __init_subclass__(cls): plugins[cls.__name__] = cls
+            @handler
+            class Shop(Plugin):
+                %s
+            """)
+        self.deploy({"shop.py": source % ("", "a", "pass"), "main.py": MAIN})
+        self.deploy({"shop.py": source % ("x=0", "b", "def f(self): pass")})
+        self.deploy({"shop.py": source % ("x=0", "c", "def f(self): pass")})
+        self.run_source("from shop import *")
+        self.check("handlers == [greet, Shop], greet(), plugins == {'Shop': type(root.shop)}",
+                   (True, "c", True))
+
+    def test_project_that_is_no_application_any_more_says_so(self):
+        self.deploy({"shop.py": SHOP, "main.py": MAIN})
+        output = self.deploy({"shop.py": "class Shop: pass"})
+        self.assertIn(f"{PROJECT} no longer uses", output)
+        self.check("root.shop.name()", "old")
