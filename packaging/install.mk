@@ -55,6 +55,8 @@ install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/pack
 		install -D -m 644 $(build)/libeidolon/$$file "$(prefix)/$$file" || exit 1; \
 	done
 	$(quiet)install -D -m 644 -t "$(prefix)/share/doc/eidolon/examples" $(wildcard objects/examples/*.*)
+	$(quiet)for name in booking booking-2; do install -D -m 644 \
+		-t "$(prefix)/share/doc/eidolon/examples/$$name" objects/examples/$$name/*.* || exit; done
 	$(quiet)install -m 644 $(demo_files) "$(prefix)/lib/eidolon/demo"
 	$(quiet)install -m 644 $(build)/packaging/eidolon.1 "$(prefix)/share/man/man1/eidolon.1"
 	$(quiet)install -m 644 $(build)/packaging/completion.bash "$(prefix)/share/bash-completion/completions/eidolon"

@@ -1,0 +1,312 @@
+"""The booking service of the manual, through deployments, moves and faults."""
+
+import collections
+import datetime
+import http.client
+import itertools
+import json
+import os
+import pathlib
+import random
+import shutil
+import threading
+
+import compat
+import earlier_releases
+import transcript
+from lab import FAILED, OK, ROOT, TestCase, wait_until
+from scenario import WatchedCluster
+from sets import on_qemu, release, slow
+
+EXAMPLES = pathlib.Path(ROOT, "objects", "examples")
+CLIENTS, KILLS = 8, 10
+FIRST_NIGHT = datetime.date(2027, 5, 1)
+STAY = {"guest": "ann", "room": 1, "arrival": "2027-05-01"}
+
+
+def post(address, token, body):
+    """Returns the status, and the JSON of the reply."""
+    connection = http.client.HTTPConnection(*address, timeout=120)
+    try:
+        connection.request("POST", "/", body, {"Authorization": f"Bearer {token}"})
+        reply = connection.getresponse()
+        return reply.status, json.loads(reply.read() or "null")
+    finally:
+        connection.close()
+
+
+def request(method, *params):
+    return json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}, indent=1)
+
+
+class Case(TestCase):
+    def setUp(self):
+        self.project = pathlib.Path(shutil.copytree(EXAMPLES / "booking",
+                                                    os.path.join(self.folder(), "booking")))
+
+    def edit(self, name, old, new):
+        text = (self.project / name).read_text()
+        self.assertIn(old, text)
+        (self.project / name).write_text(text.replace(old, new))
+
+    def take_second_version(self):
+        shutil.copy(EXAMPLES / "booking-2" / "rooms.py", self.project)
+
+    def deploy(self, cluster):
+        return cluster.try_command("run", self.project / "main.py")
+
+    def serve(self, cluster):
+        """Returns the gateway's address, and a token."""
+        self.assertExit(self.deploy(cluster), OK)
+        cluster.command("put", self.project / "gateway.py", "--to", "/srv/")
+        cluster.command("put", self.project / "gateway.service", "--to", "/etc/systemd/system/")
+        cluster.command("shell", "--", "systemctl", "enable", "--now", "gateway")
+        wait_until(lambda: ":1F90 " in cluster.command("shell", "--", "cat", "/proc/net/tcp"),
+                   "the gateway listens")
+        return cluster.forward(8080), cluster.command("run", self.project / "grant.py").strip()
+
+
+@slow
+class Example(Case):
+    def test_the_manual_as_printed(self):
+        transcript.run(self, "docs/object-applications.md")
+
+    @release
+    def test_the_gateway_admits_only_what_the_token_permits(self):
+        cluster = self.cluster(nodes=1, system="small")
+        address, token = self.serve(cluster)
+        for wrong in "", "x", token[:-32] + "0" * 32:
+            self.assertEqual(post(address, wrong, request("confirm", 1))[0], 401)
+        for body, code in ((request("rpc.get", "rooms"), -32001), ("{", -32700), ("", -32700),
+                           (request("reserve", {**STAY, "nights": 99}), -32602)):
+            self.assertEqual(post(address, token, body)[1]["error"]["code"], code)
+        notification = json.dumps({"jsonrpc": "2.0", "method": "reserve", "params": [STAY]})
+        self.assertEqual(post(address, token, notification), (204, None))
+        self.assertEqual(post(address, token, request("confirm", 1))[1]["result"]["number"], 1)
+        cluster.execute(f"import eidolon; eidolon.revoke({token!r})")
+        self.assertEqual(post(address, token, request("confirm", 1))[0], 401)
+
+    @release
+    def test_only_a_deployment_takes_an_undo_point_which_undoes_it(self):
+        cluster = self.cluster(nodes=1, system="small")
+        points = len(cluster.moments())
+        for _ in range(2):
+            self.assertExit(self.deploy(cluster), OK)
+        self.assertEqual(len(cluster.moments()), points)
+        self.take_second_version()
+        deployed = self.deploy(cluster)
+        self.assertExit(deployed, OK, "Room: 10 converted")
+        cluster.command("rewind", deployed.stderr.splitlines()[0].split()[-1], "--yes")
+        self.assertEqual(cluster.execute("root.hotel.rooms[1].price(1)").strip(), "'80 EUR'")
+        self.assertExit(self.deploy(cluster), OK, "Room: 10 converted")
+
+    @release
+    def test_alarms_and_variables_survive_a_crash_and_reach_another_cluster(self):
+        source, target = (self.cluster(nodes=1, system="small") for _ in range(2))
+        self.assertExit(self.deploy(source), OK)
+        source.command("call", "/hotel", "reserve", json.dumps(STAY))
+        source.command("shell", "--", "sh", "-c", "kill -9 $(pidof eidolon)")
+        point = wait_until(lambda: source.status()["worlds"][0]["objects_restore_point"], "a crash")
+        self.assertExit(self.deploy(source), FAILED, "object restore")
+        source.command("object", "restore", point)
+        file = self.project.with_name("hotel.objects")
+        source.command("object", "export", "/hotel", file)
+        target.command("object", "import", file, "/hotel")
+        self.take_second_version()
+        for cluster in source, target:
+            self.assertExit(self.deploy(cluster), OK, "Room: 10 converted")
+            cluster.execute("import eidolon\nalarm, = eidolon.alarms()\n"
+                            "assert alarm is root.hotel._alarms[1] and alarm.target is root.hotel")
+            second = json.loads(cluster.command("call", "/hotel", "reserve",
+                                                json.dumps({**STAY, "room": 2})))
+            self.assertEqual((second["number"], second["price"]), (2, "80.00 EUR"))
+
+
+class Client(threading.Thread):
+    """Competes for the same nights as the others, and confirms two of three reservations."""
+
+    def __init__(self, number, address, token):
+        super().__init__(daemon=True)
+        self.address, self.token, self.random = address, token, random.Random(number)
+        self.confirmed, self.reserved, self.faults = [], [], []
+        self.conflicts = 0
+        self.may_be_refused = False
+        self.ends = threading.Event()
+
+    def call(self, method, *params):
+        """None: the service is down, and it is unknown whether the method has run."""
+        may_be_refused = self.may_be_refused
+        try:
+            status, reply = post(self.address, self.token, request(method, *params))
+        except (OSError, http.client.HTTPException) as error:
+            status, reply = error, None
+        if status != 200:
+            if not may_be_refused and not self.may_be_refused:
+                self.faults.append(status)
+            self.ends.wait(0.2)
+        elif "error" in reply and not any(words in reply["error"]["message"]
+                                          for words in ("is taken", "has expired")):
+            self.faults.append(reply)
+        return reply if status == 200 else None
+
+    def run(self):
+        while not self.ends.is_set():
+            night = len(self.confirmed) + self.random.randrange(8)
+            reply = self.call("reserve", {
+                "guest": self.name, "room": self.random.randint(1, 10),
+                "arrival": str(FIRST_NIGHT + datetime.timedelta(night)),
+                "nights": self.random.randint(1, 2)})
+            if reply is None or "error" in reply:
+                self.conflicts += reply is not None
+                continue
+            self.reserved.append(reply["result"]["number"])
+            if self.random.randrange(3):
+                reply = self.call("confirm", reply["result"]["number"])
+                self.confirmed += [reply["result"]] if reply and "result" in reply else []
+
+
+@on_qemu
+@release
+class Proof(Case):
+    LONG = True
+
+    def await_bookings(self):
+        counts = [len(client.confirmed) for client in self.clients]
+        wait_until(lambda: all(len(client.confirmed) > count or client.faults
+                               for client, count in zip(self.clients, counts)),
+                   "each client books", 300)
+
+    def kill_leader(self):
+        self.cluster.wait_ok()
+        leader = self.cluster.wait_host()
+        self.cluster.kill(leader)
+        self.await_bookings()
+        self.cluster.start_node(leader)
+
+    def deploy_new_alarm(self):
+        self.edit("hotel.py", "self.expired.append(number)", "self.expired.append(-number)")
+        self.assertExit(self.deploy(self.cluster), OK, "Hotel._expire changed")
+
+    def deploy_conversion(self):
+        self.take_second_version()
+        self.assertExit(self.deploy(self.cluster), OK, "Room: 10 converted")
+
+    def fail_to_deploy(self):
+        files = {name: (self.project / name).read_text() for name in ("hotel.py", "rooms.py")}
+        self.edit("hotel.py", "room.taken & dates:", "False:")
+        self.edit("rooms.py", "__version__ = 2", "__version__ = 3")
+        self.edit("rooms.py", "self.cents = 100 *", "self.taken.clear()\n        self.cents = 100 *")
+        self.assertExit(self.deploy(self.cluster), FAILED, "KeyError", "Nothing was deployed")
+        for name, text in files.items():
+            (self.project / name).write_text(text)
+
+    def reboot_cold(self):
+        self.cluster.wait_ok()
+        for client in self.clients:
+            client.may_be_refused = True
+        self.cluster.command("world", "reboot", "--cold", timeout_s=900)
+        self.await_bookings()
+        for client in self.clients:
+            client.may_be_refused = False
+
+    def test_eight_clients_book_through_kills_deployments_and_a_cold_reboot(self):
+        self.cluster = cluster = self.enterContext(WatchedCluster(3, system="small"))
+        address, token = self.serve(cluster)
+        cluster.execute("root.hotel.hold_s = 10")
+        self.clients = [Client(number, address, token) for number in range(CLIENTS)]
+        for client in self.clients:
+            client.start()
+            self.addCleanup(client.ends.set)
+        self.await_bookings()
+        events = {1: self.deploy_conversion, 3: self.fail_to_deploy, 5: self.reboot_cold,
+                  7: self.deploy_new_alarm}
+        for number in range(KILLS):
+            self.kill_leader()
+            events.get(number, self.await_bookings)()
+        for client in self.clients:
+            client.ends.set()
+        for client in self.clients:
+            client.join()
+        wait_until(lambda: not cluster.evaluate("len(__import__('eidolon').alarms())"),
+                   "all alarms have fired")
+
+        self.assertEqual([fault for client in self.clients for fault in client.faults], [])
+        confirmed = [one for client in self.clients for one in client.confirmed]
+        nights = collections.Counter(
+            (one["stay"]["room"], datetime.date.fromisoformat(one["stay"]["arrival"]["$date"])
+             + datetime.timedelta(days)) for one in confirmed for days in range(one["stay"]["nights"]))
+        self.assertEqual(set(nights.values()), {1})
+        stored = dict(cluster.evaluate(
+            "[(number, one.stay.guest) for number, one in root.hotel.reservations.items()]"))
+        self.assertLessEqual({(one["number"], one["stay"]["guest"]) for one in confirmed},
+                             set(stored.items()))
+        expired = cluster.evaluate("root.hotel.expired")
+        numbers = sorted([*stored, *map(abs, expired)])
+        self.assertEqual(numbers, list(range(1, cluster.evaluate(
+            "next(__import__('hotel').numbers)"))))
+        reserved = [number for client in self.clients for number in client.reserved]
+        self.assertEqual(len(reserved), len(set(reserved)))
+        self.assertEqual([sign for sign, _ in itertools.groupby(one > 0 for one in expired)],
+                         [True, False])
+        self.assertEqual(cluster.evaluate("list({one.cents for one in root.hotel.rooms.values()})"),
+                         [8000])
+        print(f"{len(confirmed)} confirmed, {len(expired)} expired, "
+              f"{sum(client.conflicts for client in self.clients)} conflicts")
+
+
+EARLIER = {
+    "settings.py": "rate = 80\ndef set_rate(new):\n    global rate\n    rate = new\n",
+    "inn.py": """\
+import dataclasses, eidolon, enum, itertools, settings
+numbers = itertools.count(1)
+class State(enum.Enum):
+    OPEN = 1
+@eidolon.update
+@dataclasses.dataclass
+class Wallet:
+    amount: int = 5
+@eidolon.update
+class Inn:
+    extras = {"tea": 2}
+    def __init__(self):
+        self.bookings, self.wallet = {}, Wallet()
+    def book(self, guest):
+        self.bookings[next(numbers)] = guest, State.OPEN
+        self.extras["tea"] += 1
+        settings.set_rate(settings.rate + 1)
+        return (sorted(self.bookings), sum(one[1] is State.OPEN for one in self.bookings.values()),
+                self.extras["tea"], settings.rate, self.wallet.amount)
+""",
+    "main.py": "import inn\nif 'inn' not in root: root.inn = inn.Inn()\n"}
+
+
+@release
+@earlier_releases.needs(compat.RELEASE_0_14_1)
+class EarlierApplication(Case):
+    def test_it_keeps_its_objects_and_is_then_deployed_in_the_new_way(self):
+        def book():
+            return json.loads(cluster.command("call", "/inn", "book", "ann"))
+
+        cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
+                                          release=compat.RELEASE_0_14_1)
+        for name, text in EARLIER.items():
+            (self.project / name).write_text(text)
+        for name in "hotel.py", "grant.py":
+            (self.project / name).unlink()
+        cluster.old.command("run", self.project / "main.py")
+        self.edit("inn.py", "int = 5", "int = 5\n    def __upgrade__(self): self.amount *= 100")
+        cluster.old.command("run", self.project / "main.py")
+        cluster.command("upgrade", timeout_s=600)
+        self.assertEqual(book(), [[1], 1, 3, 81, 500])
+        cluster.command("object", "upgrade", "--yes", timeout_s=600)
+        self.assertEqual(book(), [[1, 2], 2, 4, 82, 500])
+
+        self.edit("inn.py", "numbers =", "eidolon.application()\nnumbers =")
+        self.edit("inn.py", "@eidolon.update\n", "")
+        self.edit("inn.py", "int = 5", "int = 5\n    __version__ = 1")
+        self.assertExit(self.deploy(cluster), OK, "eidolon rewind", "Inn: 1 taken over")
+        self.assertEqual(book(), [[1, 2, 3], 3, 5, 83, 500])
+        self.edit("inn.py", "__version__ = 1", "__version__ = 2")
+        self.assertExit(self.deploy(cluster), OK, "Wallet: 1 converted")
+        self.assertEqual(book(), [[1, 2, 3, 4], 4, 6, 84, 50000])
+        self.assertExit(cluster.try_command("status"), OK)
