@@ -26,7 +26,7 @@ STAY = {"guest": "ann", "room": 1, "arrival": "2027-05-01"}
 
 def post(address, token, body):
     """Returns the status, and the JSON of the reply."""
-    connection = http.client.HTTPConnection(*address, timeout=120)
+    connection = http.client.HTTPConnection(address, timeout=120)
     try:
         connection.request("POST", "/", body, {"Authorization": f"Bearer {token}"})
         reply = connection.getresponse()
@@ -211,6 +211,7 @@ class Proof(Case):
 
     def test_eight_clients_book_through_kills_deployments_and_a_cold_reboot(self):
         self.cluster = cluster = self.enterContext(WatchedCluster(3, system="small"))
+        cluster.start()
         address, token = self.serve(cluster)
         cluster.execute("root.hotel.hold_s = 10")
         self.clients = [Client(number, address, token) for number in range(CLIENTS)]
