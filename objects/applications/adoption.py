@@ -22,7 +22,7 @@ from _sessions.statements import File
 def own_functions(cls: type) -> list[Any]:
     return [function for value in list(vars(cls).values())
             for function in redefinition.functions_behind(value)
-            if function.__globals__.get("__name__") == cls.__module__]
+            if function.__globals__.get("__name__", function.__module__) == cls.__module__]
 
 
 def module_for(cls: type, sources: dict[str, Any], scripts: set[str]) -> str | None:
