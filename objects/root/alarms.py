@@ -23,7 +23,7 @@ from types import BuiltinFunctionType, CoroutineType, FunctionType, MethodType, 
 import _world
 from _rpc import errors, failures, limits, requests, scheduler, turns
 
-from _sessions import folders, session, tree, tree
+from _sessions import folders, session, tree
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
