@@ -201,8 +201,9 @@ def export_all(sessions: list[str], with_references: bool, only: Plan = None) ->
 
 def is_plain(kind: type) -> bool:
     """If one of its instances can be pickled, all can."""
-    return all(one.__flags__ & values.HEAP_TYPE and PICKLE_HOOKS.isdisjoint(vars(one))
-               and not values.is_library(one.__module__) for one in kind.__mro__[:-1])
+    return (kind.__module__, kind.__name__) == ("_sessions.alarms", "Alarm") or all(
+        one.__flags__ & values.HEAP_TYPE and PICKLE_HOOKS.isdisjoint(vars(one))
+        and not values.is_library(one.__module__) for one in kind.__mro__[:-1])
 
 
 class Packer(past.Packer):  # type: ignore[misc]
