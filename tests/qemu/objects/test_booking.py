@@ -125,11 +125,11 @@ class Example(Case):
 class Client(threading.Thread):
     """Competes for the same nights as the others, and confirms two of three reservations."""
 
-    def __init__(self, number, address, token):
+    def __init__(self, number, address, token, clients):
         super().__init__(daemon=True)
         self.address, self.token, self.random = address, token, random.Random(number)
         self.confirmed, self.reserved, self.faults = [], [], []
-        self.conflicts = 0
+        self.clients, self.conflicts = clients, 0
         self.may_be_refused = False
         self.ends = threading.Event()
 
@@ -151,7 +151,7 @@ class Client(threading.Thread):
 
     def run(self):
         while not self.ends.is_set():
-            night = len(self.confirmed) + self.random.randrange(8)
+            night = sum(len(one.confirmed) for one in self.clients) // 3 + self.random.randrange(3)
             reply = self.call("reserve", {
                 "guest": self.name, "room": self.random.randint(1, 10),
                 "arrival": str(FIRST_NIGHT + datetime.timedelta(night)),
@@ -214,7 +214,8 @@ class Proof(Case):
         cluster.start()
         address, token = self.serve(cluster)
         cluster.execute("root.hotel.hold_s = 10")
-        self.clients = [Client(number, address, token) for number in range(CLIENTS)]
+        self.clients = []
+        self.clients += [Client(number, address, token, self.clients) for number in range(CLIENTS)]
         for client in self.clients:
             client.start()
             self.addCleanup(client.ends.set)
