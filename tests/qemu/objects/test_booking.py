@@ -267,12 +267,18 @@ class State(enum.Enum):
 @dataclasses.dataclass
 class Wallet:
     amount: int = 5
+@dataclasses.dataclass(frozen=True)
+class Door:
+    number: int
+    def is_open(self): return self in OPEN
+OPEN = {Door(1)}
 @eidolon.update
 class Inn:
     extras = {"tea": 2}
     def __init__(self):
-        self.bookings, self.wallet = {}, Wallet()
+        self.door, self.bookings, self.wallet = Door(1), {}, Wallet()
     def book(self, guest):
+        assert self.door.is_open()
         self.bookings[next(numbers)] = guest, State.OPEN
         self.extras["tea"] += 1
         settings.set_rate(settings.rate + 1)

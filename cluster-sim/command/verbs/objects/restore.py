@@ -69,10 +69,22 @@ def read_objects(file: Any, at_place: Callable[[Any], Any], byte_code: tuple[int
             sys.exit(f"these objects have byte code of Python {byte_code[1]}, which this world's "
                      f"Python {BYTE_CODE[1]} cannot run; use a world with that version")
 
-    if arrival is not None:
-        return values.read(file, at_place, arrived, check)
-    check()
-    return values.read(file, at_place)
+    if arrival is None:
+        check()
+        return values.read(file, at_place)
+    known = set(values.classes)
+    objects = values.read(file, at_place, arrived, check)
+    rehash([one for token, one in list(values.classes.items()) if token not in known
+            and isinstance(one, type) and type(one.__hash__) is types.FunctionType])
+    return objects
+
+
+def rehash(classes: list[type]) -> None:
+    """An earlier release's pickle may hash an instance before its class has got `__hash__`."""
+    heap = sessions_package.imports.own_part("heap")
+    for holder in heap.referrers(heap.instances(classes)) if classes else ():
+        if type(holder) in (set, dict) and not set(classes).isdisjoint(map(type, holder)):
+            heap.refill(holder, list(holder if type(holder) is set else holder.items()))
 
 
 def settle(arrived: list[Any], replaces: bool) -> list[str]:
