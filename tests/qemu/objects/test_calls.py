@@ -176,6 +176,7 @@ class Replicated(WithCalls):
         c_objects.serve(self.cluster, "counter", "/stale")
         self.cluster.command("world", "reboot", "--force")
         self.assertEqual(self.shell("cat /usr/bin/eidolon"), "mine\n")
+        self.cluster.command("world", "acknowledge")  # the counter could not save
         c_objects.serve(self.cluster, "counter", "/stale")
 
 

@@ -326,5 +326,6 @@ class ColdReboot(Pair):
             cluster.command("world", "reboot", "--cold", "--force")
         words = "call", "/ledger", "record", "a", "b", 1
         self.assertIn("the granted object is gone", self.near.try_command(*words).stderr)
+        self.far.command("world", "acknowledge")  # the ledger could not save
         start_ledger(self.far)
         self.assertEqual(self.near.command(*words), "1\n")
