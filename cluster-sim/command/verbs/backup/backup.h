@@ -8,17 +8,7 @@
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/history/past.h"
-
-struct restore_options {
-    const char *file;
-    const char *id;              /* of a backup in the repository `file`; NULL: its newest */
-    const char *directory;       /* the new cluster's */
-    const char *passphrase_file; /* NULL: ask */
-    bool clone;                  /* the original still runs: generate new ssh keys */
-    bool directory_only;         /* only rebuild DIR for a cluster that runs on hosts */
-    unsigned accel;              /* enum accel */
-    struct hosts hosts;          /* count 0: all nodes on this machine */
-};
+#include "cluster-sim/command/verbs/history/restore_options.h"
 
 /* Atomically create a cluster that resumes from the backup, with a node for each host, or else as
  * many as the original had. For `directory_only` see restore_directory.h. */

@@ -6,8 +6,8 @@
 #include <sys/types.h>
 
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/verbs/backup/backup.h"
 #include "cluster-sim/command/verbs/history/past.h"
+#include "cluster-sim/command/verbs/history/restore_options.h"
 
 /* `restore DIR NEW --at`: atomically create a clone with its own keys. Uses only the directory and
  * the placement in `options`. DEGRADED: it is created, but some pages are lost. */
