@@ -39,7 +39,7 @@
  *                     the old image, and a built-in agent refuses unless the store is empty
  *   agent erase       built-in only: erase the stopped node's store, keys and partition table
  *   agent resize MIB  resize the stopped node's memory and disk for a world of MIB; a disk that
- *                     cannot grow is erased (cluster-sim/command/verbs/resize.h)
+ *                     cannot grow is erased (cluster-sim/command/settings/resize.h)
  *   agent set-sizes SIZE PROGRAMS MEMORY DISK [CORES]
  *                     the same with each size in MiB, as DIR/cluster has them (since release 0.7).
  *                     CORES is 1 if omitted; agents before release 0.14 refuse it

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/compose/cli/table.h"
 #include "cluster-sim/command/table.h"
-#include "cluster-sim/command/verbs/compose/cli/table.h"
 
 enum { WIDTH = 80, USAGE_INDENT = 15, LIST_INDENT = 27, NAME_BYTES = 64 };
 

@@ -7,13 +7,13 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/cluster/enter.h"
+#include "cluster-sim/command/compose/cli/table.h"
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/nodes/roster_client.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/table.h"
-#include "cluster-sim/command/verbs/compose/cli/table.h"
-#include "cluster-sim/command/verbs/enter.h"
 #include "include/check.h"
 
 /* An option that selects a command, as in `backup --list`, may stand anywhere before `--`. */

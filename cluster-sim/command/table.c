@@ -3,20 +3,20 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/backup/recover.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/transfer.h"
+#include "cluster-sim/command/history/history.h"
+#include "cluster-sim/command/history/item.h"
+#include "cluster-sim/command/history/reset.h"
 #include "cluster-sim/command/legacy/item_object.h"
 #include "cluster-sim/command/legacy/migration.h"
 #include "cluster-sim/command/network/background.h"
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/settings/resize.h"
 #include "cluster-sim/command/state/sizes.h"
-#include "cluster-sim/command/verbs/backup/recover.h"
-#include "cluster-sim/command/verbs/history/history.h"
-#include "cluster-sim/command/verbs/history/item.h"
-#include "cluster-sim/command/verbs/reset.h"
-#include "cluster-sim/command/verbs/resize.h"
-#include "cluster-sim/command/verbs/upgrade.h"
+#include "cluster-sim/command/upgrade/upgrade.h"
 #include "include/boot_config.h"
 #include "include/release.h"
 

@@ -1,7 +1,7 @@
 """`get --at --to`: one thing of a moment comes into the present, with the objects in it.
 
 The command calls `Leaving` in the copy of that moment, which is thrown away afterwards, and
-`Coming` in the present (cluster-sim/command/verbs/history/item_python.c). Newer commands call
+`Coming` in the present (cluster-sim/command/history/item_python.c). Newer commands call
 them, too: their names and lines never change. Paths are given and told in hexadecimal digits.
 
 Files go by `tar`, all else as `values` has it. Both are put together aside, and get their name

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/compose_file/project.h"
+#include "cluster-sim/command/compose/file/project.h"
 #include "tests/fuzz/support/fuzz.h"
 
 static const char *const names[] = {"/project/compose.yaml", "/project/.env", "/project/other"};

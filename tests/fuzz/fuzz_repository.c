@@ -1,7 +1,7 @@
-/* The tree of an incremental backup, after decryption (cluster-sim/command/repository/tree.h).
+/* The tree of an incremental backup, after decryption (cluster-sim/command/backup/repository/tree.h).
  * Input: for each node that is read, a byte of flags, then edits of three bytes each. */
 /* NOLINTNEXTLINE(bugprone-suspicious-include): the command is in no library */
-#include "cluster-sim/command/repository/tree.c"
+#include "cluster-sim/command/backup/repository/tree.c"
 
 #include "tests/fuzz/support/fuzz.h"
 

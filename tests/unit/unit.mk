@@ -60,7 +60,7 @@ test_programs := $(call programs_of,$(unit_variant), \
 # --- The command ----------------------------------------------------------------------------------
 
 $(call unit_test,encrypted_file,,-lzstd)
-$(call unit_test,repository,$(filter cluster-sim/command/repository/%,$(command_sources)) \
+$(call unit_test,repository,$(filter cluster-sim/command/backup/repository/%,$(command_sources)) \
 	$(call in_command,disks/encrypted_file base/amount base/file base/progress), \
 	-lzstd $(call wrap,write fsync rename unlink mkdir crypto_pwhash_argon2id))
 $(call unit_test,tar_write,$(call in_command,client/tar_write base/file base/outcome),-larchive)
@@ -70,31 +70,31 @@ $(call unit_test,stopped_rewind page_rescue, \
 	$(call in_command,$(addprefix disks/,disk_knowledge page_rescue page_view store_file)))
 $(call unit_test,page_rescue,,$(call wrap,log_open))
 $(call unit_test,disk_cache,$(call in_command,state/disk_cache))
-$(call unit_test,selfcheck_judging,$(call in_command,verbs/check/measurements))
+$(call unit_test,selfcheck_judging,$(call in_command,install/check/measurements))
 $(call unit_test,page_view,$(call in_command,disks/page_view))
 
 # What a user types.
 $(call unit_test,arguments,$(call in_command,base/amount base/arguments base/file base/outcome))
 
-compose_reader := $(filter cluster-sim/command/compose_file/%,$(command_sources)) \
+compose_reader := $(filter cluster-sim/command/compose/file/%,$(command_sources)) \
 	$(call in_command,base/names base/plain)
 $(call unit_test,compose_keys compose_merge compose_syntax, \
 	$(compose_reader) $(call in_command,base/file),-ljansson -lyaml)
-$(call unit_test,log_cursor,$(call in_command,nodes/log_cursor verbs/compose/cli/log_time))
-$(call unit_test,compose_identity,$(call in_command,verbs/compose/identity),-ljansson)
+$(call unit_test,log_cursor,$(call in_command,nodes/log_cursor compose/cli/log_time))
+$(call unit_test,compose_identity,$(call in_command,compose/identity),-ljansson)
 
 # Files and volumes of containers.
 $(call unit_test,file_stream,$(wildcard objects/programs/file_stream/*.c) \
-	$(call in_command,verbs/compose/data/tar base/amount base/file base/outcome base/progress), \
+	$(call in_command,compose/data/tar base/amount base/file base/outcome base/progress), \
 	-larchive)
 
 # Which moment a user means, and what a node tells of them.
-$(call unit_test,past,$(call in_command,verbs/history/past base/timestamp base/when base/file))
+$(call unit_test,past,$(call in_command,history/past base/timestamp base/when base/file))
 
-$(call unit_test,member_plan,$(call in_command,verbs/members/plan state/hosts base/file base/outcome))
+$(call unit_test,member_plan,$(call in_command,fleet/members/plan state/hosts base/file base/outcome))
 $(call unit_test,member_text, \
 	$(call in_command,state/member_lines state/member_settings state/hosts base/file base/outcome))
-$(call unit_test,start_progress,$(call in_command,verbs/start_progress))
+$(call unit_test,start_progress,$(call in_command,cluster/start_progress))
 
 # What an old world tells, from texts.
 $(call unit_test,migration_words,$(call in_command,legacy/migration_words base/file))
@@ -131,7 +131,7 @@ $(call unit_test,connection,$(build)/host/liblwip.a $(lwip_users) \
 # Two boards stand in for the same functions: each test names its own.
 $(call unit_test,virtio_blk virtio_net virtio_scsi,tests/unit/support/fake_virtio.c)
 $(call unit_test,ahci card_link disk disk_select intel nvme,tests/unit/support/fake_board.c)
-$(call unit_test,disk_select,$(call in_command,media/partition_table))
+$(call unit_test,disk_select,$(call in_command,install/media/partition_table))
 $(call unit_test,intel,libdpdk.a drivers/dpdk.c $(dpdk_users))
 $(call unit_objects,tests/unit/drivers/test_display.c): $(font_header)
 

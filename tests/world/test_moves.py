@@ -11,7 +11,7 @@ from projects import ProjectTest, application
 from sets import slow
 from world import TOP
 
-with open(os.path.join(TOP, "cluster-sim/command/verbs/objects/restore.py")) as file:
+with open(os.path.join(TOP, "cluster-sim/command/history/objects/restore.py")) as file:
     SCRIPT = file.read()
 SESSION = "eidolon-restore"
 

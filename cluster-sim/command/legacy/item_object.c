@@ -6,11 +6,11 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/history/copy.h"
+#include "cluster-sim/command/history/item.h"
 #include "cluster-sim/command/legacy/item_object.h"
 #include "cluster-sim/command/legacy/migration_objects.h"
 #include "cluster-sim/command/legacy/migration_words.h"
-#include "cluster-sim/command/verbs/history/copy.h"
-#include "cluster-sim/command/verbs/history/item.h"
 
 enum { LISTED_MAX = 10 };
 

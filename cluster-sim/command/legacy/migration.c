@@ -11,6 +11,7 @@
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/cluster/start.h"
 #include "cluster-sim/command/legacy/carry/carry.h"
 #include "cluster-sim/command/legacy/carry/new_world.h"
 #include "cluster-sim/command/legacy/migration_cluster.h"
@@ -27,7 +28,6 @@
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/swap.h"
-#include "cluster-sim/command/verbs/start.h"
 #include "include/boot_config.h"
 
 struct wish {

@@ -14,15 +14,15 @@
 #define COMPOSE_LISTEN_FILE "compose.listen"
 #define COMPOSE_FORWARDS_FILE "compose.forwards"
 #define REVOKED_GRANTS_FILE "revoked-grants"
-#define REPOSITORIES_FILE "repositories"   /* verbs/backup/known_repositories.h */
+#define REPOSITORIES_FILE "repositories"   /* backup/known_repositories.h */
 #define BARRED_FILE "cluster.barred"       /* swap.h */
 #define FIXED_PORT_FILE "fixed-agent-port" /* exists: --agent-port was given */
 #define DRAINED_FILE "drained"             /* in nodeN: `host drain` has stopped the node */
 #define ROSTER_FILE "roster"
 #define ROSTER_PENDING_FILE "roster.next"    /* being adopted: nodes/roster_adopt.h */
 #define REMOVED_DISK_FILE "disk.img.removed" /* in nodeN: that of the number's previous holder */
-#define NODE_CHANGE_FILE "node-change"       /* verbs/members/journal.h */
-#define INSTALLING_FILE "installing"         /* in nodeN: verbs/install/machine.h */
+#define NODE_CHANGE_FILE "node-change"       /* fleet/members/journal.h */
+#define INSTALLING_FILE "installing"         /* in nodeN: install/machine.h */
 #define ERASED_DISK_FILE "disk.img.erased"   /* in nodeN: the last disk that `lose-disk` replaced */
 enum { REMOVED_DISKS_MAX = 99 };             /* earlier ones: REMOVED_DISK_FILE.1 and so on */
 

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/media/installed_disk.h"
+#include "cluster-sim/command/install/media/installed_disk.h"
 #include "cluster-sim/command/state/metal_module.h"
 
 static enum outcome install(char **words, int image)

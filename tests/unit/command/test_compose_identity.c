@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/verbs/compose/identity.h"
+#include "cluster-sim/command/compose/identity.h"
 
 #define AT(name, directory) "'name':'" name "','directory':'" directory "','file':'compose.yaml',"
 #define NAMED "'is_named':true,"

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/verbs/compose/data/tar.h"
+#include "cluster-sim/command/compose/data/tar.h"
 #include "objects/programs/file_stream/pack.h"
 #include "objects/programs/file_stream/unpack.h"
 

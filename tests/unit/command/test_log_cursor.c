@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
+#include "cluster-sim/command/compose/cli/log_time.h"
 #include "cluster-sim/command/nodes/log_cursor.h"
-#include "cluster-sim/command/verbs/compose/cli/log_time.h"
 
 enum { LINE = 20 };
 

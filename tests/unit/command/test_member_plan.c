@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
+#include "cluster-sim/command/fleet/members/plan.h"
 #include "cluster-sim/command/nodes/roster_choice.h"
-#include "cluster-sim/command/verbs/members/plan.h"
 
 static const char letters[] = "-VSL";
 static struct plan_facts facts;

@@ -1,4 +1,4 @@
-/* The passphrase of a backup from a file (cluster-sim/command/verbs/backup/passphrase.h). */
+/* The passphrase of a backup from a file (cluster-sim/command/backup/passphrase.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): the command is in no library */
-#include "cluster-sim/command/verbs/backup/passphrase.c"
+#include "cluster-sim/command/backup/passphrase.c"
 
 #include <sys/mman.h>
 

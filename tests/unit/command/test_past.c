@@ -1,5 +1,5 @@
 /* Which moment a user means, and what a node's answer tells of them
- * (cluster-sim/command/verbs/history/past.h). */
+ * (cluster-sim/command/history/past.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/verbs/history/past.h"
+#include "cluster-sim/command/history/past.h"
 
 /* In the zone below, an hour ahead of UTC: 2026-01-31 12:00:00. */
 static const time_t noon = 1769857200;

@@ -1,4 +1,4 @@
-/* Incremental backups (cluster-sim/command/repository/), of a generated world, in real files. */
+/* Incremental backups (cluster-sim/command/backup/repository/), of a generated world, in real files. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,13 +18,13 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/backup/repository/check.h"
+#include "cluster-sim/command/backup/repository/packs.h"
+#include "cluster-sim/command/backup/repository/prune.h"
+#include "cluster-sim/command/backup/repository/retention.h"
+#include "cluster-sim/command/backup/repository/save.h"
+#include "cluster-sim/command/backup/repository/tree.h"
 #include "cluster-sim/command/disks/backup_content.h"
-#include "cluster-sim/command/repository/check.h"
-#include "cluster-sim/command/repository/packs.h"
-#include "cluster-sim/command/repository/prune.h"
-#include "cluster-sim/command/repository/retention.h"
-#include "cluster-sim/command/repository/save.h"
-#include "cluster-sim/command/repository/tree.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/hash64.h"
 #include "replicate/world/page_check.h"

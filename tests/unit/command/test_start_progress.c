@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/verbs/start_progress.h"
+#include "cluster-sim/command/cluster/start_progress.h"
 
 static bool advances(struct start_progress *furthest, const char *stage, uint64_t done)
 {

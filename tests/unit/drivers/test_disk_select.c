@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/media/partition_table.h"
+#include "cluster-sim/command/install/media/partition_table.h"
 #include "drivers/disk/disk.h"
 #include "drivers/disk/disk_kind.h"
 #include "drivers/limits.h"

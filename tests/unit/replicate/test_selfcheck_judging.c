@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/verbs/check/measurements.h"
+#include "cluster-sim/command/install/check/measurements.h"
 #include "replicate/selfcheck/hardware.h"
 
 static struct selfcheck_report report;

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/compose_file/project.h"
+#include "cluster-sim/command/compose/file/project.h"
 
 static void write_files(const char *text)
 {

@@ -1,0 +1,83 @@
+/* `eidolon restore`: its options, for a backup file and for a restore point. */
+#include "cluster-sim/command/backup/backup.h"
+#include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/cluster/create_command.h"
+#include "cluster-sim/command/history/copy.h"
+#include "cluster-sim/command/history/history.h"
+#include "cluster-sim/command/history/past.h"
+#include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/monitor.h"
+
+static const struct command_option clone_option = {
+    "--clone", .help = "generate new keys, so that both clusters can run"};
+static const struct command_option at_option = {
+    "--at", "MOMENT", .help = "clone this restore point; FILE is then a cluster's directory",
+    .fallback = "FILE is a backup"};
+static const struct command_option backup_option = {
+    "--backup", "ID", .help = "restore this backup of a repository", .fallback = "its newest"};
+static const struct command_option directory_only_option = {
+    "--folder-only",
+    .help = "restore only the lost directory of a cluster that still runs on its hosts"};
+
+/* The first argument is a cluster's directory. */
+static enum outcome restore_from_point(const struct restore_options *options, const char *at)
+{
+    static struct cluster cluster;
+    struct restore_point point;
+    if (options->directory_only || options->passphrase_file != NULL || options->id != NULL) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--at makes a clone of a cluster and opens no backup: "
+                            "leave --backup, --folder-only and --passphrase-file out");
+    }
+    TRY(create_check_place(options->directory));
+    TRY(cluster_enter(&cluster, options->file));
+    if (monitor_is_here()) {
+        return monitor_refuse(&cluster);
+    }
+    TRY(history_find(&cluster, "restore", at, &point));
+    return copy_clone(&cluster, &point, options);
+}
+
+static enum outcome restore_command(const struct arguments *arguments)
+{
+    struct create_options place = {.nodes = 0};
+    enum outcome outcome = create_take_place(arguments, &place);
+    const struct restore_options options = {
+        .file = arguments_word(arguments, 0),
+        .id = arguments_option(arguments, &backup_option),
+        .directory = arguments_word(arguments, 1),
+        .passphrase_file = arguments_option(arguments, &passphrase_file_option),
+        .clone = arguments_has(arguments, &clone_option),
+        .directory_only = arguments_has(arguments, &directory_only_option),
+        .accel = place.accel,
+        .hosts = place.hosts,
+    };
+    if (outcome == OUTCOME_OK && arguments_has(arguments, &at_option)) {
+        return create_explain_place(
+            restore_from_point(&options, arguments_option(arguments, &at_option)), &place);
+    }
+    if (options.directory_only &&
+        (options.clone || options.hosts.count != 0 || arguments_has(arguments, &accel_option))) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--folder-only brings back the directory of a cluster that runs: its "
+                            "hosts and keys are what they were, so leave the other options out");
+    }
+    outcome = outcome == OUTCOME_OK ? restore_cluster(&options) : outcome;
+    return options.directory_only ? outcome : create_explain_place(outcome, &place);
+}
+
+const struct command cmd_restore = {
+    .name = "restore",
+    .form = "FILE DIR [OPTIONS]",
+    .summary = "create a cluster in DIR from the backup FILE",
+    .details = "Its programs resume when it starts; their connections have ended. Without --clone "
+               "it takes over the ssh keys of the original cluster, which must not run any more. A "
+               "FILE of - is standard input. FILE may also be a repository of incremental "
+               "backups. " HELP_RESTORE_POINT,
+    .options = {&clone_option, &backup_option, &at_option, &directory_only_option,
+                &passphrase_file_option, PLACE_OPTIONS},
+    .example = "restore monday.save copy --clone",
+    .alone = restore_command,
+};

@@ -1,0 +1,45 @@
+#include "cluster-sim/command/backup/unfinished.h"
+
+#include <stdio.h>
+
+#include "cluster-sim/command/nodes/status.h"
+
+static enum outcome refuse(const struct cluster *cluster, const char *what, unsigned point)
+{
+    return outcome_fail(OUTCOME_FAILED,
+                        "backup refused: %s is unfinished, so the world lacks data; to back up the "
+                        "world before it, use --at %u; how to finish it: %s status %s",
+                        what, point, command_name(), cluster->shown);
+}
+
+enum outcome unfinished_check_cluster(const struct cluster *cluster)
+{
+    static struct cluster_status status;
+    status_collect(cluster, &status);
+    const unsigned point = status.nodes[status.leader].past.cold_point;
+    return point != 0 ? refuse(cluster, "a cold reboot", point) : OUTCOME_OK;
+}
+
+enum status unfinished_check_source(const struct cluster *cluster, struct world_source *source,
+                                    uint64_t point)
+{
+    _Alignas(64) struct abi_notices page;
+    if (source->cold_point != 0 && (point == 0 || point > source->cold_point)) {
+        (void)refuse(cluster, "a cold reboot", source->cold_point);
+        return STATUS_REFUSED;
+    }
+    const enum status status = world_source_read(
+        source, (ABI_NOTICES_ADDRESS - ABI_WORLD_BASE) / ABI_PAGE_BYTES, (uint8_t *)&page);
+    for (unsigned at = 0; status == STATUS_OK && at < ABI_NOTICES_MAX; at++) {
+        char *text = page.notices[at].text; /* objects/session/notices.h */
+        unsigned before, is_upgrade;
+        text[ABI_NOTICE_TEXT_BYTES - 1] = 0;
+        if (sscanf(text, "- objects lost_ms %*s point %9u upgrade %1u", &before, &is_upgrade) ==
+                2 &&
+            before != 0 && (point == 0 || point > before)) {
+            (void)refuse(cluster, "`object upgrade`", before);
+            return STATUS_REFUSED;
+        }
+    }
+    return status;
+}

@@ -1,0 +1,12 @@
+/* The checks that precede a command on an existing cluster. */
+#ifndef EIDOLON_COMMAND_CLUSTER_ENTER_H
+#define EIDOLON_COMMAND_CLUSTER_ENTER_H
+
+#include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/state/cluster.h"
+
+/* As cluster_enter. Also fails, with a report, if DIR does not allow `command`. */
+MUST_CHECK enum outcome enter_for_command(struct cluster *cluster, const char *directory,
+                                          const struct command *command);
+
+#endif

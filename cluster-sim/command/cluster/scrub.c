@@ -1,0 +1,215 @@
+/* `eidolon scrub`: all nodes verify their disks and RAM now, at full speed, and repair what they
+ * can. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/cluster/scrub.h"
+#include "cluster-sim/command/disks/page_rescue.h"
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/world_take.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/disk_cache.h"
+#include "cluster-sim/command/state/placement.h"
+
+enum { LOOK_MS = 200, STALL_MS = 120000 };
+
+/* One node's pass over its disk. */
+struct pass {
+    enum { PASS_FAILED, PASS_RUNNING, PASS_CLEAN } state;
+    struct node_store before, last;
+    uint64_t boot;
+    uint64_t advanced_ms;
+};
+
+/* NULL, or why the disk may still be in its host's page cache. */
+static const char *uncache(const struct cluster *cluster, unsigned number)
+{
+    static struct background_call call;
+    const uint64_t bytes = (uint64_t)cluster->disk_mib << 20;
+    for (uint64_t from = 0; from < bytes; from += DISK_CACHE_PIECE_BYTES) {
+        if (placement_of(cluster)->has_local_disks) {
+            const int error = disk_cache_drop_piece(number, from);
+            if (error != 0) {
+                return strerror(error);
+            }
+        } else if (background_request(
+                       &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
+                       "manage %u %d agent uncache %llu", number, COMMAND_MANAGEMENT_DEADLINE_MS,
+                       (unsigned long long)from) != STATUS_OK) {
+            return call.status == STATUS_INVALID ? "its host needs the package of release 0.9"
+                                                 : call.sentence;
+        }
+    }
+    return NULL;
+}
+
+static struct pass begin_pass(const struct cluster *cluster, unsigned number,
+                              const struct node_status *node)
+{
+    static struct background_call call;
+    const char *cached = node->store.has_store ? uncache(cluster, number) : NULL;
+    if (cached != NULL) {
+        progress("warning: node %u may read its host's page cache instead of the disk: %s", number,
+                 cached);
+    }
+    struct pass pass = {
+        .state = PASS_FAILED, .before = node->store, .boot = node->boot, .advanced_ms = clock_ms()};
+    if (!node->store.has_store) {
+        printf("node %u: not scrubbed: %s\n", number,
+               node->reason[0] != 0 ? node->reason : "that needs release 0.7; upgrade it first");
+    } else if (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
+                                  "manage %u %d scrub", number,
+                                  COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK) {
+        printf("node %u: not scrubbed: %s\n", number, call.sentence);
+    } else {
+        pass.state = PASS_RUNNING;
+    }
+    return pass;
+}
+
+static void follow_pass(struct pass *pass, unsigned number, const struct node_status *node)
+{
+    const struct node_store *now = &node->store;
+    const bool is_gone = node->answered
+                             ? node->boot != pass->boot || strcmp(node->disk_state, "ok") != 0
+                             : node->pid == 0 && !node->host_silent;
+    if (now->has_store && now->scrub_done != pass->last.scrub_done) {
+        pass->last = *now;
+        pass->advanced_ms = clock_ms();
+    }
+    if (is_gone || clock_ms() > pass->advanced_ms + STALL_MS) {
+        printf("node %u: its scrub did not finish: %s\n", number,
+               node->reason[0] != 0 ? node->reason
+               : is_gone            ? "it has restarted"
+                                    : "it makes no progress");
+        pass->state = PASS_FAILED;
+    } else if (now->has_store && now->scrubbing == 0) {
+        printf("node %u: scrubbed; blocks repaired: %llu, lost: %llu\n", number,
+               (unsigned long long)(now->repaired - pass->before.repaired),
+               (unsigned long long)now->damaged);
+        const char *in_memory = node->conditions[CONDITION_MEMORY_ERRORS].text;
+        if (in_memory[0] != 0) {
+            puts(in_memory);
+        }
+        pass->state = now->damaged == 0 && in_memory[0] == 0 ? PASS_CLEAN : PASS_FAILED;
+    }
+}
+
+/* Nodes cannot delete the pages below a lost leaf. */
+static bool lacks_a_leaf(const struct world_source *source)
+{
+    const uint64_t *lost = page_rescue_lost(source->rescue);
+    for (uint32_t leaf = 0; leaf < source->pages.pages_max / STORE_FANOUT; leaf++) {
+        if (lost[leaf] == UINT64_MAX) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* For struct world_taker. */
+static enum status print_loss(void *context, struct world_source *source, bool *failed)
+{
+    const struct cluster *cluster = context;
+    *failed = false;
+    const enum status status = world_source_verify(source);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    world_source_print_loss(source);
+    if (source->lost_count == 0) {
+        progress("the present world lacks nothing: the lost blocks were overwritten, or belong to "
+                 "restore points, and go with those: %s history %s",
+                 command_name(), cluster->shown);
+    } else if (lacks_a_leaf(source)) {
+        progress("a block of the map is lost: deleting or changing these files would stop the "
+                 "world, and so may new ones; save the rest: %s backup %s FILE\n"
+                 "then roll back: %s rewind %s MOMENT; or continue without them: %s restore FILE "
+                 "NEW_DIR",
+                 command_name(), cluster->shown, command_name(), cluster->shown, command_name());
+    } else {
+        progress("to repair a damaged file, delete it and write it again");
+    }
+    return STATUS_OK;
+}
+
+/* Nodes know pages, but no files. */
+static void name_lost_files(const struct cluster *cluster)
+{
+    static struct cluster copy; /* world_take locks it */
+    const struct world_taker taker = {
+        .what = "the search for damaged files", .read = print_loss, .context = &copy};
+    copy = *cluster;
+    if (secrets_prepare() != 0 || world_take(&copy, &taker) != OUTCOME_OK) {
+        progress("the damaged files are not known");
+    }
+}
+
+enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes)
+{
+    static struct cluster_status status;
+    struct pass passes[COMMAND_NODES_MAX + 1] = {0};
+    status_collect(cluster, &status);
+    if (!status_is_blocked(&status)) {
+        TRY(status_await_world(cluster, &status, "scrub", 0));
+    }
+    FOR_EACH_NODE (node, nodes) {
+        passes[node] = begin_pass(cluster, node, &status.nodes[node]);
+    }
+    struct progress_meter meter = progress_begin("scrubbing", 0);
+    unsigned running, failed;
+    do {
+        sleep_ms(LOOK_MS);
+        status_collect(cluster, &status);
+        running = failed = 0;
+        meter.bytes = meter.bytes_done = 0;
+        FOR_EACH_NODE (node, nodes) {
+            struct pass *pass = &passes[node];
+            if (pass->state == PASS_RUNNING) {
+                follow_pass(pass, node, &status.nodes[node]);
+            }
+            if (pass->state == PASS_RUNNING) {
+                running++;
+                meter.bytes += pass->last.scrub_blocks * DISK_BLOCK_BYTES;
+                meter.bytes_done += pass->last.scrub_done * DISK_BLOCK_BYTES;
+            }
+            failed += pass->state == PASS_FAILED;
+        }
+        (void)fflush(stdout);
+        progress_add(&meter, 0);
+    } while (running > 0);
+    uint64_t lost = 0;
+    FOR_EACH_NODE (node, nodes) {
+        lost += status.nodes[node].store.damaged;
+    }
+    if (lost > 0) {
+        name_lost_files(cluster);
+    }
+    return failed == 0
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_DEGRADED,
+                              "%u of %u disks are not known to be whole; look at: %s events %s",
+                              failed, node_set_count(nodes), command_name(), cluster->shown);
+}
+
+static enum outcome scrub_cluster(const struct cluster *cluster)
+{
+    return scrub_nodes(cluster, cluster->members);
+}
+
+const struct command cmd_scrub = {
+    .name = "scrub",
+    .form = "DIR",
+    .summary = "verify all disks and RAM now, and repair damaged blocks",
+    .details = "Each node reads all stored pages at full speed, and replaces a damaged block with "
+               "a copy from another node. It also verifies the pages in its RAM. The world keeps "
+               "running. Nodes also do this by themselves, slowly, every two weeks.",
+    .example = "scrub demo",
+    .refresh = REFRESH_HOSTS,
+    .ask_cluster = scrub_cluster,
+};

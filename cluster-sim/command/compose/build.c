@@ -1,0 +1,317 @@
+#include "cluster-sim/command/compose/build.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/utsname.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json_member.h"
+#include "cluster-sim/command/base/outcome.h"
+#include "cluster-sim/command/compose/build_context.h"
+#include "cluster-sim/command/rootfs/image/source.h"
+#include "include/check.h"
+
+#define REGISTRIES "containers/registries.conf"
+#define SEARCH_KEY "unqualified-search-registries"
+
+enum { NOT_EXECUTED = 127, REGISTRIES_BYTES_MAX = 1 << 20 };
+
+struct build {
+    const json_t *keys; /* compose/file/build.h */
+    const char *image, *directory, *program;
+    bool is_buildah;
+    struct cache cache; /* its work directory has the temporary files */
+    json_t *words;      /* of the next command */
+};
+
+__attribute__((format(printf, 2, 3))) static void add(struct build *build, const char *format, ...)
+{
+    char *word;
+    va_list values;
+    va_start(values, format);
+    const int bytes = vasprintf(&word, format, values);
+    va_end(values);
+    CHECK(bytes >= 0);
+    json_array_append_new(build->words, json_string_nocheck(word));
+    free(word);
+}
+
+static const char *work_path(const struct build *build, const char *name,
+                             char path[CACHE_PATH_BYTES])
+{
+    (void)snprintf(path, CACHE_PATH_BYTES, "%s/%s", build->cache.work, name);
+    return path;
+}
+
+static const char *write_text(const char *path, const char *text)
+{
+    const int error = file_write(path, text, strlen(text));
+    return error == 0 ? NULL : fault("cannot write %.400s: %s", path, strerror(error));
+}
+
+/* --- The builder --- */
+
+static const char *choose_program(struct build *build)
+{
+    const char *chosen = getenv("EIDOLON_BUILDER");
+    const bool is_chosen = chosen != NULL && *chosen != 0;
+    build->program = is_chosen ? chosen : file_in_path("buildah") ? "buildah" : "docker";
+    build->is_buildah = strcmp(build->program, "buildah") == 0;
+    if (!build->is_buildah && strcmp(build->program, "docker") != 0) {
+        return fault("EIDOLON_BUILDER is `%.100s`; set it to buildah or docker", build->program);
+    }
+    if (file_in_path(build->program)) {
+        return NULL;
+    }
+    return is_chosen ? fault("EIDOLON_BUILDER names %s, which is not installed", build->program)
+                     : "images are built by buildah or docker, and neither is installed: sudo "
+                       "apt-get install buildah";
+}
+
+static _Noreturn void execute(const struct build *build, const char *directory, pid_t parent)
+{
+    const size_t count = json_array_size(build->words);
+    const char **words = calloc(count + 2, sizeof *words);
+    CHECK(words != NULL);
+    words[0] = build->program;
+    for (size_t at = 0; at < count; at++) {
+        words[at + 1] = json_string_value(json_array_get(build->words, at));
+    }
+    (void)signal(SIGPIPE, SIG_DFL);
+    if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent && chdir(directory) == 0 &&
+        freopen("/dev/null", "r", stdin) != NULL && dup2(STDERR_FILENO, STDOUT_FILENO) >= 0) {
+        execvp(words[0], (char *const *)words);
+    }
+    perror(words[0]);
+    _exit(NOT_EXECUTED);
+}
+
+/* Uses up the words. */
+static const char *run(struct build *build, const char *directory, const char *verb)
+{
+    int status;
+    const pid_t parent = getpid(), child = fork();
+    if (child == 0) {
+        execute(build, directory, parent);
+    }
+    if (child < 0 || TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) != child) {
+        return fault("cannot run %s: %s", build->program, strerror(errno));
+    }
+    json_array_clear(build->words);
+    return status == 0 ? NULL
+                       : fault("`%s %s` ended with %s %d; see its output above", build->program,
+                               verb, WIFSIGNALED(status) ? "signal" : "status",
+                               WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+}
+
+/* --- Its options --- */
+
+/* As containers-registries.conf(5) says. */
+static const char *find_registries(char path[CACHE_PATH_BYTES])
+{
+    const char *named = getenv("CONTAINERS_REGISTRIES_CONF"), *home = getenv("HOME");
+    (void)snprintf(path, CACHE_PATH_BYTES, "%s/.config/" REGISTRIES, home != NULL ? home : "");
+    return named != NULL ? named : access(path, F_OK) == 0 ? path : "/etc/" REGISTRIES;
+}
+
+static bool has_line(const char *text, const char *start)
+{
+    for (; *(text += strspn(text, " \t\n\"")) != 0; text += strcspn(text, "\n")) {
+        if (strncmp(text, start, strlen(start)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `FROM nginx` means Docker Hub, but Debian's buildah searches no registry. It gets a copy of its
+ * configuration with that default. The tables of the older format cannot be mixed with the key. */
+static const char *add_default_registry(struct build *build)
+{
+    static const char line[] = SEARCH_KEY " = [\"docker.io\"]\n";
+    static char text[sizeof line + REGISTRIES_BYTES_MAX];
+    char path[CACHE_PATH_BYTES], *own = stpcpy(text, line);
+    const int error = file_read(find_registries(path), own, REGISTRIES_BYTES_MAX, NULL);
+    if (error != 0 || has_line(own, SEARCH_KEY) || has_line(own, "[registries.")) {
+        return NULL;
+    }
+    add(build, "--registries-conf=%s", work_path(build, "registries.conf", path));
+    return write_text(path, text);
+}
+
+/* One option for a string, for each string of an array, or for each NAME=VALUE of an object. */
+static void add_each(struct build *build, const char *key, const char *option)
+{
+    json_t *values = json_object_get(build->keys, key), *value;
+    const char *name;
+    if (json_is_string(values)) {
+        add(build, "%s=%s", option, json_string_value(values));
+    }
+    for (size_t at = 0; (value = json_array_get(values, at)) != NULL; at++) {
+        add(build, "%s=%s", option, json_string_value(value));
+    }
+    json_object_foreach (values, name, value) {
+        add(build, "%s=%s=%s", option, name, json_string_value(value));
+    }
+}
+
+static void add_options(struct build *build, const struct build_options *options)
+{
+    struct utsname system;
+    const json_t *host;
+    add(build, "--tag=%s", build->image);
+    add_each(build, "tags", "--tag");
+    add_each(build, "dockerfile", "--file");
+    add_each(build, "target", "--target");
+    add_each(build, "network", "--network");
+    add_each(build, "args", "--build-arg");
+    add_each(build, "labels", "--label");
+    add_each(build, "additional_contexts", "--build-context");
+    add_each(build, "ssh", "--ssh");
+    for (size_t at = 0; (host = member_item(build->keys, "extra_hosts", at)) != NULL; at++) {
+        add(build, "--add-host=%s:%s", member_text(host, "name"), member_text(host, "address"));
+    }
+    if (member_number(build->keys, "shm_size") != 0) {
+        add(build, "--shm-size=%lld", member_number(build->keys, "shm_size"));
+    }
+    if (options->no_cache || member_flag(build->keys, "no_cache")) {
+        add(build, "--no-cache");
+    }
+    if (options->pulls || member_flag(build->keys, "pull")) {
+        add(build, build->is_buildah ? "--pull-always" : "--pull");
+    }
+    if (options->is_quiet) {
+        add(build, "--quiet");
+    }
+    if (!build->is_buildah || uname(&system) != 0 || strcmp(system.machine, "x86_64") != 0) {
+        add(build, "--platform=linux/amd64");
+    }
+    if (build->is_buildah) {
+        add(build, "--format=docker"); /* the OCI's format has no HEALTHCHECK */
+        add(build, "--layers");        /* unchanged sources give the same image */
+    }
+    json_array_extend(build->words, options->more);
+}
+
+/* Texts go into private files: any user can read a command line. */
+static const char *add_files(struct build *build)
+{
+    char path[CACHE_PATH_BYTES], name[32];
+    const char *wrong = NULL, *text = member_optional(build->keys, "dockerfile_inline");
+    const json_t *secret;
+    if (text != NULL) {
+        wrong = write_text(work_path(build, "Dockerfile", path), text);
+        add(build, "--file=%s", path);
+    }
+    for (size_t at = 0; wrong == NULL && (secret = member_item(build->keys, "secrets", at)) != NULL;
+         at++) {
+        const char *file = member_optional(secret, "file");
+        if (file == NULL) {
+            (void)snprintf(name, sizeof name, "secret-%zu", at);
+            file = work_path(build, name, path);
+            wrong = write_text(file, member_text(secret, "content"));
+        }
+        add(build, "--secret=id=%s,src=%s", member_text(secret, "id"), file);
+    }
+    return wrong;
+}
+
+/* --- The steps --- */
+
+static const char *check(const struct build *build)
+{
+    struct reference reference;
+    struct stat facts;
+    const char *context = member_text(build->keys, "context");
+    if (reference_has_transport(build->image, build->directory) ||
+        reference_parse(build->image, build->directory, &reference) != NULL ||
+        reference.has_digest) {
+        return "to be built, it needs an `image` of the form NAME[:TAG], in lower case";
+    }
+    if (*context == '/' && (stat(context, &facts) != 0 || !S_ISDIR(facts.st_mode))) {
+        return fault("its build context %.400s is not a directory; correct `build`", context);
+    }
+    return member_optional(build->keys, "error");
+}
+
+static const char *make(struct build *build, const struct build_options *options)
+{
+    char path[CACHE_PATH_BYTES];
+    const char *wrong = build->is_buildah ? add_default_registry(build) : NULL;
+    add(build, "build");
+    add(build, "--iidfile=%s", work_path(build, "id", path));
+    add_options(build, options);
+    wrong = wrong != NULL ? wrong : add_files(build);
+    add(build, "%s", member_text(build->keys, "context"));
+    return wrong != NULL ? wrong : run(build, build->directory, "build");
+}
+
+/* buildah may have several images that match a short name, so it gets the id. Docker's id depends
+ * on its image store, so it gets the name, with a tag: without one it would save all tags. */
+static const char *save(struct build *build)
+{
+    char path[CACHE_PATH_BYTES], text[128];
+    struct digest id;
+    if (!build->is_buildah) {
+        add(build, "save");
+        add(build, "--output=image.tar");
+        add(build, "%s%s", build->image,
+            strchr(basename(build->image), ':') == NULL ? ":latest" : "");
+        return run(build, build->cache.work, "save");
+    }
+    if (file_read(work_path(build, "id", path), text, sizeof text, NULL) != 0 ||
+        !digest_parse(strsep(&(char *){text}, "\n"), &id)) {
+        return "buildah did not report the image's id; build it again";
+    }
+    add(build, "push");
+    add(build, "--quiet");
+    add(build, "%s", id.hex);
+    add(build, "docker-archive:image.tar");
+    return run(build, build->cache.work, "push");
+}
+
+const char *build_image(const json_t *project, const char *name,
+                        const struct build_options *options)
+{
+    const json_t *service = json_object_get(json_object_get(project, "services"), name);
+    struct build build = {.keys = json_object_get(service, "build"),
+                          .image = member_text(service, "image"),
+                          .directory = member_text(project, "directory"),
+                          .words = json_array()};
+    const char *wrong = check(&build);
+    wrong = wrong != NULL ? wrong : choose_program(&build);
+    wrong = wrong != NULL ? wrong : build_context_check(build.keys, build.is_buildah);
+    wrong = wrong != NULL ? wrong : cache_open(&build.cache);
+    if (wrong == NULL && build.cache.is_temporary) {
+        wrong = "there is no cache to keep it in; set XDG_CACHE_HOME to a directory of your own";
+    }
+    if (wrong == NULL && !options->is_quiet) {
+        progress("%s: building %s with %s", name, build.image, build.program);
+    }
+    wrong = wrong != NULL ? wrong : make(&build, options);
+    wrong = wrong != NULL ? wrong : save(&build);
+    if (wrong == NULL) {
+        wrong =
+            source_store(&build.cache, "docker-archive:image.tar",
+                         (const char *[]){build.image, build_private_name(project, name), NULL});
+    }
+    cache_close(&build.cache);
+    json_decref(build.words);
+    return wrong;
+}
+
+const char *build_private_name(const json_t *project, const char *name)
+{
+    static char text[2 * PATH_MAX];
+    (void)snprintf(text, sizeof text, "%s %s %s/%s", name, member_text(project, "name"),
+                   member_text(project, "directory"), member_text(project, "file"));
+    const struct digest key = digest_of(text, strlen(text));
+    (void)snprintf(text, sizeof text, "localhost/eidolon-build:%s", key.hex);
+    return text;
+}

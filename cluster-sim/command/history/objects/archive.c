@@ -1,0 +1,246 @@
+/* `eidolon object export` and `object import`: an object graph as a file (docs/formats.md).
+ *
+ * The file is the line FIRST_LINE, a body, and the SHA-256 of both. Only archive.py, in a world,
+ * interprets the body. */
+#include <errno.h>
+#include <sodium.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/replacement.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/sessions.h"
+#include "cluster-sim/command/client/transfer.h"
+#include "cluster-sim/command/history/objects/script.h"
+#include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/rootfs/scratch.h"
+
+#define FORMAT_NAME "eidolon objects "
+#define FIRST_LINE FORMAT_NAME "1\n"
+
+enum {
+    FIRST_LINE_BYTES = sizeof FIRST_LINE - 1,
+    DIGEST_BYTES = crypto_hash_sha256_BYTES,
+    PIECE_BYTES = 96 << 10, /* as in objects/root/past.py */
+};
+
+struct job {
+    struct script script;
+    const char *shown;                        /* FILE, as the user has named it */
+    char file[PATH_MAX];                      /* absolute, or `-` */
+    char path[2 * REMOTE_NAME_BYTES_MAX + 1]; /* PATH, in hexadecimal digits */
+};
+
+static uint8_t piece[PIECE_BYTES];
+
+/* `stream`: the descriptor that `-` means. */
+static enum outcome take_arguments(struct job *job, const char *path, const char *file, int stream)
+{
+    const struct cluster *cluster = job->script.cluster;
+    if (*path == 0 || strlen(path) >= REMOTE_NAME_BYTES_MAX) {
+        return outcome_fail(OUTCOME_USAGE, "the object's path is empty or too long");
+    }
+    format_hex((const uint8_t *)path, strlen(path), job->path);
+    job->shown = file;
+    text_copy(job->file, sizeof job->file, file);
+    if (strcmp(file, "-") == 0 && isatty(stream)) {
+        return outcome_fail(OUTCOME_USAGE, "`-` is a terminal here; name a file, or use a pipe");
+    }
+    if (*file == 0 || (strcmp(file, "-") != 0 && !cluster_resolve(cluster, file, job->file))) {
+        return outcome_fail(OUTCOME_USAGE, "the file's name is empty or too long");
+    }
+    return cluster->world_program == BOOT_WORLD_LINUX
+               ? OUTCOME_OK
+               : script_fail(&job->script, "it needs a world with CPython; see `world renew`");
+}
+
+static enum outcome fail_file(const struct job *job, const char *why)
+{
+    return outcome_fail(OUTCOME_FAILED, "%s failed: `%s`: %s; nothing was changed",
+                        job->script.what, job->shown, why);
+}
+
+/* --- Export --- */
+
+static enum outcome export_in_copy(void *context)
+{
+    struct job *job = context;
+    TRY(script_collect(&job->script, "%s", script_trial));
+    TRY(script_collect(&job->script, "%s\nwrite_archive('%s')", script_archive, job->path));
+    return job->script.copy.has_loss ? script_fail(&job->script, "pages of the world are lost")
+                                     : OUTCOME_OK;
+}
+
+/* Returns 0 or an errno value. */
+static int write_file(struct script *script, int descriptor)
+{
+    crypto_hash_sha256_state hash;
+    crypto_hash_sha256_init(&hash);
+    crypto_hash_sha256_update(&hash, (const uint8_t *)FIRST_LINE, FIRST_LINE_BYTES);
+    int error = file_write_all(descriptor, FIRST_LINE, FIRST_LINE_BYTES);
+    for (const char *line; error == 0 && (line = script_next_line(script, 'p')) != NULL;) {
+        size_t bytes;
+        if (sodium_base642bin(piece, sizeof piece, line, strlen(line), NULL, &bytes, NULL,
+                              sodium_base64_VARIANT_ORIGINAL) != 0) {
+            return EPROTO;
+        }
+        crypto_hash_sha256_update(&hash, piece, bytes);
+        error = file_write_all(descriptor, piece, bytes);
+    }
+    crypto_hash_sha256_final(&hash, piece);
+    error = ferror(script->lines) ? EIO : error;
+    return error != 0 ? error : file_write_all(descriptor, piece, DIGEST_BYTES);
+}
+
+static enum outcome export_to_file(struct job *job)
+{
+    struct replacement file;
+    enum outcome outcome = OUTCOME_OK;
+    int error = replacement_open(&file, job->file, 0600);
+    if (error == 0 && !file.replaces) {
+        outcome = script_with_copy(&job->script, export_in_copy, job);
+        error = outcome == OUTCOME_OK ? write_file(&job->script, file.descriptor) : ECANCELED;
+    }
+    if (error == 0 && file.place[0] != 0) {
+        error = fsync(file.descriptor) != 0 ? errno : access(file.place, F_OK) == 0 ? EEXIST : 0;
+    }
+    error = replacement_close(&file, error);
+    TRY(outcome);
+    if (error != 0) {
+        return fail_file(job,
+                         error == EEXIST ? "it exists, so name another file" : strerror(error));
+    }
+    script_print_notes(&job->script, stderr);
+    return script_next_line(&job->script, '!') == NULL
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "the file lacks the objects that cannot be copied");
+}
+
+static enum outcome export_command(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct job job = {
+        .script = {.cluster = cluster, .what = "object export", .session = "eidolon-export"}};
+    TRY(take_arguments(&job, arguments_word(arguments, 1), arguments_word(arguments, 2),
+                       STDOUT_FILENO));
+    const enum outcome outcome = export_to_file(&job);
+    script_end(&job.script);
+    return outcome;
+}
+
+/* --- Import --- */
+
+/* Copies all that follows the first line. Returns why not, or NULL. */
+static const char *read_file(FILE *file, struct stretch *rest)
+{
+    size_t bytes = fread(piece, 1, FIRST_LINE_BYTES, file);
+    if (bytes < FIRST_LINE_BYTES || memcmp(piece, FORMAT_NAME, strlen(FORMAT_NAME)) != 0) {
+        return ferror(file) ? strerror(errno) : "it is not a file of `object export`";
+    }
+    if (memcmp(piece, FIRST_LINE, FIRST_LINE_BYTES) != 0) {
+        return "its format needs a later release of Eidolon";
+    }
+    const char *wrong = scratch_new(rest);
+    while (wrong == NULL && (bytes = fread(piece, 1, sizeof piece, file)) > 0) {
+        wrong = scratch_add(rest, piece, bytes);
+    }
+    return ferror(file) ? strerror(errno) : wrong;
+}
+
+/* The next part of the body, into `piece`. 0: its end, or an error. */
+static size_t read_piece(const struct stretch *rest, uint64_t *at)
+{
+    const uint64_t left = rest->bytes - DIGEST_BYTES - *at;
+    const size_t bytes = left < sizeof piece ? left : sizeof piece;
+    if (pread(rest->file, piece, bytes, (off_t)*at) != (ssize_t)bytes) {
+        return 0;
+    }
+    *at += bytes;
+    return bytes;
+}
+
+static bool is_intact(const struct stretch *rest)
+{
+    crypto_hash_sha256_state hash;
+    uint8_t digest[DIGEST_BYTES];
+    uint64_t at = 0;
+    crypto_hash_sha256_init(&hash);
+    crypto_hash_sha256_update(&hash, (const uint8_t *)FIRST_LINE, FIRST_LINE_BYTES);
+    for (size_t bytes; rest->bytes > DIGEST_BYTES && (bytes = read_piece(rest, &at)) > 0;) {
+        crypto_hash_sha256_update(&hash, piece, bytes);
+    }
+    crypto_hash_sha256_final(&hash, digest);
+    return pread(rest->file, piece, DIGEST_BYTES, (off_t)at) == DIGEST_BYTES &&
+           memcmp(piece, digest, DIGEST_BYTES) == 0;
+}
+
+static enum outcome send_body(struct job *job, const struct stretch *rest)
+{
+    static char text[PIECE_BYTES / 3 * 4 + 1];
+    struct script *script = &job->script;
+    const struct cluster *cluster = script->cluster;
+    uint64_t at = 0;
+    TRY(rolling_lock(cluster));
+    TRY(sessions_end_if_there(cluster, script->session)); /* of an interrupted command */
+    TRY(script_run(script, cluster, "%s", script_restore));
+    TRY(script_run(script, cluster, "%s\ncoming = ArchiveImport('%s')", script_archive, job->path));
+    for (size_t bytes; (bytes = read_piece(rest, &at)) > 0;) {
+        sodium_bin2base64(text, sizeof text, piece, bytes, sodium_base64_VARIANT_ORIGINAL);
+        TRY(script_run(script, cluster, "coming.take('%s')", text));
+    }
+    TRY(script_run(script, cluster, "coming.finish()"));
+    printf("%s\n", script->last);
+    return OUTCOME_OK;
+}
+
+static enum outcome import_command(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct job job = {
+        .script = {.cluster = cluster, .what = "object import", .session = "eidolon-import"}};
+    struct stretch rest = {.file = -1};
+    TRY(take_arguments(&job, arguments_word(arguments, 2), arguments_word(arguments, 1),
+                       STDIN_FILENO));
+    scratch_choose(cluster->directory);
+    FILE *file = strcmp(job.file, "-") == 0 ? stdin : fopen(job.file, "re");
+    if (file == NULL) {
+        return fail_file(&job, strerror(errno));
+    }
+    const char *wrong = read_file(file, &rest);
+    if (file != stdin) {
+        (void)fclose(file);
+    }
+    if (wrong == NULL && !is_intact(&rest)) {
+        wrong = "it is truncated or damaged, so export it again";
+    }
+    const enum outcome outcome = wrong == NULL ? send_body(&job, &rest) : fail_file(&job, wrong);
+    if (rest.file >= 0) {
+        close(rest.file);
+    }
+    script_end(&job.script);
+    return outcome;
+}
+
+const struct command cmd_object_export = {
+    .name = "object export",
+    .form = "DIR PATH FILE",
+    .summary = "write a Python object and all that it refers to into a file",
+    .details = "PATH is an object, a directory with its objects and files, or / for all objects. "
+               "FILE must not exist; - is standard output. It is not encrypted. The world keeps "
+               "running, and does not change. What cannot be copied is listed.",
+    .example = "object export demo /shop shop.objects",
+    .prompt = true,
+    .with = export_command,
+};
+
+const struct command cmd_object_import = {
+    .name = "object import",
+    .form = "DIR FILE PATH",
+    .summary = "add the objects of an exported file to the world",
+    .details = "FILE is from `object export`; - is standard input. If a name is in use, nothing is "
+               "imported. Importing runs code from the file as root in the world, so import only "
+               "files that you trust.",
+    .example = "object import demo shop.objects /shop",
+    .prompt = true,
+    .with = import_command,
+};

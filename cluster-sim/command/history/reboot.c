@@ -1,0 +1,137 @@
+/* `eidolon world reboot`. Every failure is reported. */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/history/cold_reboot.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/defaults.h"
+#include "cluster-sim/command/status/status_services.h"
+#include "include/boot_config.h"
+#include "objects/world/services/places.h"
+
+static const struct command_option force_option = {
+    "--force", .help = "kill all programs without stopping the services"};
+static const struct command_option cold_option = {
+    "--cold", .help = "also replace the Linux layer; Python's threads end"};
+
+#define WHAT "world reboot"
+
+enum {
+    DEADLINE_S = 600, /* more than the world's own deadlines together */
+    LOOK_MS = 200,
+    SLOW_MS = 15000, /* then the cause of the delay is printed */
+};
+
+static enum outcome require_reboots(const struct cluster *cluster, struct system_look *look)
+{
+    TRY(system_ask(cluster, WHAT, look));
+    if (look->boots == 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world of %s runs the code of a release that cannot reboot; first: "
+                            "%s upgrade %s",
+                            cluster->shown, command_name(), cluster->shown);
+    }
+    return OUTCOME_OK;
+}
+
+/* Until the system is up, in a later boot than `before`. */
+static enum outcome await_boot(const struct cluster *cluster, unsigned before,
+                               struct system_look *look)
+{
+    const uint64_t began_ms = clock_ms();
+    for (bool is_slow = false; clock_ms() < began_ms + DEADLINE_S * 1000ull; sleep_ms(LOOK_MS)) {
+        enum outcome outcome = system_ask(cluster, WHAT, look);
+        if (outcome != OUTCOME_OK ||
+            (look->boots != before && strcmp(look->boot_state, "up") == 0)) {
+            return outcome;
+        }
+        if (strcmp(look->boot_state, "halted") == 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "the system has halted instead of booting; shells still work, and "
+                                "the leader's log says why: %s log %s NODE",
+                                command_name(), cluster->shown);
+        }
+        if (!is_slow && look->boots == before && clock_ms() > began_ms + SLOW_MS) {
+            progress("services are still stopping; to kill them: %s " WHAT " %s --force",
+                     command_name(), cluster->shown);
+            is_slow = true;
+        }
+    }
+    return outcome_fail(OUTCOME_TIMED_OUT,
+                        "the system has not booted after %d s; look at: %s status %s", DEADLINE_S,
+                        command_name(), cluster->shown);
+}
+
+static enum outcome await_services(const struct cluster *cluster)
+{
+    char *words[] = {(char *)SERVICES_INIT, (char *)"await"};
+    const struct shell_program program = {.cluster = cluster,
+                                          .what = WHAT,
+                                          .words = words,
+                                          .count = sizeof words / sizeof *words,
+                                          .output = open("/dev/null", O_WRONLY | O_CLOEXEC)};
+    if (program.output < 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot open /dev/null: %s", strerror(errno));
+    }
+    const int status = shell_run(&program);
+    close(program.output);
+    if (status == 128 + SIGALRM) {
+        return outcome_fail(OUTCOME_TIMED_OUT,
+                            "the system has booted, but some services are still starting; look at: "
+                            "%s shell %s -- systemctl list-units",
+                            command_name(), cluster->shown);
+    }
+    return status == SHELL_FAILED ? OUTCOME_FAILED : OUTCOME_OK;
+}
+
+/* Returns when the services have started again; OK even if some have failed, which it names.
+ * DEGRADED: a cold reboot could not carry all files or objects over. */
+static enum outcome command_world_reboot(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct system_look look = {.boots = 0};
+    const bool at_once = arguments_has(arguments, &force_option);
+    bool has_loss = false;
+    TRY(defaults_require_linux(cluster, WHAT));
+    if (arguments_has(arguments, &cold_option)) {
+        TRY(cold_reboot(cluster, at_once, &has_loss));
+    } else {
+        TRY(require_reboots(cluster, &look));
+        TRY(system_reboot(cluster, WHAT, at_once));
+    }
+    const unsigned before = look.boots;
+    TRY(await_boot(cluster, before, &look));
+    if (look.has_services) {
+        TRY(await_services(cluster));
+    }
+    TRY(await_boot(cluster, before, &look));
+    printf("the system has rebooted%s\n",
+           strcmp(look.manager, "systemd") == 0 ? ", with systemd" : "");
+    status_print_services(cluster, &look);
+    return has_loss ? OUTCOME_DEGRADED : OUTCOME_OK;
+}
+
+const struct command cmd_world_reboot = {
+    .name = "world reboot",
+    .form = "DIR [OPTIONS]",
+    .summary = "restart all programs of the world; files stay",
+    .details =
+        "Stops the services, ends all other Linux programs, boots the system, and waits until its "
+        "services have started. A system that contains systemd boots with it. Files, Python's "
+        "objects and Python sessions stay; the nodes keep running. --cold also works if the world "
+        "has crashed or hangs. It keeps a restore point, and copies the files into a fresh Linux "
+        "layer, and Python's objects if the old world still answers. It names what it could not "
+        "read, and then exits with 3. If it is interrupted, run it again.",
+    .options = {&force_option, &cold_option},
+    .example = "world reboot demo",
+    .refresh = REFRESH_HOSTS,
+    .with = command_world_reboot,
+};

@@ -1,0 +1,70 @@
+#include "cluster-sim/command/history/reset.h"
+
+#include <string.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/history/history.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/rootfs/upload.h"
+
+static struct background_call call;
+static struct cluster_status status;
+
+static enum outcome wait_for_fresh_world(const struct cluster *cluster,
+                                         start_without_world *migrate)
+{
+    uint64_t deadline_ms = clock_ms() + COMMAND_RESET_DEADLINE_MS;
+    while (status.host == 0 || strcmp(status.world_state, "running") != 0) {
+        if (status_needs_new_world(cluster, &status)) {
+            static struct cluster renewed;
+            renewed = *cluster;
+            return migrate(&renewed);
+        }
+        if (clock_ms() > deadline_ms) {
+            return outcome_fail(
+                OUTCOME_TIMED_OUT,
+                "the reset was accepted, but no fresh world runs after %d s; look at: %s status %s",
+                COMMAND_RESET_DEADLINE_MS / 1000, command_name(), cluster->shown);
+        }
+        sleep_ms(20);
+        status_collect(cluster, &status);
+    }
+    return OUTCOME_OK;
+}
+
+enum outcome command_world_reset(const struct cluster *cluster, start_without_world *migrate)
+{
+    status_collect(cluster, &status);
+    if (status.state == CLUSTER_STOPPED || status.state == CLUSTER_NO_QUORUM ||
+        !status.background_alive) {
+        return status_require_world(cluster, &status, "world reset");
+    }
+    if (strcmp(status.world_state, "stopped") != 0) {
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "world reset refused: the world is not stopped but %s; a reset would destroy it",
+            status.world_state);
+    }
+    FOR_EACH_NODE (node, cluster->members) {
+        if (status.nodes[node].need == NEED_PROCESSOR) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "world reset refused, as no new world could be created: node %u: "
+                                "%s; what to do: %s status %s",
+                                node, status.nodes[node].reason, command_name(), cluster->shown);
+        }
+    }
+    if (history_keep_undo(cluster, "reset") != 0) {
+        status_collect(cluster, &status); /* another node may lead by now */
+    }
+    unsigned leader = status.leader;
+    if (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d reset",
+                           leader, COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "world reset failed: node %u reported: %s; look at: %s status %s",
+                            leader, call.sentence, command_name(), cluster->shown);
+    }
+    TRY(wait_for_fresh_world(cluster, migrate));
+    return cluster->world_program == BOOT_WORLD_LINUX ? rootfs_upload(cluster) : OUTCOME_OK;
+}

@@ -1,0 +1,20 @@
+/* The options of `eidolon restore`, whether it reads a backup or a restore point. */
+#ifndef EIDOLON_COMMAND_HISTORY_RESTORE_OPTIONS_H
+#define EIDOLON_COMMAND_HISTORY_RESTORE_OPTIONS_H
+
+#include <stdbool.h>
+
+#include "cluster-sim/command/state/hosts.h"
+
+struct restore_options {
+    const char *file;
+    const char *id;              /* of a backup in the repository `file`; NULL: its newest */
+    const char *directory;       /* the new cluster's */
+    const char *passphrase_file; /* NULL: ask */
+    bool clone;                  /* the original still runs: generate new ssh keys */
+    bool directory_only;         /* only rebuild DIR for a cluster that runs on hosts */
+    unsigned accel;              /* enum accel */
+    struct hosts hosts;          /* count 0: all nodes on this machine */
+};
+
+#endif

@@ -1,0 +1,67 @@
+#include "cluster-sim/command/install/inherit.h"
+
+#include <errno.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/monitor.h"
+
+bool inherit_find_kernel(const struct cluster *cluster, const struct cluster_status *status,
+                         char path[PATH_MAX])
+{
+    FOR_EACH_NODE (node, cluster->members) {
+        if (status->nodes[node].answered && !status->nodes[node].kernel.is_trial &&
+            node_ops(cluster)->find_kernel(status, node, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum outcome inherit_kernel(const struct cluster *cluster, const struct cluster_status *status,
+                            unsigned node)
+{
+    char current[PATH_MAX], kept[NODE_PATH_BYTES];
+    return inherit_find_kernel(cluster, status, current)
+               ? kernel_keep(cluster, current, node_path(kept, node, "kernel.elf"))
+               : OUTCOME_OK;
+}
+
+enum outcome inherit_monitor_key(const struct cluster *cluster,
+                                 const struct cluster_status *current, unsigned new_node)
+{
+    static struct background_call call;
+    struct monitor_key key;
+    struct identity identity;
+    char digits[2 * IDENTITY_PUBLIC_BYTES + 1];
+    int error = secrets_prepare();
+    error = error != 0 ? error : monitor_read(MONITOR_KEPT_FILE, 0, &key);
+    if (error == ENOENT) {
+        return OUTCOME_OK;
+    }
+    if (error == 0) {
+        identity_from_seed(&identity, key.seed);
+        format_hex(identity.public_key, sizeof identity.public_key, digits);
+        identity_wipe(&identity);
+    }
+    explicit_bzero(&key, sizeof key);
+    /* The new node is last: only the others know whether the key was revoked. */
+    enum status status = STATUS_IO_ERROR;
+    for (unsigned at = 0; at < COMMAND_NODES_MAX && error == 0 && status != STATUS_STALE; at++) {
+        const unsigned node = (new_node + at) % COMMAND_NODES_MAX + 1;
+        if (cluster_has(cluster, node) && !current->nodes[node].host_silent) {
+            status = background_request(
+                &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
+                "manage %u %d agent monitor %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, digits);
+        }
+    }
+    return status == STATUS_OK
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_DEGRADED,
+                              "node %u is installed, but lacks the read-only key: %s; send it: %s "
+                              "monitor-key %s",
+                              new_node, error != 0 ? strerror(error) : call.sentence,
+                              command_name(), cluster->shown);
+}

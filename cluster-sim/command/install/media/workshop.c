@@ -1,0 +1,131 @@
+#include "cluster-sim/command/install/media/workshop.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
+
+enum { FILES_OPEN_MAX = 16, EXIT_NOT_FOUND = 127 };
+
+/* Each comes from a different package; without one, GRUB silently builds an incomplete image. */
+enum outcome workshop_check_tools(const char *const *programs, const char *product)
+{
+    static const char *const modules[] = {
+        "/usr/lib/grub/i386-pc/multiboot2.mod",
+        "/usr/lib/grub/x86_64-efi/multiboot2.mod",
+    };
+    while (*programs != NULL && file_in_path(*programs)) {
+        programs++;
+    }
+    const char *missing = *programs;
+    for (unsigned at = 0; at < sizeof modules / sizeof modules[0] && missing == NULL; at++) {
+        missing = access(modules[at], R_OK) != 0 ? modules[at] : NULL;
+    }
+    if (missing == NULL) {
+        return OUTCOME_OK;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s is made with GRUB's tools, and %s is missing here; install them with: "
+                        "apt install grub-common grub-pc-bin grub-efi-amd64-bin mtools xorriso",
+                        product, missing);
+}
+
+int workshop_open(struct workshop *workshop, const char *parent)
+{
+    if (snprintf(workshop->path, PATH_MAX, "%s/.eidolon-image-XXXXXX", parent) >= PATH_MAX) {
+        return ENAMETOOLONG;
+    }
+    sigset_t interrupts;
+    sigemptyset(&interrupts);
+    sigaddset(&interrupts, SIGINT);
+    sigaddset(&interrupts, SIGTERM);
+    sigaddset(&interrupts, SIGHUP);
+    sigprocmask(SIG_BLOCK, &interrupts, &workshop->mask_before);
+    if (mkdtemp(workshop->path) != NULL) {
+        return 0;
+    }
+    const int error = errno;
+    sigprocmask(SIG_SETMASK, &workshop->mask_before, NULL);
+    return error;
+}
+
+const char *workshop_path(char path[WORKSHOP_PATH_BYTES], const struct workshop *workshop,
+                          const char *name)
+{
+    (void)snprintf(path, WORKSHOP_PATH_BYTES, "%s/%s", workshop->path, name);
+    return path;
+}
+
+/* The tool's own temporary files stay in the workshop too. */
+static _Noreturn void become_tool(const struct workshop *workshop, const char *const *arguments)
+{
+    umask(0077);
+    const int log = chdir(workshop->path) == 0
+                        ? open("log", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)
+                        : -1;
+    if (log < 0 || dup2(log, STDOUT_FILENO) < 0 || dup2(log, STDERR_FILENO) < 0 ||
+        setenv("TMPDIR", workshop->path, 1) != 0) {
+        _exit(EXIT_NOT_FOUND);
+    }
+    sigset_t none;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+    (void)signal(SIGPIPE, SIG_DFL);
+    execvp(arguments[0], (char *const *)arguments);
+    _exit(EXIT_NOT_FOUND);
+}
+
+enum outcome workshop_run(const struct workshop *workshop, const char *const *arguments,
+                          const char *result, const char *product)
+{
+    const pid_t child = fork();
+    if (child < 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot run %s: %s", arguments[0], strerror(errno));
+    }
+    if (child == 0) {
+        become_tool(workshop, arguments);
+    }
+    while (progress_await(child)) {
+        if (interrupt_waits()) {
+            (void)kill(child, SIGKILL);
+        }
+    }
+    int status = 0;
+    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
+    }
+    char path[WORKSHOP_PATH_BYTES], why[256];
+    struct stat about;
+    if (status == 0 && stat(workshop_path(path, workshop, result), &about) == 0 &&
+        about.st_size > 0) {
+        return OUTCOME_OK;
+    }
+    if (WIFSIGNALED(status)) {
+        return outcome_fail(OUTCOME_FAILED, "%s was ended by signal %d; nothing was left behind",
+                            arguments[0], WTERMSIG(status));
+    }
+    file_last_line(workshop_path(path, workshop, "log"), why, sizeof why);
+    return outcome_fail(OUTCOME_FAILED, "%s could not make %s: %s", arguments[0], product,
+                        why[0] != 0 ? why : "it printed nothing");
+}
+
+static int remove_one(const char *path, const struct stat *about, int kind, struct FTW *place)
+{
+    (void)about;
+    (void)kind;
+    (void)place;
+    return remove(path) == 0 ? 0 : errno;
+}
+
+void workshop_close(struct workshop *workshop)
+{
+    nftw(workshop->path, remove_one, FILES_OPEN_MAX, FTW_DEPTH | FTW_PHYS);
+    sigprocmask(SIG_SETMASK, &workshop->mask_before, NULL);
+}

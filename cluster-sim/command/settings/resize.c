@@ -1,0 +1,510 @@
+#include "cluster-sim/command/settings/resize.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/disks/grow.h"
+#include "cluster-sim/command/history/nodes.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/nodes/world_tree.h"
+#include "cluster-sim/command/state/cores.h"
+#include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/sizes.h"
+#include "cluster-sim/command/status/status_cores.h"
+#include "include/agent_settings.h"
+
+static const struct command_option size_option = {
+    "--size", "SIZE", .help = "the world's new size, as in 200G; at most 700G",
+    .fallback = "unchanged"};
+static const struct command_option memory_option = {
+    "--memory", "MIB", .help = "RAM of each node; it may also shrink", .fallback = "unchanged"};
+static const struct command_option world_memory_option = {
+    "--world-memory", "MIB",
+    .help = "what programs may use, in a world that has a --size. Otherwise its new size, at most "
+            "4096, with nodes that hold it in RAM",
+    .fallback = "unchanged"};
+static const struct command_option disk_option = {
+    "--disk", "MIB", .help = "size of each node's disk", .fallback = "what the world needs"};
+static const struct command_option cores_option = {
+    "--cores", "N", .help = "processor cores of each node, 1 to 16; they may also become fewer",
+    .fallback = "unchanged"};
+
+enum { LOOK_MS = 100, OPTIONS_BYTES = 128 };
+
+static struct cluster_status status;
+static bool is_unresponsive; /* the world: only the nodes change, for a cold reboot */
+
+static uint64_t bytes_of(unsigned mib)
+{
+    return (uint64_t)mib << 20;
+}
+
+/* --- One node --- */
+
+/* A restore point that only `node` has; 0: there is none. */
+static uint64_t find_only_copy(const struct cluster *cluster, unsigned node)
+{
+    static struct past past;
+    const unsigned count = nodes_look(cluster, &status, &past) == STATUS_OK ? past.count : 0;
+    for (unsigned at = 0; at < count; at++) {
+        if (past.points[at].nodes == 1u << node) {
+            return past.points[at].number;
+        }
+    }
+    return 0;
+}
+
+/* A node whose disk was erased fetches the restore points only after it has become healthy. */
+static enum outcome await_copies(const struct rolling *rolling, unsigned node)
+{
+    const struct cluster *cluster = rolling->cluster;
+    const uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_CHANGE_MS;
+    const uint64_t disk_bytes = status.nodes[node].past.disk_bytes;
+    if (cluster_size(cluster) == 1 || grow_keeps_disk(disk_bytes, bytes_of(cluster->disk_mib))) {
+        return OUTCOME_OK;
+    }
+    for (uint64_t number; (number = find_only_copy(cluster, node)) != 0; sleep_ms(LOOK_MS)) {
+        if (clock_ms() > deadline_ms) {
+            return outcome_fail(OUTCOME_DEGRADED,
+                                "resize stopped: the disk of node %u must be erased to grow, and "
+                                "no other has restore point %llu; wait or drop it, then: %s resize "
+                                "%s%s",
+                                node, (unsigned long long)number, command_name(), cluster->shown,
+                                rolling->options);
+        }
+    }
+    return OUTCOME_OK;
+}
+
+/* A disk may become blank, so only while all others are well. */
+static enum outcome prepare(const struct rolling *rolling, unsigned node, bool planned)
+{
+    return planned ? node_ops(rolling->cluster)->resize(rolling->cluster, node) : OUTCOME_OK;
+}
+
+static bool has_room(const struct rolling *rolling, unsigned node)
+{
+    return status.nodes[node].past.memory_room >= bytes_of(rolling->cluster->world_memory_mib);
+}
+
+static bool has_sizes(const struct rolling *rolling, unsigned node)
+{
+    return has_room(rolling, node) &&
+           node_ops(rolling->cluster)->check_sizes(rolling->cluster, node) != STATUS_STALE;
+}
+
+/* --- The world --- */
+
+/* Releases up to 0.6 know only `--world-memory`, from which all other sizes follow. */
+static enum outcome check_releases(const struct cluster *cluster, const struct cluster *larger)
+{
+    static struct cluster implied;
+    char reason[REASON_BYTES_MAX];
+    implied = *cluster;
+    const bool needs_paging = larger->program_mib != 0 || !sizes_fit_unpaged(larger, reason);
+    const bool is_implied =
+        !needs_paging && sizes_fit_world(&implied, larger->world_memory_mib) == OUTCOME_OK &&
+        implied.memory_mib == larger->memory_mib && implied.disk_mib == larger->disk_mib;
+    FOR_EACH_NODE (node, cluster->members) {
+        const struct node_status *about = &status.nodes[node];
+        if (needs_paging && about->state == NODE_UP && about->answered &&
+            !about->store.has_paging) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "these sizes need release 0.7, and node %u runs %s; nothing was "
+                                "changed; first: %s upgrade %s",
+                                node, about->release, command_name(), cluster->shown);
+        }
+        /* Earlier releases use a larger disk only if the world grows, too. */
+        if (about->state == NODE_UP && about->answered && about->past.disk_bytes == 0 &&
+            larger->disk_mib > cluster->disk_mib &&
+            larger->world_memory_mib == cluster->world_memory_mib) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "--disk alone needs release 0.9, and node %u runs %s; nothing was "
+                                "changed; first: %s upgrade %s",
+                                node, about->release, command_name(), cluster->shown);
+        }
+        const enum status reported =
+            is_implied ? STATUS_OK : node_ops(cluster)->check_sizes(cluster, node);
+        if (reported == STATUS_UNSUPPORTED) {
+            return outcome_fail(
+                OUTCOME_FAILED,
+                "the agent of node %u is too old for these sizes; nothing was changed; install "
+                "this release on its host, then there, as root: systemctl restart 'eidolon-*'",
+                node);
+        }
+    }
+    return OUTCOME_OK;
+}
+
+/* Can it, and can its nodes? Changes nothing. */
+static enum outcome check(const struct cluster *cluster, const struct cluster *larger)
+{
+    is_unresponsive =
+        world_is_unresponsive(cluster) && (strcmp(status.world_state, "stopped") == 0 ||
+                                           larger->world_memory_mib == cluster->world_memory_mib);
+    if (!is_unresponsive) {
+        TRY(status_require_world(cluster, &status, "resize"));
+    }
+    if (larger->world_memory_mib < cluster->world_memory_mib) {
+        return outcome_fail(OUTCOME_USAGE, "a world only grows: this one has %u MiB",
+                            cluster->world_memory_mib);
+    }
+    if (status.nodes[status.host].past.memory_room == 0) {
+        return outcome_fail(OUTCOME_FAILED, "the nodes run an older release; first: %s upgrade %s",
+                            command_name(), cluster->shown);
+    }
+    system_look(is_unresponsive ? 0 : status.attach_port, COMMAND_RESIZE_MS, &status.system);
+    if (!is_unresponsive && status.system.state == SYSTEM_UNKNOWN) {
+        return outcome_fail(OUTCOME_FAILED, "the world does not answer; look at: %s status %s",
+                            command_name(), cluster->shown);
+    }
+    if (!is_unresponsive && !status.system.memory_reported) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "this world runs the code of an older release, which cannot use more "
+                            "memory; make a new cluster with --world-memory, and bring its files");
+    }
+    if (cluster_quorum(cluster) == 1 &&
+        !grow_keeps_disk(bytes_of(cluster->disk_mib), bytes_of(larger->disk_mib))) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a disk of %u MiB cannot grow, and no other node has the world while "
+                            "it is replaced; a cluster of one node needs --disk 512 or more for "
+                            "that, when it is created",
+                            cluster->disk_mib);
+    }
+    return check_releases(cluster, larger);
+}
+
+/* Kernels and agents must know of cores, also to go back to one. */
+static enum outcome check_cores(const struct cluster *cluster, const struct cluster *larger)
+{
+    if (cluster_cores(cluster) == 1 && cluster_cores(larger) == 1) {
+        return OUTCOME_OK;
+    }
+    FOR_EACH_NODE (node, cluster->members) {
+        const struct node_status *about = &status.nodes[node];
+        struct agent_settings settings;
+        if (about->answered && !status_node_knows_cores(about)) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "several cores need release 0.14, and node %u runs %s; nothing was "
+                                "changed; first: %s upgrade %s",
+                                node, about->release, command_name(), cluster->shown);
+        }
+        TRY(node_ops(cluster)->read_settings(cluster, node, &settings));
+        cores_warn_host(larger, node, settings.host_cores);
+    }
+    cores_warn_local(larger);
+    return OUTCOME_OK;
+}
+
+/* Sizes cannot shrink again, so all bare-metal machines must agree before DIR changes. */
+static enum outcome check_machines(const struct cluster *larger, bool sets_memory)
+{
+    static struct cluster sizes;
+    sizes = *larger;
+    sizes.memory_mib = sets_memory ? sizes.memory_mib : 0;
+    FOR_EACH_NODE (node, sizes.members) {
+        if (node_is_bare_metal(&status.nodes[node])) {
+            TRY(agents_require_capacity(&sizes, node));
+            if (sets_memory) {
+                progress("node %u uses all of its machine's RAM, whatever --memory says", node);
+            }
+        }
+    }
+    return OUTCOME_OK;
+}
+
+static void advise_media(const struct cluster *cluster)
+{
+    FOR_EACH_NODE (node, cluster->members) {
+        if (status.nodes[node].machine == MACHINE_MEDIUM) {
+            progress("the ISO of node %u has the old sizes, so it works only with the present "
+                     "disk; replace it: %s image %s %u --iso FILE",
+                     node, command_name(), cluster->shown, node);
+        }
+    }
+}
+
+static void report(const struct cluster *cluster)
+{
+    char text[SIZES_TEXT_BYTES];
+    if (cluster->program_mib != 0) {
+        puts(sizes_describe(cluster, text));
+    } else {
+        printf("the world has %u MiB of memory, each node %u, and a disk of %u\n",
+               cluster->world_memory_mib, cluster->memory_mib, cluster->disk_mib);
+    }
+}
+
+static void report_cores(const struct cluster *cluster)
+{
+    const unsigned cores = cluster_cores(cluster);
+    printf("the cluster is set to %u core%s for each node\n", cores, cores == 1 ? "" : "s");
+    system_look(is_unresponsive ? 0 : status.attach_port, COMMAND_RESIZE_MS, &status.system);
+    if (cores > 1 && status.system.cpus == cores) {
+        printf("programs that start from now on see %u CPUs; restart the others to let them use "
+               "more\n",
+               cores);
+    }
+    status_print_core_differences(cluster, &status);
+}
+
+/* Ask the current leader until the new size is committed: a failover may undo it. */
+static enum outcome grow_world(const struct cluster *cluster)
+{
+    static struct background_call call;
+    uint64_t deadline_ms = clock_ms() + COMMAND_RESIZE_MS;
+    do {
+        status_collect(cluster, &status);
+        if (status.host != 0 &&
+            background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d grow",
+                               status.host, COMMAND_MANAGEMENT_DEADLINE_MS) == STATUS_OK) {
+            report(cluster);
+            return OUTCOME_OK;
+        }
+        if (status.host != 0 && call.status == STATUS_UNSUPPORTED) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "all nodes have room, but the world's code is too old for this "
+                                "size; run `%s upgrade %s`, then this command again",
+                                command_name(), cluster->shown);
+        }
+        sleep_ms(LOOK_MS);
+    } while (clock_ms() < deadline_ms);
+    return outcome_fail(OUTCOME_FAILED,
+                        "all nodes have room, but the world has not got it: %s; look at: %s "
+                        "status %s",
+                        status.host != 0 ? call.sentence : "no node runs it", command_name(),
+                        cluster->shown);
+}
+
+static enum outcome resize(struct cluster *cluster, const char *options)
+{
+    struct rolling rolling = {.cluster = cluster,
+                              .status = &status,
+                              .verb = "resize",
+                              .options = options,
+                              .is_changed = has_sizes,
+                              .before_stop = await_copies,
+                              .prepare = prepare};
+    enum outcome outcome = rolling_run(&rolling);
+    if (rolling.blamed != 0) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "resize stopped: it needs all nodes healthy, and node %u is not: %s; "
+                            "the world is unchanged; when that is fixed: %s resize %s%s",
+                            rolling.blamed, rolling.reason, command_name(), cluster->shown,
+                            options);
+    }
+    if (outcome == OUTCOME_OK) {
+        unlink(RESIZING_FILE);
+        advise_media(cluster);
+    }
+    if (outcome == OUTCOME_OK && is_unresponsive) {
+        printf("the nodes have these sizes; the world does not answer, and gets them by: %s world "
+               "reboot %s --cold\n",
+               command_name(), cluster->shown);
+        return OUTCOME_OK;
+    }
+    return outcome == OUTCOME_OK ? grow_world(cluster) : outcome;
+}
+
+/* --- Without a quorum --- */
+
+static bool is_only_memory(const struct resize_request *request)
+{
+    return request->size_mib == RESIZE_KEEP && request->world_memory_mib == RESIZE_KEEP &&
+           request->disk_mib == RESIZE_KEEP && request->cores == 0;
+}
+
+/* One look may fall into an election. */
+static bool finds_leader(const struct cluster *cluster)
+{
+    const uint64_t deadline_ms = clock_ms() + COMMAND_ELECTION_WAIT_MS;
+    while (status.leader == 0 && status.state == CLUSTER_NO_QUORUM && clock_ms() < deadline_ms) {
+        sleep_ms(LOOK_MS);
+        status_collect(cluster, &status);
+    }
+    return status.leader != 0 || status.world_answers;
+}
+
+/* The other sizes stay: a disk may have to be erased to grow, which needs a quorum. */
+static enum outcome change_memory_of(struct cluster *cluster, unsigned node)
+{
+    static struct cluster own;
+    struct agent_settings settings;
+    const bool has_agent = placement_of(cluster)->has_agents;
+    if (has_agent) {
+        TRY(node_ops(cluster)->read_settings(cluster, node, &settings));
+        own = *cluster;
+        own.world_memory_mib = settings.world_mib;
+        own.program_mib = settings.program_mib;
+        own.disk_mib = settings.disk_mib;
+    }
+    if (status.nodes[node].pid != 0) {
+        TRY(lifecycle_node_stop(cluster, node));
+    }
+    if (has_agent) { /* a local node takes its memory from DIR/cluster */
+        TRY(node_ops(cluster)->resize(&own, node));
+    }
+    return status.state == CLUSTER_STOPPED || status.nodes[node].stays_down
+               ? OUTCOME_OK
+               : lifecycle_node_start(cluster, node);
+}
+
+/* No world runs, perhaps for lack of RAM, so no node waits for another. */
+static enum outcome change_memory(struct cluster *cluster, bool was_unfinished)
+{
+    unsigned missed = 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        if (!node_is_bare_metal(&status.nodes[node]) &&
+            (status.nodes[node].host_silent || change_memory_of(cluster, node) != OUTCOME_OK)) {
+            missed = node;
+        }
+    }
+    if (missed != 0) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "resize is unfinished: node %u could not be restarted; when that is "
+                            "fixed: %s resize %s --memory %u",
+                            missed, command_name(), cluster->shown, cluster->memory_mib);
+    }
+    if (!was_unfinished) {
+        unlink(RESIZING_FILE);
+    }
+    report(cluster);
+    return OUTCOME_OK;
+}
+
+/* --- The options --- */
+
+static enum outcome plan(struct cluster *sizes, const struct resize_request *request)
+{
+    const unsigned disk_mib = sizes->disk_mib;
+    if (request->size_mib != RESIZE_KEEP) {
+        TRY(sizes_fit_size(sizes, request->size_mib));
+    }
+    if (request->world_memory_mib != RESIZE_KEEP) {
+        TRY(sizes->program_mib != 0 ? sizes_bound_programs(sizes, request->world_memory_mib)
+                                    : sizes_fit_world(sizes, request->world_memory_mib));
+    }
+    sizes->memory_mib =
+        request->memory_mib != RESIZE_KEEP ? request->memory_mib : sizes->memory_mib;
+    sizes->disk_mib = request->disk_mib != RESIZE_KEEP ? request->disk_mib : sizes->disk_mib;
+    sizes->cores = request->cores != 0 ? request->cores : sizes->cores;
+    return sizes->disk_mib < disk_mib
+               ? outcome_fail(OUTCOME_USAGE, "disks only grow: these have %u MiB", disk_mib)
+               : sizes_check(sizes);
+}
+
+static enum outcome check_own_memory(const struct cluster *sizes)
+{
+    const unsigned least = sizes_memory_mib_least(sizes);
+    FOR_EACH_NODE (node, sizes->members) {
+        const unsigned own = sizes->member[node - 1].memory_mib;
+        if (own != 0 && own < least) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "node %u has its own memory size, %u MiB, which is too small for "
+                                "that; first: %s node set %s %u --memory %u",
+                                node, own, command_name(), sizes->shown, node, least);
+        }
+        if (own != 0) {
+            progress("node %u keeps its own memory size, %u MiB", node, own);
+        }
+    }
+    return OUTCOME_OK;
+}
+
+static void add_option(char options[OPTIONS_BYTES], const char *name, unsigned mib)
+{
+    const size_t used = strlen(options);
+    if (mib != RESIZE_KEEP) {
+        (void)snprintf(options + used, OPTIONS_BYTES - used, " %s %u", name, mib);
+    }
+}
+
+enum outcome resize_cluster(struct cluster *cluster, const struct resize_request *request)
+{
+    static struct cluster larger;
+    char options[OPTIONS_BYTES] = "";
+    add_option(options, "--size", request->size_mib);
+    add_option(options, "--memory", request->memory_mib);
+    add_option(options, "--world-memory", request->world_memory_mib);
+    add_option(options, "--disk", request->disk_mib);
+    add_option(options, "--cores", request->cores != 0 ? request->cores : RESIZE_KEEP);
+    if (options[0] == 0) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--cores, --size, --memory, --disk or --world-memory is missing; for "
+                            "example: %s resize %s --size 16G",
+                            command_name(), cluster->shown);
+    }
+    if (cluster->world_program != BOOT_WORLD_LINUX && request->cores != 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a world of Python objects uses one core; see: %s help world renew",
+                            command_name());
+    }
+    if (cluster->world_program != BOOT_WORLD_LINUX) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a world of Python objects gets more memory as a new one: %s world "
+                            "renew %s --memory %u",
+                            command_name(), cluster->shown,
+                            request->world_memory_mib != RESIZE_KEEP ? request->world_memory_mib
+                                                                     : cluster->world_memory_mib);
+    }
+    larger = *cluster;
+    TRY(plan(&larger, request));
+    TRY(check_own_memory(&larger));
+    TRY(rolling_begin(cluster, &status, "resize",
+                      is_only_memory(request) ? NULL : "it grows while it runs"));
+    const bool has_no_quorum =
+        is_only_memory(request) && !status.undeployed && !finds_leader(cluster);
+    const bool was_unfinished = access(RESIZING_FILE, F_OK) == 0;
+    if (!has_no_quorum) {
+        TRY(check(cluster, &larger));
+        TRY(check_cores(cluster, &larger));
+    }
+    TRY(check_machines(&larger, request->memory_mib != RESIZE_KEEP));
+    int error = file_write(RESIZING_FILE, "", 0);
+    error = error != 0 ? error : cluster_write(&larger, "cluster");
+    if (error != 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
+                            strerror(error));
+    }
+    TRY(has_no_quorum ? change_memory(&larger, was_unfinished) : resize(&larger, options));
+    if (request->cores != 0) {
+        report_cores(&larger);
+    }
+    return OUTCOME_OK;
+}
+
+static enum outcome run_resize(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct resize_request request = {
+        .size_mib = arguments_mib(arguments, &size_option, RESIZE_KEEP),
+        .memory_mib = arguments_number(arguments, &memory_option, RESIZE_KEEP),
+        .world_memory_mib = arguments_number(arguments, &world_memory_option, RESIZE_KEEP),
+        .disk_mib = arguments_number(arguments, &disk_option, RESIZE_KEEP),
+    };
+    TRY(cores_parse(arguments, &cores_option, &request.cores));
+    return resize_cluster(cluster, &request);
+}
+
+const struct command cmd_resize = {
+    .name = "resize",
+    .form = "DIR [OPTIONS]",
+    .summary = "grow a running world, or change its nodes' memory or cores",
+    .details = "Restarts one node at a time, while the world runs. A world and its disks cannot "
+               "shrink. Give at least one option. If it is interrupted, run it again. --memory "
+               "alone also works without a quorum, and on a stopped cluster.",
+    .options = {&size_option, &memory_option, &world_memory_option, &disk_option, &cores_option},
+    .example = "resize demo --size 16G",
+    .refresh = REFRESH_ALWAYS,
+    .with = run_resize,
+};

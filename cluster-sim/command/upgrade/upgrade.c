@@ -1,0 +1,419 @@
+#include "cluster-sim/command/upgrade/upgrade.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/nodes/guard.h"
+#include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/sizes.h"
+#include "cluster-sim/command/upgrade/releases.h"
+#include "cluster-sim/command/upgrade/upgrade_finalize.h"
+#include "cluster-sim/command/upgrade/upgrade_metal.h"
+#include "cluster-sim/command/upgrade/upgrade_world.h"
+#include "include/release.h"
+
+static const struct command_option to_option = {
+    "--to", "KERNEL",
+    .help = "another kernel; DIR/kernel.before is the one from before the last upgrade",
+    .fallback = "this command's kernel"};
+static const struct command_option finalize_option = {
+    "--finalize", .help =
+                      "after an upgrade: use the faster formats of release 0.12, which rules out a "
+                      "downgrade to an older release"};
+
+#define KERNEL_NEXT "kernel.next"
+#define KERNEL_BEFORE "kernel.before"
+#define KERNEL_SPARE "kernel.spare"
+
+static struct cluster_status status;
+static char options[PATH_MAX + sizeof " --to "]; /* as they were typed */
+
+/* Is KERNEL_BEFORE the target? Then it must stay until all nodes run it, so that the command can be
+ * repeated, and KERNEL_SPARE is the way back. Otherwise KERNEL_SPARE is the previous KERNEL_BEFORE,
+ * which returns if the upgrade changes no node. */
+static bool is_undo;
+
+static const char *previous_kernel_path(void)
+{
+    return is_undo ? KERNEL_SPARE : KERNEL_BEFORE;
+}
+
+/* --- One node --- */
+
+static bool runs(const struct cluster *cluster, unsigned node, const char *kernel)
+{
+    char path[PATH_MAX];
+    if (status.nodes[node].kernel.hash[0] != 0) {
+        return kernel_has_hash(kernel, status.nodes[node].kernel.hash);
+    }
+    return node_ops(cluster)->find_kernel(&status, node, path) && kernel_same(path, kernel);
+}
+
+static bool is_changed(const struct rolling *rolling, unsigned node)
+{
+    return node_is_bare_metal(&status.nodes[node])
+               ? upgrade_metal_is_changed(rolling, node)
+               : runs(rolling->cluster, node, rolling->cluster->kernel);
+}
+
+/* Beside an old background process a node also needs its guard, which it gets when it starts. */
+static bool is_upgraded(const struct rolling *rolling, unsigned node)
+{
+    return is_changed(rolling, node) && (!placement_of(rolling->cluster)->has_switch ||
+                                         guard_is_wired(node) || !guard_is_needed(NULL));
+}
+
+/* Also to a node that was down anyway. */
+static enum outcome give_kernel(const struct rolling *rolling, unsigned node, bool planned)
+{
+    (void)planned;
+    return node_is_bare_metal(&status.nodes[node])
+               ? upgrade_metal_prepare(rolling, node)
+               : node_ops(rolling->cluster)->give_kernel(rolling->cluster, node);
+}
+
+/* All nodes on their way to `kernel`. */
+static struct rolling change_to(struct cluster *cluster, const char *kernel)
+{
+    cluster->kernel = kernel;
+    upgrade_metal_begin(cluster);
+    return (struct rolling){.cluster = cluster,
+                            .status = &status,
+                            .verb = "upgrade",
+                            .options = options,
+                            .is_changed = is_changed,
+                            .before_stop = upgrade_metal_before_stop,
+                            .prepare = give_kernel,
+                            .observe = upgrade_metal_observe};
+}
+
+/* --- The whole way --- */
+
+static bool fits(const struct cluster *cluster, const char *kernel, char reason[REASON_BYTES_MAX])
+{
+    return sizes_fit_unpaged(cluster, reason) || !kernel_lacks_paging(kernel);
+}
+
+static bool lacks_roster(const struct cluster *cluster, const char *kernel)
+{
+    return (cluster->generation != 0 || status_newest_roster(&status)->generation != 0) &&
+           kernel_lacks_roster(kernel);
+}
+
+static bool is_ruled_out(const struct cluster *cluster, const char *kernel)
+{
+    return (status_is_finalized(cluster, &status) && kernel_lacks_finalize(kernel)) ||
+           lacks_roster(cluster, kernel);
+}
+
+/* Keep what the nodes run that do not have the new kernel yet: the way back. */
+static enum outcome keep_previous_kernel(const struct cluster *cluster)
+{
+    char path[PATH_MAX];
+    bool unknown = false;
+    if (!is_undo) {
+        unlink(KERNEL_SPARE);
+        if (access(KERNEL_BEFORE, R_OK) == 0 &&
+            kernel_keep(cluster, KERNEL_BEFORE, KERNEL_SPARE) != OUTCOME_OK) {
+            return OUTCOME_FAILED;
+        }
+    }
+    FOR_EACH_NODE (node, cluster->members) {
+        if (status.nodes[node].pid == 0 || runs(cluster, node, KERNEL_NEXT)) {
+            continue;
+        }
+        if (node_ops(cluster)->find_kernel(&status, node, path)) {
+            return kernel_keep(cluster, path, previous_kernel_path());
+        }
+        unknown = true;
+    }
+    if (unknown) {
+        unlink(previous_kernel_path());
+        progress("the kernel that the nodes run is no longer there, so they cannot go back to it");
+    }
+    return OUTCOME_OK;
+}
+
+/* After the nodes have changed or failed to: see `is_undo`. */
+static void settle_spare(const struct cluster *cluster, bool is_done)
+{
+    bool is_unchanged = !is_done;
+    FOR_EACH_NODE (node, cluster->members) {
+        if (!is_unchanged) {
+            break;
+        }
+        is_unchanged = runs(cluster, node, previous_kernel_path());
+    }
+    if (is_undo && !is_done && !is_unchanged) {
+        return; /* for the command that finishes it */
+    }
+    if (is_undo ? is_done : is_unchanged) {
+        (void)rename(KERNEL_SPARE, KERNEL_BEFORE);
+    }
+    unlink(KERNEL_SPARE);
+}
+
+/* With this node down, no other can restart. */
+static enum outcome fail_silent(const struct cluster *cluster, unsigned node)
+{
+    return outcome_fail(OUTCOME_DEGRADED,
+                        "not upgraded: node %u does not answer under the new kernel; reset its "
+                        "machine, and it boots the previous one; then return any other nodes to "
+                        "that: %s upgrade %s --to %s/%s",
+                        node, command_name(), cluster->shown, cluster->shown,
+                        previous_kernel_path());
+}
+
+static enum outcome go_back(struct cluster *cluster, const struct rolling *failed)
+{
+    unsigned node = failed->blamed;
+    const bool is_metal = node_is_bare_metal(&status.nodes[node]);
+    if (is_metal) {
+        status_collect(cluster, &status); /* its start may have taken minutes */
+    }
+    bool down = status.nodes[node].pid == 0;
+    if (failed->starts[node] == 0 && (down || !runs(cluster, node, KERNEL_NEXT))) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "upgrade stopped: it needs all nodes healthy, and node %u is not: %s; "
+                            "look at: %s status %s",
+                            node, failed->reason, command_name(), cluster->shown);
+    }
+    if (is_metal && status.nodes[node].host_silent) {
+        return fail_silent(cluster, node);
+    }
+    char reason[REASON_BYTES_MAX];
+    if (access(previous_kernel_path(), R_OK) != 0 ||
+        !fits(cluster, previous_kernel_path(), reason) ||
+        is_ruled_out(cluster, previous_kernel_path()) ||
+        !releases_may_run(cluster, previous_kernel_path()) ||
+        !upgrade_metal_may_run(failed, previous_kernel_path())) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "node %u is unhealthy under the new kernel: %s; the others keep "
+                            "running; look at: %s status %s",
+                            node, failed->reason, command_name(), cluster->shown);
+    }
+    progress("node %u is unhealthy under the new kernel: %s; rolling back to the previous one",
+             node, failed->reason);
+    struct rolling back = change_to(cluster, previous_kernel_path());
+    const bool has_fallen_back = is_metal && !runs(cluster, node, KERNEL_NEXT);
+    enum outcome outcome =
+        down || has_fallen_back ? OUTCOME_OK : lifecycle_node_stop(cluster, node);
+    /* If the only node failed to start, the background process has ended, too. */
+    if (outcome == OUTCOME_OK && node_ops(cluster)->none_runs(cluster)) {
+        outcome = lifecycle_node_start(cluster, node);
+    }
+    if (outcome == OUTCOME_OK) {
+        outcome = rolling_run(&back);
+    }
+    if (outcome == OUTCOME_OK) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "not upgraded: node %u was unhealthy under the new kernel: %s; all "
+                            "nodes run what they ran before; read: %s log %s %u",
+                            node, failed->reason, command_name(), cluster->shown, node);
+    }
+    return back.blamed == 0
+               ? outcome
+               : outcome_fail(OUTCOME_DEGRADED,
+                              "node %u is unhealthy under the previous kernel, too: %s; look at: "
+                              "%s status %s",
+                              back.blamed, back.reason, command_name(), cluster->shown);
+}
+
+static void report_done(const struct cluster *cluster, bool changed)
+{
+    const char *release = status.nodes[cluster_first_node(cluster)].release;
+    if (!changed) {
+        printf("nothing to do: all nodes run this kernel already, release %s\n", release);
+        return;
+    }
+    printf("all nodes run release %s\n", release);
+    if (access(KERNEL_BEFORE, R_OK) == 0 && !is_ruled_out(cluster, KERNEL_BEFORE)) {
+        progress("to go back: %s upgrade %s --to %s/" KERNEL_BEFORE, command_name(), cluster->shown,
+                 cluster->shown);
+    }
+}
+
+static void suggest_finalize(const struct cluster *cluster)
+{
+    if (status.nodes[cluster_first_node(cluster)].can_finalize &&
+        !status_is_finalized(cluster, &status)) {
+        progress("for faster writes, once you need no release before 0.12: "
+                 "%s upgrade %s --finalize",
+                 command_name(), cluster->shown);
+    }
+}
+
+static void report_old_background(const struct cluster *cluster)
+{
+    pid_t pid;
+    if (!guard_is_needed(&pid)) {
+        return;
+    }
+    progress("the background process is still that of release 0.2.0, as it holds the open "
+             "connections");
+    if (!placement_of(cluster)->has_switch) {
+        progress("it lets the worlds of clusters on this machine that are not upgraded use this "
+                 "cluster's terminal; upgrade those, or replace it, which ends its connections: "
+                 "kill %ld; %s start %s",
+                 (long)pid, command_name(), cluster->shown);
+    } else {
+        progress("a guard at each node now keeps worlds out of terminals, and slows the network "
+                 "a little; to replace both, which ends all connections: %s stop %s; %s start %s",
+                 command_name(), cluster->shown, command_name(), cluster->shown);
+    }
+}
+
+static enum outcome check_fit(const struct cluster *cluster)
+{
+    char reason[REASON_BYTES_MAX];
+    if (lacks_roster(cluster, KERNEL_NEXT)) {
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "upgrade refused: the cluster's nodes or keys have changed, so releases "
+            "before 0.14 cannot read its disks; nothing was changed; to use that "
+            "release, restore a backup with it");
+    }
+    if (is_ruled_out(cluster, KERNEL_NEXT)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "upgrade refused: the cluster is finalized, so releases before 0.12 "
+                            "cannot read its disks; nothing was changed; to use that release, "
+                            "restore a backup with it");
+    }
+    if (cluster->hosts.vlan.id != 0 && kernel_lacks_vlan(KERNEL_NEXT)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "upgrade refused: the world has a VLAN, which needs release 0.13; "
+                            "nothing was changed; to remove it: %s vlan %s none",
+                            command_name(), cluster->shown);
+    }
+    if (cluster->cores > 1 && kernel_lacks_cores(KERNEL_NEXT)) {
+        progress("warning: that release uses one core of each node, and fixed election timers; the "
+                 "cluster keeps its setting of %u for a later upgrade",
+                 cluster->cores);
+    }
+    return fits(cluster, KERNEL_NEXT, reason)
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "upgrade refused: that release keeps the whole world in memory, and "
+                              "this one does not fit: %s; nothing was changed; see: %s help resize",
+                              reason, command_name());
+}
+
+/* The three numbers of a release as one, for comparing. */
+static unsigned long release_rank(const char *text)
+{
+    unsigned long rank = 0;
+    for (unsigned part = 0; part < 3; part++) {
+        char *end;
+        rank = rank << 8 | strtoul(text, &end, 10);
+        text = *end == '.' ? end + 1 : end;
+    }
+    return rank;
+}
+
+/* A workstation with an older command must not downgrade the nodes unasked. */
+static enum outcome check_not_older(const struct cluster *cluster, const char *kernel)
+{
+    FOR_EACH_NODE (node, cluster->members) {
+        const char *release = status.nodes[node].release;
+        if (release_rank(release) > release_rank(RELEASE_TEXT) &&
+            kernel_may_be_release(kernel, RELEASE_TEXT)) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "upgrade refused: node %u runs release %s, and this command is of "
+                                "the older release " RELEASE_TEXT "; install the newer one here; "
+                                "to downgrade on purpose: %s upgrade %s --to %s",
+                                node, release, command_name(), cluster->shown, kernel);
+        }
+    }
+    return OUTCOME_OK;
+}
+
+static enum outcome upgrade(struct cluster *cluster, const char *named)
+{
+    char path[PATH_MAX];
+    if (named == NULL) {
+        TRY(own_file_find(OWN_FILE_KERNEL, path));
+        TRY(check_not_older(cluster, path));
+    } else if (!cluster_resolve(cluster, named, path)) {
+        return outcome_fail(OUTCOME_USAGE, "the name of the kernel is too long");
+    }
+    TRY(kernel_keep(cluster, path, KERNEL_NEXT)); /* it may be rebuilt meanwhile */
+    struct rolling change = change_to(cluster, KERNEL_NEXT);
+    change.is_changed = is_upgraded;
+    TRY(upgrade_metal_check(&change, named != NULL));
+    TRY(check_fit(cluster));
+    is_undo = named != NULL && file_is_same(path, KERNEL_BEFORE);
+    TRY(keep_previous_kernel(cluster));
+    enum outcome outcome = OUTCOME_OK;
+    bool changed = status.state != CLUSTER_OK || rolling_next(&change) != 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        changed |= status.nodes[node].kernel.is_trial;
+    }
+    if (rolling_next(&change) != 0) {
+        outcome = releases_prepare(cluster, &status, KERNEL_NEXT);
+    }
+    outcome = outcome == OUTCOME_OK ? rolling_run(&change) : outcome;
+    if (change.blamed != 0) {
+        outcome = go_back(cluster, &change);
+    }
+    settle_spare(cluster, outcome == OUTCOME_OK);
+    if (outcome == OUTCOME_OK) {
+        TRY(upgrade_metal_finish(&change));
+        report_done(cluster, changed);
+        suggest_finalize(cluster);
+        report_old_background(cluster);
+    }
+    return outcome == OUTCOME_OK && cluster->world_program == BOOT_WORLD_LINUX
+               ? upgrade_world(cluster, &status)
+               : outcome;
+}
+
+enum outcome upgrade_cluster(struct cluster *cluster, const char *named)
+{
+    if (named != NULL) {
+        char word[PATH_MAX];
+        text_shell_word(word, sizeof word, named);
+        (void)snprintf(options, sizeof options, " --to %s", word);
+    }
+    enum outcome outcome = rolling_begin(cluster, &status, "upgrade",
+                                         "it takes the release of the command that starts it");
+    if (outcome == OUTCOME_OK) {
+        outcome = upgrade(cluster, named);
+        unlink(KERNEL_NEXT);
+        cluster->kernel = NULL;
+    }
+    return outcome;
+}
+
+static enum outcome run_upgrade(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *named = arguments_option(arguments, &to_option);
+    if (!arguments_has(arguments, &finalize_option)) {
+        return upgrade_cluster(cluster, named);
+    }
+    return named == NULL ? upgrade_finalize(cluster)
+                         : outcome_fail(OUTCOME_USAGE, "--finalize changes no kernel: run upgrade "
+                                                       "with --to first, then with --finalize");
+}
+
+const struct command cmd_upgrade = {
+    .name = "upgrade",
+    .form = "DIR [OPTIONS]",
+    .summary = "upgrade a running cluster to this command's release",
+    .details = "Restarts one node at a time, then updates the world's code. Programs keep running "
+               "and connections stay open. If it is interrupted, run it again. On hosts, install "
+               "the new package there first.",
+    .options = {&to_option, &finalize_option},
+    .example = "upgrade demo",
+    .refresh = REFRESH_ALWAYS,
+    .with = run_upgrade,
+};
