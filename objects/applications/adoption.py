@@ -5,10 +5,7 @@ has come with restored or imported objects. Byte code of an earlier release has 
 
 from __future__ import annotations
 
-import ast
-import dis
 import gc
-import itertools
 import sys
 from collections.abc import Iterator
 from types import FunctionType, ModuleType
@@ -20,26 +17,34 @@ from _sessions.statements import File
 
 
 def own_functions(cls: type) -> list[Any]:
+    """Without the wrappers of other modules. The globals of byte code may have no `__name__`."""
+    def is_own(function: Any) -> bool:
+        if "__name__" in function.__globals__:
+            return bool(function.__globals__["__name__"] == cls.__module__)
+        return bool(function.__code__.co_qualname.startswith(cls.__qualname__ + "."))
+
     return [function for value in list(vars(cls).values())
-            for function in redefinition.functions_behind(value)
-            if function.__globals__.get("__name__", function.__module__) == cls.__module__]
+            for function in redefinition.functions_behind(value) if is_own(function)]
 
 
 def module_for(cls: type, sources: dict[str, Any], scripts: set[str]) -> str | None:
     """The application's module of which this class may be a copy."""
-    name = vars(cls).get("__module__")
+    name = vars(cls).get("__module__", "")
     candidates = scripts if name == "__main__" else {name}
     if sources.keys().isdisjoint(candidates) or cls in update.retired:
         return None
     program = modules.program_of_class(cls)
-    if program is not None and "__program__" not in vars(cls) and name != "__main__" and (
-            not vars(cls).get("_is_protocol")):
+    is_marked = "__program__" in vars(cls) or vars(cls).get("_is_protocol")
+    if program is not None and not is_marked and name != "__main__":
         return None  # its import has not ended
     files = {function.__code__.co_filename for function in own_functions(cls)} - {"<string>"}
     if program is not None and not files:
         script = program.script[0] if program.script else ""
-        files = {script if name == "__main__" else getattr(program.modules.get(name), "__file__",
-                                                           "")}
+        module_file = getattr(program.modules.get(name), "__file__", None)
+        if name == "__main__" or module_file is not None:
+            files = {script if name == "__main__" else module_file}
+        elif name not in program.sources:
+            return None
     for candidate in candidates & sources.keys():
         if not files or any(modules.is_same_place(sources[candidate][0], file) for file in files):
             return str(candidate)
@@ -52,11 +57,12 @@ def find_copies(application: Any, sources: dict[str, Any]) -> Private:
         found, bound = Private(), {}
         for cls in heap.subclasses([object]):
             name = module_for(cls, sources, application.scripts)
-            if name is None or "<" in cls.__qualname__ or cls is successor_of(
-                    cls, application.modules.get(name)):
+            if name is None or "<" in cls.__qualname__:
+                continue
+            if cls is revision.member_at(application.modules.get(name), cls.__qualname__):
                 continue
             if name not in bound:
-                bound[name] = set().union(*map(statements.bound_by, File(*sources[name]).nodes))
+                bound[name] = statements.bound_by_all(File(*sources[name]).module_nodes)
             if cls.__qualname__.partition(".")[0] in bound[name]:
                 found.append(Private([cls, name]))
         return found
@@ -67,21 +73,15 @@ def find_copies(application: Any, sources: dict[str, Any]) -> Private:
     return Private(sorted(search(), key=lambda pair: len(pair[0].__mro__)))
 
 
-def successor_of(cls: type, module: Any) -> Any:
-    for part in cls.__qualname__.split("."):
-        module = revision.member_of(module, part)
-    return module
-
-
 def old_nodes(names: dict[str, Any]) -> list[Any] | None:
     """The statements that have run in these globals. None: they are unknown."""
     source = modules.source_of(names)
-    return source and File(*source).nodes
+    return source and File(*source).module_nodes
 
 
-def holds_state(value: Any, fresh: object) -> bool:
+def holds_state(value: Any) -> bool:
     """Whether a program may have changed it, so that a new one would lose something."""
-    if fresh is MISSING or not redefinition.is_data(value) or callable(value) or isinstance(
+    if not redefinition.is_data(value) or callable(value) or isinstance(
             value, (ModuleType, tuple, frozenset, *snapshot.SCALARS)):
         return False
     if heap.container_type(type(value)) is not None:
@@ -103,7 +103,7 @@ class Adoption:
         groups: dict[int, Private] = {}
         for cls, name in copies:
             __import__(name)
-            new = successor_of(cls, sys.modules[name])
+            new = revision.member_at(sys.modules[name], cls.__qualname__)
             if isinstance(new, type) and new is not cls:
                 groups.setdefault(id(new), Private([new])).append(cls)
         for new, *_ in groups.values():
@@ -118,8 +118,9 @@ class Adoption:
             self.deployment.swap(*step)
 
     def replace(self, old: object, new: object) -> None:
-        self.old.append(old)
-        self.new.append(new)
+        """The first replacement of an object counts."""
+        self.old.insert(0, old)
+        self.new.insert(0, new)
 
     def adopt(self, new: type, old: Private) -> None:
         module = new.__module__
@@ -132,12 +133,12 @@ class Adoption:
                 return []
             for names in homes:
                 self.take_variables(names, module)
-            nodes = old_nodes(homes[0]) if homes else None
-            unchanged = None if nodes is None else statements.unchanged_names(
-                statements.class_body(nodes, main.__qualname__),
-                statements.class_body(self.nodes_of(module), new.__qualname__))
-            return [] if "__keep__" in vars(new) else list(
-                self.state_of(vars(main), vars(new), unchanged, module, new.__qualname__ + "."))
+            if "__keep__" in vars(new):
+                return []
+            before = old_nodes(homes[0]) if homes else None
+            body = statements.class_body(self.nodes_of(module), new.__qualname__)
+            old_body = before and statements.class_body(before, main.__qualname__)
+            return list(self.state_of(vars(main), new, old_body, body))
 
         self.deployment.records += update.read_records(new)
         change = update.Update(self.deployment, new, old)
@@ -147,16 +148,32 @@ class Adoption:
                 f"{new.__qualname__}: {len(change.objects)} taken over from another copy")
 
     def nodes_of(self, module: str) -> list[Any]:
-        return File(*self.application.sources[module]).nodes
+        return list(File(*self.application.sources[module]).module_nodes)
 
-    def state_of(self, old: Any, new: Any, unchanged: set[str] | None, module: str,
-                 prefix: str = "") -> Iterator[str]:
-        """The names whose old values count. `unchanged`: None if the old source is unknown."""
+    def state_of(self, old: Any, holder: Any, before: list[Any] | None,
+                 nodes: list[Any]) -> Iterator[str]:
+        """The names whose old values count. `holder`: the new module or class, which `nodes`
+        define. `before`: the old statements, or None if they are unknown."""
+        unchanged = statements.unchanged_names(before or [], nodes)
+        literal = unchanged & statements.assigned_by(
+            [node for node in nodes if not statements.names_read_by(node)])
+        module, prefix = holder.__name__, ""
+        if isinstance(holder, type):
+            module, prefix = holder.__module__, holder.__qualname__ + "."
+            unchanged, literal = (statements.mangled(one, holder) for one in (unchanged, literal))
         for name, value in list(old.items()):
-            if name[:1] == name[-1:] == "_" or not holds_state(value, new.get(name, MISSING)):
+            fresh = vars(holder).get(name, MISSING)
+            if name[:1] == name[-1:] == "_" or fresh is MISSING:
                 continue
-            if unchanged is None and type(value) is type(new[name]) or name in (unchanged or ()):
-                if unchanged is None and new[name] and value != new[name]:
+            if type(value) in snapshot.SCALARS:
+                if name in literal:
+                    yield name
+            elif not holds_state(value):
+                continue
+            elif name in unchanged:
+                yield name
+            elif before is None and (fresh is None or isinstance(value, type(fresh))):
+                if fresh and value != fresh:
                     self.deployment.report[module].append(f"{prefix}{name} keeps its value")
                 yield name
 
@@ -165,28 +182,25 @@ class Adoption:
         if id(old) in self.seen or module not in self.deployment.fresh:
             return
         self.seen.add(id(old))
-        names, nodes = vars(self.application.modules[module]), self.nodes_of(module)
-        before = old_nodes(old)
-        unchanged = None if before is None else statements.unchanged_names(before, nodes)
-        codes = File(*self.application.sources[module]).codes.values()
-        assigned = {step.argval for code in codes if code.co_name != "<module>"
-                    for step in dis.get_instructions(code) if step.opname == "STORE_GLOBAL"}
-        imported = set().union(*(statements.bound_by(node) for node in nodes
-                                 if type(node) in (ast.Import, ast.ImportFrom)))
-        for name in itertools.chain(self.state_of(old, names, unchanged, module),
-                                    assigned & old.keys()):
-            if (module, name) not in self.kept and old[name] is not None:
-                self.kept.add((module, name))
-                if name not in assigned and name not in imported:
-                    self.replace(names[name], old[name])
-                names[name] = old[name]
+        holder, file = self.application.modules[module], File(*self.application.sources[module])
+        names, nodes = vars(holder), file.module_nodes
+        assigned = file.globals_of_functions(nodes, "STORE_GLOBAL")
+        not_own = assigned | statements.imported_names(nodes)  # their values may be another's
+        for name in [*self.state_of(old, holder, old_nodes(old), nodes), *assigned & old.keys()]:
+            if (module, name) in self.kept or old[name] is None:
+                continue
+            self.kept.add((module, name))
+            if name not in not_own and redefinition.has_identity(names[name]):
+                self.replace(names[name], old[name])
+            names[name] = old[name]
         for name, value in list(old.items()):
             self.follow(value, names.get(name))
 
     def follow(self, old: Any, new: Any) -> None:
-        if type(old) is type(new) is FunctionType and old is not new and (
-                new.__globals__.get("__program__") is self.application):
-            self.replace(old, new)
-            self.take_variables(old.__globals__, new.__globals__["__name__"])
+        if type(old) is type(new) is FunctionType and old is not new:
+            is_own = new.__globals__.get("__program__") is self.application
+            if is_own and old.__qualname__ == new.__qualname__:
+                self.replace(old, new)
+                self.take_variables(old.__globals__, new.__globals__["__name__"])
         elif type(old) is type(new) is ModuleType and old is not new:
             self.take_variables(vars(old), new.__name__)

@@ -6,11 +6,11 @@ imported from the sources of its last deployment, whatever has become of the fil
 from __future__ import annotations
 
 import ast
-import importlib
 import os
 import re
 import sys
 import weakref
+from collections.abc import Iterable
 from types import CodeType, ModuleType
 from typing import Any
 
@@ -36,10 +36,11 @@ def uses(text: bytes, *wanted: str) -> bool:
         return any(f"eidolon.{name}".encode() in text for name in wanted)
     aliases = {"eidolon", *(one.asname for one in nodes
                             if type(one) is ast.alias and one.name == "eidolon")}
-    return any(type(one) is ast.Attribute and one.attr in wanted
-               and getattr(one.value, "id", "") in aliases
-               or type(one) is ast.ImportFrom and one.module == "eidolon"
-               and any(alias.name in wanted for alias in one.names) for one in nodes)
+    used = {one.attr for one in nodes
+            if type(one) is ast.Attribute and getattr(one.value, "id", "") in aliases}
+    used |= {alias.name for one in nodes
+             if type(one) is ast.ImportFrom and one.module == "eidolon" for alias in one.names}
+    return not used.isdisjoint(wanted)
 
 
 def is_application(sources: dict[str, Source], text: bytes) -> bool:
@@ -102,16 +103,30 @@ def is_due(path: str) -> bool:
     return bool(application.changes(sources) or adoption.find_copies(application, sources))
 
 
-def split_script(file: File) -> tuple[bytes, list[Any]]:
-    """Return the part of a program's file that counts as a module, and the other statements."""
-    nodes = [node for node in file.nodes if not statements.is_main_guard(node)]
-    needed = file.needed_by_classes(nodes)[0]
+def split_script(file: File, classes: Iterable[str] = ()) -> tuple[bytes, list[Any]]:
+    """Return the part of a program's file that counts as a module, and the other statements.
+
+    `classes`: those that it has defined so far, which it may now import or have renamed."""
+    wanted = {*classes, "*"} if classes else set()
+    needed = file.needed_by_classes(file.module_nodes)[0]
+    needed |= {node for node in file.module_nodes if statements.bound_by(node) & wanted}
     end = max((node.end_lineno for node in needed), default=0)
     rest = [node for node in file.nodes if statements.is_main_guard(node) or node.lineno > end]
     lines = file.text.splitlines(True)[:end]
     for node in rest:
         lines[node.lineno - 1:node.end_lineno] = [b"\n"] * (node.end_lineno - node.lineno + 1)
     return b"".join(lines).rstrip() + b"\n", rest
+
+
+def split_variables(file: File, rest: list[Any]) -> set[str]:
+    """Those that one part of a program's file assigns unseen by the other, which uses them."""
+    nodes = [node for node in file.nodes if node not in rest]
+    assigned_in_rest = statements.assigned_by(
+        [one for node in rest for one in statements.evaluated(node, enters_classes=False)])
+    assigned_in_rest |= file.globals_of_functions(rest, "STORE_GLOBAL")
+    used_in_rest: set[str] = set().union(*map(file.globals_used_by, rest))
+    return set(assigned_in_rest & file.globals_of_functions(nodes, "_GLOBAL")
+               | used_in_rest & file.globals_of_functions(nodes, "STORE_GLOBAL"))
 
 
 def name_of_script(path: str) -> str:
@@ -145,6 +160,7 @@ class Application(modules.Program):  # type: ignore[misc]
         self.project, self.sources = project, sources
         self.scripts: set[str] = set()  # modules that are the beginnings of programs' files
         self.functions: weakref.WeakSet[Any] = weakref.WeakSet()  # that its statements have made
+        self.deleted: set[str] = set()  # modules with classes whose files are gone
         self.is_run = False  # by `eidolon run`, which copies its files one by one
         directory = os.path.dirname(project)
         self.use_path([directory if directory in modules.COLLECTIONS else project, "/lib",
@@ -174,11 +190,11 @@ class Application(modules.Program):  # type: ignore[misc]
 
     def share(self, name: str) -> None:
         """Import a module for the calling thread's program."""
-        own, is_running = sys.modules, modules.current.application is self
+        own, is_running = sys.modules, getattr(modules.current, "application", None) is self
         if is_running:
             lend(own, self.modules, is_library)
             self.use_path(sys.path)
-        own[name] = self.call(importlib.import_module, name)
+        own[name] = self.call(imports.bootstrap._gcd_import, name)
         lend(self.modules, own, lambda top, module: is_running or is_library(top, module)
              or top == name.partition(".")[0])
 
@@ -195,11 +211,27 @@ class Application(modules.Program):  # type: ignore[misc]
             except OSError:
                 sources[name] = self.sources[name]
         if has_classes(text):
-            self.scripts.add(name_of_script(script))
-            sources[name_of_script(script)] = script, text
+            name = name_of_script(script)
+            sources[name] = script, text
+            if name not in self.loaded():  # one that was imported stays a whole module
+                self.scripts.add(name)
         for name in self.scripts & sources.keys():
-            sources[name] = sources[name][0], split_script(File(*sources[name]))[0]
+            part = split_script(File(*sources[name]), self.classes_of(name))[0]
+            sources[name] = sources[name][0], part
         return sources
+
+    def classes_of(self, module: str) -> list[str]:
+        names = getattr(self.modules.get(module), "__dict__", {})
+        return [cls.__qualname__ for cls in modules.classes_in(names, module)]
+
+    def report_deleted(self, project: str) -> None:
+        """Once for each file, since a renamed one would leave its objects behind unnoticed."""
+        deleted = {name for name in self.loaded() if self.classes_of(name) and not os.path.exists(
+            self.sources[name][0].replace(self.project, project, 1))}
+        for name in sorted(deleted - self.deleted):
+            say(f"{name} has no file any more, so its objects keep their code; to move its "
+                "classes, keep the file with `from NEW_MODULE import CLASS`")
+        self.deleted = deleted
 
     def changes(self, sources: dict[str, Source]) -> list[str]:
         """The modules that differ, of those that are imported or may be by a method."""
@@ -211,6 +243,11 @@ class Application(modules.Program):  # type: ignore[misc]
     def deploy(self, sources: dict[str, Source]) -> dict[str, list[str]]:
         """Returns what has changed, by module."""
         with update.exclusive():
+            if self.deployment is not None:
+                self.deployment = None
+                update.reservation.close()
+                say("a crash has interrupted the last deployment, and it was not undone: objects "
+                    "may be half converted. `eidolon rewind` returns to the time before it")
             changes, copies = self.changes(sources), adoption.find_copies(self, sources)
             if not changes and not copies:
                 self.sources = sources
@@ -245,16 +282,24 @@ class Application(modules.Program):  # type: ignore[misc]
         self.is_run = True
         self.use_path(sys.path)
         for name, changes in self.deploy(sources).items():
-            file = self.sources[name][0].removeprefix(os.path.dirname(path) + "/")
-            say(f"deployed {file}{': ' * bool(changes)}{', '.join(changes)}")
-        self.project, modules.current.application = project, self
+            title = self.sources[name][0].removeprefix(os.path.dirname(path) + "/")
+            say(f"deployed {title}{': ' * bool(changes)}{', '.join(changes)}")
+        self.report_deleted(project)
+        self.project = project
+        setattr(modules.current, "application", self)
         lend(self.modules, sys.modules, lambda top, module: True)
         if not has_classes(text):
             return None
         self.share(name := name_of_script(path))
         names.update(item for item in vars(sys.modules[name]).items() if item[0][:2] != "__")
         file = File(path, text)
-        return file.compile(split_script(file)[1])  # type: ignore[no-any-return]
+        rest = [node for node in file.nodes if node not in file.module_nodes]
+        if name in self.scripts:
+            rest = split_script(file, self.classes_of(name))[1]
+        if split := split_variables(file, rest):
+            say(f"{os.path.basename(path)}: the code after its classes has its own copy of "
+                f"{', '.join(sorted(split))}; use an attribute of a class or of a module instead")
+        return file.compile(rest)  # type: ignore[no-any-return]
 
 
 def say(text: str) -> None:

@@ -10,18 +10,20 @@ from __future__ import annotations
 
 import _thread
 import ast
+import io
 import sys
 from collections.abc import Iterator
 from types import ModuleType
 from typing import Any
 
-from _sessions import applications, heap, imports, modules, revision, snapshot, statements, tree
-from _sessions import values
+from _sessions import applications, heap, imports, modules, redefinition, revision, statements
+from _sessions import tree, values
 from _sessions.heap import MISSING, Private
 from _sessions.statements import File
 
 DECLARATIONS = (ast.Import, ast.ImportFrom, ast.Assign, ast.AnnAssign, ast.Pass, ast.ClassDef,
-                *statements.FUNCTIONS)
+                ast.If, ast.Try, ast.With, *statements.FUNCTIONS)
+HOLDERS_OF_LOCAL = 2  # the variable, and sys.getrefcount
 HOLDERS_OF_STEP = 4  # of an argument: the step, its slice, the parameter, and sys.getrefcount
 
 
@@ -38,9 +40,7 @@ def make_program(token: bytes, description: dict[str, Any]) -> Any:
 
 
 def find(program: Any, module: str, qualified_name: str = "") -> Any:
-    thing = program.modules.get(module)
-    for part in filter(None, qualified_name.split(".")):
-        thing = revision.member_of(thing, part)
+    thing = revision.member_at(program.modules.get(module), qualified_name)
     if thing is None:
         raise missing(program, module, qualified_name)
     return thing
@@ -60,20 +60,38 @@ def require(program: Any, module: str, names: list[str]) -> None:
 
 
 def assign(holder: Any, variables: dict[str, Any]) -> None:
-    """Also where the module's statements have put the fresh values, as in default arguments."""
+    """Also where the module's statements have put the fresh values, as in a library's object.
+
+    Other variables and class attributes are left alone: each has its own value."""
     old, new = Private(), Private()
-    for name, value in variables.items():
+    for name, value in reversed(variables.items()):  # the first name of a fresh value decides
         fresh = vars(holder).get(name, MISSING)
-        (type if isinstance(holder, type) else object).__setattr__(holder, name, value)
-        has_identity = fresh is not MISSING and not isinstance(
-            fresh, (*snapshot.SCALARS, *values.CODE, tuple, frozenset)) and (
-                type(fresh).__hash__ in (None, object.__hash__))
-        if has_identity and fresh is not value and sys.getrefcount(fresh) > 2 and (
-                type(fresh) is type(value)):
+        redefinition.swap_attribute(holder, name, fresh, value)
+        is_replaced = fresh is not value and type(fresh) is type(value)
+        if is_replaced and redefinition.has_identity(fresh) and (
+                sys.getrefcount(fresh) > HOLDERS_OF_LOCAL):
             old.append(fresh)
             new.append(value)
-    for function, *arguments in heap.plan_replacement(old, new) if old else ():
-        function(*arguments)
+    for function, place, *arguments in heap.plan_replacement(old, new) if old else ():
+        if not is_namespace(place):
+            function(place, *arguments)
+
+
+def assign_enclosed(holder: Any, name: str, state: dict[tuple[str, str], Any]) -> None:
+    """Sets default arguments and the variables of closures, behind an attribute of `holder`."""
+    for function in redefinition.functions_behind(vars(holder).get(name)):
+        code = function.__code__
+        for part in "__defaults__", "__kwdefaults__":
+            if (code.co_qualname, part) in state:
+                setattr(function, part, state[code.co_qualname, part])
+        for variable, cell in zip(code.co_freevars, function.__closure__ or ()):
+            if (code.co_qualname, variable) in state:
+                cell.cell_contents = state[code.co_qualname, variable]
+
+
+def track(program: Any, function: Any) -> None:
+    """It has come as byte code, and deployments must give it new code, too."""
+    program.functions.add(function)
 
 
 def fill_table(table: Any, record: list[Any]) -> None:
@@ -96,6 +114,10 @@ def refill_table(table: Any, record: list[Any]) -> None:
 # --- Helpers
 
 
+def is_namespace(holder: object) -> bool:
+    return isinstance(holder, type) or type(holder) is dict and "__builtins__" in holder
+
+
 def hashes_of(table: Any, items: list[Any]) -> int:
     return hash(tuple(items if type(table) is set else (key for key, _ in items)))
 
@@ -109,32 +131,45 @@ def missing(program: Any, module: str, name: str) -> ImportError:
 def declarations(file: File) -> list[Any]:
     """What the classes and functions of a program's file need. The program does not run again."""
     def is_declaration(node: Any) -> bool:
-        return type(node) in (*DECLARATIONS, ast.If, ast.Try, ast.With) and all(
-            type(one) in (*DECLARATIONS, ast.If, ast.Try, ast.With)
-            for one in statements.evaluated(node, enters_classes=False)
-            if isinstance(one, ast.stmt)) or type(node) is ast.Expr
+        parts = statements.evaluated(node, enters_classes=False)
+        return type(node) is ast.Expr or all(
+            type(one) in DECLARATIONS for one in parts if isinstance(one, ast.stmt))
+
+    def is_harmless(node: Any) -> bool:
+        is_function = isinstance(node, statements.FUNCTIONS)
+        return type(node) in statements.IMPORTS or is_function and not node.decorator_list
 
     nodes = [one for node in file.nodes
              for one in (node.body if statements.is_main_guard(node) else [node])
              if is_declaration(one)]
     needed = file.needed_by_classes(nodes)[0]
-    return [node for node in nodes if node in needed or type(node) in revision.IMPORTS
-            or isinstance(node, statements.FUNCTIONS) and not node.decorator_list]
+    return [node for node in nodes if node in needed or is_harmless(node)]
+
+
+def is_needless(node: Any, scalars: dict[str, Any]) -> bool:
+    """It prints, or computes what has arrived, perhaps from something that this world lacks."""
+    assigned = statements.assigned_by([node])
+    if not assigned or not assigned <= scalars.keys():
+        return bool(statements.is_print(node))
+    return any(type(one) in (ast.Call, ast.Attribute, ast.Subscript) for one in ast.walk(node))
 
 
 class Rebuild:
     """It takes the place of the new program's deployment, so `eidolon.update` does nothing."""
 
-    def __init__(self, description: dict[str, Any], libraries: dict[str, Any]) -> None:
+    def __init__(self, description: dict[str, Any], libraries: dict[str, Any],
+                 is_trial: bool = False) -> None:
         """`libraries`: the `sys.modules` whose installed packages the program shares."""
         self.description, self.thread = description, _thread.get_ident()
         project, sources = description["project"], dict(description["sources"])
         program = applications.Application(project, sources) if project else modules.Program()
-        self.program = program
+        self.program: Any = program
         vars(program).update(description["attributes"], sources=sources, errors=[])
         program.modules.update(description["borrowed"])
         program.turns = {package: modules.Turn(program) for package in description["turns"]}
         program.use_path(description["path"])
+        if is_trial:  # the session's output carries the pickle
+            program.call(setattr, sys, "stdout", io.StringIO())
         applications.lend(libraries, program.modules, applications.is_library)
         was_barred = self.thread in tree.barred_threads
         program.deployment = self
@@ -162,9 +197,7 @@ class Rebuild:
         names.update(scalars)
         revision.forget_validators()
         for node in declarations(file) if is_program else file.nodes:
-            bound = statements.assigned_by([node])
-            if not bound or bound - scalars.keys() or not any(
-                    type(one) in (ast.Call, ast.Attribute, ast.Subscript) for one in ast.walk(node)):
+            if not is_needless(node, scalars):
                 self.attempt(name, node.lineno, file.run, [node], names)
         self.program.finish_import(names)
 

@@ -6,27 +6,22 @@ that trial does not reproduce goes as byte code, like the code of a prompt."""
 
 from __future__ import annotations
 
-import contextlib
 import enum
 import functools
-import io
+import gc
+import itertools
 import sys
 from collections.abc import Callable, Iterator
 from types import FunctionType, ModuleType
 from typing import Any
 
-from _sessions import applications, arrival, modules, redefinition, revision, snapshot, statements
-from _sessions import update, values
+from _sessions import applications, arrival, heap, modules, redefinition, revision, snapshot
+from _sessions import statements, update, values
 from _sessions.heap import MISSING
+from _sessions.revision import member_at
 from _sessions.statements import File
 
 CanGo = Callable[[Any, str], bool]  # of a value, and its name for the user
-
-
-def member_at(holder: Any, qualified_name: str) -> Any:
-    for part in qualified_name.split("."):
-        holder = revision.member_of(holder, part)
-    return holder
 
 
 def own_modules(program: Any) -> dict[str, ModuleType]:
@@ -45,8 +40,8 @@ def program_with(thing: Any, module: str, qualified_name: str) -> Any:
         if getattr(holder, "__program__", None) is program and (
                 member_at(holder, qualified_name) is thing):
             return program
-    program = vars(thing).get("__program__") if isinstance(thing, type) else None
-    return program if module == "__main__" and program and program.main() is None else None
+    ended = vars(thing).get("__program__") if isinstance(thing, type) else None
+    return ended if module == "__main__" and ended and ended.main() is None else None
 
 
 @functools.cache
@@ -57,20 +52,49 @@ def sentinels() -> dict[int, tuple[str, str]]:
             for name, value in list(vars(module).items()) if type(value) is object}
 
 
+def outline_of(cls: type) -> tuple[Any, ...]:
+    names = vars(cls)
+    return ([base.__qualname__ for base in (type(cls), *cls.__mro__)], names.get("__slots__"),
+            list(names.get("__annotations__", ())), names.get("_member_names_"))
+
+
 def is_alike(live: Any, fresh: Any) -> bool:
     """Whether the source gives the same thing, but for attributes that can be assigned."""
     if not isinstance(live, type) or not isinstance(fresh, type):
         return type(live).__qualname__ == type(fresh).__qualname__ and (
             update.fingerprint(live) == update.fingerprint(fresh))
-    return all(first == second for first, second in zip(*(
-        ([base.__qualname__ for base in (type(cls), *cls.__mro__)], vars(cls).get("__slots__"),
-         list(vars(cls).get("__annotations__", ())), vars(cls).get("_member_names_"))
-        for cls in (live, fresh))))
+    return outline_of(live) == outline_of(fresh)
+
+
+def enclosed_state(value: object, can_go: CanGo) -> dict[tuple[str, str], Any]:
+    """What the users' functions behind a value may have changed, for `arrival.assign_enclosed`."""
+    state = {}
+    functions = redefinition.functions_behind(value)
+    names = [function.__code__.co_qualname for function in functions]
+    for function, name in zip(functions, names):
+        if names.count(name) > 1 or not modules.source_of(function.__globals__):
+            continue
+        keywords = function.__kwdefaults__ or {}
+        for part, items in (("__defaults__", function.__defaults__ or ()),
+                            ("__kwdefaults__", keywords.values())):
+            if any(map(is_changeable, items)) and all(can_go(one, name) for one in items):
+                state[name, part] = getattr(function, part)
+        for variable, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
+            for content in gc.get_referents(cell):
+                if type(content) in snapshot.SCALARS or is_changeable(content):
+                    state[name, variable] = content
+    return state
+
+
+def is_changeable(value: object) -> bool:
+    cls = type(value)
+    is_users = not callable(value) and modules.program_of_class(cls) is not None
+    return is_users or cls is itertools.count or heap.container_type(cls) is not None
 
 
 def sources_for(program: Any, loaded: dict[str, ModuleType]) -> dict[str, Any]:
     """Those of the loaded modules, and of the modules that their functions may import."""
-    sources = {name: modules.source_of(vars(module)) for name, module in loaded.items()}
+    sources: dict[str, Any] = {name: modules.source_of(vars(one)) for name, one in loaded.items()}
     others = {}
     if not program.sources:
         for project in {modules.project_of(name, path) for name, (path, _) in sources.items()}:
@@ -109,8 +133,7 @@ class Departure:
                          and isinstance(module.__program__, applications.Application)
                          and modules.source_of(vars(module))
                          and not module.__program__.modules.keys() & self.live.keys()}}
-        with contextlib.redirect_stdout(io.StringIO()):
-            self.trial = arrival.Rebuild(self.description, program.modules).program
+        self.trial = arrival.Rebuild(self.description, program.modules, is_trial=True).program
         modules.all_programs.discard(self.trial)
 
     def has(self, module: str, qualified_name: str, thing: Any) -> bool:
@@ -136,35 +159,47 @@ class Departure:
                   can_go: CanGo) -> Iterator[tuple[Any, ...]]:
         """A variable that cannot go keeps what its statement gives, such as a new connection."""
         live, fresh = vars(self.live[module]), vars(self.trial.modules[module])
-        names = [name for name in list(live) if name in wanted and not name[:2] == name[-2:] == "__"]
+        names = [name for name in list(live)
+                 if name in wanted and not name[:2] == name[-2:] == "__"]
         recreated = [name for name in names if name in fresh and (
             live[name] is fresh[name] or not can_go(live[name], f"{module}.{name}"))]
         yield arrival.require, self.program, module, recreated
         yield arrival.assign, self.live[module], {name: live[name] for name in names
                                                   if name not in recreated}
+        yield from self.enclosed_steps(self.live[module], names, can_go)
+
+    def enclosed_steps(self, holder: Any, names: list[str],
+                       can_go: CanGo) -> Iterator[tuple[Any, ...]]:
+        for name in names:
+            value = vars(holder)[name]
+            if not redefinition.is_data(value) and (state := enclosed_state(value, can_go)):
+                yield arrival.assign_enclosed, holder, name, state
 
     def attributes_of(self, cls: type, can_go: CanGo) -> dict[str, Any]:
         """What a library's metaclass has made stays as that makes it again."""
         fresh = vars(member_at(self.trial.modules[cls.__module__], cls.__qualname__))
-        own = None
-        if values.is_library(type(cls).__module__) and type(cls).__module__ not in ("builtins",
-                                                                                    "abc"):
+        metaclass_module = type(cls).__module__
+        is_managed = values.is_library(metaclass_module) and (
+            metaclass_module not in ("builtins", "abc"))
+        own: set[str] = set()  # that the body of a managed class assigns
+        if is_managed:
             file = File(*self.description["sources"].get(cls.__module__, self.program.script))
-            own = statements.assigned_by(statements.class_body(file.nodes, cls.__qualname__))
+            body = statements.class_body(file.nodes, cls.__qualname__)
+            own = statements.mangled(statements.assigned_by(body), cls)
 
         def differs(name: str, value: Any) -> bool:
-            other = fresh.get(name, MISSING)
-            if name[:1] == name[-1:] == "_" and not (
-                    type(value) is FunctionType and value.__module__ != "dataclasses"
-                    and own is None) or name == "_abc_impl":
+            other, title = fresh.get(name, MISSING), f"{cls.__qualname__}.{name}"
+            is_special = name[:1] == name[-1:] == "_"
+            is_method = type(value) is FunctionType and value.__module__ != "dataclasses"
+            if name == "_abc_impl" or is_special and (is_managed or not is_method):
                 return False
-            if other is MISSING or revision.is_defined_at(value, cls.__module__,
-                                                          f"{cls.__qualname__}.{name}"):
+            if other is MISSING or revision.is_defined_at(value, cls.__module__, title):
                 return True
-            if not redefinition.is_data(value):
-                return own is None and not is_alike(value, other)
-            return value is not other and (own is None or name in own) and not (
-                isinstance(value, enum.Enum) and type(value) is cls) and can_go(
-                    value, f"{cls.__qualname__}.{name}")
+            if not redefinition.may_hold_state(value):
+                return not is_managed and not is_alike(value, other)
+            is_member = isinstance(value, enum.Enum) and type(value) is cls
+            if value is other or is_member or is_managed and name not in own:
+                return False
+            return can_go(value, title)
 
         return {name: value for name, value in list(vars(cls).items()) if differs(name, value)}

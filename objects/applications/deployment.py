@@ -10,11 +10,13 @@ import collections
 from types import ModuleType
 from typing import Any
 
-from _sessions import heap, imports, modules, redefinition, revision, update
-from _sessions.heap import Private
+from _sessions import heap, imports, modules, redefinition, revision, statements, update
+from _sessions.heap import MISSING, Private
 from _sessions.statements import File
 
 TABLE_ITEMS_MAX = 10_000  # of a variable whose items an undo restores
+CONTAINERS = (list, dict, set, collections.defaultdict, collections.Counter,
+              collections.OrderedDict, collections.deque)
 
 
 def swap_names(names: dict[str, Any], _: None, old: dict[str, Any], new: dict[str, Any]) -> None:
@@ -22,6 +24,14 @@ def swap_names(names: dict[str, Any], _: None, old: dict[str, Any], new: dict[st
     names.update(new)
     for name in names.keys() - new.keys():
         del names[name]
+
+
+def restore_class(cls: type, _: None, __: None, saved: dict[str, Any]) -> None:
+    """As a swap that is only undone. The reservation of the instances ends by itself."""
+    for name in (vars(cls).keys() | saved.keys()) - {"__getattribute__"}:
+        now, before = vars(cls).get(name, MISSING), saved.get(name, MISSING)
+        if now is not before:
+            heap.swap_class_attribute(cls, name, now, before)
 
 
 class Deployment(update.Transaction):  # type: ignore[misc]
@@ -37,6 +47,8 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         self.redefined: set[int] = set()  # ids of functions and classes
         self.removed = Private()  # classes
         self.containers: list[Any] = []  # in variables, where decorators may register things
+        self.leaving: dict[Any, tuple[str, dict[str, Any]]] = {}  # see `note_leaving`
+        self.moved: set[tuple[str, str]] = set()  # those of them that have arrived, by name
         self.report: dict[str, list[str]] = collections.defaultdict(list)  # by module
 
     def work(self) -> None:
@@ -45,6 +57,9 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         redefinition.assign(self, application, "turns", dict(application.turns))
         for module in self.waiting.values():
             self.save(module)
+            self.note_leaving(module.__name__, vars(module))
+        self.swaps += [(restore_class, cls, None, dict(vars(cls)), None)
+                       for cls in self.known.values()]
         while self.waiting:
             self.visit(next(iter(self.waiting)))
 
@@ -52,10 +67,23 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         names = vars(module)
         self.swaps.append((swap_names, names, None, dict(names), {}))
         for value in revision.values_of(names, names):
-            if type(value) in (list, dict, set, collections.defaultdict) and (
-                    len(value) <= TABLE_ITEMS_MAX):
+            if type(value) in CONTAINERS and len(value) <= TABLE_ITEMS_MAX:
                 self.containers.append(value)
                 self.saved.add_content(value)
+
+    def note_leaving(self, module: str, names: dict[str, Any]) -> None:
+        """An assignment that moves to another module takes its values with it."""
+        if self.sources[module] == self.old_sources[module]:
+            return
+        old, new = (File(*one[module]).module_nodes for one in (self.old_sources, self.sources))
+        staying = statements.assigned_by(new)
+        for node in old:
+            bound, read = statements.assigned_by([node]), statements.names_read_by(node)
+            if not bound or bound & staying or bound - names.keys() or "__name__" in read:
+                continue
+            if not read or all(redefinition.has_identity(names[name]) for name in bound):
+                values = {name: names[name] for name in bound if name[:2] != "__"}
+                self.leaving[statements.effect_of(node)] = module, values
 
     def visit(self, name: str) -> None:
         """Recurses as deep as imports do."""
@@ -103,6 +131,6 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         update.retired |= self.removed
         for module in self.application.loaded().values():
             modules.mark_classes(vars(module))
-        values = imports.shared.get("_sessions.values")
+        values: Any = imports.shared.get("_sessions.values")
         for cls in self.revised_classes() if values else ():  # control loops must read them again
             values.classes.pop(values.tokens.pop(cls, None), None)

@@ -15,11 +15,11 @@ import io
 import os
 import threading
 import types
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
-from _sessions import applications, arrival, departure, imports, modules, remote, snapshot, tree
-from _sessions import values, wishes
+from _sessions import applications, arrival, departure, imports, modules, remote, revision
+from _sessions import snapshot, tree, values, wishes
 
 LOCKS: dict[type, Any] = {_thread.LockType: _thread.allocate_lock,
                           type(threading.RLock()): threading.RLock}
@@ -45,7 +45,7 @@ def hashes_attributes(key: object) -> bool:
     """Recurses as deep as tuples are nested."""
     if type(key) in (tuple, frozenset):
         return any(map(hashes_attributes, key))  # type: ignore[call-overload]
-    return type(type(key).__hash__) is types.FunctionType and snapshot.is_users(type(key))
+    return isinstance(type(key).__hash__, types.FunctionType) and snapshot.is_users(type(key))
 
 
 def has_fragile_keys(table: Any) -> bool:
@@ -54,6 +54,19 @@ def has_fragile_keys(table: Any) -> bool:
 
 def has_imports(code: types.CodeType) -> bool:
     return any(step.opname == "IMPORT_NAME" for step in dis.get_instructions(code))
+
+
+def name_of_method(method: Any) -> str | None:
+    """Pickle takes the name of its function, which is wrong after mangling or a decorator.
+
+    None: that name will do."""
+    owner = method.__self__
+    kind = owner if isinstance(owner, type) else type(owner)
+    if hasattr(kind, getattr(method.__func__, "__name__", "")):
+        return None
+    wanted = revision.registered_as(method.__func__)
+    return next((name for cls in kind.__mro__ for name, value in list(vars(cls).items())
+                 if revision.registered_as(value) == wanted), None)
 
 
 class Table:
@@ -120,7 +133,8 @@ class Packer(values.Packer):  # type: ignore[misc]
             if not self.steps:
                 memo = self.memo.copy()
                 going = [one for one in waiting if id(one.target) in memo or id(one) in memo]
-                waiting = [one for one in waiting if not (id(one.target) in memo or id(one) in memo)]
+                gone = set(map(id, going))
+                waiting = [one for one in waiting if id(one) not in gone]
                 if not going:
                     break
                 self.steps.append((None, *going))
@@ -185,7 +199,8 @@ class Packer(values.Packer):  # type: ignore[misc]
         if isinstance(value, (*values.PLAIN, *values.CODE, *CONTAINERS, tree.Directory)) or (
                 is_users(value) or hasattr(value, "__next__") and not hasattr(value, "fileno")):
             return True
-        file, others = io.BytesIO(), {}
+        file = io.BytesIO()
+        others: dict[int, object] = {}
         trial = Probe(file, others)
         try:
             values.Packer.dump(trial, value)
@@ -212,8 +227,9 @@ class Packer(values.Packer):  # type: ignore[misc]
         by_name = self.by_name(kind, kind.__qualname__)
         if by_name is not None and id(kind) not in self.seen:
             self.seen.add(id(kind))
-            attributes = self.departure_of(by_name[1][0]).attributes_of(kind, self.can_go)
-            self.steps.append((arrival.assign, kind, attributes))
+            leaving = self.departure_of(by_name[1][0])
+            self.steps.append((arrival.assign, kind, leaving.attributes_of(kind, self.can_go)))
+            self.steps += leaving.enclosed_steps(kind, list(vars(kind)), self.can_go)
         return by_name or super().of_class(kind)
 
     def of_function(self, function: Any) -> Any:
@@ -225,7 +241,8 @@ class Packer(values.Packer):  # type: ignore[misc]
         if leaving is not None and leaving.has_module(names):
             home = leaving.live[names["__name__"]]
             if names["__name__"] == "__main__":
-                used = {one for one in wishes.names_used_by(code) if (program, one) not in self.seen}
+                used = {one for one in wishes.names_used_by(code)
+                        if (program, one) not in self.seen}
                 self.seen.update((program, one) for one in used)
                 self.steps += leaving.steps_for("__main__", used, self.can_go)
         if by_name := self.by_name(function, function.__qualname__):
@@ -238,9 +255,11 @@ class Packer(values.Packer):  # type: ignore[misc]
             if program and (program.turns or has_imports(code)):
                 made[2][1]["__program__"] = program
             return made
-        state = [getattr(function, name) for name in values.OF_FUNCTION]
+        if isinstance(program, applications.Application):
+            self.steps.append((arrival.track, program, function))
+        fields = [getattr(function, name) for name in values.OF_FUNCTION]
         parts = code, home, function.__name__, function.__closure__
-        return values.make_function, parts, (state, {}), None, None, values.fill_function
+        return values.make_function, parts, (fields, {}), None, None, values.fill_function
 
     # --- Instances
 
@@ -251,9 +270,11 @@ class Packer(values.Packer):  # type: ignore[misc]
 
     def of_instance(self, thing: Any) -> Any:
         kind = type(thing)
-        self.has_byte_code |= kind is types.CodeType
+        self.has_byte_code |= issubclass(kind, types.CodeType)
         if kind is object and id(thing) in (places := departure.sentinels()):
             return self.by_name(thing, *places[id(thing)]) or NotImplemented
+        if issubclass(kind, types.MethodType) and (name := name_of_method(thing)):
+            return getattr, (thing.__self__, name)
         if kind is Table:
             return self.of_table(thing.table)
         if kind in (collections.defaultdict, collections.OrderedDict, collections.Counter) and (

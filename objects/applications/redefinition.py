@@ -14,11 +14,11 @@ from collections.abc import Callable
 from types import FunctionType
 from typing import Any
 
-from _sessions import heap, statements, update
+from _sessions import heap, modules, snapshot, statements, update
 from _sessions.heap import MISSING, Private
 
-OF_FUNCTION = ("__defaults__", "__kwdefaults__", "__doc__", "__annotations__", "__dict__",
-               "__name__", "__qualname__")
+OF_FUNCTION = ("__defaults__", "__kwdefaults__", "__doc__", "__annotations__", "__name__",
+               "__qualname__")
 OF_LAYOUT = ("__basicsize__", "__itemsize__", "__dictoffset__", "__weakrefoffset__", "__slots__",
              "__class__")
 LAYOUT_DESCRIPTORS = (types.MemberDescriptorType, types.GetSetDescriptorType)
@@ -27,7 +27,8 @@ PARTS_MAX = 100  # of one decorated function
 
 
 def swap_attribute(holder: object, name: str, old: object, new: object) -> None:
-    (type if isinstance(holder, type) else object).__setattr__(holder, name, new)
+    base: Any = type if isinstance(holder, type) else object
+    base.__setattr__(holder, name, new)
 
 
 def assign(transaction: Any, holder: object, name: str, value: object) -> None:
@@ -60,9 +61,11 @@ def succeed(transaction: Any, old: Any, new: Any) -> bool:
         variables in ((), ("__class__",)))
     assign(transaction, old, "__code__",
            new.__code__ if fits else forwarder.__code__.replace(co_freevars=variables))
-    for name in OF_FUNCTION if fits else ():
-        assign(transaction, old, name, getattr(new, name))
-    if not fits:
+    if fits:
+        for name in OF_FUNCTION:
+            assign(transaction, old, name, getattr(new, name))
+        assign(transaction, old, "__dict__", vars(old) | vars(new))
+    else:
         assign(transaction, old, "__defaults__", None)
         assign(transaction, old, "__kwdefaults__", {"_successor_": new})
     return fits
@@ -82,22 +85,59 @@ def is_data(value: object) -> bool:
     return not hasattr(type(value), "__get__") and not isinstance(value, type)
 
 
+def has_identity(value: object) -> bool:
+    """Whether it can change, so that an equal one cannot take its place."""
+    is_fixed = type(value) in (object, tuple, frozenset, *snapshot.SCALARS) or isinstance(
+        value, (type, FunctionType, types.BuiltinFunctionType, types.ModuleType))
+    return not is_fixed and type(value).__hash__ in (None, object.__hash__)
+
+
+def may_hold_state(value: object) -> bool:
+    """Also a user's descriptor, which may keep the values of all instances."""
+    return is_data(value) or not callable(value) and (
+        modules.program_of_class(type(value)) is not None)
+
+
 def has_same_layout(cls: type, definition: type) -> bool:
-    return all(getattr(cls, name, None) == getattr(definition, name, None) for name in OF_LAYOUT
-               ) and "__getattribute__" not in (*vars(cls), *vars(definition)) and (
-                   cls not in definition.__mro__)
+    if "__getattribute__" in (*vars(cls), *vars(definition)) or cls in definition.__mro__:
+        return False
+    return all(getattr(cls, name, None) == getattr(definition, name, None) for name in OF_LAYOUT)
 
 
-def kept_names(cls: type, definition: type, unchanged: set[str], body: list[Any]) -> set[str]:
+def kept_names(cls: type, definition: type, unchanged: set[str], old_body: list[Any],
+               body: list[Any]) -> set[str]:
     """The attributes that keep their values. `unchanged`: those whose statements need not run."""
     by_rule = set(update.state_names(cls, definition))
     if "__keep__" in vars(definition):
         return by_rule
-    kept = {name for name in unchanged & vars(cls).keys()
-            if is_data(vars(cls)[name]) and is_data(vars(definition).get(name, cls))}
-    kept |= by_rule.difference(*map(statements.bound_by, body))
-    kept |= by_rule & update.assigned_names(cls)
+    old, new = vars(cls), vars(definition)
+    bound, was_bound = (statements.mangled(statements.bound_by_all(nodes), cls)
+                        for nodes in (body, old_body))
+    kept = {name for name in statements.mangled(unchanged & statements.assigned_by(body), cls)
+            if name in old and name in new and may_hold_state(old[name])
+            and may_hold_state(new[name])}
+    kept |= {name for name in statements.mangled(unchanged, cls) & old.keys() & new.keys()
+             if is_data(old[name]) and is_data(new[name])}
+    kept |= (by_rule - bound) | (by_rule & update.assigned_names(cls))
+    # Those that the running program has set, as a base's method does with `cls.count += 1`.
+    set_by_bases = set().union(*(update.assigned_names(base, "__init_subclass__")
+                                 for base in cls.__mro__ if modules.program_of_class(base)))
+    kept |= {name for name in old.keys() - bound - was_bound
+             if not name[:1] == name[-1:] == "_" and is_data(old[name])
+             and (name not in new or name in set_by_bases)}
     return kept - {"__slots__", *getattr(definition, "_member_names_", ())}
+
+
+def concerns_instances(cls: type, definition: type) -> bool:
+    """Whether they must be checked or rehashed, even without a conversion."""
+    is_hashed_alike = all(
+        update.fingerprint(getattr(cls, name)) == update.fingerprint(getattr(definition, name))
+        for name in ("__hash__", "__eq__"))
+    was_abstract, is_abstract = (bool(getattr(one, "__abstractmethods__", None))
+                                 for one in (cls, definition))
+    has_same_fields = getattr(cls, "_fields", ()) == getattr(definition, "_fields", ())
+    return (not is_hashed_alike or not has_same_fields or is_abstract and not was_abstract
+            or issubclass(cls, enum.Enum))
 
 
 class Redefinition(update.Update):  # type: ignore[misc]
@@ -108,12 +148,7 @@ class Redefinition(update.Update):  # type: ignore[misc]
         super().__init__(transaction, cls, Private([cls]))
         self.family += heap.subclasses([definition])[1:]  # those that took it for their base
         self.plan(definition)
-        is_hashed_alike = all(update.fingerprint(getattr(cls, name)) == update.fingerprint(
-            getattr(definition, name)) for name in ("__hash__", "__eq__"))
-        if (self.conversions or self.fields or not is_hashed_alike or issubclass(cls, enum.Enum)
-                or getattr(definition, "__abstractmethods__", None) and not getattr(
-                    cls, "__abstractmethods__", None)
-                or getattr(cls, "_fields", ()) != getattr(definition, "_fields", ())):
+        if self.conversions or self.fields or concerns_instances(cls, definition):
             transaction.collect()
             self.add(heap.instances(self.family), definition)
 
@@ -133,7 +168,7 @@ class Redefinition(update.Update):  # type: ignore[misc]
              merge: Callable[[Any, Any, str], Any]) -> None:
         """Copy the attributes. `merge` decides on each as `merged` does."""
         cls, members = self.new, dict(getattr(self.new, "_value2member_map_", {}))
-        was_bound = set().union(*map(statements.bound_by, old_body))
+        was_bound = statements.mangled(statements.bound_by_all(old_body), cls)
         values = {name: value for name, value in vars(cls).items()  # set from outside its body
                   if name[:2] != "__" and name not in was_bound and not is_data(value)}
         values |= vars(definition)
@@ -147,6 +182,8 @@ class Redefinition(update.Update):  # type: ignore[misc]
                     if any(content is definition for content in gc.get_referents(cell)):
                         cell.cell_contents = cls
             new = merge(old, new, name)
+            if isinstance(new, type) and name in vars(definition):  # `absorb` counts references
+                type.__setattr__(definition, name, new)
             if new is not old:
                 self.swap(heap.swap_class_attribute, cls, name, old, new)
         if hasattr(definition, "__abstractmethods__"):

@@ -12,14 +12,14 @@ import collections
 import importlib.util
 import sys
 from collections.abc import Iterable
-from types import ModuleType
+from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
-from _sessions import modules, redefinition, statements, update
+from _sessions import heap, modules, redefinition, statements, update
 from _sessions.heap import MISSING, Private
-from _sessions.statements import File
+from _sessions.statements import IMPORTS, File
 
-IMPORTS = (ast.Import, ast.ImportFrom)
+DEFINITIONS = (ast.ClassDef, *statements.FUNCTIONS)
 
 
 def values_of(names: dict[str, Any], wanted: Iterable[str]) -> list[Any]:
@@ -31,8 +31,29 @@ def values_of(names: dict[str, Any], wanted: Iterable[str]) -> list[Any]:
 
 
 def functions_of(names: dict[str, Any], wanted: Iterable[str]) -> list[Any]:
+    """Those of the same program, so also the wrappers that its decorators have made."""
     return [function for value in values_of(names, wanted)
-            for function in redefinition.functions_behind(value) if function.__globals__ is names]
+            for function in redefinition.functions_behind(value)
+            if function.__globals__.get("__program__") is names["__program__"]]
+
+
+def registered_as(item: Any) -> Any:
+    """Equal for what a decorator has put into a list in two runs of one definition.
+
+    Recurses as deep as tuples are nested."""
+    if isinstance(item, tuple):
+        return tuple(map(registered_as, item))
+    if isinstance(item, type):
+        return item.__module__, item.__qualname__
+    places = {(id(one.__globals__), one.__code__.co_qualname)
+              for one in redefinition.functions_behind(item)}
+    return places or (item if type(item) in (str, int) else id(item))
+
+
+def signature_of(code: CodeType) -> tuple[Any, ...]:
+    """What a function's object must match to take this code."""
+    count = code.co_argcount + code.co_kwonlyargcount
+    return code.co_qualname, code.co_freevars, code.co_argcount, code.co_varnames[:count]
 
 
 def imported_by(node: Any, package: str) -> list[str]:
@@ -58,6 +79,12 @@ def member_of(holder: object, name: str) -> Any:
     return vars(holder).get(name) if isinstance(holder, (type, ModuleType)) else None
 
 
+def member_at(holder: object, qualified_name: str) -> Any:
+    for part in filter(None, qualified_name.split(".")):
+        holder = member_of(holder, part)
+    return holder
+
+
 def forget_validators() -> None:
     """pydantic 1 refuses a validator whose name it has seen before."""
     getattr(sys.modules.get("pydantic.class_validators"), "_FUNCS", set()).clear()
@@ -68,39 +95,73 @@ class Revision:
         self.deployment, self.names, self.module = deployment, names, names["__name__"]
         source = deployment.sources[self.module]
         self.old, self.new = old, old if source == (old.path, old.text) else File(*source)
-        self.pairs = statements.pair(old.nodes, self.new.nodes)
+        self.pairs = statements.pair(old.module_nodes, self.new.module_nodes)
         # Names for which each statement must run, so that the last one decides as in an import.
-        self.reassigned = set().union(*map(statements.bound_by,
-                                           set(old.nodes) - set(self.pairs.values())))
+        self.reassigned = statements.bound_by_all(set(old.module_nodes) - set(self.pairs.values()))
+        self.skipped: list[Any] = []  # the statements that have not run
+        self.starred: set[str] = set()  # the names that `import *` has assigned
         self.definitions = Private()  # each followed by the class that has taken it
-        self.live = collections.defaultdict(list)  # functions, by their place in the old file
+        self.live = collections.defaultdict(list)  # functions, by their qualified names
         for function in deployment.application.functions:
             if function.__globals__ is names:
-                code = function.__code__
-                self.live[code.co_firstlineno, code.co_qualname].append(function)
+                self.live[function.__code__.co_qualname].append(function)
+        self.first_lines = {one: one.__code__.co_firstlineno
+                            for functions in self.live.values() for one in functions}
 
     def note(self, text: str) -> None:
         if self.old.path and text not in self.deployment.report[self.module]:
             self.deployment.report[self.module].append(text)
 
     def apply(self) -> None:
-        kept = {name for node in self.new.nodes if "__keep__" in statements.bound_by(node)
+        kept = {name for node in self.new.module_nodes if "__keep__" in statements.bound_by(node)
                 for name in ast.literal_eval(node.value)} & self.names.keys()
-        for node in self.new.nodes:
+        self.patch_closures()
+        for node in self.new.module_nodes:
             for name in imported_by(node, self.names["__package__"]):
                 self.deployment.visit(name)
             bound = statements.bound_by(node)
             if bound and bound <= kept:
                 continue
-            is_reassigned = bound & self.reassigned and type(node) not in (ast.For, ast.With)
-            if node not in self.pairs or is_reassigned or self.is_stale(node) or (
-                    not self.patch(self.pairs[node], node)):
-                self.run(node, bound)
+            if not self.must_run(node, bound) and self.patch(self.pairs[node], node):
+                self.skipped.append(node)
+                continue
+            if node in self.pairs:  # as `total += RATE`, which must not build on its own result
+                self.run_skipped(bound & self.names_used_by(node))
+            elif self.take_over(node):
+                continue
+            self.run(node, bound)
         self.remove_names()
+
+    def must_run(self, node: Any, bound: set[str]) -> bool:
+        is_reassigned = bound & self.reassigned and type(node) not in (ast.For, ast.With)
+        return bool(node not in self.pairs or is_reassigned or self.is_stale(node))
+
+    def take_over(self, node: Any) -> bool:
+        """Whether this statement has left another module, whose values it then keeps."""
+        module, values = self.deployment.leaving.pop(statements.effect_of(node), ("", {}))
+        self.names.update(values)
+        for name in values:
+            self.deployment.changed.add((id(self.names), name))
+            self.deployment.report[module].append(f"{name} is now {self.module}.{name}")
+            self.deployment.moved.add((module, name))
+        return bool(values)
+
+    def names_used_by(self, node: Any) -> set[str]:
+        if type(node) is ast.AugAssign:
+            return set(statements.bound_by(node))
+        return set(statements.names_read_by(node) if type(node) is ast.Assign else ())
+
+    def run_skipped(self, names: set[str]) -> None:
+        """The earlier statements that assign these names."""
+        for node in [node for node in self.skipped if names and statements.bound_by(node) & names]:
+            self.skipped.remove(node)
+            self.run(node, statements.bound_by(node))
 
     def is_stale(self, node: Any) -> bool:
         changed, redefined = self.deployment.changed, self.deployment.redefined
-        for name in imported_by(node, self.names["__package__"]) if changed else ():
+        if not changed and not redefined:
+            return False
+        for name in imported_by(node, self.names["__package__"]):
             module, _, variable = name.rpartition(".")
             holder = id(getattr(sys.modules.get(module), "__dict__", None))
             if any(key == holder and variable in (one, "*") for key, one in changed):
@@ -108,21 +169,44 @@ class Revision:
         decorators = [parts for function in statements.functions_in([node])
                       for one in function.decorator_list for parts in statements.read_by(one)]
         is_definition = statements.is_definition(node)
-        for parts in statements.read_by(node) if changed or redefined else ():
+        for parts in statements.read_by(node):
             holder, value = id(self.names), self.names.get(parts[0])
             for part in parts[1:]:
                 holder = id(vars(value) if type(value) is ModuleType else value)
                 value = member_of(value, part)
-            if id(value) not in redefined and (holder, parts[-1]) in changed or (
-                    id(value) in redefined and (is_definition or parts in decorators)):
+            if id(value) in redefined:
+                if is_definition or parts in decorators:
+                    return True
+            elif (holder, parts[-1]) in changed:
                 return True
         return False
+
+    def unchanged_in_class(self, old_body: list[Any], body: list[Any]) -> set[str]:
+        """The attributes whose statements need not run."""
+        unchanged: set[str] = statements.unchanged_names(old_body, body)
+        changed = statements.assigned_by(body) - unchanged
+        for node in body:
+            if self.is_stale(node) or statements.names_read_by(node) & changed:
+                changed |= statements.assigned_by([node])
+                unchanged -= statements.bound_by(node)
+        return unchanged
 
     # --- New code for functions
 
     def live_functions(self, function: Any) -> list[Any]:
+        """Those that this statement of the old file has made."""
+        if (code := self.old.code_of(function)) is None:
+            return []
+        return [one for one in self.live[code.co_qualname]
+                if self.first_lines[one] == code.co_firstlineno]
+
+    def search_functions(self, function: Any) -> list[Any]:
+        """Likewise, if no variable leads to them, as after a decorator that returns None."""
         code = self.old.code_of(function)
-        return self.live.get((code.co_firstlineno, code.co_qualname), []) if code else []
+        return [one for one in heap.referrers([self.names])
+                if code and type(one) is FunctionType and one.__globals__ is self.names
+                and one.__code__.co_qualname == code.co_qualname
+                and update.instructions_of(one.__code__) == update.instructions_of(code)]
 
     def patch(self, old: Any, new: Any) -> bool:
         """For statements with the same shape. False: the new one must run instead."""
@@ -132,8 +216,11 @@ class Revision:
                 continue
             functions = self.live_functions(before)
             is_changed = statements.shape_of(before, True) != statements.shape_of(after, True)
-            if is_changed and not functions or any(
-                    one.__code__.co_freevars != code.co_freevars for one in functions):
+            if is_changed and not functions:
+                is_unique = len(self.old.functions.get(code.co_qualname, ())) == 1
+                if not is_unique or not (functions := self.search_functions(before)):
+                    return False
+            if any(one.__code__.co_freevars != code.co_freevars for one in functions):
                 return False
             steps += [(one, code, after if is_changed else None) for one in functions]
         for function, code, changed in steps:
@@ -144,11 +231,21 @@ class Revision:
                 self.note_patched(code.co_qualname)
         return True
 
+    def patch_closures(self) -> None:
+        """Those that the variables and classes lead to, such as the wrappers of a decorator."""
+        if self.new is self.old:
+            return
+        old_codes, codes = (statements.with_nested([file.code]) for file in (self.old, self.new))
+        counts = collections.Counter(code.co_qualname for code in old_codes + codes)
+        for code in codes:
+            if "<locals>" in code.co_qualname and counts[code.co_qualname] == 2:
+                for function in self.live[code.co_qualname]:
+                    if signature_of(function.__code__) == signature_of(code):
+                        redefinition.assign(self.deployment, function, "__code__", code)
+
     def note_patched(self, qualified_name: str) -> None:
-        first, *rest = qualified_name.split(".")
-        value = self.names.get(first)
-        for part in rest:
-            value = member_of(value, part)
+        first, _, rest = qualified_name.partition(".")
+        value = member_at(self.names.get(first), rest)
         if callable(clear := getattr(value, "cache_clear", None)):
             clear()
         if value is not None:
@@ -157,16 +254,21 @@ class Revision:
 
     def pass_on(self, node: Any, functions: list[Any]) -> None:
         """The statement has made `functions`. Whoever holds an earlier one gets their code."""
-        successors = {function.__code__.co_qualname: function for function in functions}
+        made = {one.__code__: one for one in functions if one.__globals__ is self.names}
+        successors = {(code.co_firstlineno, code.co_name): one for code, one in made.items()}
         for new in statements.functions_in([node]):
             name = getattr(self.new.code_of(new), "co_qualname", "")
-            olds = self.old.functions.get(name, [])
-            if not any(statements.shape_of(one, True) == statements.shape_of(new, True)
-                       for one in olds) and name.rpartition(".")[0] in self.old.scopes:
+            olds, news = self.old.functions.get(name, []), self.new.functions.get(name, [])
+            is_same = statements.shape_of(new, True) in (
+                statements.shape_of(one, True) for one in olds)
+            if not is_same and name.rpartition(".")[0] in self.old.scopes:
                 self.note(f"{name} {'changed' if olds else 'added'}")
-            if name in successors and len(olds) == len(self.new.functions[name]) == 1:
-                for old in set(self.live_functions(olds[0])) - {successors[name]}:
-                    redefinition.succeed(self.deployment, old, successors[name])
+            if len(olds) > 1 or len(news) > 1:  # overloads, or the parts of a property
+                olds, news = (statements.decorated_like(new, nodes) for nodes in (olds, news))
+            successor = successors.get((statements.first_line(new), new.name))
+            if successor is not None and len(olds) == len(news) == 1:
+                for old in set(self.live_functions(olds[0])) - {successor}:
+                    redefinition.succeed(self.deployment, old, successor)
 
     # --- Running a statement
 
@@ -176,33 +278,64 @@ class Revision:
         lists = [(one, len(one)) for one in deployment.containers if type(one) is list]
         forget_validators()
         self.new.run([node], names)
+        if "*" in bound:  # the module's later statements override what that imports
+            later = self.new.module_nodes[self.new.module_nodes.index(node) + 1:]
+            names.update((name, before[name])
+                         for name in statements.bound_by_all(later) & before.keys())
+            bound = {name for name in names if names[name] is not before.get(name, MISSING)}
+            self.starred |= bound | self.offered_by(node)
+        elif not bound and self.has_effect(node):
+            self.note(f"line {node.lineno} has run")
         deployment.application.functions.update(functions_of(names, bound))
-        successors = {id(names[name]): self.rebind(name, before.get(name, MISSING), node)
-                      for name in sorted(names if "*" in bound else bound & names.keys())}
-        for one, length in lists:  # a decorator has registered the same thing again
-            one[length:] = [item for item in one[length:] if item is successors.get(id(item), item)
-                            or not any(known is successors[id(item)] for known in one[:length])]
+        if isinstance(node, DEFINITIONS) and node.name != "_":
+            self.drop_registrations(lists)
+        for name in sorted(bound & names.keys()):
+            self.rebind(name, before.get(name, MISSING), node)
         self.pass_on(node, functions_of(names, bound))
-        self.reassigned |= set() if type(node) in IMPORTS else bound
+        if type(node) in IMPORTS:
+            bound = {name for name in bound if (id(names), name) in deployment.changed}
+        self.reassigned |= bound
         while self.definitions:
             redefinition.absorb(deployment, self.definitions.pop(),
                                 Private([self.definitions.pop()]))
 
-    def rebind(self, name: str, old: Any, node: Any) -> Any:
-        """Returns the variable's value."""
+    def offered_by(self, node: Any) -> set[str]:
+        """The names that a statement with `import *` assigns."""
+        names = {"__package__": self.names["__package__"]}
+        self.new.run([node] if type(node) in IMPORTS else [], names)
+        return set(names)
+
+    def has_effect(self, node: Any) -> bool:
+        is_docstring = type(node) is ast.Expr and type(node.value) is ast.Constant
+        return not (is_docstring or statements.is_definition(node)
+                    or type(node) in (ast.Pass, ast.AnnAssign))
+
+    def drop_registrations(self, lists: list[tuple[list[Any], int]]) -> None:
+        """A definition that runs again registers nothing twice. `lists`: with their old lengths."""
+        for items, length in lists:
+            if len(items) > length:
+                known = list(map(registered_as, items[:length]))
+                items[length:] = [one for one in items[length:] if registered_as(one) not in known]
+
+    def rebind(self, name: str, old: Any, node: Any) -> None:
         deployment, names = self.deployment, self.names
-        if old is not names[name]:
-            new = self.merge(old, names[name], name)
-            names[name] = old if update.is_equal(old, new) else new
-            is_function = isinstance(node, statements.FUNCTIONS)
-            if names[name] is not old:
-                deployment.changed.add((id(names), name))
-            if new is old or is_function and old is not MISSING:
-                deployment.redefined.add(id(new))
-            elif names[name] is not old and not is_function and type(node) not in IMPORTS and (
-                    id(new) not in deployment.redefined):
-                self.note(f"{name} {'added' if old is MISSING else 'assigned again'}")
-        return names[name]
+        if old is names[name]:
+            return
+        is_overloaded = type(old) is FunctionType and any(
+            len(file.functions.get(name, ())) > 1 for file in (self.old, self.new))
+        is_merged = self.old.path and not is_overloaded  # else `old` is another definition's
+        new = self.merge(old, names[name], name) if is_merged else names[name]
+        names[name] = old if update.is_equal(old, new) else new
+        is_function = isinstance(node, statements.FUNCTIONS)
+        if new is old or is_function and old is not MISSING:
+            deployment.redefined.add(id(new))
+        if names[name] is old:
+            return
+        deployment.changed.add((id(names), name))
+        is_mere_import = type(node) in IMPORTS and name not in statements.assigned_by(
+            self.old.module_nodes)
+        if not is_function and not is_mere_import and id(new) not in deployment.redefined:
+            self.note(f"{name} {'added' if old is MISSING else 'assigned again'}")
 
     def merge(self, old: Any, new: Any, qualified_name: str) -> Any:
         """Return the value for a name whose statement has run. Recurses for nested classes."""
@@ -212,14 +345,14 @@ class Revision:
         if not isinstance(new, type) or vars(new).get("__module__") not in deployment.sources:
             deployment.removed.append(old)
             return new
-        old_body = statements.class_body(self.old.nodes, qualified_name)
-        body = statements.class_body(File(*deployment.sources[new.__module__]).nodes
-                                     if new.__module__ != self.module else self.new.nodes,
-                                     new.__qualname__)
-        unchanged = statements.unchanged_names(old_body, body).difference(
-            *map(statements.bound_by, filter(self.is_stale, body)))
-        kept = redefinition.kept_names(old, new, unchanged, body)
-        self.note_class(old, new, statements.assigned_by(body) - kept)
+        old_body = statements.class_body(self.old.module_nodes, qualified_name)
+        is_moved = new.__module__ != self.module
+        file = File(*deployment.sources[new.__module__]) if is_moved else self.new
+        body = statements.class_body(file.module_nodes, new.__qualname__)
+        unchanged = self.unchanged_in_class(old_body, body)
+        kept = redefinition.kept_names(old, new, unchanged, old_body, body)
+        assigned = statements.mangled(statements.assigned_by(body), new) - kept
+        self.note_class(old, new, assigned, unchanged)
         if self.redefine(old, new, kept, old_body):
             return old
         deployment.collect()
@@ -229,26 +362,27 @@ class Revision:
         deployment.redefined.add(id(new))
         return new
 
-    def note_class(self, old: type, new: type, assigned: set[str]) -> None:
+    def note_class(self, old: type, new: type, assigned: set[str], unchanged: set[str]) -> None:
         name = new.__qualname__
         if (old.__module__, old.__qualname__) != (new.__module__, name):
             self.note(f"{old.__qualname__} is now {new.__module__}.{name}")
-        for one in sorted(assigned):
-            if not update.is_equal(vars(old).get(one, MISSING), vars(new).get(one, MISSING)) and (
-                    one not in getattr(old, "_member_names_", ())):
+        for one in sorted(assigned.difference(getattr(old, "_member_names_", ()))):
+            before, after = vars(old).get(one, MISSING), vars(new).get(one, MISSING)
+            is_code = one in unchanged and not redefinition.is_data(after)
+            if not is_code and not update.is_equal(before, after):
                 self.deployment.changed.add((id(old), one))
-                self.note(f"{name}.{one} {'assigned again' if one in vars(old) else 'added'}")
-        if update.version_of(old) is not None and update.version_of(old) == update.version_of(
-                new) and update.fingerprint(vars(old).get("__upgrade__")) != update.fingerprint(
-                    vars(new).get("__upgrade__", vars(old).get("__upgrade__"))):
-            self.note(f"{name}.__upgrade__ does not run until __version__ rises")
+                self.note(f"{name}.{one} {'added' if before is MISSING else 'assigned again'}")
+        version, upgrade = update.version_of(old), vars(new).get("__upgrade__")
+        if version is not None and version == update.version_of(new) and upgrade is not None:
+            if update.fingerprint(upgrade) != update.fingerprint(vars(old).get("__upgrade__")):
+                self.note(f"{name}.__upgrade__ does not run until __version__ rises")
 
     def redefine(self, cls: Any, definition: Any, kept: set[str], old_body: list[Any]) -> bool:
         """False: the class cannot take the definition, so the instances must move."""
         deployment, name = self.deployment, cls.__qualname__
-        if id(definition) in deployment.known or not redefinition.has_same_layout(
-                cls, definition) or modules.program_of_class(cls) not in (
-                    None, deployment.application):
+        is_own = modules.program_of_class(cls) in (None, deployment.application)
+        is_new = id(definition) not in deployment.known
+        if not (is_own and is_new and redefinition.has_same_layout(cls, definition)):
             return False
         change = redefinition.Redefinition(deployment, cls, definition)
         if not change.take_bases(definition):
@@ -259,16 +393,15 @@ class Revision:
         return True
 
     def remove_names(self) -> None:
-        gone = set().union(*map(statements.bound_by, self.old.nodes)).difference(
-            *map(statements.bound_by, self.new.nodes))
-        imported = set().union(*(statements.bound_by(node) for node in self.old.nodes
-                                 if type(node) in IMPORTS))
-        for name in sorted(gone & self.names.keys() - imported):
+        old, new = self.old.module_nodes, self.new.module_nodes
+        gone = statements.bound_by_all(old) - statements.bound_by_all(new) - self.starred
+        for name in sorted(gone & self.names.keys() - statements.imported_names(old)):
             if is_defined_at(self.names[name], self.module, name):
                 self.deployment.removed.append(self.names[name])
             del self.names[name]
             self.deployment.changed.add((id(self.names), name))
-            self.note(f"{name} removed")
+            if (self.module, name) not in self.deployment.moved:
+                self.note(f"{name} removed")
         for name in sorted(self.old.functions.keys() - self.new.functions.keys()):
             if "." in name and name.rpartition(".")[0] in self.new.scopes:
                 self.note(f"{name} removed")

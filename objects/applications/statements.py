@@ -12,12 +12,14 @@ from types import CodeType
 from typing import Any
 
 FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
+IMPORTS = (ast.Import, ast.ImportFrom)
 FUTURE_FLAGS = sum(getattr(__future__, name).compiler_flag for name in __future__.all_feature_names
                    if name != "nested_scopes")
 # New code for these concerns the instances, so it is a change of their class.
 OF_INSTANCES = ("__upgrade__", "__hash__", "__eq__")
 # Calls that complete the definition of a pydantic model.
 COMPLETIONS = ("update_forward_refs", "model_rebuild")
+MAIN_TESTS = ("__name__ == '__main__'", "'__main__' == __name__")
 
 
 def shape_of(node: Any, is_whole: bool = False) -> Any:
@@ -75,9 +77,22 @@ def bound_by(node: Any) -> set[str]:
     return found | {one.id for one in assigned if one not in skipped}
 
 
+def bound_by_all(nodes: Iterable[Any]) -> set[str]:
+    return set().union(*map(bound_by, nodes))
+
+
 def assigned_by(nodes: list[Any]) -> set[str]:
-    return set().union(*(bound_by(node) for node in nodes
-                         if type(node) in (ast.Assign, ast.AnnAssign)))
+    return bound_by_all(node for node in nodes if type(node) in (ast.Assign, ast.AnnAssign))
+
+
+def imported_names(nodes: list[Any]) -> set[str]:
+    return bound_by_all(node for node in nodes if type(node) in IMPORTS)
+
+
+def mangled(names: Iterable[str], cls: type) -> set[str]:
+    """As the body of this class stores them."""
+    prefix = "_" + cls.__name__.lstrip("_")
+    return {prefix + name if name[:2] == "__" != name[-2:] else name for name in names}
 
 
 def read_by(node: Any) -> Iterator[list[str]]:
@@ -90,17 +105,33 @@ def read_by(node: Any) -> Iterator[list[str]]:
             yield [one.id, *parts]
 
 
+def names_read_by(node: Any) -> set[str]:
+    return {name for name, *_ in read_by(node)}
+
+
 def is_definition(node: Any) -> bool:
     return any(type(one) is ast.ClassDef or type(one) is ast.Attribute and one.attr in COMPLETIONS
                for one in evaluated(node))
 
 
 def is_main_guard(node: Any) -> bool:
-    return type(node) is ast.If and ["__name__"] in read_by(node.test)
+    """Whether it does nothing in an import."""
+    return type(node) is ast.If and not node.orelse and (
+        ast.unparse(node.test).startswith(MAIN_TESTS) and " or " not in ast.unparse(node.test))
+
+
+def is_print(node: Any) -> bool:
+    return type(node) is ast.Expr and type(node.value) is ast.Call and (
+        ast.unparse(node.value.func) == "print")
 
 
 def functions_in(nodes: Iterable[Any]) -> list[Any]:
     return [one for node in nodes for one in evaluated(node) if isinstance(one, FUNCTIONS)]
+
+
+def decorated_like(function: Any, functions: list[Any]) -> list[Any]:
+    return [one for one in functions
+            if shape_of(one.decorator_list) == shape_of(function.decorator_list)]
 
 
 def first_line(node: Any) -> int:
@@ -119,7 +150,7 @@ def unchanged_names(old: list[Any], new: list[Any]) -> set[str]:
     """Those that the same statements assign in both."""
     pairs = pair(old, new)
     others = [*(set(old) - set(pairs.values())), *(set(new) - set(pairs))]
-    return set().union(*map(bound_by, pairs)).difference(*map(bound_by, others))
+    return bound_by_all(pairs) - bound_by_all(others)
 
 
 def class_body(nodes: list[Any], qualified_name: str) -> list[Any]:
@@ -131,12 +162,20 @@ def class_body(nodes: list[Any], qualified_name: str) -> list[Any]:
     return nodes
 
 
+def with_nested(codes: Iterable[CodeType]) -> list[CodeType]:
+    found = list(codes)
+    for code in found:
+        found += [one for one in code.co_consts if type(one) is CodeType]
+    return found
+
+
 class File:
     def __init__(self, path: str, text: bytes) -> None:
         """Raises SyntaxError."""
         self.path, self.text = path, text
         self.code = compile(text, path, "exec", dont_inherit=True)
         self.nodes: list[Any] = ast.parse(text, path).body
+        self.module_nodes = [node for node in self.nodes if not is_main_guard(node)]
 
     def run(self, nodes: list[Any], names: dict[str, Any]) -> None:
         exec(self.compile(nodes), names)
@@ -152,10 +191,7 @@ class File:
     @functools.cached_property
     def codes(self) -> dict[tuple[int, str], CodeType]:
         """Of all functions and classes, by first line and name."""
-        found = [self.code]
-        for code in found:
-            found += [one for one in code.co_consts if type(one) is CodeType]
-        return {(code.co_firstlineno, code.co_name): code for code in found}
+        return {(code.co_firstlineno, code.co_name): code for code in with_nested([self.code])}
 
     @functools.cached_property
     def functions(self) -> dict[str, list[Any]]:
@@ -175,19 +211,21 @@ class File:
         """None: the compiler has dropped it, as below `if False`."""
         return self.codes.get((first_line(function), function.name))
 
+    def globals_of_functions(self, nodes: list[Any], operation: str) -> set[str]:
+        """`operation`: the end of the name of the instructions that count."""
+        codes = with_nested(filter(None, map(self.code_of, functions_in(nodes))))
+        return {step.argval for code in codes for step in dis.get_instructions(code)
+                if step.opname.endswith(operation)}
+
     def globals_used_by(self, node: Any) -> set[str]:
         """When it runs, and when its functions do."""
-        codes = list(filter(None, map(self.code_of, functions_in([node]))))
-        for code in codes:
-            codes += [one for one in code.co_consts if type(one) is CodeType]
         of_lambdas = {name.id for one in evaluated(node) if type(one) is ast.Lambda
                       for name in ast.walk(one) if type(name) is ast.Name}
         of_annotations = {name.id for function in functions_in([node])
                           for part in (function.args, function.returns) if part
                           for name in ast.walk(part) if type(name) is ast.Name}
-        return {*(name for name, *_ in read_by(node)), *of_lambdas, *of_annotations,
-                *(step.argval for code in codes for step in dis.get_instructions(code)
-                  if step.opname.endswith("_GLOBAL"))}
+        of_functions = self.globals_of_functions([node], "_GLOBAL")
+        return names_read_by(node) | of_lambdas | of_annotations | of_functions
 
     def needed_by_classes(self, nodes: list[Any]) -> tuple[set[Any], set[str]]:
         """Those of `nodes` that define a class, or assign what such a statement uses; and the

@@ -128,10 +128,11 @@ def class_fingerprint(cls: type) -> dict[str, Any]:
             if code_of(value) or not name.endswith("_") and name not in state}
 
 
-def assigned_names(cls: type) -> set[str]:
+def assigned_names(cls: type, skipped_method: str = "") -> set[str]:
     """Return the attributes that methods assign through the class, as in `cls.count += 1`."""
     found = set()
-    for code in snapshot.flatten(map(code_of, vars(cls).copy().values())):
+    methods = [value for name, value in vars(cls).copy().items() if name != skipped_method]
+    for code in snapshot.flatten(map(code_of, methods)):
         steps = [one for one in dis.get_instructions(code) if one.opname != "EXTENDED_ARG"]
         for at, step in enumerate(steps[:-2]):
             is_class = step.argval in (cls.__name__, "cls", "__class__") or (
@@ -353,7 +354,7 @@ class Transaction:
             _world.exposed(work)
             _world.exposed(self.convert)
         except BaseException as error:
-            del reserve
+            reserve.clear()
             while True:
                 with contextlib.suppress(KeyboardInterrupt):  # only sessions can defer it
                     self.undo()
@@ -361,7 +362,8 @@ class Transaction:
             error.add_note(self.note)
             raise
         else:
-            del reserve, self.saved
+            reserve.clear()
+            del self.saved
             self.finish()
         finally:
             reservation.close()

@@ -59,10 +59,11 @@ class SharingTest(ProjectTest):
         self.assertEqual((self.call("/inn1", "price"), self.call("/inn2", "price")), ("1", "2"))
 
     def test_classes_of_a_program_keep_none_of_its_variables(self):
-        self.deploy({"shop.py": "class Shop:\n def f(self): pass", "main.py": MAIN + textwrap.dedent("""
+        main = MAIN + textwrap.dedent("""
             import socket
             class Note: pass
-            root.note, server = Note(), socket.create_server(("", 8001))""")})
+            root.note, server = Note(), socket.create_server(("", 8001))""")
+        self.deploy({"shop.py": "class Shop:\n def f(self): pass", "main.py": main})
         self.wait_value("':1F41 ' in open('/proc/net/tcp').read()", "False")
 
     def test_project_becomes_an_application_with_the_state_of_its_copies(self):
@@ -77,6 +78,38 @@ class SharingTest(ProjectTest):
         self.check("root.shop.order(), root.shop.callback(), type(root.other) is shop.Shop, "
                    "root.shop.orders[1] is shop.State.OPEN", ((2, 2, 95, 21), "new", True, True))
         self.assertEqual(self.deploy({}), "")
+
+    def test_byte_code_is_adopted_with_its_variables(self):
+        self.deploy({"shop.py": SHOP.replace("eidolon.application()", ""), "main.py": MAIN})
+        self.run_source("from _sessions import values; root.shop.order()")
+        content = self.world.value("values.pack(root.shop)")
+        self.new_world()
+        self.run_source(f"from _sessions import values; root.shop = values.unpack({content})")
+        self.deploy({"shop.py": SHOP.replace("old", "new"), "main.py": MAIN})
+        self.check("root.shop.order(), root.shop.callback()", ((2, 2, 80, 19), "new"))
+
+    def test_adoption_keeps_variables_that_others_have_assigned(self):
+        source = "rate, admin = 1, None\nclass Shop:\n def f(self): return rate, admin, None"
+        self.deploy({"shop.py": source, "main.py": MAIN + "shop.rate, shop.admin = 2, ['ann']"})
+        self.run_source("root.nothing = [None]")
+        self.deploy({"shop.py": application(source), "main.py": MAIN})
+        self.check("root.shop.f(), root.nothing", ((2, ["ann"], None), [None]))
+
+    def test_objects_of_a_failed_import_are_adopted(self):
+        source = SHOP + "if 'shop' not in root: root.shop = Shop()\n"
+        self.refused({"shop.py": source + "1 / 0", "main.py": "import shop"}, "ZeroDivision")
+        self.deploy({"shop.py": source.replace("old", "new")})
+        self.check("root.shop.name()", "new")
+
+    def test_module_that_is_run_stays_whole(self):
+        source = SHOP + "log = []\nif __name__ == '__main__': print(log)"
+        self.deploy({"shop.py": source, "main.py": MAIN + "shop.log.append(1)"})
+        self.assertEqual(self.deploy({}, main="shop.py"), "[1]\n")
+        self.check("__import__('shop').log", [1])
+
+    def test_variable_that_both_parts_of_a_program_use_is_reported(self):
+        self.assertIn("has its own copy of total",
+                      self.deploy({"main.py": SHOP + "Shop().order()\nprint(total)"}))
 
     def test_second_checkout_deploys_to_the_same_application(self):
         self.deploy({"shop.py": SHOP, "main.py": MAIN})
@@ -133,7 +166,8 @@ class DeploymentTest(ProjectTest):
             """)
         self.deploy({"settings.py": "RATE = 1", "shop.py": shop, "main.py": MAIN})
         self.run_source("import shop; shop.log.append(1); shop.Shop.log.append(2); shop.price()")
-        self.deploy({"settings.py": "RATE = 5", "shop.py": shop.replace("log = []", "log: list = []")})
+        self.deploy({"settings.py": "RATE = 5",
+                     "shop.py": shop.replace("log = []", "log: list = []")})
         self.check("root.shop.all()", (5, 10, 5, 5, [1], [1], [2]))
         self.deploy({"shop.py": shop.replace("+ 0", "+ 1")})
         self.check("shop.price()", 6)
@@ -151,7 +185,8 @@ class DeploymentTest(ProjectTest):
 
     def test_without_a_version_only_other_code_converts_again(self):
         plain = "import eidolon, math\n@eidolon.update\nclass Shop:\n    amount = 0\n"
-        conversion = "    def __upgrade__(self):\n        %s\n        self.n = math.floor(self.n * 10)\n"
+        conversion = ("    def __upgrade__(self):\n        %s\n"
+                      "        self.n = math.floor(self.n * 10)\n")
         self.deploy({"shop.py": plain, "main.py": MAIN + "vars(root.shop).setdefault('n', 1)"})
         for first_line in "pass", "'A docstring.'", "# a comment":
             self.deploy({"shop.py": plain + conversion % first_line})
@@ -194,7 +229,8 @@ class DeploymentTest(ProjectTest):
             """), "    ")
         for files, words in (
                 ({"shop.py": shop % "1 / 0", "lazy.py": "X = 2"}, "ZeroDivisionError"),
-                ({"shop.py": shop % "", "other.py": other + "\nlog.append(1)\nimport absent"}, "absent"),
+                ({"shop.py": shop % "", "other.py": other + "\nlog.append(1)\nimport absent"},
+                 "absent"),
                 ({"other.py": other, "lazy.py": "X = ("}, "SyntaxError"),
                 ({"lazy.py": "X = 2", "other.py": other + "\n __slots__ = ()"}, "__slots__"),
                 ({"other.py": "import shop"}, "Other = NEW_NAME")):
@@ -212,8 +248,8 @@ class DeploymentTest(ProjectTest):
         self.assertIn("Shop is now shop.Store", self.deploy({"shop.py": store + "Shop = Store"}))
         self.deploy({"shop.py": "from stores import Store, Stall", "stores.py": store,
                      "main.py": "import shop"})
-        self.check("repr(type(root.shop)), old == {shop.Store}, root.shop.amount, root.stall.amount,"
-                   "isinstance(root.stall, __import__('stores').Store)",
+        self.check("repr(type(root.shop)), old == {shop.Store}, root.shop.amount, "
+                   "root.stall.amount, isinstance(root.stall, __import__('stores').Store)",
                    ("<class 'stores.Store'>", True, 500, 500, True))
 
     def test_enums_bases_and_keys(self):
@@ -239,7 +275,8 @@ class DeploymentTest(ProjectTest):
         self.deploy({"shop.py": source.replace("#member", "C = 4").replace("#field", "y: int = 0")
                     .replace("#method", "def f(self): return self.x")
                     .replace("class Shop:", "class Base: pass\nclass Shop(Base):")})
-        self.check("root.shop.kinds[0][0] is shop.Kind.A | shop.Kind(2), kind == {type(shop.Kind.C)},"
+        self.check("root.shop.kinds[0][0] is shop.Kind.A | shop.Kind(2), "
+                   "kind == {type(shop.Kind.C)}, "
                    "root.shop.table[shop.Key(1)].f(), type(root.shop) is shop.Shop",
                    (True, True, 2, True))
         self.refused({"shop.py": source}, "member C")
@@ -264,6 +301,127 @@ class DeploymentTest(ProjectTest):
         self.run_source("from shop import *")
         self.check("handlers == [greet, Shop], greet(), plugins == {'Shop': type(root.shop)}",
                    (True, "c", True))
+
+    def test_new_method_keeps_every_kind_of_class_state(self):
+        source = application("""
+            class Field:
+                def __init__(self): self.values = {}
+                def __get__(self, obj, cls): return self.values[obj]
+                def __set__(self, obj, value): self.values[obj] = value
+            class Base:
+                made = 0
+                def __init_subclass__(cls): cls.sold = 0
+                @classmethod
+                def count(cls):
+                    cls.made += 1
+                    cls.sold += 1
+            class Shop(Base):
+                price, __rates = Field(), {"tea": 1}
+                net = 10
+                gross = net * 2
+                class Inner: pass
+                def fill(self): self.price, self.__rates["tea"] = 3, 4
+                def all(self): return self.price, self.__rates, self.made, self.sold, self.gross
+            """)
+        self.deploy({"shop.py": source, "main.py": MAIN})
+        self.run_source("root.shop.fill(); root.shop.count()" + COUNT_SEARCHES)
+        self.deploy({"shop.py": source.replace("10", "20") + "    def more(self): pass"})
+        self.check("root.shop.all(), searches", ((3, {"tea": 4}, 1, 1, 40), []))
+
+    def test_statements_give_what_an_import_would_and_reset_nothing_else(self):
+        source = application("""
+            from settings import *
+            LIMIT, log = 7, []
+            price = 10
+            price += RATE
+            def order(%s): pass
+            order.calls = 0
+            class Shop: pass
+            shop = Shop()
+            root.rate = RATE
+            if __name__ == "__main__":
+                shop = Shop(%s)
+            """)
+        settings = "RATE, LIMIT, log = %d, 0, []"
+        self.deploy({"settings.py": settings % 1, "shop.py": source % ("", ""), "main.py": MAIN})
+        self.run_source("import shop; shop.log.append(1); shop.order.calls = 2; one = shop.shop")
+        output = self.deploy({"settings.py": settings % 5, "shop.py": source % ("n=1", "1")})
+        self.assertIn("line 12 has run", output)
+        self.check("shop.LIMIT, shop.log, shop.price, shop.order.calls, shop.shop is one",
+                   (7, [1], 15, 2, True))
+
+    def test_variable_moves_to_another_module_with_its_statement(self):
+        self.deploy({"shop.py": WALLET % 1 + "orders = {}\nlog = []", "main.py": MAIN})
+        self.run_source("import shop; shop.orders[1] = 2")
+        output = self.deploy({"shop.py": WALLET % 1 + "from store import orders, log",
+                              "store.py": "orders = {}\nlog = list()"})
+        self.assertIn("orders is now store.orders, log assigned again", output)
+        self.check("shop.orders, __import__('store').orders is shop.orders", ({1: 2}, True))
+
+    def test_classes_move_from_the_file_of_the_program_to_a_module(self):
+        rest = "if 'shop' not in root: root.shop = Shop()\nprint(root.shop.order())"
+        self.deploy({"main.py": SHOP + rest})
+        files = {"main.py": "from shop import *\n" + rest, "shop.py": SHOP}
+        self.assertIn("(2, 2, 80, 19)", self.deploy(files))
+        self.assertIn("(3, 3, 80, 21)", self.deploy({"shop.py": SHOP.replace("19", "21")}))
+
+    def test_deleted_module_with_classes_is_reported(self):
+        self.deploy({"shop.py": SHOP, "main.py": MAIN})
+        self.run_source(f"import os; os.rename('{PROJECT}/shop.py', '{PROJECT}/store.py')")
+        self.assertIn("shop has no file any more", self.deploy({"main.py": "import store"}))
+
+    def test_registered_functions_and_closures_have_the_new_code_once(self):
+        source = application("""
+            routes = []
+            def route(function): routes.append(("/", function))
+            def command(function):
+                route(function)
+                return function
+            def counter():
+                n = 0
+                def step():
+                    nonlocal n
+                    n += 1
+                    return "old", n
+                return step
+            step = counter()
+            @route
+            def index(): return "old"
+            class Shop:
+                @command
+                def name(*_): return "old"
+            """)
+        self.deploy({"shop.py": source, "main.py": MAIN})
+        self.run_source("import shop; shop.step()")
+        self.deploy({"shop.py": source.replace("old", "new") + "    def more(self): pass"})
+        self.check("[function() for _, function in shop.routes], shop.step()",
+                   (["new", "new"], ("new", 2)))
+
+    def test_functions_with_one_name_stay_distinct(self):
+        source = textwrap.dedent("""
+            import functools
+            @functools.singledispatch
+            def show(x): pass
+            @show.register
+            def _(x: int): return "int"
+            @show.register
+            def _(x: str): return "str"
+            """)
+        self.deploy({"shop.py": WALLET % 1, "main.py": MAIN})
+        self.deploy({"shop.py": WALLET % 1 + "from shows import show", "shows.py": source})
+        self.deploy({"shows.py": source + "@show.register\ndef _(x: float): return 'float'"})
+        self.check("list(map(__import__('shop').show, (1, '', 1.0)))", ["int", "str", "float"])
+
+    def test_failure_restores_class_attributes(self):
+        self.deploy({"shop.py": WALLET % 1 + "Shop.rate = 1", "main.py": MAIN})
+        self.refused({"shop.py": WALLET % 1 + "Shop.rate = Shop.tax = 2\n1 / 0"}, "ZeroDivision")
+        self.check("root.shop.rate, hasattr(root.shop, 'tax')", (1, False))
+
+    def test_deployment_after_a_crashed_one_says_so(self):
+        self.deploy({"shop.py": WALLET % 1, "main.py": MAIN})
+        crash = "    def __upgrade__(self): __import__('faulthandler')._read_null()"
+        self.refused({"shop.py": WALLET % 2 + crash}, "Segmentation fault")
+        self.assertIn("may be half converted", self.deploy({}))
 
     def test_project_that_is_no_application_any_more_says_so(self):
         self.deploy({"shop.py": SHOP, "main.py": MAIN})

@@ -78,6 +78,39 @@ KINDS = {
                 members, table, counts = self.room.all
                 return self in members and table[self, 1] == 2 and counts[self] == 1
         """,
+    "enclosed": """
+        import functools, itertools
+        print("again", end="")
+        def counted(function):
+            count = 0
+            @functools.wraps(function)
+            def wrapper():
+                nonlocal count
+                count += 1
+                return count
+            return wrapper
+        @counted
+        def step(): pass
+        class Field:
+            def __init__(self): self.values = {}
+            def __get__(self, obj, cls): return self.values[obj]
+            def __set__(self, obj, value): self.values[obj] = value
+        class Thing:
+            last = Field()
+            def __init__(self): self.last, self.callback = self.__numbers(), self.__numbers
+            def __numbers(self, numbers=itertools.count(1)): return next(numbers), step()
+            def works(self):
+                before, self.last = self.last, self.callback()
+                return self.last == (before[0] + 1, before[1] + 1)
+        """,
+    "shared": """
+        class Policy: pass
+        DEFAULT = Policy()
+        class Thing:
+            policy = DEFAULT
+            def __init__(self): Thing.policy, self.first = Policy(), DEFAULT
+            def works(self): return self.first is DEFAULT is not Thing.policy
+        """,
     "variables": """
         import sqlite3
         UNSET, count, db = object(), 0, sqlite3.connect(":memory:", check_same_thread=False)
@@ -206,6 +239,13 @@ class MovesTest(ProjectTest):
         conversion = "__version__ = 2\n    def __upgrade__(self): self.orders.append(0)"
         self.deploy({"shop.py": SHOP.replace("__version__ = 1", conversion), "main.py": ""})
         self.check("root.shop.order(), len(eidolon.alarms())", ([1, 2, 0, 3], 1))
+
+    def test_trial_of_a_module_does_not_disturb_the_pickle(self):
+        source = "import sys, time\ntime.sleep(0.1)\nsys.stdout.write('p AAAA\\n')\norders = []"
+        self.deploy({"shop.py": application(source), "main.py": "import shop"})
+        self.run_source("root.a = [1]; __import__('shop').orders.append(2)")
+        self.assert_complete(self.move())
+        self.check("root.a, __import__('shop').orders", ([1], [2]))
 
     def test_lost_instance_is_a_failure_and_a_repetition_does_not_hide_it(self):
         self.run_source("class Meta(type): pass\nclass A(metaclass=Meta): pass\nroot.a = [A()]")

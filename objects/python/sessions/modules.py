@@ -1,7 +1,7 @@
 """Ties users' code to the modules that it was imported with, and keeps its source.
 
 A *program* is a `sys.modules` with its `sys.path`: that of a session, of an application
-(`applications`), or one that has moved here (`sources`). Modules and classes name theirs in
+(`applications`), or one that has moved here (`arrival`). Modules and classes name theirs in
 `__program__`, so it lives as long as they do. An import statement uses the program of its own
 module, whichever thread runs it (contexts.h)."""
 
@@ -92,8 +92,10 @@ class Program:
             self.sources.setdefault(loader.name, (loader.path, loader.text))
             self.deployment.load(module)
         else:
-            external.SourceFileLoader.exec_module(loader, module)
-            self.finish_import(names)
+            try:
+                external.SourceFileLoader.exec_module(loader, module)
+            finally:  # instances may outlive a failed import
+                self.finish_import(names)
 
     def finish_import(self, names: dict[str, Any]) -> None:
         mark_classes(names)
