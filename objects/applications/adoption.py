@@ -156,7 +156,7 @@ class Adoption:
         define. `before`: the old statements, or None if they are unknown."""
         unchanged = statements.unchanged_names(before or [], nodes)
         literal = unchanged & statements.assigned_by(
-            [node for node in nodes if not statements.names_read_by(node)])
+            [node for node in nodes if not statements.inputs_of(node)])
         module, prefix = holder.__name__, ""
         if isinstance(holder, type):
             module, prefix = holder.__module__, holder.__qualname__ + "."

@@ -78,7 +78,7 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         old, new = (File(*one[module]).module_nodes for one in (self.old_sources, self.sources))
         staying = statements.assigned_by(new)
         for node in old:
-            bound, read = statements.assigned_by([node]), statements.names_read_by(node)
+            bound, read = statements.assigned_by([node]), statements.inputs_of(node)
             if not bound or bound & staying or bound - names.keys() or "__name__" in read:
                 continue
             if not read or all(redefinition.has_identity(names[name]) for name in bound):

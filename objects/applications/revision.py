@@ -113,8 +113,7 @@ class Revision:
             self.deployment.report[self.module].append(text)
 
     def apply(self) -> None:
-        kept = {name for node in self.new.module_nodes if "__keep__" in statements.bound_by(node)
-                for name in ast.literal_eval(node.value)} & self.names.keys()
+        kept = self.listed_in_keep() & self.names.keys()
         self.patch_closures()
         for node in self.new.module_nodes:
             for name in imported_by(node, self.names["__package__"]):
@@ -125,12 +124,22 @@ class Revision:
             if not self.must_run(node, bound) and self.patch(self.pairs[node], node):
                 self.skipped.append(node)
                 continue
-            if node in self.pairs:  # as `total += RATE`, which must not build on its own result
-                self.run_skipped(bound & self.names_used_by(node))
-            elif self.take_over(node):
+            if node not in self.pairs and self.take_over(node):
                 continue
+            if node in self.pairs and type(node) in (ast.Assign, ast.AugAssign):
+                # `total += RATE` must not build on its own result.
+                self.run_skipped(bound & statements.inputs_of(node))
             self.run(node, bound)
         self.remove_names()
+
+    def listed_in_keep(self) -> set[str]:
+        names: Any = ()
+        for node in self.new.module_nodes:
+            if "__keep__" in statements.assigned_by([node]):
+                names = ast.literal_eval(node.value)
+        if type(names) not in (tuple, list):
+            raise TypeError(f"__keep__ of {self.module} must be a tuple of variable names")
+        return set(names)
 
     def must_run(self, node: Any, bound: set[str]) -> bool:
         is_reassigned = bound & self.reassigned and type(node) not in (ast.For, ast.With)
@@ -145,11 +154,6 @@ class Revision:
             self.deployment.report[module].append(f"{name} is now {self.module}.{name}")
             self.deployment.moved.add((module, name))
         return bool(values)
-
-    def names_used_by(self, node: Any) -> set[str]:
-        if type(node) is ast.AugAssign:
-            return set(statements.bound_by(node))
-        return set(statements.names_read_by(node) if type(node) is ast.Assign else ())
 
     def run_skipped(self, names: set[str]) -> None:
         """The earlier statements that assign these names."""
@@ -169,7 +173,7 @@ class Revision:
         decorators = [parts for function in statements.functions_in([node])
                       for one in function.decorator_list for parts in statements.read_by(one)]
         is_definition = statements.is_definition(node)
-        for parts in statements.read_by(node):
+        for parts in statements.read_by(statements.without_annotation(node)):
             holder, value = id(self.names), self.names.get(parts[0])
             for part in parts[1:]:
                 holder = id(vars(value) if type(value) is ModuleType else value)
@@ -186,7 +190,7 @@ class Revision:
         unchanged: set[str] = statements.unchanged_names(old_body, body)
         changed = statements.assigned_by(body) - unchanged
         for node in body:
-            if self.is_stale(node) or statements.names_read_by(node) & changed:
+            if self.is_stale(node) or statements.inputs_of(node) & changed:
                 changed |= statements.assigned_by([node])
                 unchanged -= statements.bound_by(node)
         return unchanged
@@ -326,7 +330,9 @@ class Revision:
         is_merged = self.old.path and not is_overloaded  # else `old` is another definition's
         new = self.merge(old, names[name], name) if is_merged else names[name]
         names[name] = old if update.is_equal(old, new) else new
-        is_function = isinstance(node, statements.FUNCTIONS)
+        has_moved = type(node) in IMPORTS and type(old) is type(new) is FunctionType
+        is_function = isinstance(node, statements.FUNCTIONS) or has_moved and (
+            old.__name__ == new.__name__)
         if new is old or is_function and old is not MISSING:
             deployment.redefined.add(id(new))
         if names[name] is old:

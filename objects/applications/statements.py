@@ -37,11 +37,14 @@ def shape_of(node: Any, is_whole: bool = False) -> Any:
                          if field != "body" or not skips_body)
 
 
+def without_annotation(node: Any) -> Any:
+    """An annotation makes no difference to an assignment."""
+    is_annotated = type(node) is ast.AnnAssign and node.value is not None
+    return ast.Assign([node.target], node.value, None) if is_annotated else node
+
+
 def effect_of(node: Any) -> Any:
-    """Its shape, but an annotation makes no difference to an assignment."""
-    if type(node) is ast.AnnAssign and node.value is not None:
-        node = ast.Assign([node.target], node.value, None)
-    return shape_of(node)
+    return shape_of(without_annotation(node))
 
 
 def evaluated(node: Any, enters_classes: bool = True) -> Iterator[Any]:
@@ -105,8 +108,10 @@ def read_by(node: Any) -> Iterator[list[str]]:
             yield [one.id, *parts]
 
 
-def names_read_by(node: Any) -> set[str]:
-    return {name for name, *_ in read_by(node)}
+def inputs_of(node: Any) -> set[str]:
+    """The variables on which its result depends."""
+    updated = bound_by(node) if type(node) is ast.AugAssign else set()
+    return updated | {name for name, *_ in read_by(without_annotation(node))}
 
 
 def is_definition(node: Any) -> bool:
@@ -225,7 +230,7 @@ class File:
                           for part in (function.args, function.returns) if part
                           for name in ast.walk(part) if type(name) is ast.Name}
         of_functions = self.globals_of_functions([node], "_GLOBAL")
-        return names_read_by(node) | of_lambdas | of_annotations | of_functions
+        return {name for name, *_ in read_by(node)} | of_lambdas | of_annotations | of_functions
 
     def needed_by_classes(self, nodes: list[Any]) -> tuple[set[Any], set[str]]:
         """Those of `nodes` that define a class, or assign what such a statement uses; and the

@@ -350,6 +350,15 @@ class DeploymentTest(ProjectTest):
         self.check("shop.LIMIT, shop.log, shop.price, shop.order.calls, shop.shop is one",
                    (7, [1], 15, 2, True))
 
+    def test_annotation_or_moved_function_resets_no_variable(self):
+        make, table = "def make(): return 0\n", " = __import__('collections').defaultdict(make)\n"
+        self.deploy({"shop.py": WALLET % 1 + make + "orders" + table, "main.py": MAIN})
+        self.run_source("import shop; shop.orders[1] = 2")
+        source = WALLET % 1 + "from tools import make\nclass Order: pass\norders: Order" + table
+        self.deploy({"shop.py": source, "tools.py": make.replace("0", "5")})
+        self.check("shop.orders[1], shop.orders[2]", (2, 5))
+        self.refused({"shop.py": source + "__keep__ = ('orders')"}, "must be a tuple")
+
     def test_variable_moves_to_another_module_with_its_statement(self):
         self.deploy({"shop.py": WALLET % 1 + "orders = {}\nlog = []", "main.py": MAIN})
         self.run_source("import shop; shop.orders[1] = 2")
